@@ -11,19 +11,13 @@ export function compareUtf8(a: string, b: string): number {
   if (a === b) return 0;
   const length = a.length < b.length ? a.length : b.length;
   for (let i = 0; i < length; i++) {
-    const unitA = a.charCodeAt(i);
-    const unitB = b.charCodeAt(i);
-    if (unitA !== unitB) return rank(a, i, unitA) - rank(b, i, unitB);
+    if (a.charCodeAt(i) === b.charCodeAt(i)) continue;
+    // The unit before is equal, but may begin a pair in only one of the strings.
+    return (i > 0 ? compareAt(a, b, i - 1) : 0) || compareAt(a, b, i);
   }
   return a.length - b.length;
 }
 
-/** The code point of the unit at `index`, where two strings first differ. */
-function rank(text: string, index: number, unit: number): number {
-  if (unit < 0xd800 || unit > 0xdfff) return unit;
-  if (unit >= 0xdc00 && index > 0) {
-    const before = text.charCodeAt(index - 1);
-    if (before >= 0xd800 && before <= 0xdbff) return text.codePointAt(index - 1) ?? unit;
-  }
-  return text.codePointAt(index) ?? unit;
+function compareAt(a: string, b: string, index: number): number {
+  return (a.codePointAt(index) ?? 0) - (b.codePointAt(index) ?? 0);
 }

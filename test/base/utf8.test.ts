@@ -27,6 +27,11 @@ test('characters outside the BMP come after those in it, unlike in the order of 
   assert.ok(compareUtf8('💾', '💾a') < 0);
 });
 
+test('a lone surrogate comes before a pair that begins with the same unit', () => {
+  assert.ok(compareUtf8('\ud800\ud800\udc00', '\ud800\udc00') < 0);
+  assert.ok(compareUtf8('\ud800\udbff\udfff', '\ud800\udc00') < 0);
+});
+
 test('the order is total, also over strings with lone surrogates', () => {
   const codePoints = (text: string): number[] => Array.from(text, (char) => char.codePointAt(0) ?? 0);
   const slow = (a: string, b: string): number => {
