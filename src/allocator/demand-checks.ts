@@ -20,7 +20,10 @@ export const MAX_NAMES = 64;
 /** Priorities are from -MAX_PRIORITY to MAX_PRIORITY. */
 export const MAX_PRIORITY = 1_000_000_000;
 
-const FIELDS = ['resources', 'count', 'constraints', 'agentId', 'gang', 'near', 'priority'];
+/** The longest duration of a task: 365 days. */
+export const MAX_DURATION_MS = 365 * 86_400_000;
+
+const FIELDS = ['resources', 'count', 'constraints', 'agentId', 'gang', 'near', 'priority', 'durationMs'];
 
 /** Compiles constraints of a request: returns whether they exclude an agent. Throws MeteError if they are invalid. */
 export type CompileConstraints = (constraints: unknown, field: string) => RequestRecord['excludes'];
@@ -54,7 +57,7 @@ function checkRequest(field: string, value: unknown, compile: CompileConstraints
   if (unknown !== undefined) {
     throw invalid(`${field}.${unknown}`, value[unknown], 'no such field is known', `give ${FIELDS.join(', ')}`);
   }
-  const { resources: given, count, agentId, gang, near, priority } = value as unknown as DemandRequest;
+  const { resources: given, count, agentId, gang, near, priority, durationMs } = value as unknown as DemandRequest;
   const resources = isRecord(given) ? quantitiesFromRecord(given, `${field}.resources`) : given;
   checkResources(`${field}.resources`, resources);
   if (!Number.isInteger(count) || count < 1 || count > MAX_TASKS) {
@@ -64,6 +67,7 @@ function checkRequest(field: string, value: unknown, compile: CompileConstraints
   if (gang !== undefined) checkFlag(`${field}.gang`, gang);
   if (near !== undefined) checkNear(`${field}.near`, near, gang);
   if (priority !== undefined) checkPriority(`${field}.priority`, priority);
+  if (durationMs !== undefined) checkDuration(`${field}.durationMs`, durationMs);
   const constraints = copyOf(`${field}.constraints`, value['constraints']);
   return {
     resources: new Map(resources),
@@ -73,6 +77,7 @@ function checkRequest(field: string, value: unknown, compile: CompileConstraints
     ...(gang === true ? { gang } : {}),
     ...(near === undefined ? {} : { near }),
     ...(priority === undefined ? {} : { priority }),
+    ...(durationMs === undefined ? {} : { durationMs }),
     excludes: exclusionOf(constraints === undefined ? null : compile(constraints, `${field}.constraints`), agentId),
     wanted: count,
   };
@@ -117,6 +122,11 @@ function checkPriority(field: string, priority: unknown): void {
   if (Number.isInteger(priority) && Math.abs(priority as number) <= MAX_PRIORITY) return;
   const hint = `give an integer from -${MAX_PRIORITY} to ${MAX_PRIORITY}`;
   throw invalid(field, priority, 'it is not a priority', hint);
+}
+
+function checkDuration(field: string, durationMs: unknown): void {
+  if (typeof durationMs === 'number' && durationMs >= 1 && durationMs <= MAX_DURATION_MS) return;
+  throw invalid(field, durationMs, 'it is not a duration', 'give milliseconds, from 1 ms to 365 days, or leave it out');
 }
 
 /** Requests are met in their order. */

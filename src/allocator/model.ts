@@ -53,6 +53,8 @@ export interface DemandRequest {
   readonly near?: string;
   /** Within the role; requests with a higher priority are met first. Default 0. */
   readonly priority?: number;
+  /** A task takes at most so long. Such requests are planned (docs/plan.md). */
+  readonly durationMs?: number;
 }
 
 /** The same with plain amounts, such as `{ cpus: 1 }`. */

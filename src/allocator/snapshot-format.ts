@@ -43,6 +43,7 @@ export interface RequestSnapshot {
   gang?: boolean;
   near?: string;
   priority?: number;
+  durationMs?: number;
   wanted: number;
 }
 

@@ -124,6 +124,7 @@ export interface DemandJson {
   readonly gang?: boolean;
   readonly near?: string;
   readonly priority?: number;
+  readonly durationMs?: number;
 }
 
 /** A framework of `/overview`. */

@@ -176,6 +176,7 @@ test('invalid demands are rejected with the field, the value and a fix', () => {
     [[{ resources: cpus, count: 2_000_000 }], /requests\[0\]\.count.*1 to 1000000/],
     [[{ resources: cpus, count: 1 }, { resources: cpus, count: 1, near: 'rack' }], /requests\[1\]\.near.*not a gang/],
     [[{ resources: cpus, count: 1, priority: 0.5 }], /requests\[0\]\.priority.*0\.5.*not a priority/],
+    [[{ resources: cpus, count: 1, durationMs: 0 }], /requests\[0\]\.durationMs.*not a duration/],
     [[{ resources: cpus, count: 1 }, { resources: cpus, count: 1, priority: 1 }], /requests\[1\]\.priority.*first/],
     [[{ resources: cpus, count: 1, constraint: {} }], /requests\[0\]\.constraint.*no such field/],
     [[{ resources: cpus, count: 1, constraints: {} }], /requests\[0\]\.constraints\.groups.*missing/],

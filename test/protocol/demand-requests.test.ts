@@ -16,6 +16,7 @@ const demand: DemandMessage = {
   a: [
     { resources: { cpus: 1.5, ports: 2 }, count: 5, constraints: { groups: [{ attributeConstraints: [RACK] }] } },
     { resources: { mem: 64 }, count: 4, gang: true, near: 'rack', agentId: 'S1' as AgentId, priority: -2 },
+    { resources: { mem: 1 }, priority: -2, durationMs: 1500.5 },
   ],
   b: [],
 };
@@ -55,6 +56,7 @@ test('an invalid request names the field', () => {
     [{ labels: [{ key: 'role', value: 'c' }] }, /labels\.role "c": the framework is not subscribed/],
     [labels(['count', '-1']), /labels\.count "-1": it is not a whole number/],
     [labels(['priority', 'high']), /labels\.priority "high": it is not an integer/],
+    [labels(['duration_ms', '5mins']), /labels\.duration_ms "5mins": it is not a number/],
     [labels(['gang', 'yes']), /labels\.gang "yes": it is neither true nor false/],
     [labels(['gnag', 'true']), /labels "gnag": there is no such label/],
     [labels(['count', '1'], ['count', '2']), /labels "count": it is repeated/],

@@ -4,7 +4,7 @@
  */
 import type { Type } from 'typebox';
 import { quantities, roleConstraints } from './framework.js';
-import { agentId, flag, integer, list, map, object, optional, since, text } from '../schema/schema.js';
+import { agentId, durationMs, flag, integer, list, map, object, optional, since, text } from '../schema/schema.js';
 
 export const demandRequest = object(
   {
@@ -15,6 +15,7 @@ export const demandRequest = object(
     gang: optional(flag('All of these tasks are launched together, or none.')),
     near: optional(text('With gang: all on agents with the same value of this attribute, such as `rack`.')),
     priority: since(3, optional(integer('Within the role; the highest first. Default 0.'))),
+    durationMs: since(3, optional(durationMs('A task takes at most so long; it is killed then.', 'duration'))),
   },
   'Equal tasks that a framework waits for. Ranges and sets, such as ports, count by the number of their items.',
 );

@@ -1,6 +1,6 @@
 /**
  * Stated demand as a REQUEST call, which is its form in Mesos' v1 API: the resources are those of one task, and the
- * labels `role`, `count`, `constraints`, `gang`, `near` and `priority` have the rest.
+ * labels `role`, `count`, `constraints`, `gang`, `near`, `priority` and `duration_ms` have the rest.
  */
 import { MeteError } from '../../base/errors.js';
 import { fromV1Json, toV1Json } from './json.js';
@@ -9,7 +9,7 @@ import type { DemandMessage, DemandRequestMessage } from '../messages/demand.js'
 import { roleConstraints } from '../messages/framework.js';
 import type { ResourceRequest } from '../messages/scheduler.js';
 
-const KEYS = ['role', 'count', 'constraints', 'gang', 'near', 'priority'] as const;
+const KEYS = ['role', 'count', 'constraints', 'gang', 'near', 'priority', 'duration_ms'] as const;
 type Key = (typeof KEYS)[number];
 
 function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
@@ -24,7 +24,8 @@ export function demandOfRequests(requests: readonly ResourceRequest[], roles: Re
   const demand = new Map([...roles].map((role) => [role, [] as DemandRequestMessage[]] as const));
   for (const [index, { agentId, resources = [], labels = [] }] of requests.entries()) {
     const field = `requests[${index}]`;
-    const { role = onlyRole(roles, field), count, constraints, gang, near, priority } = labelsOf(labels, field);
+    const { role = onlyRole(roles, field), duration_ms: duration, ...more } = labelsOf(labels, field);
+    const { count, constraints, gang, near, priority } = more;
     const ofRole = demand.get(role);
     if (ofRole === undefined) {
       const hint = `use ${[...roles].slice(0, 3).join(', ')}`;
@@ -38,6 +39,7 @@ export function demandOfRequests(requests: readonly ResourceRequest[], roles: Re
       ...(gang === undefined ? {} : { gang: flagOf(gang, `${field}.labels.gang`) }),
       ...(near === undefined ? {} : { near }),
       ...(priority === undefined ? {} : { priority: priorityOf(priority, `${field}.labels.priority`) }),
+      ...(duration === undefined ? {} : { durationMs: durationOf(duration, `${field}.labels.duration_ms`) }),
     });
   }
   return Object.fromEntries(demand);
@@ -71,6 +73,11 @@ function countOf(text: string, field: string): number {
 function priorityOf(text: string, field: string): number {
   if (/^-?\d{1,15}$/.test(text)) return Number(text);
   throw invalid(field, text, 'it is not an integer', 'give one, such as 10');
+}
+
+function durationOf(text: string, field: string): number {
+  if (/^\d{1,15}(\.\d{1,20})?$/.test(text)) return Number(text);
+  throw invalid(field, text, 'it is not a number', 'give milliseconds, such as 60000');
 }
 
 function flagOf(text: string, field: string): boolean {
@@ -110,7 +117,7 @@ export function requestsOfDemand(demand: DemandMessage): ResourceRequest[] {
 }
 
 function requestOf(role: string, { resources, agentId, ...more }: DemandRequestMessage): ResourceRequest {
-  const { count, constraints, gang, near, priority } = more;
+  const { count, constraints, gang, near, priority, durationMs } = more;
   const texts: Record<Key, string | undefined> = {
     role,
     count: count?.toString(),
@@ -118,6 +125,7 @@ function requestOf(role: string, { resources, agentId, ...more }: DemandRequestM
     gang: gang?.toString(),
     near,
     priority: priority?.toString(),
+    duration_ms: durationMs?.toString(),
   };
   return {
     resources: Object.entries(resources).map(([name, scalar]) => ({ name, type: 'SCALAR', scalar })),

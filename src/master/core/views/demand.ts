@@ -28,7 +28,7 @@ export function demandFields(state: MasterState, framework: Framework): Pick<Fra
 }
 
 function requestJson(role: string, request: DemandState): DemandJson {
-  const { resources, count, wanted, constraints, gang, near, priority } = request;
+  const { resources, count, wanted, constraints, gang, near, priority, durationMs } = request;
   return {
     role,
     resources: amountMap(resources),
@@ -38,5 +38,6 @@ function requestJson(role: string, request: DemandState): DemandJson {
     ...(gang === true ? { gang } : {}),
     ...(near === undefined ? {} : { near }),
     ...(priority === undefined ? {} : { priority }),
+    ...(durationMs === undefined ? {} : { durationMs }),
   };
 }
