@@ -1,8 +1,25 @@
 /** Responses of the HTTP API of jobs. Times are in seconds since 1970. */
 import type { JobSpec } from './messages/job.js';
 
+/** SCHEDULED: it waits for its next run. */
 export type JobState =
-  | 'WAITING' | 'STARTING' | 'RUNNING' | 'UPDATING' | 'STOPPING' | 'STOPPED' | 'SUCCEEDED' | 'FAILED';
+  | 'WAITING' | 'SCHEDULED' | 'STARTING' | 'RUNNING' | 'UPDATING' | 'STOPPING' | 'STOPPED' | 'SUCCEEDED' | 'FAILED';
+
+/** SKIPPED: the run before was still running. MISSED: it was too late, as no master was leading. */
+export const RUN_STATES = ['RUNNING', 'SUCCEEDED', 'FAILED', 'STOPPED', 'REPLACED', 'SKIPPED', 'MISSED'] as const;
+export type RunState = (typeof RUN_STATES)[number];
+
+/** A run of a job with a schedule, or consecutive runs that did not start. */
+export interface RunView {
+  readonly state: RunState;
+  /** When it was due; null if a user started it. */
+  readonly scheduled: number | null;
+  readonly started: number | null;
+  readonly ended: number | null;
+  /** More than 1 for consecutive runs that were skipped or missed; `scheduled` is the time of the last one. */
+  readonly count: number;
+  readonly message: string;
+}
 
 export interface JobSummary {
   readonly name: string;
@@ -13,9 +30,17 @@ export interface JobSummary {
   readonly service: boolean;
   readonly count: number;
   readonly running: number;
+  readonly healthy: number;
   readonly waiting: number;
   readonly succeeded: number;
   readonly failed: number;
+  readonly schedule: string | null;
+  /** Null without a schedule. */
+  readonly timezone: string | null;
+  /** Null without a schedule, and if it is stopped. */
+  readonly next_run: number | null;
+  /** The latest run that has started. */
+  readonly last_run: RunView | null;
   /** Counts all changes. */
   readonly version: number;
   /** Seconds since 1970. */
@@ -30,6 +55,8 @@ export interface InstanceView {
   readonly state: string;
   readonly task_id: string | null;
   readonly agent_id: string | null;
+  /** Whether `/services/NAME` lists it. */
+  readonly healthy: boolean;
   readonly failures: number;
   /** End of the backoff in seconds since 1970; null if there is none. */
   readonly retry: number | null;
@@ -43,6 +70,8 @@ export interface JobView extends JobSummary {
   /** The first ones, those that have succeeded last; `instances_total` counts all. */
   readonly instances: readonly InstanceView[];
   readonly instances_total: number;
+  /** The last runs of a job with a schedule, the latest first. */
+  readonly runs: readonly RunView[];
 }
 
 export interface ServiceInstance {
@@ -57,4 +86,28 @@ export interface ServiceInstance {
 export interface ServiceView {
   readonly name: string;
   readonly instances: readonly ServiceInstance[];
+}
+
+/** A task on an agent that is drained, or may be. */
+export interface DrainedTask {
+  readonly task_id: string;
+  readonly name: string;
+  readonly framework_id: string;
+  /** Null: it is not an instance of a job. */
+  readonly job: string | null;
+  /**
+   * MOVES: it ends when its replacement is healthy. RESTARTS: it is killed, and starts again elsewhere. LOST: it is
+   * killed; only its framework can start it again.
+   */
+  readonly fate: 'MOVES' | 'RESTARTS' | 'LOST';
+}
+
+/** What a drain does to the tasks that are on an agent now. */
+export interface DrainView {
+  readonly agent_id: string;
+  /** Null: no drain was requested. */
+  readonly state: 'DRAINING' | 'DRAINED' | null;
+  /** When tasks that have not moved are killed; null unless it is DRAINING. */
+  readonly deadline: number | null;
+  readonly tasks: readonly DrainedTask[];
 }

@@ -1,7 +1,9 @@
 /** Jobs as the HTTP API shows them. */
 import type { InstanceView, JobState, JobSummary, JobView } from '../../../protocol/job-responses.js';
 import { obstacleFor } from './after.js';
-import { countOf, type ControllerState, type Instance, isOver, isService, type Job, type Phase } from './state.js';
+import {
+  countOf, type ControllerState, type Instance, isHealthy, isOver, isService, type Job, type Phase,
+} from './state.js';
 
 const STATES: Readonly<Record<Phase, string>> = {
   ready: 'WAITING',
@@ -48,9 +50,14 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     service: isService(spec),
     count: countOf(spec),
     running: counts.running,
+    healthy: [...job.instances.values()].filter((instance) => isHealthy(instance, state.nowMs)).length,
     waiting: counts.ready + counts.delayed + counts.storing + counts.starting + counts.unreachable,
     succeeded: counts.succeeded,
     failed: counts.failed,
+    schedule: spec.schedule ?? null,
+    timezone: spec.schedule === undefined ? null : (spec.timezone ?? 'UTC'),
+    next_run: null,
+    last_run: null,
     version: stored.version,
     created: stored.createdMs / 1000,
     changed: stored.changedMs / 1000,
@@ -58,9 +65,11 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
   };
 }
 
-function viewInstance({ index, phase, taskId, agentId, failures, retryMs, message }: Instance): InstanceView {
+function viewInstance(instance: Instance, nowMs: number): InstanceView {
+  const { index, phase, taskId, agentId, failures, retryMs, message } = instance;
+  const healthy = isHealthy(instance, nowMs);
   const retry = phase === 'delayed' ? retryMs / 1000 : null;
-  return { index, state: STATES[phase], task_id: taskId, agent_id: agentId, failures, retry, message };
+  return { index, state: STATES[phase], task_id: taskId, agent_id: agentId, healthy, failures, retry, message };
 }
 
 /** Instances that need attention come before those that have succeeded. */
@@ -75,7 +84,8 @@ export function viewJob(state: ControllerState, job: Job, limit: number): JobVie
     framework_id: state.scheduler.frameworkId,
     spec: stored.spec,
     previous: stored.previous?.spec ?? null,
-    instances: sorted.slice(0, limit).map(viewInstance),
+    instances: sorted.slice(0, limit).map((instance) => viewInstance(instance, state.nowMs)),
     instances_total: instances.size,
+    runs: [],
   };
 }
