@@ -9,11 +9,16 @@ import { protocolDocument } from './document.js';
 
 const FIELDS = /(?<=<!-- fields -->\n).*?(?=<!-- end of fields -->)/s;
 
+/** The rows of the fields of an object, each followed by those inside it. */
+function rowsOf(node: ReturnType<typeof nodeOf>, prefix: string): string[] {
+  if (node.kind === 'list') return rowsOf(node.item, `${prefix.slice(0, -1)}[].`);
+  return (node.kind === 'object' ? node.fields : []).flatMap(({ name, node: inner }) =>
+    [`| \`${prefix}${name}\` | ${inner.description} |`, ...rowsOf(inner, `${prefix}${name}.`)]);
+}
+
 /** The table of the fields of a job. */
 function withJobFields(page: string): string {
-  const node = nodeOf(jobSpec);
-  const fields = node.kind === 'object' ? node.fields : [];
-  const rows = fields.map(({ name, node: { description } }) => `| \`${name}\` | ${description} |`);
+  const rows = rowsOf(nodeOf(jobSpec), '');
   return page.replace(FIELDS, () => ['| field | meaning |', '| --- | --- |', ...rows, ''].join('\n'));
 }
 

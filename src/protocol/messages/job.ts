@@ -108,7 +108,7 @@ export const jobSpec = object(
       list(text('Name.'), 'Names of ports. Each instance gets a port of its agent for `http` in `PORT_HTTP`.'),
     ),
     env: optional(map(text('Value.'), 'Environment variables.')),
-    secrets: optional(map(text('Name of the secret.'), 'Environment variables from secrets of the agent, by variable.')),
+    secrets: optional(map(text('Name of a secret.'), 'Environment variables from secrets of the agent, by variable.')),
     files: optional(list(file, 'Files in the sandbox of each instance.')),
     stdin: optional(text('A file in the sandbox that is the standard input of each instance.')),
     constraints: optional(
