@@ -47,8 +47,10 @@ const AGENTS: ValueType<number | readonly string[]> = {
 
 /** Agents, frameworks and their tasks; default: that of the scenario (`mete load --list`). */
 const WORK_SETTINGS = {
+  size: optional(TEXT, 'variant of the scenario; kueue has small, large and topology'),
   agents: optional(AGENTS, "number of simulated agents, or groups as '20*cpus:16;mem:65536'; repeatable"),
   agentResources: optional(TEXT, 'resources of agents without a group, as cpus:64;mem:256000 (MB)'),
+  racks: optional(AGENT_COUNT, 'number of racks that the agents are spread over; default: 10'),
   mix: optional(TEXT, 'number of frameworks of each kind, as batch:20,ci:5; --list prints the kinds'),
   roles: optional(integer({ min: 0, max: 100_000 }), 'number of roles; 0: one per framework'),
   rate: optional(number({ min: 0, max: 10_000_000 }), 'tasks submitted per second; 0: derived from --fill'),
@@ -157,6 +159,7 @@ export type TestConfiguration = Config<typeof MASTER_UNDER_TEST & typeof MEASURE
 export const PLAYED_SETTINGS = {
   agents: WORK_SETTINGS.agents,
   agentResources: WORK_SETTINGS.agentResources,
+  racks: WORK_SETTINGS.racks,
   demand: WORK_SETTINGS.demand,
   durationMs: WORK_SETTINGS.durationMs,
   warmUpMs: WORK_SETTINGS.warmUpMs,

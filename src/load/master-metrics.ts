@@ -1,6 +1,6 @@
 /** HTTP requests of a load test to its master: metrics, and the quota guarantees of roles. */
 import { MeteError } from '../base/errors.js';
-import { amountsOf } from '../workload/amounts.js';
+import type { RoleQuota } from '../workload/amounts.js';
 
 type Metrics = Readonly<Record<string, number>>;
 
@@ -110,11 +110,12 @@ export function checkUnused(metrics: Metrics, master: string, source: string = '
   });
 }
 
-/** Sets quota guarantees (`cpus:4;mem:64`) of roles. Throws MeteError. */
-export async function setGuarantees(request: Request, quotas: Readonly<Record<string, string>>): Promise<void> {
-  const configs = Object.entries(quotas).map(([role, resources]) => {
-    const amounts = Object.entries(amountsOf(resources)).map(([name, value]) => [name, { value }] as const);
-    return { role, guarantees: Object.fromEntries(amounts) };
+/** Sets the quotas of the roles of a workload. Throws MeteError. */
+export async function setQuotas(request: Request, quotas: readonly RoleQuota[]): Promise<void> {
+  const values = (amounts: Record<string, number>): Record<string, { value: number }> =>
+    Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value }]));
+  const configs = quotas.map(({ role, guarantees, limits }) => {
+    return { role, guarantees: values(guarantees), limits: values(limits) };
   });
   if (configs.length === 0) return;
   const call = { type: 'UPDATE_QUOTA', update_quota: { force: true, quota_configs: configs } };

@@ -4,7 +4,7 @@
  */
 import { createRandom, type Random } from '../base/random.js';
 import { MeteError } from '../base/errors.js';
-import { parseAgentGroups } from '../workload/agent-groups.js';
+import { inRacks, parseAgentGroups } from '../workload/agent-groups.js';
 import { amountsOf } from '../workload/amounts.js';
 import { type Arrivals, ARRIVALS } from '../workload/arrivals.js';
 import { heavyLengthMs } from '../workload/synthetic.js';
@@ -16,6 +16,8 @@ export interface MixParameters {
   readonly agents: number | readonly string[];
   /** Resources of agents without a group, as in `--resources`. */
   readonly agentResources: string;
+  /** Number of racks that the agents are spread over; default 10. */
+  readonly racks?: number | undefined;
   /** Framework profiles: `batch:20,ci:5`. */
   readonly mix: string;
   /** Number of roles that the frameworks share; 0: one role for each framework. */
@@ -49,9 +51,6 @@ export interface MixParameters {
   readonly taskMem?: number | undefined;
 }
 
-/** Agents are spread over this many racks, for frameworks with offer constraints. */
-const RACKS = 10;
-
 /** Interval of probe tasks. It equals their run time, so that a probe never exceeds its share. */
 const PROBE_MS = 10_000;
 
@@ -68,7 +67,7 @@ export function mixedWorkload(name: string, parameters: MixParameters, seed: num
   const submissionRate = rateFor(members, parameters, all.cpus);
   return {
     name,
-    agents: agents.flatMap(inRacks),
+    agents,
     frameworks: members.map(({ plan }) => plan),
     quotas: quotasOf(members, parameters, all),
     batches() {
@@ -80,21 +79,10 @@ export function mixedWorkload(name: string, parameters: MixParameters, seed: num
 }
 
 /** The simulated agents. Throws MeteError INVALID_ARGUMENT. */
-export function agentGroupsOf({
-  agents,
-  agentResources: resources,
-}: Pick<MixParameters, 'agents' | 'agentResources'>): AgentGroup[] {
-  if (typeof agents === 'number') return [{ count: agents, resources }];
-  return parseAgentGroups(agents, '--agents', (count) => [{ count, resources }]);
-}
-
-function inRacks({ count, resources }: AgentGroup): AgentGroup[] {
-  const racks = Math.min(count, RACKS);
-  return Array.from({ length: racks }, (_, rack) => ({
-    count: Math.floor(count / racks) + (rack < count % racks ? 1 : 0),
-    resources,
-    attributes: `rack:r${rack + 1}`,
-  }));
+export function agentGroupsOf(parameters: Pick<MixParameters, 'agents' | 'agentResources' | 'racks'>): AgentGroup[] {
+  const { agents, agentResources: resources, racks } = parameters;
+  const ofCount = (count: number): AgentGroup[] => [{ count, resources }];
+  return inRacks(typeof agents === 'number' ? ofCount(agents) : parseAgentGroups(agents, '--agents', ofCount), racks);
 }
 
 interface Amounts {

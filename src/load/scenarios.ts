@@ -3,7 +3,7 @@ import { MeteError } from '../base/errors.js';
 import { PRESETS } from '../workload/presets.js';
 import type { TraceFormatName } from '../workload/trace-formats.js';
 import type { DecimalSign } from '../workload/trace-number.js';
-import type { FrameworkPlan, Workload } from '../workload/workload.js';
+import { withBehavior, type Workload } from '../workload/workload.js';
 import { agentGroupsOf, type MixParameters, mixedWorkload } from './mixed-workload.js';
 
 /** Churn rates, per second. */
@@ -21,6 +21,8 @@ export interface ScenarioParameters extends MixParameters, Turnover {
   readonly durationMs: number;
   /** When the master is killed and restarted; 0: never. */
   readonly restartAtMs: number;
+  /** One of the `sizes` of the scenario. */
+  readonly size?: string | undefined;
   /** Settings of a master that is started for the test, as its flags without dashes: `role-sorter=hdrf`. */
   readonly masterFlag?: readonly string[] | undefined;
 }
@@ -30,6 +32,8 @@ export interface Scenario {
   /** The named workload that is played; absent: tasks are generated from the parameters. */
   readonly preset?: keyof typeof PRESETS;
   readonly parameters: ScenarioParameters;
+  /** Variants that `--size` selects: their named workloads, and the parameters that differ. */
+  readonly sizes?: Readonly<Record<string, { readonly preset: string } & Partial<ScenarioParameters>>>;
   /** Offer timeout of the master; absent: none. */
   readonly offerTimeoutMs?: number;
 }
@@ -192,7 +196,12 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     },
   },
   kueue: {
-    about: "the workload of Kueue's performance test: 15,000 tasks in 30 queues, which take 66 s at least",
+    about: "Kueue's performance tests: 15,000 tasks in 30 queues; --size large: 50,000 in 1,000; topology: gangs",
+    sizes: {
+      small: { preset: 'kueue' },
+      large: { preset: 'kueue-large', agents: 200, agentResources: 'cpus:100;mem:100000' },
+      topology: { preset: 'kueue-topology', agents: 640, agentResources: 'cpus:96;mem:262144' },
+    },
     preset: 'kueue',
     parameters: { ...PLAYED, agents: 5, agentResources: 'cpus:120;mem:100000' },
   },
@@ -214,10 +223,10 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 };
 
-/** Throws MeteError INVALID_ARGUMENT for an unknown name. */
-export function findScenario(name: string): Scenario {
+/** Throws MeteError INVALID_ARGUMENT for an unknown name or size. */
+export function findScenario(name: string, size?: string): Scenario {
   const found = Object.hasOwn(SCENARIOS, name) ? SCENARIOS[name] : undefined;
-  if (found !== undefined) return found;
+  if (found !== undefined) return size === undefined ? found : sized(name, found, size);
   throw new MeteError('INVALID_ARGUMENT', {
     field: 'scenario',
     value: name,
@@ -226,24 +235,28 @@ export function findScenario(name: string): Scenario {
   });
 }
 
+function sized(name: string, scenario: Scenario, size: string): Scenario {
+  const { sizes = {}, parameters } = scenario;
+  const names = Object.keys(sizes);
+  if (!names.includes(size)) {
+    const hint = names.length === 0 ? 'remove it, or use the scenario kueue' : `use one of ${names.join(', ')}`;
+    throw new MeteError('INVALID_ARGUMENT', { field: '--size', value: size, reason: `${name} has no such size`, hint });
+  }
+  const { preset, ...own } = sizes[size]!;
+  return { ...scenario, preset, parameters: { ...parameters, ...own } };
+}
+
 /** The workload of a scenario, not of a trace. Throws MeteError INVALID_ARGUMENT for invalid parameters. */
 export function workloadOf({ scenario, parameters, seed }: Setup): Workload {
-  const { preset } = findScenario(scenario);
+  const { preset } = findScenario(scenario, parameters.size);
   if (preset === undefined) return mixedWorkload(scenario, parameters, seed);
   return played(PRESETS[preset]!(), parameters);
 }
 
 /** A workload that does not come from the parameters, with their agents and behavior of frameworks. */
 export function played(workload: Workload, parameters: ScenarioParameters): Workload {
-  const stating = (plan: FrameworkPlan): FrameworkPlan => {
-    return { ...plan, behavior: { ...plan.behavior, statesDemand: true } };
-  };
-  const { frameworks } = workload;
-  return {
-    ...workload,
-    agents: agentGroupsOf(parameters),
-    frameworks: parameters.demand === true ? frameworks.map(stating) : frameworks,
-  };
+  const own = { ...workload, agents: agentGroupsOf(parameters) };
+  return parameters.demand === true ? withBehavior(own, { statesDemand: true }) : own;
 }
 
 /** Number of tasks in a workload that ends with its last task; undefined for other scenarios. */

@@ -1,4 +1,4 @@
-/** Parses groups of agents from command line options: `20*cpus:16;mem:65536`, or a number of default agents. */
+/** Groups of agents: as command line options (`20*cpus:16;mem:65536`, or a number of default agents), and in racks. */
 import { MeteError } from '../base/errors.js';
 import { amountsOf } from './amounts.js';
 import type { AgentGroup } from './workload.js';
@@ -18,5 +18,21 @@ export function parseAgentGroups(
     const { cpus, mem } = amountsOf(resources);
     if (cpus === undefined || mem === undefined) throw invalid('cpus or mem is missing', 'set both');
     return [{ count: Number(count), resources }];
+  });
+}
+
+export const DEFAULT_RACKS = 10;
+
+/** Spreads each group evenly over the racks: its agents get the attribute `rack:r1`, `rack:r2` and so on. */
+export function inRacks(groups: readonly AgentGroup[], racks = DEFAULT_RACKS): AgentGroup[] {
+  let placed = 0;
+  return groups.flatMap(({ count, resources }) => {
+    const first = placed;
+    placed += count;
+    return Array.from({ length: Math.min(count, racks) }, (_, i) => ({
+      count: Math.floor(count / racks) + (i < count % racks ? 1 : 0),
+      resources,
+      attributes: `rack:r${((first + i) % racks) + 1}`,
+    }));
   });
 }

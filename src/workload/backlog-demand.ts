@@ -1,16 +1,23 @@
-/** What a backlog waits for, as stated demand: one request for all equal tasks. */
+/**
+ * What a backlog waits for, as stated demand: one request for all equal tasks. A gang has a request of its own, and so
+ * has each job if durations are stated.
+ */
+import { MAX_DURATION_MS, MAX_REQUESTS } from '../allocator/demand-checks.js';
 import type { DemandRequestMessage } from '../protocol/messages/demand.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
 import { type MilliNeeds, offeredBy, roomFor, takeTask } from '../resources/offered.js';
-import { type AssignedTask, type Backlog, MAX_BATCHES_SCANNED } from './backlog.js';
+import { type AssignedTask, type Backlog, MAX_BATCHES_SCANNED, type Waiting } from './backlog.js';
+import { isGang, type OfferBehavior } from './workload.js';
 
 /** Later tasks are stated when these are launched. */
-export const MAX_BATCHES = 1000;
-const MAX_REQUESTS = 32;
+const MAX_BATCHES = 1000;
 
 /** The tasks of one request that are not launched yet. */
 export interface StatedTasks {
   readonly needs: MilliNeeds;
+  readonly priority: number;
+  /** Null: the request is for the tasks of any number of jobs. */
+  readonly job: Waiting | null;
   left: number;
 }
 
@@ -18,45 +25,80 @@ function isEqual(a: MilliNeeds, b: MilliNeeds): boolean {
   return a === b || (a.cpus === b.cpus && a.mem === b.mem && a.gpus === b.gpus);
 }
 
-/** Only sizes are stated that `takeForOffer` considers: offers for others would be declined, and made again. */
-export function demandOfBacklog({ waiting }: Backlog): StatedTasks[] {
-  const bySize = new Map<string, StatedTasks>();
-  for (let i = 0; i < waiting.length && i < MAX_BATCHES; i++) {
-    const { needs, left } = waiting[i]!;
-    const key = `${needs.cpus} ${needs.mem} ${needs.gpus}`;
-    const stated = bySize.get(key);
-    if (stated !== undefined) stated.left += left;
-    else if (i < MAX_BATCHES_SCANNED && bySize.size < MAX_REQUESTS) bySize.set(key, { needs, left });
-  }
-  return [...bySize.values()];
+function hasOwnRequest({ batch }: Waiting, { statesDurations = false }: OfferBehavior): boolean {
+  return statesDurations || isGang(batch);
 }
 
-export function requestOf({ needs, left: count }: StatedTasks): DemandRequestMessage {
-  const amounts = Object.entries(needs).filter(([, milli]) => milli > 0);
-  return { resources: Object.fromEntries(amounts.map(([name, milli]) => [name, milli / 1000])), count };
+/** Only sizes are stated that `takeForOffer` considers: offers for others would be declined, and made again. */
+export function demandOfBacklog({ waiting }: Backlog, behavior: OfferBehavior): StatedTasks[] {
+  const { statedJobs = MAX_REQUESTS } = behavior;
+  const requests: StatedTasks[] = [];
+  const bySize = new Map<string, StatedTasks>();
+  for (let i = 0; i < waiting.length && i < MAX_BATCHES; i++) {
+    const job = waiting[i]!;
+    const { needs, left, priority } = job;
+    if (hasOwnRequest(job, behavior)) {
+      if (i >= statedJobs) break;
+      requests.push({ needs, priority, job, left });
+      continue;
+    }
+    const key = `${needs.cpus} ${needs.mem} ${needs.gpus} ${priority}`;
+    const stated = bySize.get(key);
+    if (stated !== undefined) stated.left += left;
+    else if (i < MAX_BATCHES_SCANNED) {
+      const request = { needs, priority, job: null, left };
+      bySize.set(key, request);
+      requests.push(request);
+    }
+  }
+  return requests;
+}
+
+export function requestOf(stated: StatedTasks, { statesDurations = false }: OfferBehavior): DemandRequestMessage {
+  const { needs, priority, job, left: count } = stated;
+  const resources: Record<string, number> = {};
+  for (const [name, milli] of Object.entries(needs)) if (milli > 0) resources[name] = milli / 1000;
+  const request: DemandRequestMessage = { resources, count };
+  if (priority !== 0) request.priority = priority;
+  if (job === null) return request;
+  const { lengthMs, statedMs = lengthMs, near } = job.batch;
+  if (statesDurations && statedMs <= MAX_DURATION_MS) request.durationMs = Math.max(1, statedMs);
+  return isGang(job.batch) ? { ...request, gang: true, ...(near === undefined ? {} : { near }) } : request;
 }
 
 export function countStated(stated: readonly StatedTasks[]): number {
   return stated.reduce((sum, { left }) => sum + left, 0);
 }
 
-/** Whether the latest tasks of a backlog have a size of which none is stated. */
-export function isNewSize(stated: readonly StatedTasks[], { waiting }: Backlog): boolean {
-  const last = waiting.at(-1);
-  if (last === undefined || waiting.length > MAX_BATCHES_SCANNED) return false;
-  return !stated.some(({ needs, left }) => left > 0 && isEqual(needs, last.needs));
+/** Whether the demand must be stated again for the tasks that were added at this place of the backlog. */
+export function isUnstated(
+  stated: readonly StatedTasks[],
+  { waiting, count }: Backlog,
+  place: number,
+  behavior: OfferBehavior,
+): boolean {
+  const added = waiting[place]!;
+  if (hasOwnRequest(added, behavior)) return place < (behavior.statedJobs ?? MAX_REQUESTS);
+  // A few new tasks behind many equal ones are stated later: a demand for each would cost more than the tasks.
+  if (2 * countStated(stated) <= Math.min(count, MAX_BATCHES)) return true;
+  const isAlike = ({ needs, priority, job, left }: StatedTasks): boolean =>
+    left > 0 && job === null && priority === added.priority && isEqual(needs, added.needs);
+  return place < MAX_BATCHES_SCANNED && !stated.some(isAlike);
 }
 
 /**
  * Counts the tasks launched on an offer. The master counts the tasks for which it made the offer. Returns false if
- * these are others, so that it would wait for too few tasks of some size.
+ * these may be others, so that it would wait for too few tasks of some size.
  */
 export function countLaunched(
   stated: readonly StatedTasks[],
   offer: OfferMessage,
   launched: readonly AssignedTask[],
 ): boolean {
-  const counts = stated.map(({ needs }) => launched.filter((task) => isEqual(task.needs, needs)).length);
+  if (stated.some(({ job }) => job !== null)) return false;
+  const counts = stated.map(({ needs, priority }) => {
+    return launched.filter((task) => isEqual(task.needs, needs) && (task.batch.priority ?? 0) === priority).length;
+  });
   const isUniform = stated.length === 1 && launched.length > 0 && counts[0] === launched.length;
   const offered = isUniform ? null : offeredBy(offer);
   let isAsOffered = true;

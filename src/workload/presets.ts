@@ -1,5 +1,5 @@
 /** Predefined workloads by name. */
-import { kueueWorkload } from './kueue.js';
+import { KUEUE_WORKLOADS } from './kueue.js';
 import { MESOS_KINDS } from './mesos-kinds.js';
 import { DEFAULT_BEHAVIOR, type FrameworkPlan, type TaskBatch, type Workload } from './workload.js';
 
@@ -46,6 +46,6 @@ function gpuTasks(framework: number): TaskBatch[] {
 
 export const PRESETS: Readonly<Record<string, () => Workload>> = {
   'hdrf-starvation': hdrfStarvation,
-  kueue: kueueWorkload,
+  ...KUEUE_WORKLOADS,
   'mesos-mix': mesosMix,
 };

@@ -12,9 +12,11 @@ import { reconcileCalls } from '../protocol/messages/reconcile-calls.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../protocol/messages/task.js';
 import {
-  countLaunched, countStated, demandOfBacklog, isNewSize, MAX_BATCHES, requestOf, type StatedTasks,
+  countLaunched, countStated, demandOfBacklog, isUnstated, requestOf, type StatedTasks,
 } from './backlog-demand.js';
-import { addLostTask, addToBacklog, type AssignedTask, type Backlog, createBacklog, takeForOffer } from './backlog.js';
+import {
+  addLostTask, addToBacklog, type AssignedTask, type Backlog, createBacklog, gangFor, takeForOffer, takeJob,
+} from './backlog.js';
 import { sleepCommand } from './sleep-task.js';
 import type { FrameworkPlan, TaskBatch } from './workload.js';
 
@@ -124,26 +126,34 @@ function constraintsOf(role: string, attribute: string): OfferConstraintsMessage
 }
 
 function stateDemand(framework: SimulatedFramework): DemandMessage {
-  framework.stated = demandOfBacklog(framework.backlog);
-  return { [framework.plan.role]: framework.stated.map(requestOf) };
+  const { role, behavior } = framework.plan;
+  framework.stated = demandOfBacklog(framework.backlog, behavior);
+  return { [role]: framework.stated.map((stated) => requestOf(stated, behavior)) };
 }
 
 /** Adds submitted tasks. */
 export function submit(framework: SimulatedFramework, batch: TaskBatch, atMs: number, outlet: FrameworkOutlet): void {
   const wasIdle = framework.backlog.count === 0;
-  addToBacklog(framework.backlog, batch);
-  if (framework.subscribedMs !== null) reviveIfNeeded(framework, wasIdle, atMs, outlet);
+  const place = addToBacklog(framework.backlog, batch);
+  if (framework.subscribedMs !== null) reviveIfNeeded(framework, wasIdle, place, atMs, outlet);
 }
 
-/** Handles new work: uses held offers, and revives offers if some were declined or suppressed. */
-function reviveIfNeeded(framework: SimulatedFramework, wasIdle: boolean, atMs: number, outlet: FrameworkOutlet): void {
-  respondToOffers(framework, [...framework.offers.values()], atMs, outlet);
-  const { backlog, isSuppressed, hasFilters, plan, stated } = framework;
+/**
+ * Handles new work at a place of the backlog: uses held offers, and revives offers if some were declined or suppressed.
+ */
+function reviveIfNeeded(
+  framework: SimulatedFramework,
+  wasIdle: boolean,
+  place: number,
+  atMs: number,
+  outlet: FrameworkOutlet,
+): void {
+  if (framework.offers.size > 0) respondToOffers(framework, [...framework.offers.values()], atMs, outlet);
+  const { backlog, isSuppressed, hasFilters, plan: { behavior }, stated } = framework;
   if (backlog.count === 0) return;
-  // A few new tasks behind many equal ones are stated later: a demand for each would cost more than the tasks.
-  const isUnstated = (): boolean =>
-    2 * countStated(stated) <= Math.min(backlog.count, MAX_BATCHES) || isNewSize(stated, backlog);
-  const isNews = plan.behavior.statesDemand === true ? isUnstated() : wasIdle && hasFilters;
+  const isNews = behavior.statesDemand === true
+    ? isUnstated(stated, backlog, Math.min(place, backlog.waiting.length - 1), behavior)
+    : wasIdle && hasFilters;
   if (isSuppressed || isNews) revive(framework, outlet);
 }
 
@@ -187,7 +197,10 @@ function subscribed(
   framework.subscribedMs = atMs;
   // After a failover: tasks whose launch was lost are reported as lost.
   reconcileTasks([...framework.tasks], atMs, atMs, outlet);
-  if (framework.backlog.count > 0) reviveIfNeeded(framework, true, atMs, outlet);
+  // Tasks may have been submitted since the demand of the subscription was stated.
+  if (framework.plan.behavior.statesDemand === true) {
+    if (framework.backlog.count > 0) revive(framework, outlet);
+  } else reviveIfNeeded(framework, true, 0, atMs, outlet);
 }
 
 /** Reconciles tasks, and schedules a repetition for those without a response. */
@@ -235,20 +248,21 @@ function respondToOffers(
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
-  const { tasksPerOffer, refuseSeconds, holdMs, statesDemand = false } = framework.plan.behavior;
+  const { tasksPerOffer, holdMs, statesDemand = false } = framework.plan.behavior;
   const unused: OfferId[] = [];
   let isAsStated = true;
   for (const offer of offers) {
-    const taken = takeForOffer(framework.backlog, offer, tasksPerOffer);
+    if (offer.gang !== undefined) {
+      isAsStated = false;
+      if (framework.offers.has(offer.id)) launchGang(framework, offer.gang, atMs, outlet);
+      continue;
+    }
+    const taken = takeForOffer(framework.backlog, offer, tasksPerOffer, statesDemand);
     if (statesDemand && !countLaunched(framework.stated, offer, taken)) isAsStated = false;
-    if (taken.length > 0) launch(framework, offer, taken, atMs, outlet);
+    if (taken.length > 0) launch(framework, [offer], [taken], atMs, outlet);
     else if (holdMs !== Infinity) unused.push(offer.id);
   }
-  if (unused.length > 0) {
-    for (const id of unused) framework.offers.delete(id);
-    framework.hasFilters = true;
-    outlet.call({ type: 'DECLINE', offerIds: unused, filters: { refuseSeconds } });
-  }
+  if (unused.length > 0) decline(framework, unused, outlet);
   if (!statesDemand) suppressIfIdle(framework, outlet);
   else if (framework.backlog.count > 0) {
     if (!isAsStated || countStated(framework.stated) === 0) revive(framework, outlet);
@@ -264,27 +278,50 @@ function suppressIfIdle(framework: SimulatedFramework, outlet: FrameworkOutlet):
   outlet.call({ type: 'SUPPRESS' });
 }
 
+function decline(framework: SimulatedFramework, offerIds: OfferId[], outlet: FrameworkOutlet): void {
+  for (const id of offerIds) framework.offers.delete(id);
+  framework.hasFilters = true;
+  outlet.call({ type: 'DECLINE', offerIds, filters: { refuseSeconds: framework.plan.behavior.refuseSeconds } });
+}
+
+/** Answers all offers of a gang together. */
+function launchGang(framework: SimulatedFramework, gang: string, atMs: number, outlet: FrameworkOutlet): void {
+  const { backlog } = framework;
+  const offers = [...framework.offers.values()].filter((offer) => offer.gang === gang);
+  const job = gangFor(backlog, offers);
+  if (job !== null) {
+    launch(framework, offers, takeJob(backlog, job, offers), atMs, outlet);
+    return;
+  }
+  decline(framework, offers.map(({ id }) => id), outlet);
+  suppressIfIdle(framework, outlet);
+}
+
+/** Accepts offers, each with its tasks. */
 function launch(
   framework: SimulatedFramework,
-  { id, agentId }: OfferMessage,
-  taken: readonly AssignedTask[],
+  offers: readonly OfferMessage[],
+  taken: readonly (readonly AssignedTask[])[],
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
-  framework.offers.delete(id);
   const prefix = framework.taskPrefix ?? framework.plan.name;
-  const taskInfos = taken.map(({ batch, resources }): TaskInfo => {
-    // Simulated agents identify tasks by id alone, so ids must be unique in the cluster.
-    const taskId = `${prefix}.${++framework.taskNumber}` as TaskId;
-    const task: LaunchedTask = { batch, agentId, launchedMs: atMs, runningMs: null };
-    framework.tasks.set(taskId, task);
-    outlet.stepped('launched', task, atMs);
-    return { name: `job ${batch.job}`, taskId, agentId, resources, command: sleepCommand(batch.lengthMs) };
-  });
+  const taskInfos: TaskInfo[] = [];
+  for (const [i, { id, agentId }] of offers.entries()) {
+    framework.offers.delete(id);
+    for (const { batch, resources } of taken[i]!) {
+      // Simulated agents identify tasks by id alone, so ids must be unique in the cluster.
+      const taskId = `${prefix}.${++framework.taskNumber}` as TaskId;
+      const task: LaunchedTask = { batch, agentId, launchedMs: atMs, runningMs: null };
+      framework.tasks.set(taskId, task);
+      outlet.stepped('launched', task, atMs);
+      taskInfos.push({ name: `job ${batch.job}`, taskId, agentId, resources, command: sleepCommand(batch.lengthMs) });
+    }
+  }
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos } }];
   const filters = { refuseSeconds: framework.plan.behavior.refuseSeconds };
   framework.hasFilters = true;
-  outlet.call({ type: 'ACCEPT', offerIds: [id], operations, filters });
+  outlet.call({ type: 'ACCEPT', offerIds: offers.map(({ id }) => id), operations, filters });
 }
 
 function updated(framework: SimulatedFramework, status: TaskStatus, atMs: number, outlet: FrameworkOutlet): void {
@@ -324,8 +361,8 @@ function ended(
   outlet.stepped(isDone ? 'ended' : 'lost', task, atMs);
   if (isDone) return;
   const wasIdle = framework.backlog.count === 0;
-  addLostTask(framework.backlog, task.batch, atMs);
-  reviveIfNeeded(framework, wasIdle, atMs, outlet);
+  const place = addLostTask(framework.backlog, task.batch, atMs);
+  reviveIfNeeded(framework, wasIdle, place, atMs, outlet);
 }
 
 /** A timer of `setTimer` with this key has fired. */

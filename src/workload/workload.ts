@@ -33,6 +33,10 @@ export interface OfferBehavior {
   readonly suppresses: boolean;
   /** States what its waiting tasks need, so that it is offered only what it uses. */
   readonly statesDemand?: boolean;
+  /** With `statesDemand`: also states how long the tasks of each job take, so that their start is planned. */
+  readonly statesDurations?: boolean;
+  /** Gangs, and jobs with a duration, are stated while they are among so many first jobs; default and maximum 100. */
+  readonly statedJobs?: number;
   /** Accepts only agents with this attribute (`rack:r1`). */
   readonly requiredAttribute?: string;
   /** Share of its tasks that it kills early. */
@@ -71,10 +75,19 @@ export interface TaskBatch {
   readonly lengthMs: number;
   /** The longest run time that the user stated; absent: the run time. */
   readonly statedMs?: number;
-  /** The tasks start together, in simulations that plan. */
+  /** The tasks start together, if their framework states its demand. */
   readonly isGang?: boolean;
+  /** Of a gang: all its agents have the same value of this attribute. */
+  readonly near?: string;
+  /** Within the role; the highest first. Default 0. */
+  readonly priority?: number;
   /** When the task was lost, by the clock of its framework; absent for new tasks. */
   readonly lostMs?: number;
+}
+
+/** A single task needs no gang. */
+export function isGang(batch: TaskBatch): boolean {
+  return batch.isGang === true && batch.count > 1;
 }
 
 export interface Workload {
@@ -89,6 +102,14 @@ export interface Workload {
   readonly weights?: Readonly<Record<string, number>>;
   /** Quota guarantees of roles, as resources (`cpus:100;mem:1000`). */
   readonly quotas?: Readonly<Record<string, string>>;
+  /** Quota limits of roles, in the same form. */
+  readonly limits?: Readonly<Record<string, string>>;
   /** All submissions in order of time; every call starts from the beginning. Iterate lazily: there may be very many. */
   readonly batches: () => Iterable<TaskBatch>;
+}
+
+/** The workload with this change in the behavior of all its frameworks. */
+export function withBehavior(workload: Workload, change: Partial<OfferBehavior>): Workload {
+  const frameworks = workload.frameworks.map((plan) => ({ ...plan, behavior: { ...plan.behavior, ...change } }));
+  return { ...workload, frameworks };
 }

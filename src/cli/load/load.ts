@@ -10,7 +10,7 @@ import { tlsFilesOf, warnIfUnverified } from '../../config/tls-settings.js';
 import { chooseEngine } from '../../engine/create-engine.js';
 import { comparisonReport } from '../../load/comparison.js';
 import { loadReport } from '../../load/load-report.js';
-import { checkUnused, createMasterMetrics, setGuarantees } from '../../load/master-metrics.js';
+import { checkUnused, createMasterMetrics, setQuotas } from '../../load/master-metrics.js';
 import { type Objective, parseObjective } from '../../load/objective.js';
 import { openRemoteWorker, type RemoteWorker } from '../../load/worker-channel.js';
 import { type LoadResult, type Measured, readResult, resultOf } from '../../load/result.js';
@@ -20,6 +20,7 @@ import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../load/syst
 import { createAuthority, issueCertificate } from '../../tls/certificates.js';
 import { Tls, type TlsFiles } from '../../tls/tls.js';
 import { reportPage } from '../../report/page.js';
+import { quotasOfWorkload } from '../../workload/amounts.js';
 import { createCancelController } from '../interrupts.js';
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { comparisonText, resultText, rowLine, rowTable } from './output.js';
@@ -252,7 +253,7 @@ async function measure(test: Test, interrupts: Interrupts): Promise<Measured> {
   if (!master.isOwn && !config.sharedMaster) {
     checkUnused(await figures.readAll(), master.address(), test.masterSource);
   }
-  await setGuarantees(request, workload.quotas ?? {});
+  await setQuotas(request, quotasOfWorkload(workload));
   const workers = await openParts(test);
   interrupts.begin();
   return runLoad({

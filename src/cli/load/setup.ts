@@ -15,9 +15,9 @@ type Key = keyof typeof SCENARIO_SETTINGS;
 
 /** Precedence: `given`, `instead`, parameters of the scenario. Throws MeteError INVALID_ARGUMENT. */
 export function setupOf(scenario: string, given: Given, instead: Partial<ScenarioParameters> = {}): Setup {
-  const { parameters, preset } = findScenario(scenario);
+  const { parameters, preset } = findScenario(scenario, given.size);
   const own = givenParameters(given);
-  const unused = (Object.keys(own) as Key[]).find((key) => !(key in PLAYED_SETTINGS));
+  const unused = (Object.keys(own) as Key[]).find((key) => key !== 'size' && !(key in PLAYED_SETTINGS));
   if (preset !== undefined && unused !== undefined) {
     const flag = flagOf(publicName(unused, SCENARIO_SETTINGS[unused]));
     rejectValue(flag, given[unused], `the tasks of ${scenario} are fixed`, 'remove it, or use another scenario');

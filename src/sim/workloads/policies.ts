@@ -1,6 +1,6 @@
 /** Sharing policies for simulations: the sorters of the allocator, and the size of offers. */
 import type { AllocatorOptions } from '../../allocator/state.js';
-import type { Workload } from '../../workload/workload.js';
+import { withBehavior, type Workload } from '../../workload/workload.js';
 import type { ToMaster } from './virtual-master.js';
 import { addMarker, WHOLE_AGENTS } from './exclusive-agents.js';
 
@@ -24,19 +24,9 @@ function withoutWeights({ weights: _, ...workload }: Workload): Workload {
  * Frameworks launch one task per offer and return the rest at once, so that every task is a separate allocation
  * decision.
  */
-function taskByTask(workload: Workload): Workload {
-  const frameworks = workload.frameworks.map((plan) => {
-    return { ...plan, behavior: { ...plan.behavior, tasksPerOffer: 1, refuseSeconds: 0 } };
-  });
-  return { ...workload, frameworks };
-}
+const taskByTask = (workload: Workload): Workload => withBehavior(workload, { tasksPerOffer: 1, refuseSeconds: 0 });
 
-function stateDemand(workload: Workload): Workload {
-  const frameworks = workload.frameworks.map((plan) => {
-    return { ...plan, behavior: { ...plan.behavior, statesDemand: true } };
-  });
-  return { ...workload, frameworks };
-}
+const stateDemand = (workload: Workload): Workload => withBehavior(workload, { statesDemand: true });
 
 /** Set explicitly, because a running master that is simulated (what-if.ts) may use other sorters. */
 const BY_SHARE = { roleSorter: 'drf', frameworkSorter: 'drf' } as const;

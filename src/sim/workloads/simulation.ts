@@ -12,7 +12,7 @@ import type { QuotaConfig } from '../../master/core/events.js';
 import { parseAttributes } from '../../resources/attributes.js';
 import { attributesToMessages, resourcesToMessages } from '../../resources/message-form.js';
 import { parseResources } from '../../resources/parse-text.js';
-import { amountsOf } from '../../workload/amounts.js';
+import { quotasOfWorkload } from '../../workload/amounts.js';
 import {
   agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
 } from '../../workload/simulated-agent.js';
@@ -118,8 +118,7 @@ export function createSimulation(options: SimulationOptions): Simulation {
     accepted: 0,
     declined: 0,
   };
-  const own = Object.entries(workload.quotas ?? {}).map(([role, text]) => ({ role, guarantees: amountsOf(text) }));
-  const configs = [...own, ...(options.quotas ?? [])];
+  const configs = [...quotasOfWorkload(workload), ...(options.quotas ?? [])];
   if (configs.length > 0) master.operate({ type: 'UPDATE_QUOTA', configs, force: true });
   for (const agent of options.agents ?? agentsOf(workload)) addAgent(agent, world, master);
   const driven = workload.frameworks.map((plan, position): Driven => {
