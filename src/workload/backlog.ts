@@ -33,12 +33,13 @@ export function createBacklog(): Backlog {
   return { count: 0, waiting: [], minimum: null };
 }
 
-/** The place behind all batches that have at least this priority. */
-function placeOf({ waiting }: Backlog, priority: number): number {
+/** The place behind all batches that have a higher priority, or the same and were not submitted later. */
+function placeOf({ waiting }: Backlog, { priority = 0, atMs }: TaskBatch): number {
   let [low, high] = [0, waiting.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (waiting[middle]!.priority >= priority) low = middle + 1;
+    const other = waiting[middle]!;
+    if (other.priority === priority ? other.batch.atMs <= atMs : other.priority > priority) low = middle + 1;
     else high = middle;
   }
   return low;
@@ -47,7 +48,7 @@ function placeOf({ waiting }: Backlog, priority: number): number {
 /** Returns the place of the batch. */
 export function addToBacklog(backlog: Backlog, batch: TaskBatch, count = batch.count): number {
   const { need: { cpus, mem, gpus }, priority = 0 } = batch;
-  const place = placeOf(backlog, priority);
+  const place = placeOf(backlog, batch);
   const last = backlog.waiting[place - 1];
   backlog.count += count;
   if (last?.batch === batch) {
@@ -59,12 +60,9 @@ export function addToBacklog(backlog: Backlog, batch: TaskBatch, count = batch.c
   return place;
 }
 
-/**
- * Adds a lost task, at a time of its framework's clock, and returns its place. Tasks lost together stay one batch, but
- * they are no gang any more.
- */
+/** Adds a lost task, at a time of its framework's clock, and returns its place. Tasks lost together stay one batch. */
 export function addLostTask(backlog: Backlog, batch: TaskBatch, lostMs: number): number {
-  const last = backlog.waiting[placeOf(backlog, batch.priority ?? 0) - 1]?.batch;
+  const last = backlog.waiting[placeOf(backlog, batch) - 1]?.batch;
   const isSameBatch =
     last?.lostMs === lostMs &&
     last.job === batch.job &&

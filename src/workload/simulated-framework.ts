@@ -10,7 +10,7 @@ import type { MessageOf, SchedulerCall, SchedulerEvent } from '../protocol/messa
 import type { OfferMessage } from '../protocol/messages/offer.js';
 import { reconcileCalls } from '../protocol/messages/reconcile-calls.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../protocol/schema/schema.js';
-import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../protocol/messages/task.js';
+import { isTerminal, type TaskInfo, type TaskStatus } from '../protocol/messages/task.js';
 import {
   countLaunched, countStated, demandOfBacklog, isUnstated, requestOf, type StatedTasks,
 } from './backlog-demand.js';
@@ -26,6 +26,15 @@ export interface LaunchedTask {
   readonly agentId: AgentId;
   readonly launchedMs: number;
   runningMs: number | null;
+  /** Absent: it was launched on its own. */
+  readonly gang?: LaunchedGang | undefined;
+}
+
+/** If a task of a gang is lost, the others are killed. When the last one has ended, they wait again as one gang. */
+interface LaunchedGang {
+  /** Tasks that have not ended. */
+  readonly tasks: Set<TaskId>;
+  lost: number;
 }
 
 export type TaskStep = 'launched' | 'running' | 'ended' | 'lost';
@@ -307,12 +316,14 @@ function launch(
 ): void {
   const prefix = framework.taskPrefix ?? framework.plan.name;
   const taskInfos: TaskInfo[] = [];
+  const gang = offers[0]!.gang === undefined ? undefined : { tasks: new Set<TaskId>(), lost: 0 };
   for (const [i, { id, agentId }] of offers.entries()) {
     framework.offers.delete(id);
     for (const { batch, resources } of taken[i]!) {
       // Simulated agents identify tasks by id alone, so ids must be unique in the cluster.
       const taskId = `${prefix}.${++framework.taskNumber}` as TaskId;
-      const task: LaunchedTask = { batch, agentId, launchedMs: atMs, runningMs: null };
+      const task: LaunchedTask = { batch, agentId, launchedMs: atMs, runningMs: null, gang };
+      gang?.tasks.add(taskId);
       framework.tasks.set(taskId, task);
       outlet.stepped('launched', task, atMs);
       taskInfos.push({ name: `job ${batch.job}`, taskId, agentId, resources, command: sleepCommand(batch.lengthMs) });
@@ -329,7 +340,7 @@ function updated(framework: SimulatedFramework, status: TaskStatus, atMs: number
   if (uuid !== undefined && agentId !== undefined) outlet.call({ type: 'ACKNOWLEDGE', agentId, taskId, uuid });
   const task = framework.tasks.get(taskId);
   if (task === undefined) return;
-  if (isTerminal(state)) ended(framework, taskId, task, state, atMs, outlet);
+  if (isTerminal(state)) ended(framework, task, status, atMs, outlet);
   else if (state === 'TASK_RUNNING' && task.runningMs === null) running(framework, taskId, task, atMs, outlet);
 }
 
@@ -350,18 +361,28 @@ function running(
 
 function ended(
   framework: SimulatedFramework,
-  taskId: TaskId,
   task: LaunchedTask,
-  state: TaskState,
+  { taskId, state, reason }: TaskStatus,
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
-  framework.tasks.delete(taskId);
-  const isDone = state === 'TASK_FINISHED' || state === 'TASK_KILLED';
+  const { backlog, tasks } = framework;
+  const { batch, gang } = task;
+  tasks.delete(taskId);
+  gang?.tasks.delete(taskId);
+  const isKilled = state === 'TASK_KILLED' && reason !== 'REASON_CONTAINER_PREEMPTED' && (gang?.lost ?? 0) === 0;
+  const isDone = state === 'TASK_FINISHED' || isKilled;
   outlet.stepped(isDone ? 'ended' : 'lost', task, atMs);
-  if (isDone) return;
-  const wasIdle = framework.backlog.count === 0;
-  const place = addLostTask(framework.backlog, task.batch, atMs);
+  const wasIdle = backlog.count === 0;
+  if (gang === undefined) {
+    if (!isDone) reviveIfNeeded(framework, wasIdle, addLostTask(backlog, batch, atMs), atMs, outlet);
+    return;
+  }
+  if (!isDone && ++gang.lost === 1) {
+    for (const other of gang.tasks) outlet.call({ type: 'KILL', taskId: other, agentId: tasks.get(other)!.agentId });
+  }
+  if (gang.lost === 0 || gang.tasks.size > 0) return;
+  const place = addToBacklog(backlog, { ...batch, count: gang.lost, lostMs: atMs });
   reviveIfNeeded(framework, wasIdle, place, atMs, outlet);
 }
 

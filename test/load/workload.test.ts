@@ -9,6 +9,7 @@ import { createResponseReader } from '../../src/load/http-calls.js';
 import { parseMix, PROFILES } from '../../src/load/profiles.js';
 import { countTasks, findScenario, type ScenarioParameters, SCENARIOS, workloadOf } from '../../src/load/scenarios.js';
 import { checkOpenFiles, sourceAddresses } from '../../src/load/system-limits.js';
+import { amountsOf } from '../../src/workload/amounts.js';
 import type { TaskBatch } from '../../src/workload/workload.js';
 
 function batchesOf(parameters: Partial<ScenarioParameters>, untilMs: number, seed = 1): TaskBatch[] {
@@ -46,6 +47,22 @@ test("the workload of Kueue's performance test has its tasks and no others", () 
   assert.equal(Math.round(cpuSeconds), 39_600);
   assert.equal(new Set(workload.frameworks.map(({ role }) => role)).size, 30);
   assert.throws(() => setupOf('kueue', { rate: 5, seed: 1 }), /--rate 5: the tasks of kueue are fixed/);
+});
+
+test("Kueue's large test and its topology test have the published work", () => {
+  const facts = ['large', 'topology'].map((size) => {
+    const { agents, frameworks, limits, batches } = workloadOf(setupOf('kueue', { size, seed: 1 }));
+    const jobs = [...batches()];
+    const cpuMs = jobs.reduce((sum, { count, need, lengthMs }) => sum + count * need.cpus * lengthMs, 0);
+    const cpus = agents.reduce((sum, { count, resources }) => sum + count * amountsOf(resources)['cpus']!, 0);
+    return [frameworks.length, jobs.length, tasksOf(jobs), cpuMs / 1000, cpus, limits?.['cohort-5']];
+  });
+  assert.deepEqual(facts, [
+    [1000, 50_000, 50_000, 80_500, 20_000, undefined],
+    [30, 15_000, 45_000, 39_600, 61_440, 'cpus:120'],
+  ]);
+  assert.throws(() => setupOf('kueue', { size: 'huge', seed: 1 }), /--size "?huge"?: kueue has no such size/);
+  assert.throws(() => setupOf('steady', { size: 'large', seed: 1 }), /steady has no such size/);
 });
 
 test('tasks arrive at the given rate, which may grow, up to the given number', () => {
