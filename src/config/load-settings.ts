@@ -45,6 +45,13 @@ const AGENTS: ValueType<number | readonly string[]> = {
   print: (value) => (typeof value === 'number' ? String(value) : value.join(' ')),
 };
 
+/** Gangs and priorities of generated jobs. */
+export const TRAIT_SETTINGS = {
+  gangs: optional(SHARE, 'fraction of the jobs whose tasks start together; default: 0, with --near 1'),
+  near: optional(oneOf(['rack'] as const), 'each gang runs in one rack'),
+  priorities: optional(integer({ min: 1, max: 1000 }), 'number of priorities; each job gets a random one'),
+};
+
 /** Agents, frameworks and their tasks; default: that of the scenario (`mete load --list`). */
 const WORK_SETTINGS = {
   size: optional(TEXT, 'variant of the scenario; kueue has small, large and topology'),
@@ -74,6 +81,8 @@ const WORK_SETTINGS = {
   taskCpus: optional(number({ min: 0.001 }), `cpus of a task; ${AS_KIND}`),
   taskMem: optional(megabytes(), `memory of a task in MB; ${AS_KIND}`),
   demand: optional(FLAG, 'frameworks state what their waiting tasks need, and are offered no more'),
+  durations: optional(FLAG, 'as --demand, and frameworks state how long tasks take, so that starts are planned'),
+  ...TRAIT_SETTINGS,
   guaranteed: optional(SHARE, 'fraction of the cluster guaranteed to the roles by quota, in equal parts'),
   durationMs: optional(duration({ min: 100 }), 'time during which tasks are submitted, including the warm-up'),
   warmUpMs: optional(duration(), 'initial time excluded from the results'),
@@ -161,6 +170,7 @@ export const PLAYED_SETTINGS = {
   agentResources: WORK_SETTINGS.agentResources,
   racks: WORK_SETTINGS.racks,
   demand: WORK_SETTINGS.demand,
+  durations: WORK_SETTINGS.durations,
   durationMs: WORK_SETTINGS.durationMs,
   warmUpMs: WORK_SETTINGS.warmUpMs,
   ...TURNOVER_SETTINGS,

@@ -42,8 +42,6 @@ export interface MixParameters {
   readonly lengthSpread: number | 'heavy';
   /** Probes have no tasks before this time, because the warm-up is not measured. */
   readonly warmUpMs: number;
-  /** Frameworks state what their waiting tasks need. */
-  readonly demand?: boolean | undefined;
   /** The following values override the profile: tasks per job, run time and resources of a task. */
   readonly jobTasks?: number | undefined;
   readonly taskLengthMs?: number | undefined;
@@ -100,7 +98,7 @@ function totalOf(agents: readonly AgentGroup[]): Amounts {
   return total;
 }
 
-function membersOf({ mix, roles, demand }: MixParameters): Member[] {
+function membersOf({ mix, roles }: MixParameters): Member[] {
   const members: Member[] = [];
   for (const { profile: name, frameworks } of parseMix(mix)) {
     const profile = PROFILES[name]!;
@@ -108,8 +106,7 @@ function membersOf({ mix, roles, demand }: MixParameters): Member[] {
     for (let i = 1; i <= frameworks; i++) {
       const own = `${name}-${before + i}`;
       const role = roles === 0 ? own : `role-${(members.length % roles) + 1}`;
-      const { isProbe = false } = profile;
-      const behavior = demand === true ? { ...profile.behavior, statesDemand: true } : profile.behavior;
+      const { behavior, isProbe = false } = profile;
       members.push({ plan: { name: own, role, behavior, isProbe }, profile });
     }
   }

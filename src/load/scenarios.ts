@@ -1,5 +1,6 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
 import { MeteError } from '../base/errors.js';
+import { type JobTraits, withJobTraits } from '../workload/job-traits.js';
 import { PRESETS } from '../workload/presets.js';
 import type { TraceFormatName } from '../workload/trace-formats.js';
 import type { DecimalSign } from '../workload/trace-number.js';
@@ -16,7 +17,11 @@ export interface Turnover {
   readonly frameworkTurnover: number;
 }
 
-export interface ScenarioParameters extends MixParameters, Turnover {
+export interface ScenarioParameters extends MixParameters, JobTraits, Turnover {
+  /** Frameworks state what their waiting tasks need. */
+  readonly demand?: boolean | undefined;
+  /** Frameworks state their demand, with the durations of tasks. */
+  readonly durations?: boolean | undefined;
   /** How long tasks are submitted, including the warm-up; shorter if `tasks` is reached. 0: until all have ended. */
   readonly durationMs: number;
   /** When the master is killed and restarted; 0: never. */
@@ -200,7 +205,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     sizes: {
       small: { preset: 'kueue' },
       large: { preset: 'kueue-large', agents: 200, agentResources: 'cpus:100;mem:100000' },
-      topology: { preset: 'kueue-topology', agents: 640, agentResources: 'cpus:96;mem:262144' },
+      topology: { preset: 'kueue-topology', agents: 640, agentResources: 'cpus:96;mem:262144', durations: true },
     },
     preset: 'kueue',
     parameters: { ...PLAYED, agents: 5, agentResources: 'cpus:120;mem:100000' },
@@ -249,14 +254,17 @@ function sized(name: string, scenario: Scenario, size: string): Scenario {
 /** The workload of a scenario, not of a trace. Throws MeteError INVALID_ARGUMENT for invalid parameters. */
 export function workloadOf({ scenario, parameters, seed }: Setup): Workload {
   const { preset } = findScenario(scenario, parameters.size);
-  if (preset === undefined) return mixedWorkload(scenario, parameters, seed);
-  return played(PRESETS[preset]!(), parameters);
+  if (preset !== undefined) return played(PRESETS[preset]!(), parameters);
+  return stating(withJobTraits(mixedWorkload(scenario, parameters, seed), parameters, seed), parameters);
 }
 
 /** A workload that does not come from the parameters, with their agents and behavior of frameworks. */
 export function played(workload: Workload, parameters: ScenarioParameters): Workload {
-  const own = { ...workload, agents: agentGroupsOf(parameters) };
-  return parameters.demand === true ? withBehavior(own, { statesDemand: true }) : own;
+  return stating({ ...workload, agents: agentGroupsOf(parameters) }, parameters);
+}
+
+function stating(workload: Workload, { demand = false, durations = false }: ScenarioParameters): Workload {
+  return demand || durations ? withBehavior(workload, { statesDemand: true, statesDurations: durations }) : workload;
 }
 
 /** Number of tasks in a workload that ends with its last task; undefined for other scenarios. */
