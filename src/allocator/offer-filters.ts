@@ -40,7 +40,7 @@ export class OfferFilters {
   private readonly refusals = new RefusalColumns();
   private readonly refusalIds = new Ids();
   private readonly clients: (FilteringClient | undefined)[] = [];
-  /** Filters beyond the first of one client on one refusal. */
+  /** Number of extra filters that a client has for the same refusal; key: `refusal * CLIENTS + client.index`. */
   private readonly repeated = new Map<number, number>();
   private readonly bits = new BitRows();
 

@@ -37,8 +37,8 @@ const FIRST_PAUSE_MS = 50;
  */
 const PART_OF_BACKOFF = 1 / 4;
 /**
- * Minimum interval between two frames. With thousands of short tasks per second it creates batches here, and so in the
- * agent, the master and the framework. After a longer idle time a call is sent at once.
+ * Minimum interval between two frames. With thousands of short tasks per second, calls then share frames, so agent,
+ * master and framework handle them in batches, too. After a longer idle time a call is sent at once.
  */
 const GATHER_MS = 1;
 

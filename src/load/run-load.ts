@@ -238,10 +238,7 @@ function createRestart(watch: Watch, options: LoadOptions, registered: ExpectedC
   };
 }
 
-/**
- * The target rate of the step that ends then; unlike the measured rate it is not random. Null: the workload derives the
- * rate.
- */
+/** The target rate of the step that ends at `endMs`; unlike the measured rate it is not random. Null: none is set. */
 function targetRate({ rate, growth, stepMs }: ScenarioParameters, endMs: number): number | null {
   return rate === 0 ? null : rate * growth ** (endMs / stepMs - 1);
 }

@@ -1,7 +1,7 @@
 /**
  * URLs that contain the certificate of their server, in the fragment, which is never sent. Jobs serve code and inputs
- * to agents with a certificate made for the job: its tasks get it over the connection to the master. So the machine of
- * a client needs no certificate of the cluster.
+ * to agents with a certificate made for the job. Tasks receive the certificate in these URLs, through the master. So
+ * the machine of a client needs no certificate of the cluster.
  */
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';

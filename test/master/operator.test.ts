@@ -317,8 +317,8 @@ test('/roles shows weights, quotas and allocations', () => {
   const { world, frameworkId } = cluster();
   world.operator({ type: 'UPDATE_WEIGHTS', weights: [{ role: 'q', weight: 2.5 }] });
   world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'a', guarantees: { cpus: 1 }, limits: { cpus: 4 } }] });
-  const { roles } = JSON.parse([...printRoles(world.state)].join('')) as { roles: { name: string }[] };
-  assert.deepEqual(roles.map((role) => role.name), ['a', 'q', 'r']);
+  const { roles } = JSON.parse([...printRoles(world.state)].join('')) as { roles: Record<string, unknown>[] };
+  assert.deepEqual(roles.map((role) => role['name']), ['a', 'q', 'r']);
   const allocated = { cpus: 1.5, mem: 100 };
   const offered = { cpus: 2.5, mem: 900 };
   assert.deepEqual(roles[0], {
@@ -331,8 +331,8 @@ test('/roles shows weights, quotas and allocations', () => {
     reserved: {},
     frameworks: [frameworkId],
   });
-  assert.deepEqual((roles[2] as unknown as { reserved: object }).reserved, { cpus: 1 });
-  assert.equal((roles[1] as unknown as { weight: number }).weight, 2.5);
+  assert.deepEqual(roles[2]?.['reserved'], { cpus: 1 });
+  assert.equal(roles[1]?.['weight'], 2.5);
 });
 
 const metricsOf = (state: MasterState, atMs: number): Record<string, number> =>

@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeImportedSettings, importSettings } from '../../src/cli/sim/imported-settings.js';
 import { createEngineFactory } from '../../src/engine/create-engine.js';
-import { resourcesToMessages } from '../../src/resources/message-form.js';
-import { parseResources } from '../../src/resources/parse-text.js';
+import type { OperatorFramework } from '../../src/protocol/messages/operator-shapes.js';
 import { type ClusterSnapshot, simulateSnapshot } from '../../src/sim/workloads/cluster-snapshot.js';
 import { createSimulation } from '../../src/sim/workloads/simulation.js';
 import {
@@ -15,28 +14,18 @@ import {
   quotaOf,
   replaceGuarantees,
 } from '../../src/sim/workloads/what-if.js';
-
-const resourcesOf = (text: string) => resourcesToMessages(parseResources(text));
+import { agentOf, frameworkOf, snapshotOf, taskOf } from './snapshot-parts.js';
 
 /** Two runs of one job with tasks of ten seconds; four are running and end one after the other. */
 function picture(name = 'mete-pi', taskPrefix = ''): ClusterSnapshot {
   const ids = ['M-0001', 'M-0002'];
-  const running = (timestamp: number) => ({ state: 'TASK_RUNNING', timestamp });
-  const agentInfo = { id: 'M-S0', hostname: 'a', port: 5051, resources: resourcesOf('cpus:4;mem:4096') };
-  const info = { name, user: 'me', roles: ['*'] };
-  const task = { name: 't', agentId: 'M-S0', resources: resourcesOf('cpus:1;mem:32') };
-  const ended = { ...task, state: 'TASK_FINISHED', statuses: [running(1), { state: 'TASK_FINISHED', timestamp: 11 }] };
+  const common = { agent: 'M-S0', resources: 'cpus:1;mem:32' };
   const tasks = [11, 13, 15, 17].map((since, i) => {
-    const own = { frameworkId: ids[i % 2], taskId: `${taskPrefix}${since}`, statuses: [running(since)] };
-    return { ...task, ...own, state: 'TASK_RUNNING' };
+    return taskOf({ ...common, framework: ids[i % 2]!, id: `${taskPrefix}${since}`, since });
   });
-  const state = {
-    getAgents: { agents: [{ agentInfo, active: true }] },
-    getFrameworks: { frameworks: ids.map((id) => ({ frameworkInfo: { ...info, id }, active: true })) },
-    getTasks: { tasks, completedTasks: ids.map((frameworkId) => ({ ...ended, frameworkId, taskId: '1' })) },
-    getExecutors: {},
-  };
-  return { state: state as unknown as ClusterSnapshot['state'], atMs: 20_000 };
+  const completedTasks = ids.map((framework) => taskOf({ ...common, framework, id: '1', since: 1, until: 11 }));
+  const frameworks = ids.map((id) => frameworkOf(id, name, '*'));
+  return snapshotOf([agentOf('M-S0', 'cpus:4;mem:4096')], frameworks, { tasks, completedTasks });
 }
 
 test('two frameworks of the same name both continue', () => {
@@ -68,13 +57,8 @@ test('frameworks may have slashes in their names, and tasks long ids', () => {
 });
 
 /** Agents without tasks, and whether the master offers them. */
-function idle(active: readonly boolean[], frameworks: unknown[] = []): ClusterSnapshot {
-  const agents = active.map((isActive, i) => {
-    const agentInfo = { id: `X-S${i}`, hostname: `h${i}`, port: 5051, resources: resourcesOf('cpus:4;mem:4096') };
-    return { agentInfo, active: isActive };
-  });
-  const state = { getAgents: { agents }, getFrameworks: { frameworks }, getTasks: {}, getExecutors: {} };
-  return { state: state as unknown as ClusterSnapshot['state'], atMs: 20_000 };
+function idle(active: readonly boolean[], frameworks: OperatorFramework[] = []): ClusterSnapshot {
+  return snapshotOf(active.map((isActive, i) => agentOf(`X-S${i}`, 'cpus:4;mem:4096', isActive)), frameworks);
 }
 
 test('agents that are not offered get no new tasks, and disconnected frameworks get no offers', () => {
@@ -94,14 +78,12 @@ test('agents that are not offered get no new tasks, and disconnected frameworks 
 });
 
 test('an idle framework is offered free resources, even if it is the only one', () => {
-  const web = { frameworkInfo: { id: 'X-0', name: 'web', user: 'me', roles: ['web'] }, active: true };
+  const web = frameworkOf('X-0', 'web', 'web');
   assert.equal(look(idle([true], [web]))[0]!.offered[0], 4);
 });
 
 test('frameworks that wait for nothing get no offers after the first ones', () => {
-  const active = Array.from({ length: 20 }, (_, i) => {
-    return { frameworkInfo: { id: `F${i}`, name: `f${i}`, user: 'me', roles: ['*'] }, active: true };
-  });
+  const active = Array.from({ length: 20 }, (_, i) => frameworkOf(`F${i}`, `f${i}`, '*'));
   const { agents, frameworks } = simulateSnapshot(idle(Array<boolean>(50).fill(true), active), 1);
   const simulation = createSimulation({
     workload: { name: 'idle', agents: [], frameworks: frameworks.map(({ plan }) => plan), batches: () => [] },
@@ -137,28 +119,16 @@ function starving(): ClusterSnapshot {
   const roles = ['graphics', 'science/simulation', 'science/training'];
   const idOf = (role: string): string => role.replace('/', '-');
   const numbers = Array.from({ length: 10 }, (_, i) => i);
-  const agents = numbers.map((i) => {
-    const resources = resourcesOf('cpus:1;gpus:1;mem:1024');
-    return { agentInfo: { id: `X-S${i}`, hostname: `h${i}`, port: 5051, resources }, active: true };
-  });
-  const running = (timestamp: number) => ({ state: 'TASK_RUNNING', timestamp });
-  const task = (role: string, taskId: string, kind: string) => {
-    const resources = resourcesOf(`${kind}:1;mem:32`);
-    return { name: 't', taskId, frameworkId: idOf(role), resources, state: 'TASK_RUNNING' };
-  };
+  const agents = numbers.map((i) => agentOf(`X-S${i}`, 'cpus:1;gpus:1;mem:1024'));
+  const of = (role: string, kind: string) => ({ framework: idOf(role), resources: `${kind}:1;mem:32` });
   const tasks = numbers.flatMap((i) => [
-    { ...task('graphics', `g${i}`, 'gpus'), agentId: `X-S${i}`, statuses: [running(10 + i)] },
-    { ...task('science/simulation', `s${i}`, 'cpus'), agentId: `X-S${i}`, statuses: [running(1)] },
+    taskOf({ ...of('graphics', 'gpus'), id: `g${i}`, agent: `X-S${i}`, since: 10 + i }),
+    taskOf({ ...of('science/simulation', 'cpus'), id: `s${i}`, agent: `X-S${i}`, since: 1 }),
   ]);
   const completedTasks = ['graphics', 'science/training'].map((role) => {
-    const statuses = [running(1), { state: 'TASK_FINISHED', timestamp: 11 }];
-    return { ...task(role, 'old', 'gpus'), agentId: 'X-S0', state: 'TASK_FINISHED', statuses };
+    return taskOf({ ...of(role, 'gpus'), id: 'old', agent: 'X-S0', since: 1, until: 11 });
   });
-  const frameworks = roles.map((role) => {
-    return { frameworkInfo: { id: idOf(role), name: idOf(role), user: 'me', roles: [role] }, active: true };
-  });
-  const state = { getAgents: { agents }, getFrameworks: { frameworks }, getTasks: { tasks, completedTasks } };
-  return { state: { ...state, getExecutors: {} } as unknown as ClusterSnapshot['state'], atMs: 20_000 };
+  return snapshotOf(agents, roles.map((role) => frameworkOf(idOf(role), idOf(role), role)), { tasks, completedTasks });
 }
 
 test('roles are sorted as set in the master, unless another policy is given', () => {

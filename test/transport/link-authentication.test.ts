@@ -116,12 +116,16 @@ test('[B90] a server with only the hash of a secret authenticates its principal,
 test('[B90] a client of an older release learns why a server with hashes rejects it', () => {
   const guard = createLinkAuthenticator({ credentials: new Map([['ops', quickHash('a secret')]]), timeoutMs: 5000 });
   const sent: Message[] = [];
-  const link = {
+  const link: Link = {
     remote: '127.0.0.1:1',
     protocolVersion: 2,
-    send: (bytes: Uint8Array) => void sent.push(...decodeFrame(bytes)),
+    bufferedBytes: 0,
+    send(bytes) {
+      sent.push(...decodeFrame(bytes));
+      return 'sent';
+    },
     close: () => undefined,
-  } as unknown as Link;
+  };
   const begin = encodeFrame([{ type: 'AUTHENTICATE', principal: 'ops', nonce: new Uint8Array(32) }]);
   guard(inbox().handlers, () => assert.fail('authenticated')).frame(link, begin);
   const message = 'the server has only hashes of secrets, which needs a newer release of mete';

@@ -99,6 +99,12 @@ export type OperatorCall =
       readonly unavailability: UnavailabilityMessage | null;
     };
 
+/** The calls that clients can make over HTTP; the master makes the others itself. */
+export type ExternalCall = Exclude<
+  OperatorCall,
+  { readonly type: 'UPDATE_FRAMEWORK' | 'UPDATE_UNAVAILABILITY' | 'UPDATE_WHITELIST' | 'WATCH' }
+>;
+
 export type MasterEvent =
   | DriverEvent<SchedulerCall | AgentCall>
   /** The connection is authenticated; principal null: authentication is not required. Precedes all messages. */

@@ -256,7 +256,7 @@ export interface MasterState {
   readonly goneAgents: Map<AgentId, number>;
   /** Agents deactivated by operators, including draining agents. None of them is gone. */
   readonly deactivatedAgents: Set<AgentId>;
-  /** All of them are in `deactivatedAgents`. */
+  /** Drains by agent, also ended ones. Each of these agents is in `deactivatedAgents`. */
   readonly draining: Map<AgentId, Draining>;
   /** Draining agents that may have no tasks left, checked at the end of the event. Empty between events. */
   readonly drainCandidates: Set<Agent>;

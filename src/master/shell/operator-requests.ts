@@ -7,7 +7,7 @@ import type { Exchange } from '../../base/exchange.js';
 import { respondText } from '../../http/responses.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { type Permission, requiredPermissions } from '../core/authorization.js';
-import type { OperatorCall } from '../core/events.js';
+import type { ExternalCall, OperatorCall } from '../core/events.js';
 import { refusalOf } from '../core/operators/operator-calls.js';
 import { operationOf, type ResourceCall } from '../core/operators/resources.js';
 import type { MasterState } from '../core/state.js';
@@ -16,7 +16,7 @@ import type { MasterDriver } from './drive-master.js';
 
 export interface OperatorRequests {
   /** Executes a call and sends the response. */
-  execute(exchange: Exchange, principal: string | null, call: OperatorCall): void;
+  execute(exchange: Exchange, principal: string | null, call: ExternalCall): void;
 }
 
 type PermissionsOf<T> = (call: Extract<OperatorCall, { type: T }>, state: MasterState) => Permission[];
@@ -30,7 +30,8 @@ const overFramework = (call: { readonly frameworkId: FrameworkId }, state: Maste
   { action: 'TEARDOWN_FRAMEWORK', object: state.frameworks.get(call.frameworkId)?.info.principal ?? '' },
 ];
 
-const PERMISSIONS: { readonly [T in OperatorCall['type']]?: PermissionsOf<T> } = {
+/** A new call does not compile without its permissions. */
+const PERMISSIONS: { readonly [T in ExternalCall['type']]: PermissionsOf<T> } = {
   TEARDOWN: overFramework,
   KILL_TASK: overFramework,
   UPDATE_WEIGHTS: ({ weights }) => weights.map(({ role }) => ({ action: 'UPDATE_WEIGHT', object: role.trim() })),
@@ -68,8 +69,8 @@ export function createOperatorRequests(state: MasterState, driver: MasterDriver,
     execute(given, principal, call) {
       const { type: action, ...request } = call;
       const exchange = access.audit.watch(given, { action, details: { request: auditable(request) } });
-      const permissionsOf = PERMISSIONS[call.type] as PermissionsOf<OperatorCall['type']> | undefined;
-      const permissions = permissionsOf?.(call, state) ?? [];
+      const permissionsOf = PERMISSIONS[call.type] as PermissionsOf<OperatorCall['type']>;
+      const permissions = permissionsOf(call, state);
       // Every permission is checked, even after a failure.
       const approvals = permissions.map((needed) => access.approves(principal, needed.action, needed.object));
       const isAllowed = approvals.every(Boolean);

@@ -17,7 +17,7 @@ import {
 import type { KillPolicy } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { fromV1Json } from '../../protocol/v1/json.js';
-import type { OperatorCall } from '../core/events.js';
+import type { ExternalCall } from '../core/events.js';
 import { validateResourceList } from '../core/validation/index.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../http/access.js';
 import type { OperatorRequests } from './operator-requests.js';
@@ -35,7 +35,7 @@ export interface WriteOptions {
 class InvalidRequest extends Error {}
 
 type Caller = { readonly principal?: string };
-type Write = (body: string, caller: Caller, exchange: Exchange, parameters: PathParameters) => OperatorCall;
+type Write = (body: string, caller: Caller, exchange: Exchange, parameters: PathParameters) => ExternalCall;
 
 function reasonOf(error: unknown): string {
   if (error instanceof MeteError) return error.reason.replace(/^Failed to parse body into JSON: /, '');
@@ -228,7 +228,7 @@ export function writeRoutes({ access, leadershipStatus, operatorRequests }: Writ
       const principal = authenticatePrincipal(access, exchange, 'readwrite');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
       const body = utf8Body(await readBody(exchange, MAX_BODY_BYTES)).toString();
-      let call: OperatorCall;
+      let call: ExternalCall;
       try {
         call = write(body, principal === null ? {} : { principal }, exchange, parameters);
       } catch (error) {

@@ -1,7 +1,7 @@
 /** Converts the writes of the operator API to operator calls of the core. */
 import type { OperatorRequest } from '../../../protocol/v1/operator-json.js';
 import type { Resource } from '../../../protocol/messages/common.js';
-import type { OperatorCall } from '../../core/events.js';
+import type { ExternalCall } from '../../core/events.js';
 import { validateResourceList } from '../../core/validation/index.js';
 
 type Body<T extends OperatorRequest['type']> = Extract<OperatorRequest, { readonly type: T; readonly body: unknown }>;
@@ -10,11 +10,11 @@ type Body<T extends OperatorRequest['type']> = Extract<OperatorRequest, { readon
 type Write<T extends OperatorRequest['type']> = (
   body: Body<T>['body'],
   by: { readonly principal?: string },
-) => OperatorCall | string;
+) => ExternalCall | string;
 
 const ONLY_AGENTS = "Expecting 'agent_id' to be present; only agent default resources are supported right now";
 
-function resourcesOr(resources: readonly Resource[] | undefined, make: (list: readonly Resource[]) => OperatorCall) {
+function resourcesOr(resources: readonly Resource[] | undefined, make: (list: readonly Resource[]) => ExternalCall) {
   return validateResourceList(resources) ?? make(resources ?? []);
 }
 
@@ -59,7 +59,7 @@ const WRITES: Writes = {
 };
 
 /** The call for the core; a text if the request is invalid; null if it is not a write. */
-export function writeOf(request: OperatorRequest, principal: string | null): OperatorCall | string | null {
+export function writeOf(request: OperatorRequest, principal: string | null): ExternalCall | string | null {
   const write = WRITES[request.type] as Write<'TEARDOWN'> | undefined;
   if (write === undefined || !('body' in request)) return null;
   const { body } = request as Body<'TEARDOWN'>;
