@@ -1,50 +1,35 @@
 /** `mete apply FILE`: shows what changes, asks, and changes the jobs of the file. */
-import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { MeteError } from '../../../base/errors.js';
-import { decodeText } from '../../../base/text-decoder.js';
 import { changedFields } from '../../../framework/core/controller/changed-fields.js';
-import { checkJob } from '../../../framework/core/controller/check-job.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import type { CommandContext } from '../../context.js';
 import type { MasterClient } from '../../master-client.js';
+import { printableCell } from '../../table.js';
+import type { Remark } from '../files/foreign-fields.js';
+import { readJobFile } from '../files/job-file.js';
 import { changeLines } from './describe.js';
 import { findJob, type JobSummary, type JobView } from './requests.js';
 
 export interface ApplyFlags extends ClientFlags, ChangeFlags {
   readonly yes?: boolean;
+  readonly ignoreUnsupported?: boolean;
+  /** Prints the jobs in mete's format instead of applying them. */
+  readonly convert?: boolean;
 }
 
-const STANDARD_INPUT = '-';
-
-function invalidFile(path: string, reason: string, hint: string, cause?: unknown): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field: 'file', value: path, reason, hint, cause });
-}
-
-/** The jobs in a file: one, or a list. Throws MeteError INVALID_ARGUMENT. */
-export function readJobFile(path: string): JobSpec[] {
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(path === STANDARD_INPUT ? 0 : path);
-  } catch (cause) {
-    throw invalidFile(path, (cause as Error).message, 'give the path of a job file', cause);
+/** Names the fields of Marathon and Chronos that are not carried over. Throws MeteError INVALID_ARGUMENT. */
+function reportRemarks(path: string, remarks: readonly Remark[], flags: ApplyFlags, { err }: CommandContext): void {
+  for (const { kind, field, reason } of remarks) {
+    err(printableCell(`mete: ${field} is ${kind === 'ignored' ? 'ignored' : 'not supported'}: ${reason}`));
   }
-  let value: unknown;
-  try {
-    value = JSON.parse(decodeText(bytes, { field: 'file', value: path }));
-  } catch (cause) {
-    if (cause instanceof MeteError) throw cause;
-    throw invalidFile(path, `it is not JSON: ${(cause as Error).message}`, 'docs/services.md has an example', cause);
-  }
-  const jobs = (Array.isArray(value) ? value : [value]).map(checkJob);
-  const names = new Set<string>();
-  for (const { name } of jobs) {
-    if (names.has(name)) throw invalidFile(path, `it has two jobs called ${name}`, 'use different names');
-    names.add(name);
-  }
-  return jobs;
+  const { length } = remarks.filter(({ kind }) => kind === 'unsupported');
+  if (length === 0 || flags.ignoreUnsupported === true || flags.convert === true) return;
+  const reason = `${length === 1 ? '1 field is' : `${length} fields are`} not supported`;
+  const hint = 'change the file (docs/marathon.md), or add --ignore-unsupported';
+  throw new MeteError('INVALID_ARGUMENT', { field: 'file', value: path, reason, hint });
 }
 
 interface Plan {
@@ -78,7 +63,13 @@ async function confirm(context: CommandContext): Promise<boolean> {
 
 /** Returns whether the file is applied; false if the user has declined. */
 export async function applyFile(path: string, flags: ApplyFlags, context: CommandContext): Promise<boolean> {
-  const jobs = readJobFile(path);
+  const { jobs, remarks } = readJobFile(path);
+  reportRemarks(path, remarks, flags, context);
+  if (flags.convert === true) {
+    context.out(JSON.stringify(jobs.length === 1 ? jobs[0] : jobs, null, 2));
+    return true;
+  }
+  if (jobs.length === 0) context.err('mete: the file has no jobs');
   const request = clientOf(flags, context);
   const plans: Plan[] = [];
   let isApplied = true;
