@@ -14,7 +14,7 @@ import { ROOT } from './process.mjs';
 /** `mete run` is among them if it runs a command, not a job. */
 export const CLIENT_COMMANDS = [
   ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill'],
-  ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback'],
+  ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services'],
   ...['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
   ...['quota', 'weight', 'maintenance', 'reserve', 'volume', 'context', 'completion', '__complete'],
 ];

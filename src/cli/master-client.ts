@@ -3,7 +3,7 @@ import { MeteError } from '../base/errors.js';
 import { MASTERS } from '../config/cluster-types.js';
 import { basicAuthorization, type PrincipalSecret } from '../config/credentials.js';
 import { findMaster } from '../ha/master-watch.js';
-import type { MasterLocator } from '../base/ensemble-url.js';
+import { type MasterLocator, printServer } from '../base/ensemble-url.js';
 import { fetchWith } from '../tls/fetch.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
@@ -54,9 +54,25 @@ export function masterClient(
         if (!(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
       }
     }
+    if (place.type === 'addresses' && body === undefined) {
+      return firstResponse(place.addresses.map(printServer), (address) => request(address, path, { ...call, read }));
+    }
     found = await findMaster(place, tls, cancel);
     return request(found, path, { ...call, read }, body);
   };
+}
+
+/** Tries the masters in order. Only for requests that change nothing. */
+async function firstResponse(
+  [address = '', ...others]: readonly string[],
+  send: (address: string) => Promise<unknown>,
+): Promise<unknown> {
+  try {
+    return await send(address);
+  } catch (error) {
+    if (others.length === 0 || !(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
+    return firstResponse(others, send);
+  }
 }
 
 /** A client of the master at `host:port` with its own timeout; `cancel` as above. */
@@ -149,7 +165,7 @@ async function request(
   address: string,
   path: string,
   options: RequestOptions,
-  body: unknown,
+  body?: unknown,
 ): Promise<unknown> {
   const { credential, flagName, timeoutMs, tls, isRedirected = false, read, cancel } = options;
   const unavailable = (reason: string, cause?: unknown): MeteError =>

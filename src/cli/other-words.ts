@@ -9,7 +9,7 @@ const RUNS_INSIDE = 'mete exec TASK runs a command in the container of a task';
 const COMMANDS: ReadonlyMap<string, string> = new Map(
   ([
     [['ps', 'ls', 'list', 'squeue', 'queue', 'qstat', 'sacct', 'pods', 'containers', 'task'], LISTS_TASKS],
-    [['apps', 'services', 'deployments', 'cronjobs'], 'mete jobs lists services and other jobs'],
+    [['apps', 'deployments', 'cronjobs'], 'mete jobs lists services and other jobs'],
     [['framework', 'schedulers'], 'mete frameworks lists frameworks'],
     [['nodes', 'node', 'hosts', 'machines', 'workers', 'slaves', 'sinfo'], LISTS_AGENTS],
     [['top', 'htop', 'stats'], 'mete agents --watch shows the use of agents'],

@@ -88,6 +88,12 @@ export interface ServiceView {
   readonly instances: readonly ServiceInstance[];
 }
 
+/** A service in `GET /services`. */
+export interface ListedService extends ServiceView {
+  /** Names of its ports. */
+  readonly ports: readonly string[];
+}
+
 /** A task on an agent that is drained, or may be. */
 export interface DrainedTask {
   readonly task_id: string;

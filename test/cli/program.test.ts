@@ -137,7 +137,7 @@ test('options before a command are those of mete, and words after it belong to i
 test('words of other systems are no commands of mete, and lead to one', () => {
   const commands = new Set(GROUPS.flatMap(({ commands: names }) => names));
   for (const name of commands) assert.equal(hintForCommand(name), null, name);
-  for (const word of ['ps', 'nodes', 'services', 'cancel', 'squeue', 'top', 'get', 'drain']) {
+  for (const word of ['ps', 'nodes', 'apps', 'cancel', 'squeue', 'top', 'get', 'drain']) {
     const named = /^mete ([a-z]+)/.exec(hintForCommand(word) ?? '')?.[1];
     assert.ok(named !== undefined && commands.has(named), word);
   }

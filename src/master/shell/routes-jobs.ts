@@ -8,11 +8,13 @@ import type { Exchange } from '../../base/exchange.js';
 import { checkJob } from '../../framework/core/controller/check-job.js';
 import { JOBS_FRAMEWORK } from '../../framework/core/controller/create.js';
 import type { JobCall } from '../../framework/core/controller/events.js';
+import { isService } from '../../framework/core/controller/state.js';
 import { summarizeJob, viewJob } from '../../framework/core/controller/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../http/access.js';
 import { readJson } from '../../http/body.js';
 import { respondJson, respondText } from '../../http/responses.js';
 import type { Route } from '../../http/router.js';
+import type { ListedService } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { registrationRefusal } from '../core/authorization.js';
 import type { MasterState } from '../core/state.js';
@@ -20,6 +22,7 @@ import { validateAdmission } from '../core/validation/index.js';
 import type { FoundJob, JobService } from './job-service.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 import { instancesOf } from './service-instances.js';
+import { createServiceStreams } from './service-streams.js';
 
 const MAX_BODY_BYTES = 2 ** 20;
 
@@ -107,10 +110,11 @@ function limitIn({ request }: Exchange): number {
   return Number.isSafeInteger(limit) && limit >= 0 ? limit : LISTED_INSTANCES;
 }
 
-export function jobRoutes(options: JobRouteOptions): Route[] {
-  const { access, leadershipStatus, state } = options;
-  type Handler = (exchange: Exchange, principal: Principal, jobs: JobService, name: string) => void | Promise<void>;
-  const route = (method: 'GET' | 'POST', path: string, handle: Handler): Route => ({
+type Handler = (exchange: Exchange, principal: Principal, jobs: JobService, name: string) => void | Promise<void>;
+
+function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string, handle: Handler): Route {
+  const { access, leadershipStatus } = options;
+  return {
     method,
     path,
     async handle(exchange, { name = '' }) {
@@ -119,7 +123,40 @@ export function jobRoutes(options: JobRouteOptions): Route[] {
       if (options.jobs === null) return respondText(exchange, 404, NO_JOBS);
       await handle(exchange, principal, options.jobs, name);
     },
-  });
+  };
+}
+
+function hasAddresses({ job: { stored: { spec } } }: FoundJob): boolean {
+  return isService(spec) && (spec.ports ?? []).length > 0;
+}
+
+/** `GET /services` and `/services/NAME`; with `?watch` as streams. */
+function serviceRoutes(options: JobRouteOptions): Route[] {
+  const { access, state } = options;
+  const streams = createServiceStreams((found) =>
+    JSON.stringify({ ...instancesOf(state, found), ports: found.job.stored.spec.ports ?? [] } satisfies ListedService));
+  return [
+    routeOf(options, 'GET', '/services', (exchange, principal, jobs) => {
+      streams.respond(exchange, (toJson) => {
+        const visible = jobs.list().filter((found) => hasAddresses(found) && mayView(access, principal, found));
+        visible.sort((a, b) => a.job.stored.createdMs - b.job.stored.createdMs);
+        return ['{"services":[', ...visible.flatMap((found, i) => [i === 0 ? '' : ',', toJson(found)]), ']}'];
+      });
+    }),
+    routeOf(options, 'GET', '/services/:name', (exchange, principal, jobs, name) => {
+      const isAnswered = streams.respond(exchange, (toJson) => {
+        const found = jobs.find(name);
+        return found === undefined || !mayView(access, principal, found) ? null : [toJson(found)];
+      });
+      if (!isAnswered) throw notFound(name);
+    }),
+  ];
+}
+
+export function jobRoutes(options: JobRouteOptions): Route[] {
+  const { access, state } = options;
+  const route = (method: 'GET' | 'POST', path: string, handle: Handler): Route =>
+    routeOf(options, method, path, handle);
   const find = (jobs: JobService, principal: Principal, name: string): FoundJob => {
     const found = jobs.find(name);
     if (found === undefined || !mayView(access, principal, found)) throw notFound(name);
@@ -156,9 +193,7 @@ export function jobRoutes(options: JobRouteOptions): Route[] {
       const isOwn = mayChange(access, principal, found);
       respondJson(exchange, isOwn ? view : { ...view, spec: { ...view.spec, env: {} }, previous: null });
     }),
-    route('GET', '/services/:name', (exchange, principal, jobs, name) => {
-      respondJson(exchange, instancesOf(state, find(jobs, principal, name)));
-    }),
+    ...serviceRoutes(options),
     route('POST', '/jobs', async (exchange, principal, jobs) => {
       const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
       call(exchange, principal, ownerOf(jobs, principal, spec.name), jobs, { type: 'CREATE', spec });

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import type { Realm } from '../../../src/http/access.js';
 import type { MasterOptions } from '../../../src/master/shell/start-master.js';
@@ -85,4 +87,24 @@ test('jobs run in a framework of their principal, whose permissions apply', asyn
   assert.equal((await ask('/jobs/web/stop', {}, 'bob')).status, 403);
   assert.equal((await ask('/jobs/web', { ...SPEC, count: 9 }, 'bob')).status, 403);
   assert.equal((await ask('/jobs/web/stop', {}, 'ann')).status, 200);
+});
+
+test('the services that have ports are listed, also as a stream of changes', async (t) => {
+  const { port, ask } = await serving(t);
+  await ask('/jobs', SPEC);
+  const response = await fetch(`http://127.0.0.1:${port}/services?watch`);
+  assert.equal(response.headers.get('content-type'), 'application/x-ndjson');
+  const input = Readable.fromWeb(response.body!);
+  const lines = createInterface({ input })[Symbol.asyncIterator]();
+  const next = async (): Promise<unknown> => {
+    const line = (await lines.next()).value as string;
+    return line === '' ? next() : JSON.parse(line);
+  };
+  assert.deepEqual(await next(), { services: [] });
+  await ask('/jobs', { ...SPEC, name: 'api', ports: ['http'] });
+  const api = { name: 'api', ports: ['http'], instances: [] };
+  assert.deepEqual(await next(), { services: [api] });
+  input.destroy();
+  assert.deepEqual(JSON.parse((await ask('/services/api')).text), api);
+  assert.equal((await ask('/services/db?watch')).status, 404);
 });

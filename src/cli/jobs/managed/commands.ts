@@ -1,6 +1,6 @@
 /** The commands for jobs that the master looks after: services, and commands that run many times (docs/services.md). */
 import type { Command } from 'commander';
-import { duration, integer } from '../../../config/value-types.js';
+import { duration, integer, oneOf } from '../../../config/value-types.js';
 import { JSON_CHANGES } from '../../changes.js';
 import { withClientFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
@@ -8,6 +8,8 @@ import { withOutput } from '../../output-format.js';
 import { flagReader } from '../../settings-flags.js';
 import type { ApplyFlags } from './apply.js';
 import type { JobFlags, WaitFlags } from './change.js';
+import { BALANCERS } from './balancer-formats.js';
+import type { ServicesFlags } from './services.js';
 import type { ShowFlags } from './show.js';
 
 const VERBS = [
@@ -27,9 +29,11 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
   withClientFlags(program.command('apply'))
     .summary('add or change the jobs in a file')
     .description('add or change the jobs in a JSON file (docs/services.md): show what changes, ask, and apply it')
-    .argument('<file>', '- for standard input')
+    .argument('<file>', "mete's format, or that of Marathon or Chronos (docs/marathon.md); - for standard input")
     .option('-y, --yes', 'do not ask')
     .option('--dry-run', 'print what would change')
+    .option('--ignore-unsupported', 'leave out the fields of Marathon and Chronos that jobs do not have')
+    .option('--convert', "only print the jobs in mete's format")
     .option(...JSON_CHANGES)
     .action(async (file: string, flags: ApplyFlags) => {
       done((await (await import('./apply.js')).applyFile(file, flags, context)) ? 0 : 1);
@@ -65,5 +69,21 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
     .option('--timeout <duration>', 'default: none', flagReader(duration({ min: 1 }), '--timeout', context))
     .action(async (names: string[], flags: WaitFlags) => {
       done(await (await import('./change.js')).waitForJobs(names, flags, context));
+    });
+  addServicesCommand(program, context, done);
+}
+
+function addServicesCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
+  const format = flagReader(oneOf(BALANCERS), '--format', context);
+  withOutput(withClientFlags(program.command('services')), context)
+    .summary('list the addresses of services, or configure a load balancer')
+    .description('list the healthy instances of services, or configure a load balancer (docs/load-balancers.md)')
+    .argument('[name]', 'default: all services that have ports')
+    .option(`--format <${BALANCERS.join('|')}>`, 'print configuration for this load balancer', format)
+    .option('--out <file>', 'replace this file atomically; with nginx and --exec: /etc/nginx/conf.d/mete.conf')
+    .option('-w, --watch', 'print or write it again after every change, until Ctrl-C')
+    .option('--exec <command>', 'run this shell command after the file is written, such as nginx -s reload')
+    .action(async (name: string | undefined, flags: ServicesFlags) => {
+      done(await (await import('./services.js')).showServices(name, flags, context));
     });
 }
