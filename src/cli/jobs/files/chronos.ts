@@ -1,4 +1,4 @@
-/** Converts Chronos' jobs (docs/marathon.md). Facts: `JobDeserializer.scala` and `MesosTaskBuilder.scala` of Chronos. */
+/** Converts jobs of Chronos (docs/marathon.md). Facts: its `JobDeserializer.scala` and `MesosTaskBuilder.scala`. */
 import type { JobFile } from '../../../protocol/messages/job.js';
 import {
   constraintsIn, fetchedFile, type Fields, isObject, jobNameOf, type Rules, unlessEmpty, withoutUndefined,
