@@ -204,7 +204,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     about: "Kueue's performance tests: 15,000 tasks in 30 queues; --size large: 50,000 in 1,000; topology: gangs",
     sizes: {
       small: { preset: 'kueue' },
-      large: { preset: 'kueue-large', agents: 200, agentResources: 'cpus:100;mem:100000' },
+      large: { preset: 'kueue-large', agents: 10, agentResources: 'cpus:2000;mem:100000' },
       topology: { preset: 'kueue-topology', agents: 640, agentResources: 'cpus:96;mem:262144', durations: true },
     },
     preset: 'kueue',

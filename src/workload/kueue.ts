@@ -1,7 +1,7 @@
 /**
  * The workloads of Kueue's performance tests, from their parameters (test/performance/scheduler/configs of
  * github.com/kubernetes-sigs/kueue, Apache-2.0). A queue is a role below that of its cohort. The queues of a cohort
- * share their quotas of 20 cpus each.
+ * share their quotas of 20 cpus each. Two of the tests have no machines: there, an agent has the quota of a cohort.
  */
 import { inRacks } from './agent-groups.js';
 import {
@@ -65,7 +65,7 @@ const LARGE: KueueTest = {
     { jobs: 11, intervalMs: 300, cpus: 5, lengthMs: 350, priority: 100 },
     { jobs: 4, intervalMs: 700, cpus: 20, lengthMs: 700, priority: 200 },
   ],
-  agents: [{ count: 200, resources: 'cpus:100;mem:100000' }],
+  agents: [{ count: 10, resources: 'cpus:2000;mem:100000' }],
   behavior: BEHAVIOR,
 };
 

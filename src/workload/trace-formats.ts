@@ -5,9 +5,10 @@
  * cluster-trace-v2018/schema.md), github.com/SWIMProjectUCB/SWIM (workloadSuite/README).
  */
 import { googleReader, V2_EVENTS, V3_EVENTS } from './google-events.js';
+import { PLAIN_NAMED_COLUMNS, plainLine } from './plain-format.js';
 import { SWF_COLUMNS, SWF_ROW, swfLine } from './swf.js';
 import type { TraceContext, TraceReader } from './trace-reader.js';
-import { cellError, type Column, isNumber, numberIn, textIn, type TraceLine } from './trace-line.js';
+import { type Column, isNumber, numberIn, textIn, type TraceLine } from './trace-line.js';
 
 export interface TraceFormat {
   readonly about: string;
@@ -26,6 +27,10 @@ export interface TraceFormat {
   readonly hasExtraColumns?: true;
   /** Columns that may be missing in a header. */
   readonly optional?: readonly string[];
+  /** Further columns that a header may name. */
+  readonly namedColumns?: readonly Column[];
+  /** The tasks of its gangs may also start one by one, so frameworks need not state their demand. */
+  readonly hasLooseGangs?: true;
   readonly reader: (context: TraceContext) => TraceReader;
 }
 
@@ -70,21 +75,6 @@ function byLine(read: (line: TraceLine, context: TraceContext) => void): TraceFo
       else read(line, context);
     },
     end: () => undefined,
-  });
-}
-
-function plainLine(line: TraceLine, { addTasks }: TraceContext): void {
-  const startMs = numberIn(line, 'start') * SECONDS;
-  const finishMs = numberIn(line, 'finish') * SECONDS;
-  if (finishMs < startMs) throw cellError(line, 'finish', 'it is before start');
-  addTasks({
-    submitMs: numberIn(line, 'submit') * SECONDS,
-    lengthMs: finishMs - startMs,
-    user: textIn(line, 'user'),
-    job: textIn(line, 'task'),
-    count: 1,
-    cpus: numberIn(line, 'cpu'),
-    mem: numberIn(line, 'mem'),
   });
 }
 
@@ -274,6 +264,7 @@ export const TRACE_FORMATS = {
     columns: SWF_COLUMNS,
     hasHeader: 'never',
     hasExtraColumns: true,
+    hasLooseGangs: true,
     reader: byLine(swfLine),
   },
   // Last: it accepts all files that no other format matches by name.
@@ -291,6 +282,7 @@ export const TRACE_FORMATS = {
       ['mem', 'MB'],
     ],
     hasHeader: 'maybe',
+    namedColumns: PLAIN_NAMED_COLUMNS,
     reader: byLine(plainLine),
   },
 } as const satisfies Record<string, TraceFormat>;

@@ -123,12 +123,18 @@ export function hasColumnNames(
   return columns.every(([name]) => optional.includes(name) || names.includes(name));
 }
 
+/** The columns of a format that has a header. */
+interface HeaderColumns {
+  readonly columns: readonly Column[];
+  readonly optional?: readonly string[];
+  readonly namedColumns?: readonly Column[];
+}
+
 /** Parses a header line. Throws MeteError if a column that is not optional is missing. */
 export function readHeader(
   file: string,
   cells: readonly string[],
-  columns: readonly Column[],
-  optional: readonly string[],
+  { columns, optional = [], namedColumns = [] }: HeaderColumns,
   numbers: NumberStyle,
 ): TraceHeader {
   const names = cells.map(normalizeName);
@@ -142,7 +148,8 @@ export function readHeader(
       throw new MeteError('INVALID_ARGUMENT', { field: `${file}:1`, value: cells.join(','), reason, hint });
     }
   }
-  return { file, positions, columns, numbers };
+  for (const [name] of namedColumns) if (names.includes(name)) positions[name] = names.indexOf(name);
+  return { file, positions, columns: [...columns, ...namedColumns], numbers };
 }
 
 export function isNumber(cell: string): boolean {

@@ -9,6 +9,9 @@ export interface TraceTasks {
   readonly statedMs?: number;
   /** The tasks are one parallel job. */
   readonly isGang?: boolean;
+  /** The gang runs in one rack. */
+  readonly isInRack?: boolean;
+  readonly priority?: number;
   /** Null if the trace does not have it. */
   readonly user: string | null;
   readonly job: string;
@@ -16,6 +19,7 @@ export interface TraceTasks {
   readonly cpus: number;
   /** MB. */
   readonly mem: number;
+  readonly gpus?: number;
 }
 
 /** Rows of numbers, sorted by the first number; their count is not limited by memory. */

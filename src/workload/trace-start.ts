@@ -15,7 +15,7 @@ import {
 } from './trace-line.js';
 import type { DecimalSign, NumberStyle } from './trace-number.js';
 
-type Columns = Pick<TraceFormat, 'columns' | 'hasHeader' | 'hasExtraColumns' | 'optional' | 'separator'>;
+type Columns = Omit<TraceFormat, 'about' | 'files' | 'reader'>;
 
 export interface TraceStart {
   readonly head: TraceHeader;
@@ -85,10 +85,10 @@ function headerOf(
   cells: readonly string[],
   numbers: NumberStyle,
 ): { head: TraceHeader; isHeader: boolean } {
-  const { columns, hasHeader, optional = [] } = format;
+  const { columns, hasHeader } = format;
   const isHeader = hasHeader === 'always' || !cells.some(isNumber);
   // Files published without a header often get one in copies, with different names.
-  if (isHeader && hasHeader !== 'never') return { head: readHeader(file, cells, columns, optional, numbers), isHeader };
+  if (isHeader && hasHeader !== 'never') return { head: readHeader(file, cells, format, numbers), isHeader };
   if (!hasAllColumns(cells, columns)) checkWidth(file, cells, format);
   return { head: publishedHeader(file, columns, numbers), isHeader };
 }

@@ -14,6 +14,7 @@ import { tarOf } from '../archive/make-tar.js';
 import { SAVED_FORMS } from '../base/saved-forms.js';
 import { createSpool } from '../../src/sim/workloads/trace-spool.js';
 import { openTrace, type Trace, type TraceOptions } from '../../src/sim/workloads/trace-workload.js';
+import { inRacks } from '../../src/workload/agent-groups.js';
 import type { TraceFormatName } from '../../src/workload/trace-formats.js';
 
 const SAMPLES = fileURLToPath(new URL('../workload/samples/', import.meta.url));
@@ -63,6 +64,28 @@ const PUBLISHED: readonly [file: string, format: TraceFormatName, tasks: unknown
     [['without a submission', 1], ['that never ran', 1]],
   ],
 ];
+
+test('a header may name counts, gpus, gangs, priorities and time limits', () => inFolder(async (folder) => {
+  const file = join(folder, 'jobs.csv');
+  const agents = inRacks([{ count: 4, resources: 'cpus:4;mem:100;gpus:1' }], 2);
+  const read = (...rows: string[]): Promise<Trace> => {
+    const lines = rows.map((row) => `0,0,10,ada,job,1,10,${row}\n`);
+    writeFileSync(file, `submit,start,finish,user,task,cpu,mem,count,gpus,gang,priority,Time Limit\n${lines.join('')}`);
+    return open(file, { agents });
+  };
+  const trace = await read(',,,,', '3,1,Yes,-2,60', '8,,rack,+7,5', '8,,rack,+7,5', '9,,rack,,', '1,2,no,,');
+  const jobs = [...trace.workload.batches()].map(({ count, need, isGang, near, priority, statedMs }) => {
+    return [count, need.gpus, isGang, near, priority, statedMs].join();
+  });
+  assert.deepEqual(jobs, ['1,,,,,', '3,1,true,,-2,60000', '8,,true,rack,7,', '8,,true,rack,7,', '9,,,,,']);
+  assert.match(trace.summary, /^29 tasks, .* skipped: 1 larger than any agent; gangs that are too large.*: 1$/);
+  assert.equal(trace.workload.frameworks[0]!.behavior.statesDemand, true);
+  assert.equal((await read('2,,,1,')).workload.frameworks[0]!.behavior.statesDemand, undefined);
+  await assert.rejects(read('0,,,,'), /jobs\.csv:2, column 8 \(count\) "0": it is not a whole number from 1/);
+  await assert.rejects(read(',0.5,,,'), /\(gpus\) "0.5": it is not a whole number/);
+  await assert.rejects(read(',,zone,,'), /\(gang\) "zone": .* write yes, no or rack/);
+  await assert.rejects(read(',,,high,'), /\(priority\) "high": it is not an integer/);
+}));
 
 test('published formats are detected by file name, and read with their units', async () => {
   for (const [file, format, tasks, leftOut] of PUBLISHED) {

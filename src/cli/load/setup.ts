@@ -55,7 +55,6 @@ export async function openWorkload(setup: Setup): Promise<OpenWorkload> {
   }
   const files = source.files.map((file) => resolve(file));
   const trace = await openTrace({ ...source, files, agents: agentGroupsOf(parameters) });
-  const skipped = [...trace.leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
-  const note = `${trace.tasks} tasks, read as ${trace.format}${skipped.join('')}`;
-  return { workload: played(trace.workload, parameters), tasks: trace.tasks, note, close: () => trace.close() };
+  const { workload, tasks, summary: note } = trace;
+  return { workload: played(workload, parameters), tasks, note, close: () => trace.close() };
 }

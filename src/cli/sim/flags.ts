@@ -3,7 +3,7 @@ import { MeteError } from '../../base/errors.js';
 import { validateQuota } from '../../master/core/validation/index.js';
 import { isSelfOrAncestor } from '../../resources/role-name.js';
 import { POLICIES, type PolicyName } from '../../sim/workloads/policies.js';
-import { parseAgentGroups } from '../../workload/agent-groups.js';
+import { inRacks, parseAgentGroups } from '../../workload/agent-groups.js';
 import { amountsOf } from '../../workload/amounts.js';
 import { publishedMachines } from '../../workload/synthetic.js';
 import type { AgentGroup, FrameworkPlan, Workload } from '../../workload/workload.js';
@@ -18,6 +18,7 @@ export interface ResultFlags {
 
 export interface SimulationFlags extends ResultFlags {
   readonly agents?: readonly string[];
+  readonly racks?: number;
   readonly weight?: readonly string[];
   readonly quota?: readonly string[];
   readonly until?: number;
@@ -102,13 +103,18 @@ export function rolesOf(frameworks: readonly FrameworkPlan[]): string[] {
   return frameworks.flatMap(({ role, otherRoles = [] }) => [role, ...otherRoles]);
 }
 
-/** The workload with the agents, weights and quotas that the flags give. Throws MeteError. */
+/** The workload with the agents, racks, weights and quotas that the flags give. Throws MeteError. */
 export function adapted(workload: Workload, flags: SimulationFlags): Workload {
+  const agents = inRacks(flags.agents === undefined ? workload.agents : agentGroups(flags.agents), flags.racks);
+  return withShares({ ...workload, agents }, flags);
+}
+
+/** The workload with the weights and quotas that the flags give. Throws MeteError. */
+export function withShares(workload: Workload, flags: SimulationFlags): Workload {
   const weights = weightsOf(flags.weight);
   checkWeights(weights, rolesOf(workload.frameworks));
   return {
     ...workload,
-    ...(flags.agents === undefined ? {} : { agents: agentGroups(flags.agents) }),
     weights: { ...workload.weights, ...weights },
     quotas: { ...workload.quotas, ...quotasOf(flags.quota) },
   };

@@ -7,6 +7,8 @@ import { reportPage } from '../../report/page.js';
 import { valueText } from '../../report/units.js';
 import { type SimulateOptions, simulateWorkload } from '../../sim/workloads/simulate-workload.js';
 import { openTrace } from '../../sim/workloads/trace-workload.js';
+import { inRacks } from '../../workload/agent-groups.js';
+import { type JobTraits, withJobTraits } from '../../workload/job-traits.js';
 import { PRESETS } from '../../workload/presets.js';
 import { checkOutputs, writeOutput } from '../../storage/output-file.js';
 import { syntheticWorkload } from '../../workload/synthetic.js';
@@ -16,7 +18,7 @@ import { createSyncLiveDisplay } from '../live-display.js';
 import type { TraceFileFlags } from '../trace-flags.js';
 import { setupOf } from '../load/setup.js';
 import {
-  adapted, agentGroups, notesOnQuotas, policiesOf, type ResultFlags, rolesOf, type SimulationFlags,
+  adapted, agentGroups, notesOnQuotas, policiesOf, type ResultFlags, rolesOf, type SimulationFlags, withShares,
 } from './flags.js';
 import { measureForecasts } from './forecasts.js';
 import { notesOn } from './metrics.js';
@@ -26,7 +28,7 @@ import { printResults } from './output.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { formatTable } from '../table.js';
 
-export interface SyntheticFlags extends SimulationFlags {
+export interface SyntheticFlags extends SimulationFlags, JobTraits {
   readonly tasks: number;
   readonly frameworks: number;
   readonly roles: number;
@@ -64,7 +66,7 @@ export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext
     ...(branches === undefined ? {} : { branches }),
     ...(taskLength === undefined ? {} : { meanLengthMs: taskLength }),
   });
-  return simulate(adapted(workload, flags), flags, context);
+  return simulate(withJobTraits(adapted(workload, flags), flags, seed), flags, context);
 }
 
 export async function simulateTrace(files: string[], flags: TraceFlags, context: CommandContext): Promise<number> {
@@ -80,16 +82,15 @@ export async function simulateTrace(files: string[], flags: TraceFlags, context:
     frameworks,
     speedUp,
     ...(live.redraws ? { onProgress } : {}),
-    agents: agentGroups(flags.agents ?? [TRACE_AGENTS]),
+    agents: inRacks(agentGroups(flags.agents ?? [TRACE_AGENTS]), flags.racks),
     ...(format === undefined ? {} : { format }),
     ...(limit === undefined ? {} : { limit }),
   }).finally(() => {
     live.close();
   });
   try {
-    const left = [...trace.leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
-    context.out(`${trace.tasks} tasks, read as ${trace.format}${left.join('')}`);
-    return simulate(adapted(trace.workload, flags), flags, context);
+    context.out(trace.summary);
+    return simulate(withShares(trace.workload, flags), flags, context);
   } finally {
     trace.close();
   }

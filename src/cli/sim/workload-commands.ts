@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS } from '../../allocator/state.js';
 import { ENGINE_SETTINGS } from '../../config/common-settings.js';
-import { SIMULATED_LOAD_SETTINGS } from '../../config/load-settings.js';
+import { SIMULATED_LOAD_SETTINGS, TRAIT_SETTINGS } from '../../config/load-settings.js';
 import { duration, integer, number, TEXT } from '../../config/value-types.js';
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
@@ -34,6 +34,7 @@ function simulationCommand(sim: Command, flag: AddFlag, name: string, about: str
     .option('--agents <n|groups>', "number of agents, or groups as '20*cpus:16;mem:65536'; repeatable", collect)
     .option('--weight <role=n>', 'weight of a role; repeatable', collect)
     .option('--quota <role=resources>', "quota guarantee of a role, as 'ads=cpus:100;mem:4096'; repeatable", collect);
+  flag(command, 'racks', COUNT, 'number of racks that the agents are spread over (default: 10)');
   flag(command, 'until', TIME, 'stop the simulation after this virtual time');
   flag(command, 'usage-half-life', HALF_LIFE, 'with --policy usage: half-life of past use (default: 1days)');
   flag(command, 'forecasts', TIME, 'check forecasts of mete why against the simulation, one at each interval');
@@ -69,6 +70,7 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
   flag(synthetic, 'branches', COUNT, 'number of parent roles in the role hierarchy (default: no hierarchy)');
   flag(synthetic, 'load', ABOVE_ZERO, 'mean demand for the scarcest resource, as a fraction of the cluster', 0.8);
   flag(synthetic, 'task-length', TIME, 'mean duration of tasks (default: 100mins)');
+  for (const [name, kind] of Object.entries(TRAIT_SETTINGS)) flag<unknown>(synthetic, name, kind, kind.doc);
   synthetic.action(async (flags: SyntheticFlags) => {
     const { simulateSynthetic } = await import('./run-workload.js');
     done(simulateSynthetic(flags, context));

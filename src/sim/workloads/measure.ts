@@ -18,6 +18,7 @@ import {
   type Amounts, createUsageLedger, dominantShare, fairness, KINDS, recordTask, strandedShares, type UsageLedger,
   waitingNeeds,
 } from './usage-ledger.js';
+import { type JobResults, JobTimes } from './job-times.js';
 import type { Simulation } from './simulation.js';
 
 /** Number of samples kept; beyond twice that, every second one is dropped. */
@@ -61,6 +62,7 @@ export interface Measured {
   readonly waitingMs: Percentiles;
   /** Waiting times of probe tasks; null without probes. */
   readonly probeWaitingMs: Percentiles | null;
+  readonly jobs: JobResults;
   readonly ended: number;
   readonly lost: number;
   /** Utilization by resource, averaged over time. */
@@ -85,6 +87,7 @@ interface Totals {
   readonly ledger: UsageLedger;
   readonly whole: Group;
   readonly probes: Group | null;
+  readonly jobs: JobTimes;
   readonly roles: readonly Group[];
   readonly frameworks: readonly Group[];
   /** Total resources by agent. */
@@ -117,6 +120,7 @@ export function createMeasure(workload: Workload, startMs: number, warmUpMs: num
     ledger,
     whole: createGroup('', ledger.used),
     probes: workload.frameworks.some(({ isProbe }) => isProbe === true) ? createGroup('', ledger.used) : null,
+    jobs: new JobTimes(ledger.total),
     roles: [...roles.values()],
     frameworks: workload.frameworks.map(({ name }, i) => createGroup(name, ledger.byFramework[i]!)),
     agents: new Map(),
@@ -138,6 +142,7 @@ export function createMeasure(workload: Workload, startMs: number, warmUpMs: num
     stepped(step, task, atMs, position) {
       if (step === 'running') return;
       recordTask(ledger, position, task, step === 'launched' ? 1 : -1);
+      if (step === 'launched' && task.batch.atMs >= warmUpMs) totals.jobs.addLaunch(task.batch, atMs - startMs);
       if (atMs < warmMs) return;
       if (step === 'lost') totals.lost++;
       for (const group of groupsOf[position]!) {
@@ -155,6 +160,7 @@ export function createMeasure(workload: Workload, startMs: number, warmUpMs: num
       simulation.frameworks.forEach(({ backlog }, position) => {
         for (const { batch, left } of backlog.waiting) {
           for (const group of groupsOf[position]!) recordDuration(group.times, spanMs - batch.atMs, left);
+          if (batch.atMs >= warmUpMs) totals.jobs.addJob(batch, spanMs);
         }
       });
       return resultOf(totals, spanMs - warmUpMs);
@@ -213,7 +219,7 @@ function byKind(amounts: Amounts, total: Amounts): ByKind {
 }
 
 function resultOf(totals: Totals, spanMs: number): Measured {
-  const { ledger, whole, probes, roles, frameworks, lost, contendedMs, moments } = totals;
+  const { ledger, whole, probes, jobs, roles, frameworks, lost, contendedMs, moments } = totals;
   const span = Math.max(1, spanMs);
   const group = ({ name, held, times, ended, shareMs }: Group): GroupResult => ({
     name,
@@ -226,6 +232,7 @@ function resultOf(totals: Totals, spanMs: number): Measured {
   return {
     waitingMs: percentilesOf(whole.times),
     probeWaitingMs: probes === null ? null : percentilesOf(probes.times),
+    jobs: { all: jobs.all, large: jobs.large },
     ended: whole.ended,
     lost,
     used: byKind(totals.usedMs.map((sum) => sum / span), ledger.total),

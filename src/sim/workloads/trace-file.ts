@@ -151,6 +151,7 @@ interface RowReader {
 
 function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign | undefined): RowReader {
   const finder = createStartFinder(file, format, decimal);
+  const fields = [...format.columns, ...(format.namedColumns ?? [])];
   let start: TraceStart | null = null;
   let lines = 0;
   // A row whose last cell continues on the next line, and the line it began on.
@@ -163,8 +164,8 @@ function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign
       if (open === '') number = lines;
       if (isEmpty(text) || (format.comment !== undefined && text.trimStart().startsWith(format.comment))) return null;
       if (text.startsWith('{')) {
-        start ??= { head: publishedHeader(file, format.columns), separator: ',', isHeader: false };
-        return { head: start.head, number, cells: cellsOfObject(`${file}:${number}`, text, format.columns) };
+        start ??= { head: publishedHeader(file, fields), separator: ',', isHeader: false };
+        return { head: start.head, number, cells: cellsOfObject(`${file}:${number}`, text, fields) };
       }
       if (start === null && JSON_ARRAY.test(text)) throw arrayError(file, number, text);
       open = hasOpenQuote(text) ? `${text}\n` : '';

@@ -7,11 +7,14 @@ import { MeteError } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import { roleRefusal } from '../../resources/role-name.js';
 import { amountsOf } from '../../workload/amounts.js';
+import { gangRoomOf } from '../../workload/job-traits.js';
 import { formatOf, TRACE_FORMATS, type TraceFormat, type TraceFormatName } from '../../workload/trace-formats.js';
 import { copyText, type TraceLine } from '../../workload/trace-line.js';
 import type { DecimalSign } from '../../workload/trace-number.js';
 import type { TraceTasks } from '../../workload/trace-reader.js';
-import { type AgentGroup, DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../workload/workload.js';
+import {
+  type AgentGroup, DEFAULT_BEHAVIOR, isGang, type Need, type TaskBatch, type Workload,
+} from '../../workload/workload.js';
 import { detectShape, fileSize, readTrace } from './trace-file.js';
 import { createSpool, type Spool } from './trace-spool.js';
 
@@ -39,6 +42,8 @@ export interface Trace {
   readonly tasks: number;
   /** Skipped tasks by reason. */
   readonly leftOut: ReadonlyMap<string, number>;
+  /** What was read, and what was skipped. */
+  readonly summary: string;
   /** Removes temporary files. */
   close(): void;
 }
@@ -52,8 +57,11 @@ const BEHAVIOR = { ...DEFAULT_BEHAVIOR, refuseSeconds: 60 };
 /** Minimum resources of a task: some traces have zeros. */
 const MIN_NEED = { cpus: 0.01, mem: 1 };
 
-/** Columns in the spool: submitMs, lengthMs, framework, job, count, cpus, mem, statedMs, isGang. */
-const WIDTH = 9;
+/** Columns in the spool: submitMs, lengthMs, framework, job, count, cpus, mem, gpus, statedMs, gang, priority. */
+const WIDTH = 11;
+
+/** The column gang, by its value. */
+const GANGS: readonly Partial<TaskBatch>[] = [{}, { isGang: true }, { isGang: true, near: 'rack' }];
 
 /** Reads the files. Throws MeteError with file, line and hint. */
 export async function openTrace(options: TraceOptions): Promise<Trace> {
@@ -61,7 +69,7 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   const name = options.format ?? formatOf(await detectShape(files[0]!));
   const spool = createSpool(WIDTH);
   const users = new Users(frameworks);
-  const found: Found = { tasks: 0, leftOut: new Map() };
+  const found: Found = { tasks: 0, leftOut: new Map(), gangs: 0, splitGangs: 0 };
   try {
     await readAll(options, TRACE_FORMATS[name], { spool, users, found });
     if (found.tasks === 0) throw emptyTraceError(files, name, found.leftOut);
@@ -69,15 +77,27 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
     spool.close();
     throw error;
   }
-  const plans = users.names.map((user, i) => ({ name: user, role: users.roles[i]!, behavior: BEHAVIOR }));
+  const { hasLooseGangs }: TraceFormat = TRACE_FORMATS[name];
+  const behavior = found.gangs === 0 || hasLooseGangs === true ? BEHAVIOR : { ...BEHAVIOR, statesDemand: true };
+  const plans = users.names.map((user, i) => ({ name: user, role: users.roles[i]!, behavior }));
   const batches = (): Iterable<TaskBatch> => batchesOf(spool, speedUp);
   const workload = { name: files[0]!.replace(/^.*[\\/]/, ''), agents, frameworks: plans, batches };
-  return { workload, format: name, ...found, close: () => { spool.close(); } };
+  const { tasks, leftOut } = found;
+  return { workload, format: name, tasks, leftOut, summary: summaryOf(name, found), close: () => { spool.close(); } };
+}
+
+function summaryOf(format: string, { tasks, leftOut, splitGangs }: Found): string {
+  const skipped = [...leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
+  const split = splitGangs === 0 ? '' : `; gangs that are too large, and start task by task: ${splitGangs}`;
+  return `${tasks} tasks, read as ${format}${skipped.join('')}${split}`;
 }
 
 interface Found {
   tasks: number;
   readonly leftOut: Map<string, number>;
+  gangs: number;
+  /** Gangs that do not fit even on idle agents. */
+  splitGangs: number;
 }
 
 interface TraceOutput {
@@ -98,18 +118,30 @@ async function readAll(
   const skip = (reason: string, count = 1): void => {
     found.leftOut.set(reason, (found.leftOut.get(reason) ?? 0) + count);
   };
+  const roomOf = gangRoomOf(options.agents);
+  const gangOf = ({ isGang = false, isInRack = false }: TraceTasks, count: number, need: Need): number => {
+    if (!isGang || count === 1) return 0;
+    const gang = isInRack ? 2 : 1;
+    const fits = count <= roomOf(need, GANGS[gang]!.near);
+    found[fits ? 'gangs' : 'splitGangs']++;
+    return fits ? gang : 0;
+  };
   const addTasks = (given: TraceTasks): void => {
     const cpus = Math.max(MIN_NEED.cpus, Math.round(given.cpus * 1000) / 1000);
     const mem = Math.max(MIN_NEED.mem, Math.round(given.mem));
     const count = Math.min(given.count, limit - found.tasks);
-    const fits = agents.some((agent) => cpus <= (agent['cpus'] ?? 0) && mem <= (agent['mem'] ?? 0));
+    const { gpus = 0 } = given;
+    const fits = agents.some((has) => {
+      return cpus <= (has['cpus'] ?? 0) && mem <= (has['mem'] ?? 0) && gpus <= (has['gpus'] ?? 0);
+    });
     if (!fits) skip('larger than any agent', given.count);
     else if (count > 0) {
-      const { submitMs, lengthMs, user, statedMs = lengthMs, isGang = false } = given;
+      const { submitMs, lengthMs, user, statedMs = lengthMs, priority = 0 } = given;
       // Unicode normalization: some systems write ö as one character, others as two.
       const job = given.job.normalize();
       const framework = users.numberOf(user?.normalize() ?? null, job);
-      spool.add([submitMs, lengthMs, framework, nameSalt(job), count, cpus, mem, statedMs, Number(isGang)]);
+      const gang = gangOf(given, count, { cpus, mem, gpus });
+      spool.add([submitMs, lengthMs, framework, nameSalt(job), count, cpus, mem, gpus, statedMs, gang, priority]);
       found.tasks += count;
     }
   };
@@ -206,16 +238,17 @@ function* batchesOf(spool: Spool, speedUp: number): Generator<TaskBatch> {
   let firstMs: number | null = null;
   let waiting: TaskBatch[] = [];
   for (const row of spool.read() as Iterable<number[]>) {
-    const [submitMs, lengthMs, framework, job, count, cpus, mem, statedMs, isGang] = row;
+    const [submitMs, lengthMs, framework, job, count, cpus, mem, gpus, statedMs, gang, priority] = row;
     firstMs ??= submitMs!;
     const atMs = Math.round((submitMs! - firstMs) / speedUp);
     const common = { atMs, framework: framework!, job: job!, lengthMs: Math.round(lengthMs!) };
     const batch = {
       ...common,
       count: count!,
-      need: { cpus: cpus!, mem: mem! },
+      need: { cpus: cpus!, mem: mem!, ...(gpus === 0 ? {} : { gpus: gpus! }) },
       ...(statedMs === lengthMs ? {} : { statedMs: Math.round(statedMs!) }),
-      ...(isGang === 1 ? { isGang: true } : {}),
+      ...GANGS[gang!],
+      ...(priority === 0 ? {} : { priority: priority! }),
     };
     const [last] = waiting;
     if (last !== undefined && isAlike(last, batch)) batch.count += last.count;
@@ -227,6 +260,7 @@ function* batchesOf(spool: Spool, speedUp: number): Generator<TaskBatch> {
 
 function isAlike(a: TaskBatch, b: TaskBatch): boolean {
   const isSameWork = a.job === b.job && a.framework === b.framework && a.lengthMs === b.lengthMs;
-  const isSameNeed = a.need.cpus === b.need.cpus && a.need.mem === b.need.mem;
-  return isSameWork && isSameNeed && a.statedMs === b.statedMs && a.atMs === b.atMs;
+  const isSameNeed = a.need.cpus === b.need.cpus && a.need.mem === b.need.mem && a.need.gpus === b.need.gpus;
+  const isSameRequest = a.statedMs === b.statedMs && a.priority === b.priority && !isGang(a) && !isGang(b);
+  return isSameWork && isSameNeed && isSameRequest && a.atMs === b.atMs;
 }
