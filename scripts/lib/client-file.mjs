@@ -6,9 +6,8 @@
 import { writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { FOR_COMMON_JS } from './executor-files.mjs';
 import { licencesOf } from './licences.mjs';
-import { NODE_BUNDLE } from './node-bundle.mjs';
+import { FOR_COMMON_JS, NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
 import { ROOT } from './process.mjs';
 
 /** `mete run` is among them if it runs a command, not a job. */
@@ -40,8 +39,7 @@ export async function buildClientFile(outdir) {
     ...NODE_BUNDLE,
     entryPoints: { main: 'src/bin/mete.ts' },
     outdir,
-    // Optional native dependencies of packages.
-    external: ['bufferutil', 'utf-8-validate', 'msgpackr-extract'],
+    external: OPTIONAL_NATIVE,
     plugins: [onDemand],
     banner: { js: FOR_COMMON_JS },
   });

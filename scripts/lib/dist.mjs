@@ -1,29 +1,21 @@
 /**
  * dist/: src and bench as JavaScript for Node. Types are not checked here, since that takes a minute: `npm run check`
  * does it. The directory structure is kept (dist/src, dist/bench), so that relative imports also work in compiled code,
- * and `mete bench` in the installed package. package.json refers to three entry points at the top (index.js,
- * index.d.ts, bin/mete.js). Client commands, servers, executors, the web UI and TypeBox are bundled, and uWebSockets.js
- * is copied.
+ * and `mete bench` in the installed package. package.json refers to the entry points at the top (index.js,
+ * bin/mete.js, …). Client commands, servers, executors, the web UI and other packages are bundled, and uWebSockets.js
+ * is copied. package-parts.mjs adds what only the npm package needs.
  */
 import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ENTRY_POINTS } from './entry-points.mjs';
 import { ROOT, say } from './process.mjs';
 import { filesBelow, hashOf, readJson, writeJson } from './stamp.mjs';
 
-const BUNDLERS = ['client-file', 'server-files', 'executor-files', 'typebox-file', 'ui-files', 'uws-files'];
-const SCRIPTS = ['dist', 'node-bundle', 'licences', ...BUNDLERS].map((name) => `scripts/lib/${name}.mjs`);
+const BUNDLERS = ['client-file', 'server-files', 'executor-files', 'vendor-files', 'ui-files', 'uws-files'];
+const SCRIPTS = ['dist', 'node-bundle', 'licences', 'entry-points', ...BUNDLERS]
+  .map((name) => `scripts/lib/${name}.mjs`);
 const INPUTS = ['src', 'bench', 'tsconfig.json', 'tsconfig.build.json', 'package-lock.json', ...SCRIPTS];
 const STAMP = 'dist/stamp.json';
-
-/** Entry points. For a package, scripts/lib/types-file.mjs replaces index.d.ts. */
-const LIBRARY = {
-  'index.js': "export * from './src/index.js';\n",
-  'index.d.ts': "export * from '../src/index.js';\n",
-  'allocator.js': "export * from './src/library/allocator.js';\n",
-  'allocator.d.ts': "export * from '../src/library/allocator.js';\n",
-  'testing.js': "export * from './src/library/testing.js';\n",
-  'testing.d.ts': "export * from '../src/library/testing.js';\n",
-};
 
 /** Starts the bundle of a command, if it has one.
  * @param {readonly string[]} client commands in dist/client @param {readonly string[]} server those in dist/server */
@@ -70,8 +62,8 @@ export async function buildDist() {
     addEntryPoints(join(ROOT, fresh), programWith(CLIENT_COMMANDS, SERVER_COMMANDS));
     const { buildExecutorFiles } = await import('./executor-files.mjs');
     await buildExecutorFiles(join(ROOT, fresh, 'executor'));
-    const { buildTypeboxFile } = await import('./typebox-file.mjs');
-    await buildTypeboxFile(join(ROOT, fresh));
+    const { buildVendorFiles } = await import('./vendor-files.mjs');
+    await buildVendorFiles(join(ROOT, fresh));
     const { copyUwsFiles } = await import('./uws-files.mjs');
     copyUwsFiles(join(ROOT, fresh));
     const { buildUiFiles } = await import('./ui-files.mjs');
@@ -89,7 +81,13 @@ export async function buildDist() {
 function addEntryPoints(folder, program) {
   mkdirSync(join(folder, 'bin'), { recursive: true });
   writeFileSync(join(folder, 'bin/mete.js'), program, { mode: 0o755 });
-  for (const [name, text] of Object.entries(LIBRARY)) writeFileSync(join(folder, name), text);
+  for (const [name, { module }] of Object.entries(ENTRY_POINTS)) {
+    writeFileSync(join(folder, `${name}.js`), `export * from './${module}.js';\n`);
+    // For a package, types-file.mjs replaces it.
+    writeFileSync(join(folder, `${name}.d.ts`), `export * from '../${module}.js';\n`);
+  }
+  // The bundlers of users leave out the modules whose exports are not used.
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module", "sideEffects": false }\n');
 }
 
 /** Copies the data files of benchmarks. @param {string} folder */

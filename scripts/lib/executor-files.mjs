@@ -8,17 +8,8 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import { licencesOf } from './licences.mjs';
-import { NODE_BUNDLE } from './node-bundle.mjs';
+import { FOR_COMMON_JS, NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
 import { ROOT } from './process.mjs';
-
-/** Globals of CommonJS modules. */
-export const FOR_COMMON_JS = [
-  "import { createRequire as meteCreateRequire } from 'node:module';",
-  "import { dirname as meteDirname } from 'node:path';",
-  "import { fileURLToPath as meteFileURLToPath } from 'node:url';",
-  'const require = meteCreateRequire(import.meta.url);',
-  'const __filename = meteFileURLToPath(import.meta.url), __dirname = meteDirname(__filename);',
-].join('\n');
 
 /** Writes the files into a folder. @param {string} outdir */
 export async function buildExecutorFiles(outdir) {
@@ -31,8 +22,7 @@ export async function buildExecutorFiles(outdir) {
       worker: join(dirname(require.resolve('piscina')), 'worker.js'),
     },
     outdir,
-    // Optional native dependencies of packages.
-    external: ['bufferutil', 'utf-8-validate', 'msgpackr-extract', '@napi-rs/nice'],
+    external: OPTIONAL_NATIVE,
     banner: { js: FOR_COMMON_JS },
   });
   writeFileSync(join(outdir, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));

@@ -14,3 +14,15 @@ export const NODE_BUNDLE = /** @type {const} */ ({
   metafile: true,
   logLevel: 'warning',
 });
+
+/** Native code that packages use if it is installed. */
+export const OPTIONAL_NATIVE = ['bufferutil', 'utf-8-validate', 'msgpackr-extract', '@napi-rs/nice'];
+
+/** Globals of CommonJS modules. There is no URL if a user bundles the file again as CommonJS. */
+export const FOR_COMMON_JS = [
+  "import { createRequire as meteCreateRequire } from 'node:module';",
+  "import { dirname as meteDirname } from 'node:path';",
+  "import { fileURLToPath as meteFileURLToPath } from 'node:url';",
+  'const __filename = import.meta.url ? meteFileURLToPath(import.meta.url) : process.execPath;',
+  'const __dirname = meteDirname(__filename), require = meteCreateRequire(__filename);',
+].join('\n');

@@ -1,15 +1,26 @@
 /**
- * What only the npm package needs, and a clone does not: the types of the library in one file, and the native engine
- * and launcher of this platform in prebuilds/, so that installing the package compiles nothing there.
+ * What only the npm package needs, and a clone does not: the types of the library in one file, its CommonJS
+ * build, a copy of lmdb, and the native engine and launcher of this platform in prebuilds/, so that installing the
+ * package compiles nothing there.
  */
-import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureAddon, loadFailure } from './native.mjs';
-import { ROOT, say } from './process.mjs';
+import { ROOT, run, say } from './process.mjs';
 
 const BUILDS = ['build/Release', 'build-gyp/build/Release'];
 const ADDON = 'mete_engine.node';
 const LAUNCHER = 'mete_launcher';
+
+/** Whether this is a clone with its development dependencies. */
+export function canCompile() {
+  return existsSync(join(ROOT, 'src')) && existsSync(join(ROOT, 'node_modules/typescript'));
+}
+
+/** Whether the package manager prepares a package: `npm ci` installs a clone for development. */
+export function preparesPackage() {
+  return canCompile() && !['ci', 'rebuild'].includes(process.env['npm_command'] ?? '');
+}
 
 /** Copies the native programs, if they can be built here. */
 function copyNative() {
@@ -23,16 +34,24 @@ function copyNative() {
   }
 }
 
-/** Writes the types, unless they belong to this build of dist/. */
+/** Collects the types in another process, while this one compiles. */
 async function writeTypes() {
-  // Loaded here because it imports TypeScript, which is not installed with the package.
-  const { buildTypesFiles, NOTICE } = await import('./types-file.mjs');
-  if (readFileSync(join(ROOT, 'dist/index.d.ts'), 'utf8').startsWith(NOTICE)) return;
   say('collecting the types of the library');
-  buildTypesFiles(join(ROOT, 'dist'));
+  const module = JSON.stringify(new URL('./types-file.mjs', import.meta.url).href);
+  const script = `(await import(${module})).buildTypesFiles('dist');`;
+  const code = await run(process.execPath, ['--input-type=module', '--eval', script]);
+  if (code !== 0) process.exit(code);
 }
 
+/** Adds the parts to dist/, which must be up to date. */
 export async function ensurePackageParts() {
+  const dist = join(ROOT, 'dist');
+  // Loaded here because they import esbuild, which may not be installed when this file is loaded.
+  const { buildCommonJsFiles } = await import('./common-js-files.mjs');
+  const { buildLmdbFiles } = await import('./lmdb-files.mjs');
+  const types = existsSync(join(dist, 'types.d.cts')) ? null : writeTypes();
+  await buildLmdbFiles(join(dist, 'lmdb'));
+  await buildCommonJsFiles(dist);
   copyNative();
-  await writeTypes();
+  await types;
 }

@@ -6,23 +6,21 @@
 import { writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { FOR_COMMON_JS } from './executor-files.mjs';
 import { licencesOf } from './licences.mjs';
-import { NODE_BUNDLE } from './node-bundle.mjs';
+import { FOR_COMMON_JS, NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
 import { ROOT } from './process.mjs';
+import { vendorFile } from './vendor-files.mjs';
 
 export const SERVER_COMMANDS = ['up', 'master', 'agent', 'run', 'start', 'driver'];
 
 /** Packages that read files next to their own, or have native code. */
-const EXTERNAL = ['lmdb', 'etcd3', 'node-zookeeper-client', 'esbuild', '@napi-rs/nice'];
-/** Optional native dependencies of packages. */
-const OPTIONAL = ['bufferutil', 'utf-8-validate', 'msgpackr-extract'];
+const APART = /^(?:lmdb|etcd3|node-zookeeper-client|esbuild|uWebSockets\.js)$/;
 
 /** @type {import('esbuild').Plugin} */
 const paths = {
   name: 'paths in dist',
   setup({ onResolve }) {
-    onResolve({ filter: /^uWebSockets\.js$/ }, () => ({ path: '../uws/index.mjs', external: true }));
+    onResolve({ filter: APART }, ({ path }) => ({ path: `../${vendorFile(path)}`, external: true }));
     onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
       const file = relative(ROOT, resolve(resolveDir, path));
       const isOther = /^(?:bench|src\/cli\/(?!program|services|jobs|operators\/agents))/.test(file);
@@ -40,7 +38,7 @@ export async function buildServerFiles(outdir) {
     entryPoints: { main: 'src/bin/mete.ts' },
     outdir,
     splitting: true,
-    external: [...EXTERNAL, ...OPTIONAL],
+    external: OPTIONAL_NATIVE,
     plugins: [paths],
     banner: { js: FOR_COMMON_JS },
   });

@@ -1,19 +1,21 @@
 /**
- * dist/index.d.ts: the types of the library in one file. The compiler writes a declaration file per module, 500 in all,
- * and the types of messages are derived from TypeBox schemas, which takes a compiler many seconds. Here only what the
- * exports need is collected, and derived types are written out.
+ * dist/types.d.cts: the types of the library in one file, from which each entry point exports its part. The types of
+ * messages are derived from TypeBox schemas, which takes a compiler many seconds. Here only what the exports need is
+ * collected, and derived types are written out.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import ts from 'typescript';
+import { ENTRY_POINTS } from './entry-points.mjs';
 import { ROOT } from './process.mjs';
 
 const PRINTED =
   ts.NodeBuilderFlags.NoTruncation | ts.NodeBuilderFlags.InTypeAlias | ts.NodeBuilderFlags.MultilineObjectLiterals |
   ts.NodeBuilderFlags.UseAliasDefinedOutsideCurrentScope | ts.NodeBuilderFlags.IgnoreErrors;
-/** The first line of the file. */
-export const NOTICE = '/** The types of mete, collected from its modules when it was built. */\n';
+const NOTICE = '/** The types of mete, collected from its modules when it was built. */\n';
 
+/** Modules whose declarations would be far larger than their sources. */
+const SCHEMAS = /\/src\/(?:protocol|config)\//;
 const PORT_DOC = 'port to listen on; 0: any free port';
 
 /** The documentation of settings by name, from their tables: `port: setting(PORT, 5050, 'port to listen on')`. */
@@ -202,70 +204,68 @@ class Collector {
         const type = this.checker.getDeclaredTypeOfSymbol(symbol);
         return `${documented}type ${this.nameOf(symbol)} = ${this.writtenOut(type, node.type)};\n`;
       }
+      if (SCHEMAS.test(source.fileName) && ts.isVariableDeclaration(node)) {
+        const type = this.writtenOut(this.checker.getTypeOfSymbol(symbol), node);
+        return `${documented}declare const ${this.nameOf(symbol)}: ${type};\n`;
+      }
       if (ts.isVariableDeclaration(node)) return `${documented}declare const ${this.textOf(node)};\n`;
       const text = this.textOf(node).replace(/^export /, '').replace(/^(declare |default )+/, '');
       const isType = ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node);
+      if (!isType && SCHEMAS.test(source.fileName)) throw new Error(`${symbol.name} has no declaration file`);
       return `${documented}${isType ? '' : 'declare '}${text}\n`;
     }).join('');
   }
 }
 
-/** The modules of the entry points of the package. */
-const SOURCES = { index: 'src/index', allocator: 'src/library/allocator', testing: 'src/library/testing' };
-
-/** The types of each entry point as text. Throws if they have syntax errors; `npm run check` finds wrong types. */
-export function typesOfLibrary() {
-  // In the project, where the packages are found whose types are used.
-  const tree = join(ROOT, `build-types-${process.pid}`);
-  try {
-    writeDeclarations(tree);
-    return Object.entries(SOURCES).map(([name, module]) => ({ name, text: collectTypes(tree, `${module}.d.ts`) }));
-  } finally {
-    rmSync(tree, { recursive: true, force: true });
-  }
-}
-
-/** Writes a declaration file for each module that the entry points need. @param {string} tree */
-function writeDeclarations(tree) {
-  const config = join(ROOT, 'tsconfig.build.json');
-  const { options } = ts.parseJsonConfigFileContent(ts.readConfigFile(config, ts.sys.readFile).config, ts.sys, ROOT);
-  const wanted = { emitDeclarationOnly: true, noCheck: true, rootDir: ROOT, outDir: tree };
-  const entries = Object.values(SOURCES).map((module) => join(ROOT, `${module}.ts`));
-  const program = ts.createProgram(entries, { ...options, ...wanted });
-  const errors = [...program.getSyntacticDiagnostics(), ...program.emit().diagnostics];
-  if (errors.length === 0) return;
+/** The declarations of a module. Throws if it has syntax errors.
+ * @param {ts.Program} program @param {ts.SourceFile} file */
+function declarationsOf(program, file) {
+  let text = '';
+  const emitted = program.emit(file, (_name, written) => void (text = written));
+  const errors = [...program.getSyntacticDiagnostics(file), ...emitted.diagnostics];
+  if (errors.length === 0) return text;
   const host = { getCanonicalFileName: String, getCurrentDirectory: () => ROOT, getNewLine: () => '\n' };
   throw new Error(`the sources do not compile:\n${ts.formatDiagnostics(errors, host)}`);
 }
 
-/** @param {string} tree with a declaration file for each module @param {string} declarations */
-function collectTypes(tree, declarations) {
-  const entry = join(tree, declarations);
-  const program = ts.createProgram([entry], {
-    module: ts.ModuleKind.NodeNext,
-    moduleResolution: ts.ModuleResolutionKind.NodeNext,
-    target: ts.ScriptTarget.ES2023,
-    strict: true,
-    exactOptionalPropertyTypes: true,
-    types: ['node'],
-    typeRoots: [join(ROOT, 'node_modules/@types')],
-  });
-  const collector = new Collector(program, `${resolve(tree, 'src').replaceAll('\\', '/')}/`);
+/** A program in which our modules have only their declarations. @param {string[]} entries @param {string} folder */
+function declarationProgram(entries, folder) {
+  const config = join(ROOT, 'tsconfig.build.json');
+  const parsed = ts.parseJsonConfigFileContent(ts.readConfigFile(config, ts.sys.readFile).config, ts.sys, ROOT);
+  const options = { ...parsed.options, emitDeclarationOnly: true, noCheck: true };
+  const sources = ts.createProgram(entries, options);
+  const host = ts.createCompilerHost(options);
+  host.getSourceFile = (path, language) => {
+    const file = sources.getSourceFile(path);
+    if (file === undefined || !path.startsWith(folder) || SCHEMAS.test(path)) return file;
+    return ts.createSourceFile(path, declarationsOf(sources, file), language);
+  };
+  return ts.createProgram(entries, options, host);
+}
+
+/** Writes the types for ES modules and for CommonJS; `npm run check` finds wrong types. @param {string} dist */
+export function buildTypesFiles(dist) {
+  const pathOf = (/** @type {string} */ module) => join(ROOT, `${module}.ts`);
+  const folder = `${join(ROOT, 'src').replaceAll('\\', '/')}/`;
+  const program = declarationProgram(Object.values(ENTRY_POINTS).map(({ module }) => pathOf(module)), folder);
+  const collector = new Collector(program, folder);
   const { checker } = collector;
-  const module = checker.getSymbolAtLocation(/** @type {ts.SourceFile} */ (program.getSourceFile(entry)));
-  const exports = checker.getExportsOfModule(/** @type {ts.Symbol} */ (module));
-  // Exports keep their names.
-  const names = exports.map((symbol) => [collector.nameOf(collector.target(symbol), symbol.name), symbol.name]);
+  // Exports get their names first.
+  const entries = Object.entries(ENTRY_POINTS).map(([file, { module }]) => {
+    const symbol = checker.getSymbolAtLocation(/** @type {ts.SourceFile} */ (program.getSourceFile(pathOf(module))));
+    const names = checker.getExportsOfModule(/** @type {ts.Symbol} */ (symbol)).map((exported) => {
+      const own = collector.nameOf(collector.target(exported), exported.name);
+      return own === exported.name ? own : `${own} as ${exported.name}`;
+    });
+    return { file, text: `export { ${names.join(', ')} } from './types.cjs';\n` };
+  });
+  const exported = [...collector.names.values()];
   let text = NOTICE;
   for (let next = collector.queue.shift(); next !== undefined; next = collector.queue.shift()) {
     text += collector.write(next);
   }
-  return `${text}export { ${names.map(([own, name]) => (own === name ? name : `${own} as ${name}`)).join(', ')} };\n`;
-}
-
-/** Writes the types for ES modules and for CommonJS. @param {string} folder */
-export function buildTypesFiles(folder) {
-  for (const { name, text } of typesOfLibrary()) {
-    for (const extension of ['d.ts', 'd.cts']) writeFileSync(join(folder, `${name}.${extension}`), text);
+  for (const entry of entries) {
+    for (const extension of ['d.ts', 'd.cts']) writeFileSync(join(dist, `${entry.file}.${extension}`), entry.text);
   }
+  writeFileSync(join(dist, 'types.d.cts'), `${text}export { ${exported.join(', ')} };\n`);
 }

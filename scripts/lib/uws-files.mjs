@@ -2,7 +2,7 @@
  * dist/uws/: uWebSockets.js with its binaries for Linux on x64 and the supported versions of Node, see docs/adr/0007.
  * Elsewhere `ws` is used. Its license is in LICENSES.txt.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { licencesOf } from './licences.mjs';
 import { ROOT } from './process.mjs';
@@ -10,10 +10,8 @@ import { ROOT } from './process.mjs';
 const PACKAGE = 'node_modules/uWebSockets.js';
 /** Module versions 115 and 127 are those of Node 20 and 22. */
 const BINARY = /^uws_linux_x64_(115|127)\.node$/;
-/** As esbuild prints it. */
-const IMPORT = 'import("uWebSockets.js")';
 
-/** Copies the files to a compiled tree and changes the import of the transport. @param {string} tree */
+/** Copies the files to a compiled tree. @param {string} tree */
 export function copyUwsFiles(tree) {
   const from = join(ROOT, PACKAGE, 'dist');
   const to = join(tree, 'uws');
@@ -23,8 +21,4 @@ export function copyUwsFiles(tree) {
     if (BINARY.test(name)) cpSync(join(from, 'bin', name), join(to, 'bin', name));
   }
   writeFileSync(join(to, 'LICENSES.txt'), licencesOf([`${PACKAGE}/package.json`]));
-  const transport = join(tree, 'src/transport/uws-transport.js');
-  const code = readFileSync(transport, 'utf8');
-  if (!code.includes(IMPORT)) throw new Error(`${transport} does not contain ${IMPORT}`);
-  writeFileSync(transport, code.replace(IMPORT, 'import("../../uws/index.mjs")'));
 }

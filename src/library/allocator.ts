@@ -12,7 +12,8 @@ import {
 } from '../allocator/sorter.js';
 import type { AllocatorOptions } from '../allocator/state.js';
 import type { EngineFactory } from '../allocator/engine/engine.js';
-import { chooseEngine, type EngineChoice } from '../engine/create-engine.js';
+import type { EngineChoice } from '../engine/create-engine.js';
+import { engineOfProgram } from './engine-of-program.js';
 
 export * from '../allocator/model.js';
 export { compileOfferConstraints, type OfferConstraintLimits } from '../allocator/offer-constraints.js';
@@ -49,7 +50,7 @@ export type EngineOption = EngineChoice | EngineFactory;
 export type HierarchicalAllocatorOptions = Omit<AllocatorOptions, 'engine'> & { readonly engine?: EngineOption };
 
 function factoryOf(engine: EngineOption | undefined): EngineFactory {
-  return typeof engine === 'function' ? engine : chooseEngine(engine).factory;
+  return typeof engine === 'function' ? engine : engineOfProgram(engine).factory;
 }
 
 /** Mesos' two-stage hierarchical allocator; see docs/allocator.md. */

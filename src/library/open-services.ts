@@ -1,8 +1,7 @@
 /** Starts the services of `mete master` and `mete agent` for a program. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { MeteError } from '../base/errors.js';
 import { modulePath, packageFolder } from '../base/package-folder.js';
 import { startAgentProcess } from '../cli/services/agent.js';
 import { startMasterProcess } from '../cli/services/master.js';
@@ -11,9 +10,9 @@ import { AGENT_SETTINGS } from '../config/agent-settings.js';
 import { LOG_LEVELS } from '../config/common-settings.js';
 import { readSettings } from '../config/given-settings.js';
 import { MASTER_SETTINGS } from '../config/master-settings.js';
-import { chooseEngine } from '../engine/create-engine.js';
 import type { OperatorEvent } from '../protocol/messages/operator.js';
 import { createLogger, type Logger, type LogOptions } from '../telemetry/logger.js';
+import { engineOfProgram } from './engine-of-program.js';
 import type {
   AgentService, MasterService, RunningService, StartAgentOptions, StartMasterOptions,
 } from './service-types.js';
@@ -65,7 +64,7 @@ function running(
 export async function openMaster(options: StartMasterOptions): Promise<MasterService> {
   const { onLog: _onLog, onEvent, ...given } = options;
   const config = readSettings(MASTER_SETTINGS, given, { ip: LOOPBACK });
-  const engine = chooseEngine(config.engine);
+  const engine = engineOfProgram(config.engine);
   const logger = loggerOf('master', options, config);
   const listener = (event: OperatorEvent): void => {
     if (event.type !== 'SUBSCRIBED') onEvent?.(event);
@@ -83,14 +82,9 @@ export async function openMaster(options: StartMasterOptions): Promise<MasterSer
 
 /** The command line of mete, with which agents start executors. Throws MeteError NOT_FOUND. */
 function programOfPackage(): { readonly execPath: string; readonly args: readonly string[] } {
-  const { execPath } = process;
   const source = modulePath('bin/mete');
-  if (source.endsWith('.ts') && existsSync(source)) return { execPath, args: ['--import', 'tsx', source] };
-  const program = join(packageFolder(), 'dist/bin/mete.js');
-  if (existsSync(program)) return { execPath, args: [program] };
-  const reason = 'agents start executors with this program, and it does not exist';
-  const hint = 'do not bundle mete; mark it as external';
-  throw new MeteError('NOT_FOUND', { field: 'program', value: program, reason, hint });
+  const args = source.endsWith('.ts') ? ['--import', 'tsx', source] : [join(packageFolder(), 'dist/bin/mete.js')];
+  return { execPath: process.execPath, args };
 }
 
 export async function openAgent(options: StartAgentOptions): Promise<AgentService> {

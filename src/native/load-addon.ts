@@ -6,9 +6,9 @@
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { Op } from '../allocator/engine/opcodes.js';
-import { packageFolder } from '../base/package-folder.js';
+import { findPackageFolder } from '../base/package-folder.js';
 
 export interface NativeAddon {
   /** The version of mete that the binary was built from. */
@@ -70,12 +70,13 @@ const OPERATIONS = Math.max(...Object.values(Op)) + 1;
 
 /** Loads the first valid candidate and collects the errors of the others. */
 export function loadAddon(options: AddonLoadOptions = {}): AddonLoad {
-  const root = options.root ?? packageFolder();
+  const root = options.root ?? findPackageFolder();
+  if (root === null) return { reasons: ['this program is a bundle, and the package mete is not installed beside it'] };
   const only = options.path ?? (options.root === undefined ? process.env['METE_ADDON'] : undefined);
   const version = versionIn(root);
   const reasons: string[] = [];
   for (const path of only === undefined || only === '' ? candidates(root) : [only]) {
-    const loaded = tryLoad(path, version);
+    const loaded = tryLoad(root, path, version);
     if (typeof loaded !== 'string') return { addon: loaded, path };
     reasons.push(`${shorten(root, path)} ${loaded}`);
   }
@@ -93,10 +94,10 @@ function candidates(root: string): string[] {
 }
 
 /** The addon, or the error as text that follows the file name. */
-function tryLoad(path: string, version: string): NativeAddon | string {
+function tryLoad(root: string, path: string, version: string): NativeAddon | string {
   let addon: Partial<NativeAddon> | undefined;
   try {
-    addon = createRequire(import.meta.url)(path) as Partial<NativeAddon> | undefined;
+    addon = createRequire(resolve(root, 'package.json'))(path) as Partial<NativeAddon> | undefined;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     return `does not load: ${message.split('\n')[0]}`;

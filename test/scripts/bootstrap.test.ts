@@ -9,7 +9,7 @@ import { modulesMissing } from '../../scripts/lib/modules.mjs';
 import { gist } from '../../scripts/lib/native.mjs';
 import { ROOT, capture, findProgram } from '../../scripts/lib/process.mjs';
 import { filesBelow, hashOf } from '../../scripts/lib/stamp.mjs';
-import { buildTypeboxFile } from '../../scripts/lib/typebox-file.mjs';
+import { buildVendorFiles } from '../../scripts/lib/vendor-files.mjs';
 
 /** Runs a callback with a temporary directory. */
 function inFolder(use: (folder: string) => void): void {
@@ -83,15 +83,15 @@ test('returns an exit code for a program that fails to start', () => {
   assert.match(text, /ENOENT/);
 });
 
-test('schemas in all folders of the protocol import the bundled TypeBox', async () => {
+test('compiled modules import other packages from dist/vendor', async () => {
   const tree = mkdtempSync(join(tmpdir(), 'mete-scripts-'));
   try {
     writeFileSync(join(tree, 'package.json'), '{"type": "module"}');
     const schema = join(tree, 'src/protocol/messages/offer.js');
     mkdirSync(dirname(schema), { recursive: true });
     writeFileSync(schema, 'import { Type } from "typebox";\nexport const type = Type.String().type;\n');
-    await buildTypeboxFile(tree);
-    assert.match(readFileSync(schema, 'utf8'), /from "..\/..\/..\/typebox\/index.js"/);
+    await buildVendorFiles(tree);
+    assert.match(readFileSync(schema, 'utf8'), /from "..\/..\/..\/vendor\/typebox.js"/);
     assert.equal(((await import(pathToFileURL(schema).href)) as { type: string }).type, 'string');
   } finally {
     rmSync(tree, { recursive: true });

@@ -1,0 +1,188 @@
+/** The npm package as a dependency of other projects. `npm run test:install` runs this file. */
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { buildSync } from 'esbuild';
+import { ROOT } from '../../scripts/lib/process.mjs';
+import { PROGRAMS, SEEN } from './programs.js';
+import { Project, tool } from './project.js';
+import { TYPE_CHECKS } from './types.js';
+
+const PACKAGE = process.env['METE_INSTALL_PACKAGE'] ?? '';
+/** Absent: the quick cases. */
+const ONLY = process.env['METE_INSTALL_ONLY'];
+const MAX_MB = 60;
+const NODE = process.execPath;
+/** Makes a current Node load modules as those before 20.19 and 22.12 do. */
+const AS_OLD_NODE = ['--no-experimental-require-module'].filter(() => 'require_module' in process.features);
+
+function quick(name: string, run: (t: TestContext) => void): void {
+  if (name.includes(ONLY ?? '')) void test(name, run);
+}
+
+function slow(name: string, run: (t: TestContext) => void): void {
+  if (ONLY !== undefined) quick(name, run);
+}
+
+function install(t: TestContext, command: readonly string[], files: Record<string, string> = {}): Project {
+  const project = new Project({ ...PROGRAMS, ...files });
+  const { took, stderr } = project.time(command);
+  assert.doesNotMatch(stderr, /EBADENGINE|deprecated/);
+  t.diagnostic(`installed in ${took}`);
+  return project;
+}
+
+let withNpm: Project | undefined;
+
+/** The project that most cases share. */
+function installed(t: TestContext): Project {
+  return (withNpm ??= install(t, ['npm', 'install', '--ignore-scripts', PACKAGE]));
+}
+
+/** The tours succeed without a warning, and end by themselves. */
+function assertTours(project: Project, node: readonly string[], names = ['tour.mjs', 'tour.cjs']): void {
+  for (const name of names) {
+    const { stdout, stderr } = project.run([...node, name]);
+    assert.deepEqual([JSON.parse(stdout), stderr], [SEEN, '']);
+  }
+}
+
+quick(`npm, install scripts off: at most ${MAX_MB} MB, and the command line has its native parts`, (t) => {
+  const project = installed(t);
+  const megabytes = parseInt(project.run(['du', '-sm', 'node_modules']).stdout);
+  t.diagnostic(`${megabytes} MB`);
+  assert.ok(megabytes <= MAX_MB, `${megabytes} MB`);
+  assert.match(project.run(['node_modules/.bin/mete', 'version', '--verbose']).stdout, /engine: native/);
+  assert.match(project.run(['node_modules/.bin/mete', '--help']).stdout, /^Usage: mete/i);
+  if (parseInt(process.versions.node) <= 22) project.run([NODE, 'node_modules/mete/dist/uws/index.mjs']);
+});
+
+quick('every module of the package finds what it imports', (t) => {
+  const project = installed(t);
+  const folder = join(project.folder, 'node_modules/mete/dist/vendor');
+  const files = readdirSync(folder).filter((name) => name.endsWith('.js') && name !== 'worker.js');
+  const imports = files.map((name) => `import '${pathToFileURL(join(folder, name)).href}';`);
+  project.run([NODE, '--input-type=module', '--eval', imports.join('\n')]);
+});
+
+quick('an ES module', (t) => assertTours(installed(t), [NODE], ['tour.mjs']));
+
+quick('CommonJS, where it cannot require ES modules', (t) => {
+  assertTours(installed(t), [NODE, ...AS_OLD_NODE], ['tour.cjs']);
+});
+
+quick('CommonJS, where it can require ES modules: require and import give the same classes', (t) => {
+  const code = "import('mete').then(({ MeteError }) => console.log(MeteError === require('mete').MeteError))";
+  assert.equal(installed(t).run([NODE, '--eval', code]).stdout, `${AS_OLD_NODE.length > 0}\n`);
+});
+
+for (const [name, check] of Object.entries(TYPE_CHECKS)) quick(`types: ${name}`, (t) => check(installed(t)));
+
+/** The only line of the product on standard error; Node adds one about --trace-warnings. */
+function assertWarning(stderr: string, reason: RegExp): void {
+  const lines = stderr.trimEnd().split('\n').filter((line) => !line.includes('--trace-warnings'));
+  assert.equal(lines.length, 1, stderr);
+  assert.match(lines[0]!, /mete uses its slower TypeScript engine: /);
+  assert.match(lines[0]!, reason);
+}
+
+quick('without a binary for the platform, the TypeScript engine runs, with one warning', (t) => {
+  const project = installed(t);
+  const prebuilds = join(project.folder, 'node_modules/mete/prebuilds');
+  renameSync(prebuilds, `${prebuilds}-away`);
+  t.after(() => renameSync(`${prebuilds}-away`, prebuilds));
+  const { stdout, stderr } = project.run([NODE, 'tour.mjs']);
+  assert.deepEqual(JSON.parse(stdout), { ...SEEN, engine: 'typescript' });
+  assertWarning(stderr, /no prebuilt one for /);
+});
+
+for (const [format, extension] of [['cjs', 'cjs'], ['esm', 'mjs']] as const) {
+  quick(`bundled as ${format}, beside the package and without it`, (t) => {
+    const project = installed(t);
+    const { warnings } = buildSync({
+      absWorkingDir: project.folder,
+      entryPoints: ['allocate.mjs', 'connect.mjs'],
+      outdir: 'out',
+      outExtension: { '.js': `.${extension}` },
+      bundle: true,
+      platform: 'node',
+      format,
+    });
+    assert.deepEqual(warnings, []);
+    const [allocate, connect] = [`out/allocate.${extension}`, `out/connect.${extension}`];
+    const code = readFileSync(join(project.folder, allocate), 'utf8');
+    t.diagnostic(`mete/allocator: ${Math.round(code.length / 1000)} kB`);
+    assert.doesNotMatch(code, /vendor\/(ws|msgpackr|typebox)/);
+    const beside = project.run([NODE, allocate]);
+    assert.deepEqual([beside.stdout, beside.stderr], ['native cpus:4; mem:64\n', '']);
+    assert.equal(project.run([NODE, connect]).stdout, '42\n');
+
+    const elsewhere = new Project();
+    cpSync(join(project.folder, 'out'), join(elsewhere.folder, 'out'), { recursive: true });
+    const alone = elsewhere.run([NODE, allocate]);
+    assert.equal(alone.stdout, 'typescript cpus:4; mem:64\n');
+    assertWarning(alone.stderr, /this program is a bundle/);
+    assert.match(elsewhere.run([NODE, connect]).stdout, /^NOT_FOUND: .*is a bundle.*install it/);
+  });
+}
+
+slow('npm, install scripts on: nothing is compiled', (t) => {
+  const allowScripts = { mete: true, esbuild: true, 'msgpackr-extract': true };
+  const project = install(t, ['npm', 'install', PACKAGE], { 'package.json': JSON.stringify({ allowScripts }) });
+  assert.ok(!existsSync(join(project.folder, 'node_modules/mete/build-gyp')));
+  assertTours(project, [NODE]);
+});
+
+const pnpm = (): string[] => [NODE, tool('pnpm@10.34.10', 'bin/pnpm.cjs')];
+const classicYarn = (): string[] => [NODE, tool('yarn@1.22.22', 'bin/yarn.js')];
+const yarn = (): string[] => [NODE, tool('@yarnpkg/cli-dist@4.19.0', 'bin/yarn.js')];
+/** Yarn does not read the registry from the settings of npm. */
+const registry = (): string => new Project().run(['npm', 'config', 'get', 'registry']).stdout.trim();
+const yarnFiles = (): Record<string, string> => ({
+  '.yarnrc': `registry "${registry()}"\n`,
+  '.yarnrc.yml': `npmRegistryServer: "${registry()}"\nenableTelemetry: false\nenableScripts: false\n`,
+});
+
+slow('pnpm, install scripts off', (t) => {
+  assertTours(install(t, [...pnpm(), 'add', '--ignore-scripts', PACKAGE]), [NODE]);
+});
+
+slow('Yarn 1, install scripts off', (t) => {
+  const files = { '.yarnrc': yarnFiles()['.yarnrc']! };
+  assertTours(install(t, [...classicYarn(), 'add', '--ignore-scripts', `file:${PACKAGE}`], files), [NODE]);
+});
+
+slow("Yarn 4 with Plug'n'Play, install scripts off", (t) => {
+  const project = install(t, [...yarn(), 'add', `mete@file:${PACKAGE}`], yarnFiles());
+  assert.ok(existsSync(join(project.folder, '.pnp.cjs')));
+  assertTours(project, [...yarn(), 'node', '--disable-warning=ExperimentalWarning']);
+});
+
+slow('Jest', (t) => {
+  const { stderr } = installed(t).run([NODE, tool('jest@29.7.0', 'bin/jest.js'), 'tour.test.js']);
+  assert.match(stderr, /Tests: +1 passed/);
+  assert.doesNotMatch(stderr, /did not exit|Warning/);
+});
+
+for (const version of ['20.0.0', '20.18.3', '22.11.0', '24.21.0']) {
+  slow(`Node ${version}`, (t) => {
+    assertTours(installed(t), [tool(`node-${process.platform}-${process.arch}@${version}`, 'bin/node')]);
+  });
+}
+
+/** The last commit of this clone. Package managers build it, which takes minutes. */
+const GIT = `git+${pathToFileURL(ROOT).href}`;
+
+slow('git URL with npm', (t) => assertTours(install(t, ['npm', 'install', GIT]), [NODE]));
+
+slow('git URL with pnpm', (t) => {
+  const files = { 'pnpm-workspace.yaml': 'dangerouslyAllowAllBuilds: true\n' };
+  assertTours(install(t, [...pnpm(), 'add', GIT], files), [NODE]);
+});
+
+slow('git URL with Yarn 1', (t) => {
+  const files = { '.yarnrc': yarnFiles()['.yarnrc']! };
+  assertTours(install(t, [...classicYarn(), 'add', GIT], files), [NODE]);
+});
