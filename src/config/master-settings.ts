@@ -202,6 +202,7 @@ const HISTORY = {
     'unreachable tasks to keep in memory per framework',
     'max_unreachable_tasks_per_framework',
   ),
+  maxReportedTasks: setting(COUNT, 100_000, 'completed tasks that all agents together report after a failover'),
 };
 
 export const MASTER_SETTINGS = {

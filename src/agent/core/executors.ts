@@ -239,6 +239,7 @@ function executorTerminated(
   if (framework.terminating) {
     for (const task of executor.launched.values()) {
       task.stage = 'TERMINATED';
+      task.endedMs = state.nowMs;
       executor.terminated.set(task.id, task);
     }
     executor.launched.clear();

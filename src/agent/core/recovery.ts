@@ -99,6 +99,8 @@ function restoreTask(state: AgentState, executor: Executor, recovered: Recovered
     group: null,
     stage: ended ? 'TERMINATED' : 'LAUNCHED',
     state: last,
+    launchedMs: updates.length === 0 ? state.nowMs : updates[0]!.timestamp * 1000,
+    endedMs: ended ? updates.at(-1)!.timestamp * 1000 : null,
     statuses: [],
     forwarded: null,
     kill: null,

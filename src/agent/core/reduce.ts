@@ -1,6 +1,7 @@
 /** Dispatches events and messages to their handlers. Messages of the master are only accepted on its connection. */
 import type { LinkId } from '../../base/core.js';
 import type { AgentEvent as AgentMessage, ExecutorCall } from '../../protocol/messages/messages.js';
+import { listCompletedTasks } from './completed-tasks.js';
 import { drain } from './drain.js';
 import type { AgentEvent, Effects } from './events.js';
 import {
@@ -136,6 +137,8 @@ function masterMessage(state: AgentState, message: AgentMessage, effects: Effect
       return shutdownAsked(state, message, effects);
     case 'DRAIN':
       return drain(state, message.config, effects);
+    case 'LIST_COMPLETED_TASKS':
+      return listCompletedTasks(state, message.limit, effects);
     case 'PING':
       return ping(state, message.connected, effects);
     default:

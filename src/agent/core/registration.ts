@@ -7,6 +7,7 @@
  * `reregistered`, `ping` of Mesos' agent.
  */
 import type { LinkId } from '../../base/core.js';
+import type { ReportedTask } from '../../protocol/messages/agent.js';
 import type { AgentCall, MessageOf } from '../../protocol/messages/messages.js';
 import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
@@ -111,9 +112,9 @@ function registration(state: AgentState): AgentCall {
   };
   if (info.id === undefined) return { type: 'REGISTER_AGENT', ...common };
   const executors: NonNullable<MessageOf<'REREGISTER_AGENT'>['executors']> = [];
-  const tasks: TaskMessage[] = [];
+  const tasks: ReportedTask[] = [];
   for (const framework of state.frameworks.values()) {
-    for (const task of framework.tasks.values()) tasks.push(taskMessage(state, framework, task));
+    for (const task of framework.tasks.values()) tasks.push(reportOf(state, task));
     tasks.push(...endedTasks(state, framework));
     for (const executor of framework.executors.values()) {
       if (executor.generated || executor.state === 'TERMINATED') continue;
@@ -164,18 +165,25 @@ export function taskMessage(state: AgentState, framework: Framework, task: Task)
   };
 }
 
+/** A task with its times. */
+export function reportOf(state: AgentState, task: Task): ReportedTask {
+  const { executor, launchedMs, endedMs } = task;
+  return { ...taskMessage(state, executor.framework, task), launchedMs, ...(endedMs === null ? {} : { endedMs }) };
+}
+
 /**
  * Tasks without an executor that have an unacknowledged terminal update. Without them a new master would report such a
  * task as gone before it receives the update.
  */
-function endedTasks(state: AgentState, { id: frameworkId, tasks }: Framework): TaskMessage[] {
+function endedTasks(state: AgentState, { id: frameworkId, tasks }: Framework): ReportedTask[] {
   const agentId = state.info.id!;
   return [...(state.streams.byFramework.get(frameworkId)?.values() ?? [])].flatMap(({ taskId, pending }) => {
     const last = pending.at(-1)?.status;
     if (tasks.has(taskId) || last === undefined || !isTerminal(last.state)) return [];
     const { status, uuid } = pending[0]!;
     const delivering = { statusUpdateState: status.state, statusUpdateUuid: uuid! };
-    return [{ name: taskId, taskId, frameworkId, agentId, state: last.state, ...delivering }];
+    const endedMs = pending.at(-1)!.timestamp * 1000;
+    return [{ name: taskId, taskId, frameworkId, agentId, state: last.state, ...delivering, endedMs }];
   });
 }
 

@@ -194,7 +194,7 @@ function place(state: AgentState, launch: Launch, effects: Effects): void {
   const generated = group === null && tasks[0]?.executor === undefined;
   const executor =
     known ?? launchExecutor(state, framework, executorInfo, tasks, generated, defaultUser, effects);
-  const queued = tasks.map((info) => enqueue(executor, info));
+  const queued = tasks.map((info) => enqueue(executor, info, state.nowMs));
   if (group !== null) {
     const together: TaskGroup = { message: group, tasks: queued };
     for (const task of queued) task.group = together;
@@ -214,7 +214,7 @@ function linkVolumes({ info, directory }: Executor, tasks: readonly TaskInfo[], 
   if (volumes.length > 0) effects.push({ type: 'LinkVolumes', executor: info, directory, volumes });
 }
 
-function enqueue(executor: Executor, info: TaskInfo): Task {
+function enqueue(executor: Executor, info: TaskInfo, launchedMs: number): Task {
   const task: Task = {
     id: info.taskId,
     executor,
@@ -222,6 +222,8 @@ function enqueue(executor: Executor, info: TaskInfo): Task {
     group: null,
     stage: 'QUEUED',
     state: 'TASK_STAGING',
+    launchedMs,
+    endedMs: null,
     statuses: [],
     forwarded: null,
     kill: null,

@@ -45,6 +45,10 @@ export interface Task {
   group: TaskGroup | null;
   stage: TaskStage;
   state: TaskState;
+  /** When the agent received it; after a restart of the agent, the time of its first stored update. */
+  readonly launchedMs: number;
+  /** Null until it has ended. */
+  endedMs: number | null;
   /** The last status of each consecutive state, without `data`. */
   readonly statuses: TaskStatus[];
   /** The status currently being delivered to the framework. */

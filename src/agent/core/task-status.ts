@@ -206,6 +206,7 @@ function moveTask(state: AgentState, task: Task, status: TaskStatus): string | n
   executor.launched.delete(task.id);
   executor.terminated.set(task.id, task);
   task.stage = 'TERMINATED';
+  task.endedMs = state.nowMs;
   countEnd(state, status.state);
   return null;
 }

@@ -54,6 +54,7 @@ function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
     maxCompletedFrameworks: config.maxCompletedFrameworks,
     maxCompletedTasksPerFramework: config.maxCompletedTasksPerFramework,
     maxUnreachableTasksPerFramework: config.maxUnreachableTasksPerFramework,
+    maxReportedTasks: config.maxReportedTasks,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     flags: configTexts(MASTER_SETTINGS, config),
   });

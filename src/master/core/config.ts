@@ -45,6 +45,8 @@ export interface MasterConfig {
   readonly maxCompletedFrameworks?: number;
   readonly maxCompletedTasksPerFramework?: number;
   readonly maxUnreachableTasksPerFramework?: number;
+  /** Completed tasks that all agents together report to a new master; absent: none. */
+  readonly maxReportedTasks?: number;
   readonly heartbeatIntervalMs?: number;
   /** Rejects agents without a fault domain. */
   readonly requireAgentDomain?: boolean;
@@ -79,6 +81,7 @@ type Optional =
   | 'acls'
   | 'cluster'
   | 'agentRemovalRate'
+  | 'maxReportedTasks'
   | 'maxExecutorsPerAgent';
 export type MasterSettings = Required<Omit<MasterConfig, Optional>> & Pick<MasterConfig, Optional>;
 
@@ -138,6 +141,7 @@ export function settingsOf(config: MasterConfig): MasterSettings {
     checkCount(field, settings[field], 0);
   }
   checkCount('maxUnreachableTasksPerFramework', settings.maxUnreachableTasksPerFramework, 0);
+  if (settings.maxReportedTasks !== undefined) checkCount('maxReportedTasks', settings.maxReportedTasks, 0);
   return settings;
 }
 

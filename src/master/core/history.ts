@@ -29,10 +29,14 @@ export class History<T> {
   /** Removes the items that match. */
   remove(predicate: (item: T) => boolean): void {
     if (!this.items.some((item) => item !== undefined && predicate(item))) return;
-    const kept = this.toArray().filter((item) => !predicate(item));
+    this.replace(this.toArray().filter((item) => !predicate(item)));
+  }
+
+  /** Replaces all items; the oldest comes first. */
+  replace(items: readonly T[]): void {
     this.items.length = 0;
     this.next = 0;
-    for (const item of kept) this.add(item);
+    for (const item of items) this.add(item);
   }
 }
 

@@ -9,6 +9,7 @@ import { acceptOffers } from './offers/gang.js';
 import { removalStored, unreachableStored } from './agents/loss.js';
 import { drainedStored, completeDrains, goneStored } from './agents/drain.js';
 import { disconnectAgent } from './agents/agents.js';
+import { completedTasksReported, continueReports } from './agents/completed-tasks.js';
 import { publish } from './changes.js';
 import { request, revive, suppress } from './frameworks/demand.js';
 import { checkNextDemand } from './frameworks/unmet-demand.js';
@@ -72,6 +73,7 @@ const AGENT_CALLS: {
   EXITED_EXECUTOR: exitedExecutor,
   OPERATION_STATUS_UPDATE: operationStatusUpdate,
   EXECUTOR_TO_FRAMEWORK: messageToFramework,
+  COMPLETED_TASKS: completedTasksReported,
   PONG: (state, agent) => {
     pong(agent);
     cancelRemoval(state, agent.id);
@@ -201,6 +203,7 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
   else if (timer === 'recovered') recoveryTimedOut(state, effects);
   else if (timer === 'removals') removalsDue(state, effects);
   else if (timer === 'registry-gc') runRegistryGc(state, effects);
+  else if (timer === 'reports') continueReports(state, effects);
   else if (timer === 'demand') checkNextDemand(state, effects);
   else {
     const slash = timer.indexOf('/');

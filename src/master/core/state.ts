@@ -56,6 +56,8 @@ export interface Framework {
   reregisteredMs: number;
   /** Null until it is removed. */
   unregisteredMs: number | null;
+  /** Known only from completed tasks that agents reported. It is listed as completed, but may still subscribe. */
+  isPresumedCompleted: boolean;
   /** A task id is in one of these maps at most. */
   readonly tasks: Map<TaskId, Task>;
   readonly unreachableTasks: Map<TaskId, Task>;
@@ -183,6 +185,11 @@ export interface Task {
   readonly resources: Resources;
   readonly user: string | undefined;
   readonly extras: TaskExtras;
+  /** When it was launched, and when it released its resources; 0 until then. */
+  startedMs: number;
+  endedMs: number;
+  /** Null once the history has it. */
+  origin: TaskOrigin | null;
   /** The latest known state; the framework may not have received it yet. */
   state: TaskState;
   /** One for each change of state, bounded. */
@@ -192,6 +199,25 @@ export interface Task {
   updateUuid: readonly [number, number, number, number] | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined } | null;
+}
+
+/** How this master learned of a task. The history may have those that an agent reported already. */
+export type TaskOrigin = 'launched' | 'reportedRunning' | 'reportedEnded';
+
+export interface EndedTask {
+  readonly task: Task;
+  readonly agentInfo: AgentInfo;
+  readonly origin: TaskOrigin;
+}
+
+/** The collection of completed tasks from reregistered agents; see agents/completed-tasks.ts. */
+export interface Reports {
+  /** Agents that have yet to get the request, and those that have yet to respond. An id is in one of them at most. */
+  readonly unrequested: Set<AgentId>;
+  readonly requested: Set<AgentId>;
+  /** Tasks that are not in `completedTasks` of their frameworks yet. */
+  readonly received: Map<FrameworkId, { readonly framework: Framework; readonly tasks: Task[] }>;
+  isTimerSet: boolean;
 }
 
 /** A change of an agent that takes effect when the registry has it. */
@@ -266,6 +292,9 @@ export interface MasterState {
   maintenance: Maintenance;
   /** Operator events of the current core event; null without subscribers. */
   changes: OperatorEvent[] | null;
+  /** Ended tasks that the shell has yet to take for the history; null without a history. */
+  endedTasks: EndedTask[] | null;
+  readonly reports: Reports;
   /**
    * Agents whose admission is being written to the registry, by address, or by connection if they have none: they do
    * not have an id yet.
@@ -338,6 +367,8 @@ export function createMaster(config: MasterConfig): MasterState {
     quotas: new Map(),
     maintenance: noMaintenance(),
     changes: null,
+    endedTasks: null,
+    reports: { unrequested: new Set(), requested: new Set(), received: new Map(), isTimerSet: false },
     registering: new Set(),
     transitions: new Map(),
     stores: new Map(),

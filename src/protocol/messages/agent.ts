@@ -43,6 +43,17 @@ export const agentOperation = object(
 );
 export type AgentOperation = Type.Static<typeof agentOperation>;
 
+/** A task with the times that the history needs. Executors choose the timestamps of statuses; the agent sets these. */
+export const reportedTask = object(
+  {
+    ...task.properties,
+    launchedMs: since(3, optional(number('When the agent received the task, in milliseconds since 1970.'))),
+    endedMs: since(3, optional(number('When it ended, in milliseconds since 1970.'))),
+  },
+  'A task as an agent reports it to a master.',
+);
+export type ReportedTask = Type.Static<typeof reportedTask>;
+
 /** Agent to master. */
 export const AGENT_CALLS = {
   REGISTER_AGENT: message('REGISTER_AGENT', 'A new agent registers.', {
@@ -63,7 +74,7 @@ export const AGENT_CALLS = {
     capabilities,
     checkpointedResources: optional(resourceList),
     executors: optional(list(executorRunInfo, 'Running executors.')),
-    tasks: optional(list(task, 'Tasks that are running, or whose terminal status is not acknowledged.')),
+    tasks: optional(list(reportedTask, 'Tasks that are running, or whose terminal status is not acknowledged.')),
     frameworks: optional(list(frameworkInfo, 'Frameworks of these tasks and executors.')),
     completedFrameworks: optional(list(frameworkInfo, 'Completed frameworks of this agent, a limited number.')),
     operations: optional(list(agentOperation, 'Operations whose status is not acknowledged.')),
@@ -98,6 +109,10 @@ export const AGENT_CALLS = {
     operation: agentOperation,
   }),
   PONG: message('PONG', 'Response to PING.', {}),
+  COMPLETED_TASKS: since(3, message('COMPLETED_TASKS', 'Response to LIST_COMPLETED_TASKS.', {
+    frameworks: list(frameworkInfo, 'Frameworks of the tasks.'),
+    tasks: list(reportedTask, 'The latest completed tasks, with their first and last status.'),
+  })),
 } as const;
 
 /** Master to agent. */
@@ -169,6 +184,9 @@ export const AGENT_EVENTS = {
   DRAIN: message('DRAIN', 'Drain: kill all tasks within the grace period, and start no new ones.', {
     config: drainConfig,
   }),
+  LIST_COMPLETED_TASKS: since(3, message('LIST_COMPLETED_TASKS', 'A new master requests the completed tasks.', {
+    limit: integer('Maximum number of tasks.'),
+  })),
 } as const;
 
 export { taskState };

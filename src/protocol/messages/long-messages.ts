@@ -4,7 +4,7 @@ import { shortMessage, type TaskStatus } from './task.js';
 
 /**
  * Shortens a message to its essential parts: a status without data, with a note about it; an agent that reregisters,
- * without the texts of task statuses. Null for other messages.
+ * without the texts of task statuses; completed tasks without labels. Null for other messages.
  */
 export function shortenMessage(message: Message): Message | null {
   switch (message.type) {
@@ -17,6 +17,8 @@ export function shortenMessage(message: Message): Message | null {
       const { completedFrameworks: _completed, tasks = [], ...call } = message;
       return { ...call, tasks: tasks.map((task) => ({ ...task, statuses: task.statuses?.map(withoutText) ?? [] })) };
     }
+    case 'COMPLETED_TASKS':
+      return { ...message, tasks: message.tasks.map(({ labels: _labels, ...task }) => task) };
     default:
       return null;
   }

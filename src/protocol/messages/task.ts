@@ -197,7 +197,7 @@ export const task = object(
     user: optional(text('User that it runs as.')),
     limits: optional(limits),
   },
-  'A task as agents report it when they reregister.',
+  'A task with its statuses.',
 );
 export type TaskMessage = Type.Static<typeof task>;
 

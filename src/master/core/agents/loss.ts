@@ -167,6 +167,7 @@ export function removeAgentRecord(state: MasterState, agent: Agent, reason: stri
   for (const offer of [...agent.offers]) rescindOffer(state, offer, effects);
   for (const inverseOffer of [...agent.inverseOffers]) removeInverseOffer(state, inverseOffer, true, effects);
   state.agents.delete(agent.id);
+  state.reports.requested.delete(agent.id);
   addSums(state.counters.total, agent.total, -1);
   agentRemoved(state, agent);
   removeAddress(state, agent);

@@ -2,23 +2,30 @@
  * The tasks and executors that a reregistering agent reports, compared with those of the master: unknown ones are
  * added, unreported ones are removed or reconciled.
  */
+import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type TaskMessage } from '../../../protocol/messages/task.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import { Resources } from '../../../resources/resources.js';
 import { taskAdded } from '../changes.js';
+import { recordEnd } from '../ended-tasks.js';
 import type { MasterEffect } from '../events.js';
 import { addExecutor, executorOf, removeExecutor } from '../tasks/executors.js';
 import { toAgent, toFramework } from '../send.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
 import { awaitAcknowledgement, UUID_BYTES } from '../tasks/status-updates.js';
 import { masterStatus, forwardedState } from '../tasks/master-statuses.js';
-import { addTask, hasReleasedResources, removeTask, restoreTask, takeUnreachableTasks } from '../tasks/tasks.js';
+import {
+  addTask, hasReleasedResources, removeTask, restoreTask, takeUnreachableTasks, type TaskPlacement,
+} from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
 
 type Call = MessageOf<'REREGISTER_AGENT'>;
 export type Reconciliations = NonNullable<MessageOf<'AGENT_REREGISTERED'>['reconciliations']>;
+
+/** In the year 2020. Earlier times come from a clock that is not set, or have the wrong unit. */
+const EARLIEST_MS = 1_600_000_000_000;
 
 export function addReportedExecutor(
   state: MasterState,
@@ -44,12 +51,12 @@ function firstRole(framework: Task['framework']): string {
 export function addReportedTask(
   state: MasterState,
   agent: Agent,
-  reported: TaskMessage,
+  reported: ReportedTask,
   effects: MasterEffect[],
 ): Task | null {
   const framework = state.frameworks.get(reported.frameworkId);
   if (framework === undefined) return null;
-  const { taskId, executorId, resources, user } = reported;
+  const { taskId } = reported;
   if (framework.tasks.has(taskId)) {
     // The id was reused after this task was dropped: only one of the tasks can be kept.
     toAgent(agent, { type: 'KILL_TASK', frameworkId: framework.id, taskId }, effects);
@@ -57,17 +64,35 @@ export function addReportedTask(
   }
   framework.unreachableTasks.delete(taskId);
   framework.completedTasks.remove((task) => task.id === taskId);
-  const role = resources?.[0]?.allocationInfo?.role ?? firstRole(framework);
-  const held = resourcesFromMessages(resources);
-  const placement = { framework, agent, executorId: executorId ?? null, role, resources: held, user };
-  const task = addTask(state, reported, placement, reported.state);
+  const task = addTask(state, reported, placementOf(reported, framework, agent), reported.state);
   const { statusUpdateState, statusUpdateUuid } = reported;
   if (statusUpdateState !== undefined && statusUpdateUuid?.length === UUID_BYTES) {
     awaitAcknowledgement(task, statusUpdateState, statusUpdateUuid);
   }
-  task.statuses = (reported.statuses ?? []).map(({ data: _data, uuid: _uuid, ...status }) => status);
+  takeOverPast(state, task, reported, agent);
   taskAdded(state, task);
   return task;
+}
+
+export function placementOf(reported: TaskMessage, framework: Framework, agent: Agent): TaskPlacement {
+  const { executorId = null, resources, user } = reported;
+  const role = resources?.[0]?.allocationInfo?.role ?? firstRole(framework);
+  return { framework, agent, executorId, role, resources: resourcesFromMessages(resources), user };
+}
+
+/** Takes the statuses and times of a task from the report. Older agents report only the timestamps of statuses. */
+export function takeOverPast(state: MasterState, task: Task, reported: ReportedTask, agent: Agent): void {
+  const { statuses = [], launchedMs = (statuses[0]?.timestamp ?? 0) * 1000 } = reported;
+  const { endedMs = (statuses.at(-1)?.timestamp ?? 0) * 1000 } = reported;
+  const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
+  task.statuses = statuses.map(({ data: _data, uuid: _uuid, ...status }) => status);
+  task.startedMs = plausible(launchedMs);
+  task.origin = 'reportedRunning';
+  if (!hasReleasedResources(task.state)) return;
+  task.endedMs = plausible(endedMs);
+  task.startedMs = Math.min(task.startedMs, task.endedMs);
+  task.origin = 'reportedEnded';
+  recordEnd(state, task, agent);
 }
 
 /** Notifies the framework of a task that was reported lost or unreachable. */

@@ -24,6 +24,7 @@ import {
   moveToLink,
   totalWith,
 } from './agents.js';
+import { scheduleReport } from './completed-tasks.js';
 import { shutdownReason, continueDrain } from './drain.js';
 import type { MasterEffect } from '../events.js';
 import { addFramework, startFailoverTimeout, NO_OPTIONS } from '../frameworks/frameworks.js';
@@ -155,6 +156,7 @@ function readmitAgent(
   sendFrameworkInfos(state, agent, call, effects);
   reconcileAgentOperations(state, agent, call.operations, effects);
   continueDrain(state, agent, effects);
+  scheduleReport(state, id, effects);
   info(effects, 'agent reregistered', { agent: id });
 }
 
@@ -240,6 +242,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
   sendCheckpointed(agent, effects);
   reconcileAgentOperations(state, agent, call.operations, effects);
   continueDrain(state, agent, effects);
+  if (state.reports.requested.has(agent.id)) scheduleReport(state, agent.id, effects);
   info(effects, 'agent reconnected', { agent: agent.id });
 }
 

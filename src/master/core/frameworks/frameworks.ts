@@ -58,15 +58,15 @@ export function newFrameworkId(state: MasterState): FrameworkId {
   return `${state.settings.masterInfo.id}-${number}` as FrameworkId;
 }
 
-/** Adds a framework. `link` is null if an agent reported it and it has not subscribed yet. */
-export function addFramework(
+/** The record of a framework, which is in no list yet. */
+export function newFramework(
   state: MasterState,
   frameworkInfo: FrameworkInfo & { readonly id: FrameworkId },
   options: FrameworkOptions,
   link: LinkId | null,
 ): Framework {
   const { settings } = state;
-  const framework: Framework = {
+  return {
     id: frameworkInfo.id,
     info: frameworkInfo,
     roles: new Set(frameworkRoles(frameworkInfo)),
@@ -80,6 +80,7 @@ export function addFramework(
     registeredMs: state.nowMs,
     reregisteredMs: state.nowMs,
     unregisteredMs: null,
+    isPresumedCompleted: false,
     tasks: new Map(),
     unreachableTasks: new Map(),
     completedTasks: new History(settings.maxCompletedTasksPerFramework),
@@ -91,12 +92,25 @@ export function addFramework(
     counters: createFrameworkCounters(),
     latestResources: { list: undefined, value: null },
   };
+}
+
+/** Adds a framework. `link` is null if an agent reported it and it has not subscribed yet. */
+export function addFramework(
+  state: MasterState,
+  frameworkInfo: FrameworkInfo & { readonly id: FrameworkId },
+  options: FrameworkOptions,
+  link: LinkId | null,
+): Framework {
+  const framework = newFramework(state, frameworkInfo, options, link);
   state.allocator.addFramework({
     id: framework.id,
     ...allocatorUpdate(frameworkInfo, options),
     active: framework.active,
   });
   state.frameworks.set(framework.id, framework);
+  const presumed = state.completedFrameworks.get(framework.id);
+  state.completedFrameworks.delete(framework.id);
+  for (const task of presumed?.completedTasks.toArray() ?? []) framework.completedTasks.add({ ...task, framework });
   frameworkAdded(state, framework);
   return framework;
 }

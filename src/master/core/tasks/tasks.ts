@@ -7,6 +7,7 @@ import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../.
 import type { Resources } from '../../../resources/resources.js';
 import { taskUpdated } from '../changes.js';
 import { countReason } from '../counters.js';
+import { recordEnd } from '../ended-tasks.js';
 import { hasReleasedResources } from '../usage.js';
 import { evictOldest } from '../history.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
@@ -57,10 +58,10 @@ function extrasOf(source: TaskSource): TaskExtras {
 const NO_EXTRAS: TaskExtras = Object.freeze({});
 const NO_STATUSES: readonly RecordedStatus[] = [];
 
-/** Adds a task (as TASK_STAGING when it is launched). */
-export function addTask(master: MasterState, source: TaskSource, placement: TaskPlacement, state: TaskState): Task {
+/** The record of a task, which is in no list yet. */
+export function newTask(source: TaskSource, placement: TaskPlacement, state: TaskState, startedMs: number): Task {
   const { framework, agent } = placement;
-  const task: Task = {
+  return {
     id: source.taskId,
     name: source.name,
     framework,
@@ -71,12 +72,21 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
     resources: placement.resources,
     user: placement.user,
     extras: extrasOf(source),
+    startedMs,
+    endedMs: 0,
+    origin: 'launched',
     state,
     statuses: NO_STATUSES,
     updateState: null,
     updateUuid: null,
     kill: null,
   };
+}
+
+/** Adds a task (as TASK_STAGING when it is launched). */
+export function addTask(master: MasterState, source: TaskSource, placement: TaskPlacement, state: TaskState): Task {
+  const { framework, agent } = placement;
+  const task = newTask(source, placement, state, master.nowMs);
   framework.tasks.set(task.id, task);
   agent.tasks.add(task);
   framework.counters.live[state]++;
@@ -127,6 +137,7 @@ export function updateTask(state: MasterState, task: Task, status: TaskStatus, l
   taskUpdated(state, task, status);
   recordStatus(task, status);
   if (!ends) return;
+  task.endedMs = state.nowMs;
   if (task.agent !== null) addSums(state.counters.used, task.resources, -1);
   state.releases.add(task.framework.id, task.agentId, task.role, task.resources);
   reoffer(state);
@@ -154,6 +165,7 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
   if (agent?.tasks.delete(task) === true && agent.tasks.size === 0 && state.draining.has(agent.id)) {
     state.drainCandidates.add(agent);
   }
+  if (agent !== null) recordEnd(state, task, agent);
   task.agent = null;
   if (!unreachable) {
     framework.completedTasks.add(task);

@@ -1,7 +1,7 @@
-/** Validates REGISTER_AGENT and REREGISTER_AGENT. */
+/** Validates REGISTER_AGENT, REREGISTER_AGENT and COMPLETED_TASKS. */
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import type { ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
+import type { AgentId, ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
 import { validateExecutorInfo } from './executor.js';
 import { validateFramework } from './framework.js';
 import { validateId } from './ids.js';
@@ -28,8 +28,14 @@ export function validateReregisterAgent(message: MessageOf<'REREGISTER_AGENT'>):
   return (
     validateFrameworks(message.frameworks, frameworks) ??
     validateExecutors(message.executors, frameworks, executors) ??
-    validateTasks(message, frameworks, executors)
+    validateTasks(message.tasks, message.agentInfo.id, frameworks, executors)
   );
+}
+
+export function validateCompletedTasks({ frameworks, tasks }: MessageOf<'COMPLETED_TASKS'>, id: AgentId): Refusal {
+  if (frameworks.some((info) => info.id === undefined)) return 'Framework has no FrameworkID';
+  const ids = new Set<FrameworkId>();
+  return validateFrameworks(frameworks, ids) ?? validateTasks(tasks, id, ids, new Set());
 }
 
 function validateAgentInfo({ id, resources }: AgentInfo): Refusal {
@@ -64,7 +70,8 @@ function validateExecutors(
 }
 
 function validateTasks(
-  { agentInfo, tasks }: MessageOf<'REREGISTER_AGENT'>,
+  tasks: MessageOf<'REREGISTER_AGENT'>['tasks'],
+  agentId: AgentId | undefined,
   frameworks: ReadonlySet<FrameworkId>,
   executors: ReadonlySet<string>,
 ): Refusal {
@@ -72,7 +79,7 @@ function validateTasks(
     const refusal = validateId(task.taskId);
     if (refusal !== null) return `Task has an invalid TaskID: ${refusal}`;
     // "SlaveID" is Mesos' text.
-    if (task.agentId !== agentInfo.id) return `Task has an invalid SlaveID '${task.agentId}'`;
+    if (task.agentId !== agentId) return `Task has an invalid SlaveID '${task.agentId}'`;
     if (!frameworks.has(task.frameworkId)) return `Task has an invalid FrameworkID '${task.frameworkId}'`;
     const { executorId } = task;
     // Terminated tasks may have outlived their executor.

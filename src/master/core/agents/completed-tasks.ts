@@ -1,0 +1,138 @@
+/**
+ * A new master collects the completed tasks of its agents, so that lists and the history have them after a failover.
+ * Mesos' agents send all of them when they reregister. Here the master requests them once the reregistrations pause, a
+ * few agents at a time, and divides `maxReportedTasks` among the agents: the failover itself takes no longer.
+ */
+import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
+import type { MessageOf } from '../../../protocol/messages/messages.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import type { AgentId, FrameworkId } from '../../../protocol/schema/schema.js';
+import type { MasterEffect } from '../events.js';
+import { newFramework, NO_OPTIONS } from '../frameworks/frameworks.js';
+import { isRemovedFramework } from '../frameworks/removed.js';
+import { evictOldest } from '../history.js';
+import { toAgent, warn } from '../send.js';
+import type { Agent, Framework, MasterState, Task } from '../state.js';
+import { newTask } from '../tasks/tasks.js';
+import { validateCompletedTasks } from '../validation/agents.js';
+import { placementOf, takeOverPast } from './reported-tasks.js';
+
+/** While agents are awaited, requests begin this long after the latest reregistration. */
+const PAUSE_MS = 1000;
+
+/** Time between two steps, and the tasks that are requested in one. */
+const STEP_MS = 50;
+const TASKS_PER_STEP = 2000;
+
+function setTimer(state: MasterState, afterMs: number, effects: MasterEffect[]): void {
+  state.reports.isTimerSet = true;
+  effects.push({ type: 'SetTimer', timer: 'reports', atMs: state.nowMs + afterMs });
+}
+
+/** An agent has reregistered, and this master does not have its completed tasks. */
+export function scheduleReport(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
+  const { reports, settings, recoveredAgents } = state;
+  if ((settings.maxReportedTasks ?? 0) === 0) return;
+  reports.requested.delete(id);
+  reports.unrequested.add(id);
+  setTimer(state, recoveredAgents.size > 0 ? PAUSE_MS : 0, effects);
+}
+
+/** The share of one agent. */
+function limitOf({ settings, agents, recoveredAgents }: MasterState): number {
+  return Math.min(TASKS_PER_STEP, Math.ceil((settings.maxReportedTasks ?? 0) / (agents.size + recoveredAgents.size)));
+}
+
+/** Lists the tasks that were received, and sends the next requests. */
+export function continueReports(state: MasterState, effects: MasterEffect[]): void {
+  const { reports } = state;
+  reports.isTimerSet = false;
+  listReceived(state);
+  const limit = limitOf(state);
+  let left = TASKS_PER_STEP;
+  for (const id of reports.unrequested) {
+    if (left < limit) return setTimer(state, STEP_MS, effects);
+    reports.unrequested.delete(id);
+    const agent = state.agents.get(id);
+    if (agent === undefined || (agent.link !== null && state.links.get(agent.link)?.isOlder === true)) continue;
+    // A disconnected agent gets the request when it reconnects.
+    reports.requested.add(id);
+    toAgent(agent, { type: 'LIST_COMPLETED_TASKS', limit }, effects);
+    left -= limit;
+  }
+}
+
+/** COMPLETED_TASKS: accepted once for each request. */
+export function completedTasksReported(
+  state: MasterState,
+  agent: Agent,
+  call: MessageOf<'COMPLETED_TASKS'>,
+  effects: MasterEffect[],
+): void {
+  const { reports } = state;
+  if (!reports.requested.delete(agent.id)) return;
+  const refusal = call.tasks.length > TASKS_PER_STEP ? 'too many tasks' : validateCompletedTasks(call, agent.id);
+  if (refusal !== null) return warn(effects, 'ignoring completed tasks', { agent: agent.id, reason: refusal });
+  const infos = new Map(call.frameworks.map((info) => [info.id, info]));
+  for (const reported of call.tasks) {
+    const { frameworkId, taskId } = reported;
+    const { framework, tasks } = receivedOf(state, frameworkId, infos.get(frameworkId)!);
+    if (!isTerminal(reported.state) || framework.tasks.get(taskId)?.agent === agent) continue;
+    const task = newTask(reported, placementOf(reported, framework, agent), reported.state, 0);
+    task.agent = null;
+    takeOverPast(state, task, reported, agent);
+    tasks.push(task);
+  }
+  if (!reports.isTimerSet && reports.received.size > 0) setTimer(state, STEP_MS, effects);
+}
+
+function listedFramework(state: MasterState, id: FrameworkId): Framework | undefined {
+  return state.frameworks.get(id) ?? state.completedFrameworks.get(id);
+}
+
+function receivedOf(state: MasterState, id: FrameworkId, info: FrameworkInfo): { framework: Framework; tasks: Task[] } {
+  const { received } = state.reports;
+  let entry = received.get(id);
+  if (entry === undefined) {
+    const framework = listedFramework(state, id) ?? newFramework(state, { ...info, id }, NO_OPTIONS, null);
+    received.set(id, (entry = { framework, tasks: [] }));
+  }
+  return entry;
+}
+
+/** Adds the received tasks to the lists of their frameworks. The latest tasks and frameworks stay. */
+function listReceived(state: MasterState): void {
+  const { completedFrameworks, reports, settings } = state;
+  let hasPresumed = false;
+  for (const [id, { framework: reported, tasks }] of reports.received) {
+    // The framework may have subscribed, or been removed, since the report.
+    const listed = listedFramework(state, id);
+    if (tasks.length === 0 || (listed === undefined && isRemovedFramework(state, id))) continue;
+    const framework = listed ?? reported;
+    mergeTasks(framework, tasks);
+    if (listed !== undefined && !listed.isPresumedCompleted) continue;
+    hasPresumed = framework.isPresumedCompleted = true;
+    for (const { startedMs, endedMs } of tasks) {
+      framework.reregisteredMs = framework.registeredMs = Math.min(framework.registeredMs, startedMs);
+      framework.unregisteredMs = Math.max(framework.unregisteredMs ?? 0, endedMs);
+    }
+    completedFrameworks.set(id, framework);
+  }
+  reports.received.clear();
+  if (!hasPresumed) return;
+  const sorted = [...completedFrameworks.values()].sort((a, b) => a.unregisteredMs! - b.unregisteredMs!);
+  completedFrameworks.clear();
+  for (const framework of sorted) completedFrameworks.set(framework.id, framework);
+  evictOldest(completedFrameworks, settings.maxCompletedFrameworks);
+}
+
+/** Tasks that this master knows already keep their records. */
+function mergeTasks(framework: Framework, tasks: readonly Task[]): void {
+  const all = framework.completedTasks.toArray();
+  const agentIds = new Map(all.map(({ id, agentId }) => [id, agentId]));
+  for (const task of tasks) {
+    if (agentIds.get(task.id) === task.agentId || framework.unreachableTasks.has(task.id)) continue;
+    all.push(task.framework === framework ? task : { ...task, framework });
+  }
+  framework.completedTasks.replace(all.sort((a, b) => a.endedMs - b.endedMs));
+}
