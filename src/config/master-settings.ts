@@ -100,6 +100,11 @@ const ALLOCATION = {
 
 const JOBS = {
   jobs: setting(FLAG, true, 'run the jobs of users (docs/services.md) while this master leads'),
+  notifyHosts: optional(
+    LIST,
+    'hosts of the webhooks of jobs: host, host:port, *.example.org, or * for all; default: all if --ip is a loopback ' +
+      'address, else none',
+  ),
 };
 
 const ELECTION = {

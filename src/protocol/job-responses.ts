@@ -117,3 +117,19 @@ export interface DrainView {
   readonly deadline: number | null;
   readonly tasks: readonly DrainedTask[];
 }
+
+/** The body of a request to the webhook of a job. */
+export interface JobNotification {
+  /** The same in repeated deliveries. */
+  readonly id: string;
+  readonly job: string;
+  readonly event: 'succeeded' | 'stopped' | 'failed' | 'failing' | 'rolled-back' | 'missed' | 'skipped' | 'replaced';
+  readonly time: number;
+  /** Instances: wanted, succeeded and failed. */
+  readonly count: number;
+  readonly succeeded: number;
+  readonly failed: number;
+  readonly message: string;
+  /** One line, which chat services display. */
+  readonly text: string;
+}

@@ -1,11 +1,12 @@
 /** A simulated cluster without faults of its own, for tests of the job controller. */
 import assert from 'node:assert/strict';
-import type { JobCall } from '../../src/framework/core/controller/events.js';
-import { summarizeJob, viewJob } from '../../src/framework/core/controller/view.js';
-import type { JobSummary, JobView } from '../../src/protocol/job-responses.js';
+import { checkJob } from '../../src/framework/core/controller/check-job.js';
+import type { JobCall, WebhookResult } from '../../src/framework/core/controller/events.js';
+import { summarizeJob, viewJob, viewService } from '../../src/framework/core/controller/view.js';
+import type { JobNotification, JobSummary, JobView } from '../../src/protocol/job-responses.js';
 import { chooseEngine } from '../../src/engine/create-engine.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
-import { isTerminal } from '../../src/protocol/messages/task.js';
+import type { TaskInfo } from '../../src/protocol/messages/task.js';
 import { Cluster } from '../../src/sim/faults/cluster.js';
 import type { JobAnswer } from '../../src/sim/faults/job-controller.js';
 import { Network } from '../../src/sim/faults/network.js';
@@ -22,6 +23,9 @@ export class ControlledCluster {
     deliveredOnBreak: () => 0,
   });
   readonly cluster: Cluster;
+  /** The requests that the webhook has got, and how it responds. */
+  readonly notified: JobNotification[] = [];
+  response: WebhookResult = { outcome: 'delivered' };
   private readonly answers = new Map<number, JobAnswer>();
 
   constructor(agents = 2, attributes: readonly string[] = []) {
@@ -34,6 +38,10 @@ export class ControlledCluster {
       storeMs: () => 5,
       executorFate: () => ({ startMs: 10, bootMs: 20, outcome: 'runs' }),
       jobAnswered: (answer) => void this.answers.set(answer.request, answer),
+      webhook: ({ body }) => {
+        this.notified.push(JSON.parse(body) as JobNotification);
+        return this.response;
+      },
       defect: (name, error) => assert.fail(`${name}: ${String(error)}`),
     });
     for (let n = 1; n <= agents; n++) {
@@ -59,6 +67,30 @@ export class ControlledCluster {
     assert.equal(answer.status, 200, answer.message);
   }
 
+  /** Adds or changes a job and expects success. */
+  apply(spec: JobSpec): void {
+    const answer = this.call({ type: 'APPLY', spec: checkJob(spec) });
+    assert.equal(answer.status, 200, answer.message);
+  }
+
+  /** Restarts the master after it was down for a time. */
+  failOver(downMs = 0): void {
+    this.cluster.masters.crash('master');
+    this.advance(downMs);
+    this.cluster.masters.start('master');
+  }
+
+  /** The ids of the healthy tasks. */
+  listed(name = 'web'): string[] {
+    return viewService(this.cluster.jobs!.state.jobs.get(name)!).instances.map(({ task_id: id }) => id);
+  }
+
+  /** The tasks that really run. */
+  infos(): TaskInfo[] {
+    return [...this.cluster.executors.values()].flatMap(({ process, ended }) =>
+      (ended || process === null ? [] : [...process.state.tasks.values()].map(({ info }) => info)));
+  }
+
   job(name = 'web'): JobSummary {
     const { state } = this.cluster.jobs!;
     return summarizeJob(state, state.jobs.get(name) ?? assert.fail(`there is no job ${name}`));
@@ -72,12 +104,7 @@ export class ControlledCluster {
   /** The ids of the tasks that really run, by name. */
   tasks(): Map<string, string[]> {
     const found = new Map<string, string[]>();
-    for (const { process, ended } of this.cluster.executors.values()) {
-      if (ended || process === null) continue;
-      for (const [taskId, { info, state }] of process.state.tasks) {
-        if (!isTerminal(state)) found.set(info.name, [...(found.get(info.name) ?? []), taskId].sort());
-      }
-    }
+    for (const { name, taskId } of this.infos()) found.set(name, [...(found.get(name) ?? []), taskId].sort());
     return new Map([...found].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 }

@@ -122,6 +122,7 @@ async function startIn(
     version: packageVersion(),
     journal: config.journal,
     jobs: config.jobs,
+    notifyHosts: config.notifyHosts,
     logFile: config.logFile ?? config.externalLogFile,
     webuiDir: config.webuiDir ?? join(packageFolder(), 'dist/ui'),
     access: { ...masterAccess(config, warn, usesCertificates(tls)), audit },

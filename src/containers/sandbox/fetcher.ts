@@ -8,10 +8,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, rmSync, statSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import { hidePassword } from '../../base/url-passwords.js';
+import { displayUri } from '../../base/url-passwords.js';
 import { download } from './download.js';
 import { createFetchCache } from './fetch-cache.js';
 import { runTool, type ToolOptions } from './tool.js';
@@ -66,12 +66,24 @@ const DEFAULT_LIMITS: FetcherLimits = {
 };
 
 function refused(uri: FetchUri, reason: string, hint: string, cause?: unknown): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field: 'uri', value: hidePassword(uri.value), reason, hint, cause });
+  return new MeteError('INVALID_ARGUMENT', { field: 'uri', value: displayUri(uri.value), reason, hint, cause });
 }
 
-/** Parses a URI into a local path or a remote URL. Throws MeteError for unsupported URIs. */
-function parseLocation(uri: FetchUri): { readonly path: string } | { readonly url: URL } {
+type Location = { readonly path: string } | { readonly url: URL } | { readonly content: Uint8Array };
+
+/** The content of a `data:` URI (RFC 2397). */
+function contentOf(uri: FetchUri): Uint8Array {
+  const comma = uri.value.indexOf(',');
+  if (comma < 0) throw refused(uri, 'it has no comma', 'write data:,TEXT or data:;base64,DATA');
+  const bytes = Buffer.from(uri.value.slice(comma + 1)).toString('latin1')
+    .replace(/%([0-9a-f]{2})/gi, (_all, hex: string) => String.fromCharCode(parseInt(hex, 16)));
+  return Buffer.from(bytes, uri.value.slice(0, comma).endsWith(';base64') ? 'base64' : 'latin1');
+}
+
+/** Parses a URI into a local path, a remote URL or its content. Throws MeteError for unsupported URIs. */
+function parseLocation(uri: FetchUri): Location {
   const { value } = uri;
+  if (value.startsWith('data:')) return { content: contentOf(uri) };
   if (value.startsWith('/')) return { path: value };
   const url = URL.canParse(value) ? new URL(value) : null;
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return { url };
@@ -80,8 +92,8 @@ function parseLocation(uri: FetchUri): { readonly path: string } | { readonly ur
 }
 
 /** The path of a file relative to the sandbox. Throws MeteError if it is outside. */
-function nameOf(uri: FetchUri, place: ReturnType<typeof parseLocation>): string {
-  const path = 'url' in place ? place.url.pathname : place.path;
+function nameOf(uri: FetchUri, place: Location): string {
+  const path = 'url' in place ? place.url.pathname : 'path' in place ? place.path : '';
   const given = uri.outputFile ?? path.slice(path.lastIndexOf('/') + 1);
   const name = normalize(given);
   const leadsOut = isAbsolute(name) || name === '..' || name.startsWith('../');
@@ -156,15 +168,16 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
       checkLocal(uri, where.path, limits.maxBytes);
       return bring(uri, { from: where.path, isDownloaded: false }, name, tool);
     }
-    const { url } = where;
-    if (uri.cache === true) {
+    if ('url' in where && uri.cache === true) {
+      const { url } = where;
       const load = (path: string): Promise<number> => download(url, path, { ...limits, signal: tool.signal });
       return cache.use(`${tool.user?.name ?? ''} ${url.href}`, load, (from) =>
         bring(uri, { from, isDownloaded: true }, name, tool));
     }
     const path = join(directory, randomUUID());
     try {
-      await download(url, path, { ...limits, signal: tool.signal });
+      if ('content' in where) await writeFile(path, where.content);
+      else await download(where.url, path, { ...limits, signal: tool.signal });
       await bring(uri, { from: path, isDownloaded: true }, name, tool);
     } finally {
       await rm(path, { force: true });

@@ -7,7 +7,7 @@ import type { AgentCall, MessageOf, SchedulerCall } from '../../protocol/message
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
 import { acceptOffers } from './offers/gang.js';
 import { removalStored, unreachableStored } from './agents/loss.js';
-import { drainedStored, completeDrains, goneStored } from './agents/drain.js';
+import { drainedStored, drainTimerFired, completeDrains, goneStored } from './agents/drain.js';
 import { disconnectAgent } from './agents/agents.js';
 import { completedTasksReported, continueReports } from './agents/completed-tasks.js';
 import { publish } from './changes.js';
@@ -87,6 +87,7 @@ const TIMERS: Readonly<Record<string, (state: MasterState, id: string, effects: 
     if (framework !== undefined) sendHeartbeat(state, framework, effects);
   },
   failover: (state, id, effects) => failoverTimedOut(state, id as FrameworkId, effects),
+  drain: (state, id, effects) => drainTimerFired(state, id as AgentId, effects),
   ping: (state, id, effects) => pingTimedOut(state, id as AgentId, effects),
   reregister: (state, id, effects) => reregistrationTimedOut(state, id as AgentId, effects),
 };

@@ -11,7 +11,9 @@ import type { ControllerState, Job } from '../../framework/core/controller/state
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import type { Clock } from '../../runner/clock.js';
 import { createRunner, type EffectBatch, type Runner } from '../../runner/runner.js';
+import { timeZones } from '../../runner/time-zones.js';
 import type { LogFunction, MasterDriver, MasterRegistrar } from './drive-master.js';
+import type { Webhooks } from './webhooks.js';
 
 /** `status` is an HTTP status; with an error, `message` is the reason. */
 export type JobCallback = (status: number, message: string) => void;
@@ -23,6 +25,9 @@ export interface JobServiceOptions {
   readonly onDefect: (error: unknown) => void;
   /** Runs the tasks of jobs that name no user. */
   readonly user: string;
+  /** Where the drivers of modules reach this master. */
+  readonly address: string;
+  readonly webhooks: Webhooks;
   /** Checked before effects are performed; if false, they are dropped. */
   readonly mayAct: () => boolean;
 }
@@ -40,6 +45,8 @@ export interface JobService {
   list(): FoundJob[];
   /** The call of a user for a job of `principal`, who owns it or will. It is always answered. */
   call(principal: string | null, call: JobCall, answer: JobCallback): void;
+  /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
+  onServiceChange(listener: (name: string) => void): () => void;
   /** Answers the calls that wait with an error, and all later ones. */
   stop(): void;
 }
@@ -53,8 +60,6 @@ interface WaitingCall {
 type Controller = Runner<ControllerState, ControllerEvent>;
 type Batch = EffectBatch<ControllerEffect, SchedulerCall>;
 
-const ADDRESS = 'this master';
-
 /** The registry may have the change already. */
 const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
 
@@ -65,6 +70,7 @@ export function createJobService(options: JobServiceOptions): JobService {
 class Controllers implements JobService {
   private readonly controllers = new Map<string | null, Controller>();
   private readonly waiting = new Map<number, WaitingCall>();
+  private readonly listeners = new Set<(name: string) => void>();
   private registrar: MasterRegistrar | null = null;
   private requests = 0;
   private hasStopped = false;
@@ -92,6 +98,9 @@ class Controllers implements JobService {
   call(principal: string | null, call: JobCall, answer: JobCallback): void {
     if (this.hasStopped) return answer(503, STOPPED);
     const name = 'spec' in call ? call.spec.name : call.name;
+    const url = 'spec' in call ? call.spec.notify?.url : undefined;
+    const refusal = url === undefined ? null : this.options.webhooks.refusal(url);
+    if (refusal !== null) return answer(403, `notify: ${refusal}`);
     // A name belongs to one principal, also while its job is being added.
     for (const other of this.waiting.values()) {
       if (other.name !== name || other.principal === principal) continue;
@@ -103,8 +112,14 @@ class Controllers implements JobService {
     controller.push({ type: 'JobCalled', at: controller.now(), request, call });
   }
 
+  onServiceChange(listener: (name: string) => void): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
+  }
+
   stop(): void {
     this.hasStopped = true;
+    this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
     const calls = [...this.waiting.values()];
     this.waiting.clear();
@@ -114,12 +129,12 @@ class Controllers implements JobService {
   private controllerOf(principal: string | null): Controller {
     const found = this.controllers.get(principal);
     if (found !== undefined) return found;
-    const { clock, onDefect, mayAct, user } = this.options;
+    const { clock, onDefect, mayAct, user, address: master } = this.options;
     const seed = randomBytes(4).readUInt32LE();
     const { jobs } = this.registrar!.registry;
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
-      state: createController({ principal, user, master: ADDRESS, seed, nowMs: clock.nowMs(), registry: jobs }),
+      state: createController({ principal, user, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
       clock,
       perform: (batch) => {
         if (mayAct()) this.perform(controller, principal, batch);
@@ -135,7 +150,7 @@ class Controllers implements JobService {
   }
 
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
-    const { driver, log } = this.options;
+    const { driver, log, webhooks } = this.options;
     for (const { link, messages } of sends) for (const message of messages) driver.receive(link, message);
     for (const effect of rest) {
       if (effect.type === 'ConnectMaster') this.connect(controller, principal);
@@ -145,6 +160,13 @@ class Controllers implements JobService {
         const { write, operations } = effect;
         const stored = (): void => void controller.push({ type: 'JobsStored', at: controller.now(), write });
         this.registrar!.store(operations, stored);
+      } else if (effect.type === 'PublishService') {
+        for (const listener of this.listeners) listener(effect.name);
+      } else if (effect.type === 'PostWebhook') {
+        const { name, notification } = effect;
+        void webhooks.post(notification).then((result) => {
+          controller.push({ type: 'WebhookPosted', at: controller.now(), name, result });
+        });
       } else if (effect.type === 'AnswerJobCall') {
         const call = this.waiting.get(effect.request);
         this.waiting.delete(effect.request);
@@ -167,6 +189,6 @@ class Controllers implements JobService {
       },
     };
     const link: LinkId = this.options.driver.open(own, principal);
-    controller.push({ type: 'MasterLinkOpened', at: controller.now(), link, master: ADDRESS });
+    controller.push({ type: 'MasterLinkOpened', at: controller.now(), link, master: this.options.address });
   }
 }

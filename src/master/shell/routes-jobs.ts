@@ -8,8 +8,8 @@ import type { Exchange } from '../../base/exchange.js';
 import { checkJob } from '../../framework/core/controller/check-job.js';
 import { JOBS_FRAMEWORK } from '../../framework/core/controller/create.js';
 import type { JobCall } from '../../framework/core/controller/events.js';
-import { isService } from '../../framework/core/controller/state.js';
-import { summarizeJob, viewJob } from '../../framework/core/controller/view.js';
+import { isService } from '../../framework/core/controller/policies.js';
+import { summarizeJob, viewJob, withoutSecrets } from '../../framework/core/controller/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../http/access.js';
 import { readJson } from '../../http/body.js';
 import { respondJson, respondText } from '../../http/responses.js';
@@ -191,7 +191,7 @@ export function jobRoutes(options: JobRouteOptions): Route[] {
       const view = viewJob(found.state, found.job, limitIn(exchange));
       // Variables may have secrets.
       const isOwn = mayChange(access, principal, found);
-      respondJson(exchange, isOwn ? view : { ...view, spec: { ...view.spec, env: {} }, previous: null });
+      respondJson(exchange, isOwn ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
     }),
     ...serviceRoutes(options),
     route('POST', '/jobs', async (exchange, principal, jobs) => {

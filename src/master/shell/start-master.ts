@@ -1,6 +1,7 @@
 /** Runs a master: core, transport, registry, election and HTTP routes. All decisions are made in the core. */
 import { randomUUID } from 'node:crypto';
 import { hostname as machineName, userInfo } from 'node:os';
+import { isLoopback } from '../../config/warnings.js';
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import type { RateLimits } from '../../base/request-limit.js';
@@ -29,7 +30,8 @@ import { createStandaloneElection } from '../../ha/standalone-election.js';
 import { ipNumber } from '../../protocol/stored/master-znode.js';
 import { externalAddress } from '../../transport/external-address.js';
 import { driveMaster, type LogFunction, type MasterDriver, type MasterRegistrar } from './drive-master.js';
-import { createJobService } from './job-service.js';
+import { createJobService, type JobServiceOptions } from './job-service.js';
+import { createWebhooks } from './webhooks.js';
 import { createLeadership, type Leadership } from './leadership.js';
 import { MESOS_VERSION } from '../../protocol/mesos-version.js';
 import { MessageLimit } from './message-limit.js';
@@ -58,6 +60,8 @@ export interface MasterOptions {
   readonly whitelist?: string;
   /** Whether this master runs jobs while it leads; default: true. */
   readonly jobs?: boolean;
+  /** Hosts of the webhooks of jobs; default: all if `host` is a loopback address, else none. */
+  readonly notifyHosts?: readonly string[] | undefined;
   /** Path of the event journal. */
   readonly journal?: string | undefined;
   readonly log: LogFunction;
@@ -189,6 +193,15 @@ function jobUser({ core }: MasterOptions): string {
   return 'nobody';
 }
 
+function jobOptions(
+  options: MasterOptions,
+  info: MasterInfo,
+): Pick<JobServiceOptions, 'user' | 'address' | 'webhooks'> {
+  const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
+  const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
+  return { user: jobUser(options), address, webhooks: createWebhooks(notifyHosts) };
+}
+
 /** The options of the routes that come from the options of the master. */
 function routeOptions({ logFile, limits, access, maxSubscribers, webuiDir }: MasterOptions) {
   return {
@@ -260,8 +273,8 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     audit: options.access?.audit,
     ...(rateLimits === undefined ? {} : { messageLimit: new MessageLimit(rateLimits, () => performance.now()) }),
   }));
-  const user = jobUser(options);
-  const jobs = options.jobs === false ? null : createJobService({ driver, clock, log, onDefect, mayAct, user });
+  const common = { driver, clock, log, onDefect, mayAct };
+  const jobs = options.jobs === false ? null : createJobService({ ...common, ...jobOptions(options, masterInfo) });
   let registrar: MasterRegistrar | null = null;
   const leadership = createLeadership({
     election: options.election ?? createStandaloneElection(),

@@ -73,11 +73,12 @@ export const jobSpec = object(
         'When an instance that has ended starts again; default: `never`. `always` makes the job a service.',
       ),
     ),
+    retries: optional(integer('How often a failed instance starts again; implies `on-failure`. Default: no limit.')),
     unreachable: optional(
       oneOf(
         UNREACHABLE_POLICIES,
-        'What happens to the instances of an unreachable agent: `replace` (default of services) starts them ' +
-          'elsewhere, `wait` (default of others) waits for the agent, so that an index never runs twice.',
+        'What happens to the instances of an unreachable agent: `replace` (default of services and modules) starts ' +
+          'them elsewhere, `wait` (default of others) waits for the agent, so that an index never runs twice.',
       ),
     ),
     after: optional(
@@ -116,9 +117,11 @@ export const jobSpec = object(
     ),
     role: optional(text('Role whose resources are used; default: `*`.')),
     priority: optional(integer('Within the role, the highest starts first; default: 0.')),
+    preemptible: optional(flag('Whether its instances may be preempted; default: true.')),
+    minRuntime: optional(text('An instance is not preempted before it has run for this time.')),
     user: optional(text('User that runs the instances; default: that of the master process.')),
     timeout: optional(text('Longest run time of an instance, such as `10mins`; then it is killed and has failed.')),
-    duration: optional(text('Expected run time of an instance, such as `2hrs`, for planning.')),
+    duration: optional(text('Like `timeout`, and the master plans with it: short jobs may start in gaps.')),
     notify: optional(notify),
     labels: optional(map(text('Value.'), 'Labels of the tasks.')),
   },

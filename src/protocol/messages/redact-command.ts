@@ -1,12 +1,12 @@
-/** Hides the passwords in the URIs of commands and executors, before they are displayed. */
-import { hidePassword } from '../../base/url-passwords.js';
+/** Hides the passwords and contents in the URIs of commands and executors, before they are displayed. */
+import { displayUri } from '../../base/url-passwords.js';
 import type { CommandInfo } from './common.js';
 import type { ExecutorInfo } from './task.js';
 
 export function redactCommand(command: CommandInfo): CommandInfo {
   const { uris } = command;
-  if (uris === undefined || !uris.some(({ value }) => value.includes('@'))) return command;
-  return { ...command, uris: uris.map((uri) => ({ ...uri, value: hidePassword(uri.value) })) };
+  if (uris === undefined || !uris.some(({ value }) => value.includes('@') || value.startsWith('data:'))) return command;
+  return { ...command, uris: uris.map((uri) => ({ ...uri, value: displayUri(uri.value) })) };
 }
 
 export function redactExecutor(info: ExecutorInfo): ExecutorInfo {

@@ -3,10 +3,37 @@
  * launched, and its end before it is acknowledged, so a new leader knows every task that may run.
  */
 import type { Type } from 'typebox';
+import { RUN_STATES } from '../job-responses.js';
 import { jobSpec } from '../messages/job.js';
 import {
-  agentId, flag, type FrameworkId, frameworkId, integer, longList, object, oneOf, optional, since, taskId, text, timeMs,
+  agentId, flag, type FrameworkId, frameworkId, integer, list, longList, map, object, oneOf, optional, since, taskId,
+  text, timeMs,
 } from '../schema/schema.js';
+
+const storedRun = object(
+  {
+    state: oneOf(RUN_STATES, 'State.'),
+    scheduledMs: optional(timeMs('When it was due; absent if a user started it.', 'scheduled')),
+    startedMs: optional(timeMs('When it started.', 'started')),
+    endedMs: optional(timeMs('When it ended.', 'ended')),
+    count: optional(integer('Number of consecutive runs that did not start; default: 1.')),
+    message: optional(text('Why it failed or did not start.')),
+  },
+  'A run of a job with a schedule.',
+);
+export type StoredRun = Type.Static<typeof storedRun>;
+
+const storedNotification = object(
+  { id: text('Unique id.'), url: text('Webhook.'), body: text('JSON.') },
+  'A notification that is not delivered yet.',
+);
+export type StoredNotification = Type.Static<typeof storedNotification>;
+
+const address = object(
+  { hostname: text('Host of the agent.'), ports: map(integer('Port.'), 'Ports by name.') },
+  'Where a task listens.',
+);
+export type Address = Type.Static<typeof address>;
 
 export const storedJob = object(
   {
@@ -21,6 +48,11 @@ export const storedJob = object(
     createdMs: timeMs('When it was submitted.', 'created'),
     changedMs: timeMs('When it was last changed.', 'changed'),
     message: optional(text('What happened to it.')),
+    onTrial: optional(flag('The description has not been healthy yet, and is rolled back if it fails.')),
+    dueMs: optional(timeMs('The first time of the schedule that `runs` does not account for.', 'due')),
+    runs: optional(list(storedRun, 'The last runs, the latest first.')),
+    isEndNotified: optional(flag('It has ended, and the notification was made.')),
+    notifications: optional(list(storedNotification, 'Notifications to deliver, the oldest first.')),
   },
   'A job.',
 );
@@ -38,6 +70,11 @@ export const storedInstance = object(
     failures: optional(integer('Consecutive failures.')),
     retryMs: optional(timeMs('Not started again before this time.', 'retry')),
     message: optional(text('How its last task ended.')),
+    retries: optional(integer('How often it has started again after a failure.')),
+    address: optional(address),
+    checked: optional(flag('Its task has a health check.')),
+    healthy: optional(flag('Its task is among the healthy instances.')),
+    stopping: optional(flag('Its task is killed, or will be.')),
   },
   'The latest run of an instance.',
 );

@@ -22,7 +22,7 @@ import {
 } from './hosts.js';
 import { type MasterProcess, Masters, type MastersOptions } from './masters.js';
 import type { Network } from './network.js';
-import { type ControllerProcess, type JobAnswer, startJobController } from './job-controller.js';
+import { type ControllerProcess, type JobAnswer, startJobController, type Webhook } from './job-controller.js';
 import { type LogSink, type Process, startProcess } from './process.js';
 import { RegistryDisk, type WriteFate } from './registry-disk.js';
 import type { World } from '../world.js';
@@ -67,6 +67,8 @@ export interface ClusterOptions {
   readonly answered?: (request: number, status: number, body: string | undefined) => void;
   /** Leading masters run jobs; called with the answers to calls of `jobCall`. */
   readonly jobAnswered?: (answer: JobAnswer) => void;
+  /** Gets the notifications of jobs; default: they are delivered. */
+  readonly webhook?: Webhook;
   /** A master has exited by itself. */
   readonly masterEnded?: (name: string, reason: string) => void;
   readonly elected?: (address: string | null) => void;
@@ -210,10 +212,10 @@ export class Cluster {
   }
 
   private startJobs(answered: (answer: JobAnswer) => void): NonNullable<MastersOptions['recovered']> {
-    const { network } = this.options;
+    const { network, webhook = () => ({ outcome: 'delivered' }) } = this.options;
     return (name, master, registrar) => {
       const common = this.common(`${name}/jobs`, name);
-      return (this.jobs = startJobController({ common, network, master, registrar, answered }));
+      return (this.jobs = startJobController({ common, network, master, registrar, answered, webhook }));
     };
   }
 

@@ -9,7 +9,7 @@ import type { ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/sche
 import {
   isTerminal, type Reason, type TaskInfo, type TaskState, type TaskStatus,
 } from '../../protocol/messages/task.js';
-import { planOf, type TaskPlan } from './task-plan.js';
+import { healthOf, planOf, type TaskPlan } from './task-plan.js';
 import { makeUuid } from './uuid.js';
 
 export type ExecutorModelEvent =
@@ -42,6 +42,9 @@ interface ModelTask {
   readonly info: TaskInfo;
   readonly plan: TaskPlan;
   state: TaskState;
+  /** With a health check: how often its result has changed, and the latest one. */
+  checks?: number;
+  healthy?: boolean;
 }
 
 export interface ExecutorModelState {
@@ -62,6 +65,8 @@ export interface ExecutorModelState {
 const RECONNECT_MS = 1000;
 const DEFAULT_RECONNECT_TIMEOUT_MS = 900_000;
 const SLOW_KILL_MS = 2000;
+const CHECK_MS = 2000;
+const HEALTHY_MS = 20_000;
 
 export function createExecutorModel(config: ExecutorModelConfig): ExecutorModelState {
   return {
@@ -175,6 +180,11 @@ function launch(state: ExecutorModelState, at: number, info: TaskInfo, effects: 
   state.tasks.set(info.taskId, task);
   state.unacknowledgedTasks.set(info.taskId, info);
   update(state, at, task, 'TASK_RUNNING', effects);
+  if (info.healthCheck !== undefined) {
+    const { gracePeriodSeconds = 0 } = info.healthCheck;
+    const atMs = at + (healthOf(info) === 'never' ? gracePeriodSeconds * 1000 : CHECK_MS);
+    effects.push({ type: 'SetTimer', timer: `check ${info.taskId}`, atMs });
+  }
   if (plan.end !== 'stay') {
     effects.push({ type: 'SetTimer', timer: `end ${info.taskId}`, atMs: at + plan.forMs });
   }
@@ -199,9 +209,23 @@ function fired(state: ExecutorModelState, at: number, timer: string, effects: Ef
   const [what, id = ''] = timer.split(' ');
   const task = state.tasks.get(id as TaskId);
   if (task === undefined) return;
-  if (what === 'kill') endTask(state, at, task.info.taskId, 'TASK_KILLED', effects);
+  if (what === 'check') check(state, at, task, effects);
+  else if (what === 'kill') endTask(state, at, task.info.taskId, 'TASK_KILLED', effects);
   else if (task.plan.end === 'crash') exit(state, 139, effects);
   else endTask(state, at, task.info.taskId, task.plan.end === 'fail' ? 'TASK_FAILED' : 'TASK_FINISHED', effects);
+}
+
+/** The next change of the health of a task. */
+function check(state: ExecutorModelState, at: number, task: ModelTask, effects: Effects): void {
+  const health = healthOf(task.info);
+  const results = { good: [true], never: [false], flaps: [true, false, true], sickens: [true, false] }[health];
+  const checks = (task.checks = (task.checks ?? 0) + 1);
+  const healthy = results[checks - 1];
+  if (healthy === undefined) return endTask(state, at, task.info.taskId, 'TASK_KILLED', effects);
+  task.healthy = healthy;
+  update(state, at, task, 'TASK_RUNNING', effects, 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED');
+  if (healthy && checks === results.length) return;
+  effects.push({ type: 'SetTimer', timer: `check ${task.info.taskId}`, atMs: at + (healthy ? HEALTHY_MS : CHECK_MS) });
 }
 
 function endTask(state: ExecutorModelState, at: number, taskId: TaskId, end: TaskState, effects: Effects): void {
@@ -230,6 +254,8 @@ function update(
     timestamp: at / 1000,
     uuid: makeUuid(nameSalt(containerId), state.updates++),
     ...(reason === undefined ? {} : { reason }),
+    ...(task.healthy === undefined ? {} : { healthy: task.healthy }),
+    ...(task.healthy === false ? { message: 'TCP connection failed' } : {}),
   };
   state.unacknowledged.push(status);
   if (state.link !== null && state.subscribed) {

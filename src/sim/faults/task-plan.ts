@@ -13,6 +13,17 @@ export type Ending = (typeof ENDINGS)[number];
 export const KILL_MANNERS = ['obey', 'slow', 'deaf'] as const;
 export type KillManner = (typeof KILL_MANNERS)[number];
 
+/**
+ * The results of the health check of a task that has one. `never`: it is killed after the grace period; `flaps`: one
+ * check fails after 20 s; `sickens`: all do after 20 s, so it is killed.
+ */
+export const HEALTHS = ['good', 'never', 'flaps', 'sickens'] as const;
+export type Health = (typeof HEALTHS)[number];
+
+export function healthOf({ labels = [] }: TaskInfo): Health {
+  return HEALTHS.find((health) => labels.some(({ key, value }) => key === 'health' && value === health)) ?? 'good';
+}
+
 export interface TaskPlan {
   readonly forMs: number;
   readonly end: Ending;

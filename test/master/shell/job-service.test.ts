@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createJobService, type JobService } from '../../../src/master/shell/job-service.js';
 import type { MasterRegistrar } from '../../../src/master/shell/drive-master.js';
+import { createWebhooks } from '../../../src/master/shell/webhooks.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { createMemoryRegistrar } from '../../../src/storage/memory-registrar.js';
 import { createHandClock, type HandClock } from '../../runner/fixtures.js';
@@ -20,7 +21,8 @@ function serve(registrar: MasterRegistrar): Served {
   const defects: unknown[] = [];
   const driver = { open: () => 1, receive: () => 'accepted' as const, gone: () => undefined };
   const onDefect = (error: unknown): void => void defects.push(error);
-  const jobs = createJobService({ driver, clock, log: () => undefined, onDefect, user: 'ann', mayAct: () => true });
+  const own = { user: 'ann', address: 'master:5050', webhooks: createWebhooks([]) };
+  const jobs = createJobService({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
   jobs.recover(registrar);
   return {
     jobs,

@@ -2,7 +2,7 @@
  * Converts Marathon's apps and groups to services (docs/marathon.md). Facts: `app.raml`, `group.raml` and
  * `EnvironmentHelper.scala` of Marathon.
  */
-import { portVariable } from '../../../framework/core/controller/needs.js';
+import { portVariable } from '../../../framework/core/controller/task.js';
 import type { JobFile } from '../../../protocol/messages/job.js';
 import {
   constraintsIn, fetchedFile, type Fields, invalidField, isObject, jobNameOf, type Rules, unlessEmpty, withoutUndefined,

@@ -1,4 +1,5 @@
 /** Creates a controller, with the jobs of the registry. Tasks that may run are reconciled, not started again. */
+import type { TimeZones } from '../../../base/cron.js';
 import type { JobRegistry, StoredInstance } from '../../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
@@ -6,8 +7,9 @@ import { OWN_CAPABILITIES } from '../calls.js';
 import { createScheduler, type SchedulerState } from '../scheduler-state.js';
 import { addJob } from './calls.js';
 import { launchNumber } from './launch.js';
+import { countOf, isService, shutdownDelayMsOf } from './policies.js';
 import {
-  addInstance, type ControllerState, countOf, isService, isWanted, type Job, type Phase, setTask,
+  addInstance, type ControllerState, isBetweenRuns, isWanted, type Job, type Phase, setTask,
 } from './state.js';
 
 export interface ControllerOptions {
@@ -15,8 +17,9 @@ export interface ControllerOptions {
   readonly principal: string | null;
   /** Runs the tasks of jobs that name no user. */
   readonly user: string;
-  /** The address in `ConnectMaster`. */
+  /** The address in `ConnectMaster`, and for the drivers of modules. */
   readonly master: string;
+  readonly timeZones: TimeZones;
   readonly seed: number;
   readonly nowMs: number;
   readonly registry: JobRegistry;
@@ -59,12 +62,13 @@ export function schedulerFor(
 }
 
 export function createController(options: ControllerOptions): ControllerState {
-  const { principal, user, master, seed, nowMs, registry } = options;
+  const { principal, user, master, timeZones, seed, nowMs, registry } = options;
   const entries = [...registry.jobs.values()].filter(({ job }) => (job.principal ?? null) === principal);
   const roles = [...new Set(['*', ...entries.map(({ job }) => job.spec.role ?? '*')])];
   const state: ControllerState = {
     seed,
     master,
+    timeZones,
     user,
     principal,
     scheduler: schedulerFor(options, registry.frameworks.get(principal ?? '') ?? null, roles),
@@ -76,9 +80,11 @@ export function createController(options: ControllerOptions): ControllerState {
     ready: new Set(),
     updating: new Set(),
     delayedTimerMs: Infinity,
-    hasJobEnded: true,
+    stale: new Set(),
+    ending: new Set(),
+    changedServices: new Set(),
     isDemandCut: false,
-    lastLaunch: 0,
+    lastNumber: 0,
     changedJobs: new Set(),
     removedJobs: new Set(),
     changedInstances: new Set(),
@@ -101,34 +107,49 @@ export function reconcileTasks({ scheduler, byTask }: ControllerState): void {
 }
 
 function recoverJob(state: ControllerState, job: Job, stored: ReadonlyMap<number, StoredInstance>): void {
-  const { spec, stopped } = job.stored;
+  const { spec, stopped, onTrial } = job.stored;
   // Additional instances of an update, which only services have.
   let last = -1;
-  for (const { index, state: phase } of stored.values()) if (phase === 'LAUNCHED' && index > last) last = index;
+  for (const { index, state: phase, stopping } of stored.values()) {
+    if (phase === 'LAUNCHED' && stopping !== true && index > last) last = index;
+  }
   job.spares = stopped === true || !isService(spec) ? 0 : Math.max(0, last + 1 - countOf(spec));
   for (const one of stored.values()) recoverInstance(state, job, one);
-  if (job.isHeld && stored.size === 0) return;
+  if (onTrial === true) state.updating.add(job);
+  state.ending.add(job);
+  if ((job.isHeld && stored.size === 0) || isBetweenRuns(job)) return;
   job.isHeld = false;
   for (let index = 0; isWanted(job, index); index++) if (!job.instances.has(index)) addInstance(state, job, index);
 }
 
-function phaseOf({ state, retryMs = 0 }: StoredInstance, isNeeded: boolean, nowMs: number): Phase {
+function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boolean, nowMs: number): Phase {
   if (state === 'SUCCEEDED') return 'succeeded';
   if (state === 'FAILED') return 'failed';
-  if (state === 'LAUNCHED') return isNeeded ? 'starting' : 'stopping';
+  if (state === 'LAUNCHED') return isNeeded && stopping !== true ? 'starting' : 'stopping';
   return retryMs > nowMs ? 'delayed' : 'ready';
 }
 
 function recoverInstance(state: ControllerState, job: Job, stored: StoredInstance): void {
-  const { index, revision = job.stored.revision, taskId, agentId, failures = 0, retryMs = 0, message = '' } = stored;
+  const { spec } = job.stored;
+  const { index, revision = job.stored.revision, taskId, agentId } = stored;
+  const { failures = 0, retries = 0, retryMs = 0, message = '' } = stored;
   const isNeeded = isWanted(job, index);
   const isResult = stored.state === 'SUCCEEDED' || stored.state === 'FAILED';
   if (!isNeeded && stored.state !== 'LAUNCHED' && !isResult) return;
   const instance = addInstance(state, job, index, phaseOf(stored, isNeeded, state.nowMs));
-  Object.assign(instance, { revision, failures, retryMs, message, isStored: true });
-  const isOutdated = revision < job.stored.revision || index >= countOf(job.stored.spec);
-  if (isOutdated && isService(job.stored.spec)) state.updating.add(job);
+  Object.assign(instance, { revision, failures, retries, retryMs, message, isStored: true });
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
+  if ((revision < job.stored.revision || index >= countOf(spec)) && isService(spec)) state.updating.add(job);
   setTask(state, instance, taskId, agentId);
-  state.lastLaunch = Math.max(state.lastLaunch, launchNumber(taskId));
+  state.lastNumber = Math.max(state.lastNumber, launchNumber(taskId));
+  instance.address = stored.address ?? null;
+  instance.isChecked = stored.checked === true;
+  if (instance.phase === 'stopping') {
+    state.continuations.push({ type: 'kill', taskId, delayMs: shutdownDelayMsOf(spec) });
+    instance.killMs = Infinity;
+  } else if (stored.healthy === true) {
+    instance.isHealthy = true;
+    instance.healthyMs = state.nowMs;
+    job.healthy++;
+  }
 }

@@ -8,11 +8,14 @@ import { resourcesFromMessages } from '../../../resources/message-form.js';
 import { call } from '../calls.js';
 import { rolesOf } from '../scheduler-state.js';
 import type { ControllerEffects } from './events.js';
-import { isSuitable, requestOf, takeFor, taskOf } from './needs.js';
+import { isSuitable, requestOf, type Share, takeFor } from './needs.js';
+import { hasHealth } from './policies.js';
 import { type ControllerState, type Instance, type Job, setPhase, setTask, TIMERS } from './state.js';
+import { sizeOf, taskOf } from './task.js';
 
-/** Most tasks of one ACCEPT, which bounds the message size. */
+/** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. */
 const TASKS_PER_OFFER = 500;
+const SIZE_PER_OFFER = 2 ** 23;
 /** The master's limits on the requests of a role, and on their different constraints. */
 const MAX_REQUESTS = 100;
 const MAX_CONSTRAINTS = 10;
@@ -22,18 +25,22 @@ export function roleOf({ stored }: Job): string {
   return stored.spec.role ?? '*';
 }
 
+function byPriority(jobs: Iterable<Job>): Job[] {
+  return [...jobs].sort(({ stored: a }, { stored: b }) => (b.spec.priority ?? 0) - (a.spec.priority ?? 0));
+}
+
 /** States the demand after the events of this turn. */
 export function stateDemandSoon(state: ControllerState, effects: ControllerEffects): void {
   effects.push({ type: 'SetTimer', timer: TIMERS.demand, atMs: state.nowMs });
 }
 
 /** Jobs with equal needs are one request. Instances whose launch is being stored count, since their offer is open. */
-function demandOf(state: ControllerState, role: string): DemandRequestMessage[] {
+function demandOf(state: ControllerState, waiting: readonly Job[], role: string): DemandRequestMessage[] {
   const requests = new Map<string, DemandRequestMessage & { count: number }>();
   const constraints = new Set<string>();
-  for (const job of state.jobs.values()) {
+  for (const job of waiting) {
+    if (roleOf(job) !== role) continue;
     const count = job.counts.ready + job.counts.storing;
-    if (count === 0 || roleOf(job) !== role) continue;
     const request = requestOf(job.stored.spec);
     const key = JSON.stringify(request);
     const condition = JSON.stringify(request.constraints ?? null);
@@ -59,15 +66,17 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
     const frameworkInfo = { ...scheduler.frameworkInfo, ...(id === null ? {} : { id }), roles: [...roles] };
     call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
   }
-  const demand = Object.fromEntries([...roles].map((role) => [role, demandOf(state, role)]));
+  const waiting = byPriority([...state.jobs.values()].filter(({ counts }) => counts.ready + counts.storing > 0));
+  const demand = Object.fromEntries([...roles].map((role) => [role, demandOf(state, waiting, role)]));
   call(scheduler, { type: 'REVIVE', demand }, effects);
 }
 
 /** Uses or declines every offer. */
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {
   const unused: OfferId[] = [];
+  const jobs = byPriority(state.ready);
   for (const offer of offers) {
-    const tasks = tasksOn(state, offer);
+    const tasks = tasksOn(state, jobs, offer);
     if (tasks.length === 0) unused.push(offer.id);
     else state.continuations.push({ type: 'launch', offerId: offer.id, tasks });
   }
@@ -77,33 +86,41 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
   call(state.scheduler, { type: 'DECLINE', offerIds: unused, filters }, effects);
 }
 
-function tasksOn(state: ControllerState, offer: OfferMessage): TaskInfo[] {
+function tasksOn(state: ControllerState, jobs: readonly Job[], offer: OfferMessage): TaskInfo[] {
   const role = offer.allocationInfo?.role ?? '*';
   const tasks: TaskInfo[] = [];
   let left = resourcesFromMessages(offer.resources);
-  for (const job of [...state.ready]) {
+  let size = 0;
+  for (const job of jobs) {
     const { spec } = job.stored;
-    if (roleOf(job) !== role || !isSuitable(spec, offer)) continue;
-    for (const instance of [...job.ready]) {
-      const share = tasks.length < TASKS_PER_OFFER ? takeFor(spec, job.needs, left) : null;
+    if (job.ready.size === 0 || roleOf(job) !== role || !isSuitable(spec, offer)) continue;
+    for (const instance of job.ready) {
+      if (tasks.length === TASKS_PER_OFFER || size > SIZE_PER_OFFER) return tasks;
+      const share = takeFor(spec, job.needs, left);
       if (share === null) break;
       left = left.minus(share.resources);
-      tasks.push(taskOf(instance, newTask(state, instance, offer), offer.agentId, share));
+      size += sizeOf(spec);
+      tasks.push(newTask(state, instance, offer, share));
     }
   }
   return tasks;
 }
 
-/** `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so an id is never reused. */
-function newTask(state: ControllerState, instance: Instance, { agentId }: OfferMessage): TaskId {
+/** Its id is `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so an id is never reused. */
+function newTask(state: ControllerState, instance: Instance, offer: OfferMessage, share: Share): TaskInfo {
   const { job, index } = instance;
-  state.lastLaunch = Math.max(state.lastLaunch + 1, Math.floor(state.nowMs));
-  const taskId = `${job.stored.spec.name}.${index}.${state.lastLaunch.toString(36)}` as TaskId;
-  setTask(state, instance, taskId, agentId);
-  instance.revision = job.stored.revision;
+  const { spec, revision } = job.stored;
+  state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
+  setTask(state, instance, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
+  instance.revision = revision;
+  instance.isChecked = spec.health !== undefined;
+  if (hasHealth(spec)) {
+    const ports = Object.fromEntries((spec.ports ?? []).map((name, i) => [name, share.ports[i]!]));
+    instance.address = { hostname: offer.hostname, ports };
+  }
   setPhase(state, instance, 'storing');
   state.changedInstances.add(instance);
-  return taskId;
+  return taskOf(instance, share, state.master);
 }
 
 /** The number in a task id. */

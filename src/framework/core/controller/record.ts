@@ -3,14 +3,16 @@ import type { JobOperation, StoredInstance } from '../../../protocol/stored/jobs
 import { acknowledge, call } from '../calls.js';
 import { REFUSE_SECONDS } from '../../../base/mesos-defaults.js';
 import type { ControllerEffects } from './events.js';
+import { killAfter } from './health.js';
 import { stateDemandSoon } from './launch.js';
+import { deliver } from './notify.js';
 import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
 
 /** Decline filter for the rest of a used offer. */
 const REST_REFUSE_SECONDS = 30;
 
 export function recordOf(instance: Instance): StoredInstance {
-  const { index, phase, revision, taskId, agentId, failures, retryMs, message } = instance;
+  const { index, phase, revision, taskId, agentId, failures, retries, retryMs, message, address } = instance;
   const isOver = phase === 'succeeded' || phase === 'failed';
   const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
   return {
@@ -22,6 +24,11 @@ export function recordOf(instance: Instance): StoredInstance {
     ...(failures === 0 ? {} : { failures }),
     ...(retryMs === 0 ? {} : { retryMs }),
     ...(message === '' ? {} : { message }),
+    ...(retries === 0 ? {} : { retries }),
+    ...(address === null ? {} : { address }),
+    ...(taskId !== null && instance.isChecked ? { checked: true } : {}),
+    ...(instance.isHealthy ? { healthy: true } : {}),
+    ...(phase === 'stopping' ? { stopping: true } : {}),
   };
 }
 
@@ -46,8 +53,8 @@ function takeOperations(state: ControllerState): JobOperation[] {
     const { name } = job.stored.spec;
     if (state.jobs.get(name) !== job) continue;
     const kept = instances.filter((instance) => job.instances.get(instance.index) === instance);
-    const removed = instances.map(({ index }) => index).filter((index) => !job.instances.has(index));
     for (const instance of kept) instance.isStored = true;
+    const removed = instances.map(({ index }) => index).filter((index) => job.instances.get(index)?.isStored !== true);
     operations.push({ type: 'SET_INSTANCES', name, instances: kept.map(recordOf), removed });
   }
   changedJobs.clear();
@@ -56,12 +63,16 @@ function takeOperations(state: ControllerState): JobOperation[] {
   return operations;
 }
 
-/** Writes the changes of an event. What depends on them continues when they are stored. */
+/** Writes the changes of an event. What depends on them, or on earlier ones, continues when they are stored. */
 export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
   const operations = takeOperations(state);
   const continuations = state.continuations.splice(0);
   if (operations.length === 0) {
-    for (const each of continuations) proceed(state, each, effects);
+    const latest = state.writes.get(state.nextWrite - 1);
+    for (const each of continuations) {
+      if (latest === undefined) proceed(state, each, effects);
+      else latest.push(each);
+    }
     return;
   }
   const write = state.nextWrite++;
@@ -87,6 +98,14 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
       state.recording.delete(continuation.status.taskId);
       acknowledge(scheduler, continuation.status, effects);
       break;
+    case 'kill':
+      killAfter(state, continuation.taskId, continuation.delayMs, effects);
+      break;
+    case 'notify': {
+      const job = state.jobs.get(continuation.name);
+      if (job !== undefined) deliver(job, effects);
+      break;
+    }
     case 'launch':
       launchStored(state, continuation, effects);
       break;

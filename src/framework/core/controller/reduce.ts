@@ -2,17 +2,22 @@
  * The core of the job controller: a scheduler that keeps the instances of jobs running (docs/services.md). The leading
  * master runs it.
  */
+import type { TaskId } from '../../../protocol/schema/schema.js';
 import type { Notice } from '../events.js';
 import { stepScheduler } from '../reduce-scheduler.js';
 import { rolesOf } from '../scheduler-state.js';
 import { handleCall } from './calls.js';
 import { reconcileTasks, schedulerFor } from './create.js';
+import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
+import { killIfDue, warmTimerFired } from './health.js';
 import { matchOffers, stateDemand, stateDemandSoon } from './launch.js';
+import { deliver, post, webhookPosted } from './notify.js';
 import { jobsStored, storeChanges } from './record.js';
-import { type ControllerState, TIMERS } from './state.js';
+import { awaitRun, runIfDue } from './schedule.js';
+import { type ControllerState, type Instance, type Job, type OwnTimer, TIMERS } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
-import { continueUpdate, healthTimerFired, startHeldJobs } from './update.js';
+import { continueUpdates, continueUpdateSoon } from './update.js';
 
 /** A framework that the master rejects subscribes again after this time. */
 const REJECTED_MS = 5_000;
@@ -25,16 +30,28 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   state.scheduler.nowMs = state.nowMs;
   if (event.type === 'JobCalled') handleCall(state, event.request, event.call, effects);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
+  else if (event.type === 'WebhookPosted') webhookPosted(state, state.jobs.get(event.name)!, event.result, effects);
   else {
     if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
-    if (event.type === 'Started') awaitRetry(state, effects);
+    if (event.type === 'Started') started(state, effects);
     const isIdle = event.type === 'Started' && state.jobs.size === 0;
     const notices = isIdle ? [] : stepScheduler(state.scheduler, event, effects);
     for (const notice of notices) handleNotice(state, notice, effects);
   }
-  if (state.hasJobEnded) startHeldJobs(state, effects);
+  handleEnds(state, effects);
   subscribeIfNeeded(state, effects);
   storeChanges(state, effects);
+  if (state.changedServices.size === 0) return;
+  for (const name of state.changedServices) effects.push({ type: 'PublishService', name });
+  state.changedServices.clear();
+}
+
+function started(state: ControllerState, effects: ControllerEffects): void {
+  awaitRetry(state, effects);
+  for (const job of state.jobs.values()) {
+    awaitRun(job, effects);
+    deliver(job, effects);
+  }
 }
 
 /** Without jobs there is no framework. */
@@ -45,6 +62,34 @@ function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): 
   stepScheduler(scheduler, { type: 'Started', at: nowMs }, effects);
 }
 
+type Handler<Owner> = (state: ControllerState, owner: Owner, effects: ControllerEffects) => void;
+
+/** Timers are not cleared, so their task or job may be gone. */
+function ofTask(handle: Handler<Instance>): Handler<string> {
+  return (state, id, effects) => {
+    const instance = state.byTask.get(id as TaskId);
+    if (instance !== undefined) handle(state, instance, effects);
+  };
+}
+
+function ofJob(handle: Handler<Job>): Handler<string> {
+  return (state, name, effects) => {
+    const job = state.jobs.get(name);
+    if (job !== undefined) handle(state, job, effects);
+  };
+}
+
+const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
+  warm: ofTask((state, instance, effects) => {
+    warmTimerFired(state, instance);
+    continueUpdateSoon(state, instance.job, effects);
+  }),
+  kill: ofTask(killIfDue),
+  progress: ofJob(continueUpdateSoon),
+  schedule: ofJob(runIfDue),
+  notify: ofJob((_state, job, effects) => post(job, effects)),
+};
+
 function timerFired(state: ControllerState, timer: string, effects: ControllerEffects): void {
   switch (timer) {
     case TIMERS.demand:
@@ -53,12 +98,16 @@ function timerFired(state: ControllerState, timer: string, effects: ControllerEf
     case TIMERS.delayed:
       retryTimerFired(state, effects);
       break;
-    case TIMERS.health:
-      healthTimerFired(state, effects);
+    case TIMERS.updates:
+      continueUpdates(state, effects);
       break;
     case TIMERS.subscribe:
       subscribeAgain(state);
       break;
+    default: {
+      const [kind, id = ''] = timer.split(':');
+      if (id !== '') OWN_TIMERS[kind as OwnTimer](state, id, effects);
+    }
   }
 }
 
@@ -67,7 +116,7 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
     case 'SUBSCRIBED':
       state.rejection = '';
       stateDemandSoon(state, effects);
-      for (const job of state.updating) continueUpdate(state, job, effects);
+      for (const job of state.updating) continueUpdateSoon(state, job, effects);
       break;
     case 'OFFERS':
       matchOffers(state, notice.offers, effects);

@@ -2,12 +2,13 @@
  * State of the job controller: the jobs of one principal, their instances, and the framework that runs them. The
  * registry has a copy of everything that a new leader needs (record.ts).
  */
-import type { JobSpec } from '../../../protocol/messages/job.js';
+import type { TimeZones } from '../../../base/cron.js';
 import type { TaskInfo, TaskStatus } from '../../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../../protocol/schema/schema.js';
-import type { StoredJob } from '../../../protocol/stored/jobs.js';
+import type { Address, StoredJob, StoredRun } from '../../../protocol/stored/jobs.js';
 import type { Resources } from '../../../resources/resources.js';
 import type { SchedulerState } from '../scheduler-state.js';
+import { countOf } from './policies.js';
 
 /**
  * `ready` and `delayed` wait for an offer or for the end of the backoff, `storing` until their launch is stored. The
@@ -27,11 +28,25 @@ export interface Instance {
   /** The latest task; null if it has ended. A `ready` instance has one if its agent is unreachable. */
   taskId: TaskId | null;
   agentId: AgentId | null;
+  /** Null unless its job has health. */
+  address: Address | null;
   runningMs: number | null;
-  /** When its task was launched, or recovered by this leader. */
-  sinceMs: number;
+  /** Its task has a health check. */
+  isChecked: boolean;
+  /** It is among the addresses of its service. A new leader takes this from the registry. */
+  isHealthy: boolean;
+  /** When its task was first healthy, as far as this leader knows. */
+  healthyMs: number | null;
+  /** Why the latest health check of its task failed; empty if it did not. */
+  sickness: string;
+  /** Its agent is draining. */
+  isMoving: boolean;
+  /** While `stopping`: its task is not killed before this time. */
+  killMs: number;
   /** Consecutive runs that ended soon. */
   failures: number;
+  /** How often it has started again after a failure. */
+  retries: number;
   /** End of the backoff. */
   retryMs: number;
   /** How its last task ended. */
@@ -48,22 +63,35 @@ export interface Job {
   /** Number of instances by phase. */
   readonly counts: Record<Phase, number>;
   readonly ready: Set<Instance>;
+  /** Number of healthy instances. */
+  healthy: number;
   /** It has not started: it waits for other jobs. */
   isHeld: boolean;
   /** Additional indices during an update, so that new instances run before old ones end. */
   spares: number;
+  /** When its update began, or an instance last became healthy. */
+  progressMs: number;
+  /** Failed attempts to deliver its first notification. */
+  attempts: number;
+  /** Its first notification is being delivered. */
+  isNotifying: boolean;
+  /** When it last notified of an instance that keeps failing. */
+  failingMs: number;
 }
 
 /** What happens when a write is stored. */
 export type Continuation =
   | { readonly type: 'launch'; readonly offerId: OfferId; readonly tasks: readonly TaskInfo[] }
   | { readonly type: 'acknowledge'; readonly status: TaskStatus }
+  | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
+  | { readonly type: 'notify'; readonly name: string }
   | { readonly type: 'answer'; readonly request: number; readonly name: string };
 
 export interface ControllerState {
   readonly seed: number;
   /** The address in `ConnectMaster`. */
   readonly master: string;
+  readonly timeZones: TimeZones;
   /** Runs the tasks of jobs that name no user. */
   readonly user: string;
   /** The principal of the jobs; null without authentication. */
@@ -82,12 +110,16 @@ export interface ControllerState {
   readonly ready: Set<Job>;
   /** Jobs whose instances are being replaced. */
   readonly updating: Set<Job>;
-  /** A job has ended, and others may wait for it. */
-  hasJobEnded: boolean;
+  /** Those of them that have changed since their last step. */
+  readonly stale: Set<Job>;
+  /** Jobs that may have ended in this event. */
+  readonly ending: Set<Job>;
+  /** Names of jobs whose healthy instances have changed in this event. */
+  readonly changedServices: Set<string>;
   /** The stated demand lacks some jobs, because it would exceed the master's limits. */
   isDemandCut: boolean;
-  /** Number in the latest task id; it only grows. */
-  lastLaunch: number;
+  /** Number in the latest id of a task or notification; it only grows. */
+  lastNumber: number;
   /** Changes that are not in a write yet. */
   readonly changedJobs: Set<Job>;
   readonly removedJobs: Set<string>;
@@ -96,7 +128,7 @@ export interface ControllerState {
   storedFramework: FrameworkId | null;
   readonly continuations: Continuation[];
   /** Writes in progress. */
-  readonly writes: Map<number, readonly Continuation[]>;
+  readonly writes: Map<number, Continuation[]>;
   nextWrite: number;
   /** Tasks whose end is being stored. */
   readonly recording: Set<TaskId>;
@@ -105,29 +137,40 @@ export interface ControllerState {
 export const TIMERS = {
   demand: 'jobs/demand',
   delayed: 'jobs/delayed',
-  health: 'jobs/health',
+  updates: 'jobs/updates',
   subscribe: 'jobs/subscribe',
 } as const;
 
-/** An instance is healthy when it has run for this time. */
-export const HEALTHY_MS = 5_000;
+/** Timers of one task or job, such as `kill:TASK`. */
+export type OwnTimer = 'warm' | 'kill' | 'progress' | 'schedule' | 'notify';
 
-export function countOf({ count = 1 }: JobSpec): number {
-  return count;
-}
-
-/** A job whose instances always run. */
-export function isService({ restart }: JobSpec): boolean {
-  return restart === 'always';
-}
-
-/** Whether instances of unreachable agents wait for them. Otherwise, their index may run twice. */
-export function waitsForAgents(spec: JobSpec): boolean {
-  return (spec.unreachable ?? (isService(spec) ? 'replace' : 'wait')) === 'wait';
+export function timerOf(kind: OwnTimer, id: string): string {
+  return `${kind}:${id}`;
 }
 
 export function isWanted({ stored, spares }: Job, index: number): boolean {
   return stored.stopped !== true && index < countOf(stored.spec) + spares;
+}
+
+/** The latest run that has started. */
+export function lastRunOf({ stored }: Job): StoredRun | undefined {
+  return stored.runs?.find(({ startedMs }) => startedMs !== undefined);
+}
+
+/** Whether a job with a schedule has no run now. */
+export function isBetweenRuns(job: Job): boolean {
+  return job.stored.spec.schedule !== undefined && lastRunOf(job)?.state !== 'RUNNING';
+}
+
+/** Changes what is stored of a job; undefined removes a field. */
+export function amend(
+  state: ControllerState,
+  job: Job,
+  changes: { readonly [Name in keyof StoredJob]?: StoredJob[Name] | undefined },
+): void {
+  const fields = Object.entries({ ...job.stored, ...changes }).filter(([, value]) => value !== undefined);
+  job.stored = Object.fromEntries(fields) as StoredJob;
+  state.changedJobs.add(job);
 }
 
 /** Whether the task of an instance may run, as far as the controller knows. */
@@ -135,13 +178,14 @@ export function mayRun({ phase }: Instance): boolean {
   return phase === 'starting' || phase === 'running' || phase === 'unreachable' || phase === 'stopping';
 }
 
-export function isHealthy({ phase, runningMs }: Instance, nowMs: number): boolean {
-  return phase === 'running' && runningMs !== null && nowMs - runningMs >= HEALTHY_MS;
+/** Whether no instance runs or waits to start. */
+export function isIdle({ instances, counts, isHeld }: Job): boolean {
+  return !isHeld && counts.succeeded + counts.failed === instances.size;
 }
 
 /** Whether no instance runs or will start. */
-export function isOver({ instances, counts, isHeld }: Job): boolean {
-  return !isHeld && counts.succeeded + counts.failed === instances.size;
+export function isOver(job: Job): boolean {
+  return isIdle(job) && (job.stored.spec.schedule === undefined || job.stored.stopped === true);
 }
 
 export function setPhase(state: ControllerState, instance: Instance, phase: Phase): void {
@@ -149,8 +193,18 @@ export function setPhase(state: ControllerState, instance: Instance, phase: Phas
   job.counts[instance.phase]--;
   instance.phase = phase;
   job.counts[phase]++;
+  if (phase !== 'running' && phase !== 'starting') setHealthy(state, instance, false);
   updateSets(state, instance);
-  if (isOver(job)) state.hasJobEnded = true;
+  if (isIdle(job)) state.ending.add(job);
+}
+
+export function setHealthy(state: ControllerState, instance: Instance, isHealthy: boolean): void {
+  if (instance.isHealthy === isHealthy) return;
+  const { job } = instance;
+  instance.isHealthy = isHealthy;
+  job.healthy += isHealthy ? 1 : -1;
+  state.changedInstances.add(instance);
+  state.changedServices.add(job.stored.spec.name);
 }
 
 /** Updates the sets that contain an instance. */
@@ -172,9 +226,16 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     revision: job.stored.revision,
     taskId: null,
     agentId: null,
+    address: null,
     runningMs: null,
-    sinceMs: state.nowMs,
+    isChecked: false,
+    isHealthy: false,
+    healthyMs: null,
+    sickness: '',
+    isMoving: false,
+    killMs: 0,
     failures: 0,
+    retries: 0,
     retryMs: 0,
     message: '',
     isStored: false,
@@ -196,7 +257,7 @@ export function removeInstance(state: ControllerState, instance: Instance): void
   state.delayed.delete(instance);
   if (instance.isStored) state.changedInstances.add(instance);
   else state.changedInstances.delete(instance);
-  if (isOver(job)) state.hasJobEnded = true;
+  if (isIdle(job)) state.ending.add(job);
 }
 
 export function setTask(state: ControllerState, instance: Instance, taskId: TaskId, agentId: AgentId): void {
@@ -204,7 +265,8 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   instance.taskId = taskId;
   instance.agentId = agentId;
   instance.runningMs = null;
-  instance.sinceMs = state.nowMs;
+  instance.healthyMs = null;
+  instance.sickness = '';
   state.byTask.set(taskId, instance);
 }
 
@@ -212,4 +274,7 @@ export function forgetTask(state: ControllerState, instance: Instance): void {
   if (instance.taskId !== null) state.byTask.delete(instance.taskId);
   instance.taskId = null;
   instance.agentId = null;
+  instance.address = null;
+  instance.isMoving = false;
+  setHealthy(state, instance, false);
 }

@@ -5,16 +5,21 @@
 import { isTerminal, type Reason, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
 import { acknowledge, call } from '../calls.js';
 import type { ControllerEffects } from './events.js';
+import { killIfDue, noteHealth } from './health.js';
 import { stateDemandSoon } from './launch.js';
+import { notifyFailing } from './notify.js';
+import { restartOf, waitsForAgents } from './policies.js';
 import {
-  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setPhase, TIMERS, waitsForAgents,
+  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setPhase, TIMERS,
 } from './state.js';
-import { continueUpdate } from './update.js';
+import { continueUpdateSoon, move, rollBack } from './update.js';
 
 /** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
 const STABLE_MS = 10_000;
 const BACKOFF_MS = 1_000;
 const BACKOFF_MAX_MS = 300_000;
+/** An instance that has failed so often in a row keeps failing: a new revision is rolled back. */
+const MAX_FAILURES = 3;
 
 const LOST_STATES: ReadonlySet<TaskState> = new Set([
   'TASK_LOST', 'TASK_DROPPED', 'TASK_GONE', 'TASK_GONE_BY_OPERATOR', 'TASK_UNKNOWN',
@@ -65,7 +70,7 @@ export function handleStatus(state: ControllerState, status: TaskStatus, effects
     else isAlive(state, instance, status, effects);
     acknowledge(state.scheduler, status, effects);
   }
-  continueUpdate(state, instance.job, effects);
+  continueUpdateSoon(state, instance.job, effects);
 }
 
 /** Ends a task that has been replaced while its agent was unreachable, or whose job was removed. */
@@ -78,14 +83,16 @@ function killUnknown(state: ControllerState, status: TaskStatus, effects: Contro
 
 function isAlive(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
   if (instance.phase === 'stopping') {
-    // The KILL was lost.
-    if (status.state !== 'TASK_KILLING') killUnknown(state, status, effects);
+    // The KILL may have been lost.
+    if (status.state !== 'TASK_KILLING') killIfDue(state, instance, effects);
     return;
   }
   if (status.state === 'TASK_RUNNING') {
     instance.runningMs ??= state.nowMs;
     if (instance.phase !== 'running') setPhase(state, instance, 'running');
+    noteHealth(state, instance, status, effects);
   } else if (instance.phase !== 'running') setPhase(state, instance, 'starting');
+  if (status.reason === 'REASON_AGENT_DRAINING') move(state, instance);
 }
 
 /** Its task may still run. It is replaced or waits for its agent. */
@@ -100,14 +107,23 @@ function unreachable(state: ControllerState, instance: Instance, effects: Contro
     removeInstance(state, instance);
     return;
   }
+  if (phase === 'stopping') {
+    forgetTask(state, instance); // it is killed if its agent returns
+    state.changedInstances.add(instance);
+  }
   instance.failures = 0;
   setPhase(state, instance, 'ready');
   stateDemandSoon(state, effects);
 }
 
+function messageOf({ sickness }: Instance, { state, reason, healthy, message = '' }: TaskStatus): string {
+  if (state === 'TASK_KILLED' && healthy === false && sickness !== '') return `its health check failed: ${sickness}`;
+  return message === '' ? `${state}${reason === undefined ? '' : `, ${reason}`}` : message;
+}
+
 function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
-  const { job, index, phase, runningMs } = instance;
-  const { reason, message = '' } = status;
+  const { job, index, phase } = instance;
+  const { reason } = status;
   forgetTask(state, instance);
   state.changedInstances.add(instance);
   if (!isWanted(job, index)) {
@@ -119,17 +135,35 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     return;
   }
   const end = endOf(status);
-  instance.message = message === '' ? `${status.state}${reason === undefined ? '' : `, ${reason}`}` : message;
-  const { restart = 'never' } = job.stored.spec;
-  if (end !== 'lost' && (restart === 'never' || (restart === 'on-failure' && end === 'finished'))) {
+  instance.message = messageOf(instance, status);
+  if (end !== 'finished' && (reason === 'REASON_CONTAINER_PREEMPTED' || reason === 'REASON_AGENT_DRAINING')) {
+    startAgain(state, instance, 0, effects);
+    return;
+  }
+  const { spec } = job.stored;
+  const restart = restartOf(spec);
+  const isLast = restart === 'never' || (restart === 'on-failure' && end === 'finished');
+  if (end !== 'lost' && (isLast || instance.retries >= (spec.retries ?? Infinity))) {
     setPhase(state, instance, end === 'finished' ? 'succeeded' : 'failed');
     return;
   }
-  const stableMs = Math.max(STABLE_MS, backoffMs(instance.failures));
-  const wasStable = runningMs !== null && state.nowMs - runningMs >= stableMs;
+  if (end === 'failed' && restart === 'on-failure') instance.retries++;
+  const sinceMs = instance.isChecked ? instance.healthyMs : instance.runningMs;
+  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, backoffMs(instance.failures));
   const failures = wasStable ? 0 : instance.failures;
   // After a loss a stable instance starts again at once.
   startAgain(state, instance, end === 'lost' && wasStable ? 0 : failures + 1, effects);
+  if (end !== 'lost') judge(state, instance, status, effects);
+}
+
+/** Rolls back a revision on trial whose instance keeps failing, or never passed its health check. */
+function judge(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+  const { job, index, failures, healthyMs, revision, message } = instance;
+  const wasNeverHealthy = status.healthy === false && healthyMs === null;
+  if (failures < MAX_FAILURES && !wasNeverHealthy) return;
+  const why = `instance ${index} ${wasNeverHealthy ? 'did not become healthy' : 'kept failing'}: ${message}`;
+  if (job.stored.onTrial === true && revision === job.stored.revision) rollBack(state, job, why, effects);
+  else notifyFailing(state, job, why);
 }
 
 /** The delay before the next start after so many runs that ended soon. */

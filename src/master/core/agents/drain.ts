@@ -4,7 +4,11 @@
  * A draining agent gets a DRAIN message, again after each reregistration, and kills its tasks within the grace period
  * of the operator. If the agent lacks the AGENT_DRAINING capability, the master kills the tasks. The agent is drained
  * when no task is left.
+ *
+ * Tasks with MOVES_LABEL, such as the instances of services, are spared until a deadline: their frameworks are notified
+ * and replace them first. Meanwhile the master kills the other tasks itself, since DRAIN would kill all.
  */
+import { MOVES_LABEL } from '../../../protocol/messages/drain-label.js';
 import { machineOf } from '../../../protocol/messages/maintenance.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type KillPolicy } from '../../../protocol/messages/task.js';
@@ -15,13 +19,18 @@ import { sendKill } from '../tasks/kill.js';
 import { loseOperations } from '../operations/feedback.js';
 import { scheduleRegistryGc } from './registry-gc.js';
 import { beginTransition, endTransition, isChanging } from './transitions.js';
-import { info, toAgent } from '../send.js';
-import type { Agent, LinkRecord, MasterState, Task } from '../state.js';
-import { lossState } from '../tasks/master-statuses.js';
+import { info, toAgent, toFramework } from '../send.js';
+import type { Agent, Draining, LinkRecord, MasterState, Task } from '../state.js';
+import { forwardedState, lossState, masterStatus } from '../tasks/master-statuses.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { takeUnreachableTasks } from '../tasks/tasks.js';
 
 const GONE = 'Agent has been marked gone';
+
+/** The time for tasks to move, unless the operator has set a maximum grace period. */
+const MOVE_MS = 600_000;
+/** Statuses of the master are not resent, and a framework may be disconnected. So notices are repeated. */
+const NOTICE_MS = 2_000;
 
 /** Why an agent must shut down when it registers: it is marked gone, or its machine is down for maintenance. */
 export function shutdownReason(state: MasterState, link: LinkRecord, call: Registration): string | null {
@@ -53,21 +62,53 @@ export function reactivate(state: MasterState, id: AgentId): boolean {
   return true;
 }
 
+export function movesItself({ extras }: Task): boolean {
+  return extras.labels?.some(({ key, value }) => key === MOVES_LABEL.key && value === MOVES_LABEL.value) === true;
+}
+
+/** When tasks that have not moved are killed. A new leader counts from the return of the agent. */
+export function moveDeadlineMs({ nowMs }: MasterState, { startedMs, info: { config } }: Draining): number {
+  return (startedMs ?? nowMs) + (config.maxGracePeriodMs ?? MOVE_MS);
+}
+
 /** Sends DRAIN to an agent, even if it is already drained: the previous message may have been lost. */
 export function continueDrain(state: MasterState, agent: Agent, effects: MasterEffect[]): void {
   const draining = state.draining.get(agent.id);
   if (draining === undefined) return;
-  const drains = agent.capabilities.has('AGENT_DRAINING');
-  if (drains) toAgent(agent, { type: 'DRAIN', config: draining.info.config }, effects);
-  if (draining.info.state !== 'DRAINING') return;
+  const { state: stage, config } = draining.info;
+  const spared = stage === 'DRAINING' ? spareTasks(state, agent, draining, effects) : new Set<Task>();
+  const drains = agent.capabilities.has('AGENT_DRAINING') && spared.size === 0;
+  if (drains) toAgent(agent, { type: 'DRAIN', config }, effects);
+  if (stage !== 'DRAINING') return;
   state.drainCandidates.add(agent);
   draining.startedMs ??= state.nowMs;
   if (drains) return;
   for (const task of agent.tasks) {
-    if (isTerminal(task.state)) continue;
-    task.kill = { policy: killPolicyOf(task, draining.info.config.maxGracePeriodMs) };
+    if (isTerminal(task.state) || spared.has(task)) continue;
+    task.kill = { policy: killPolicyOf(task, config.maxGracePeriodMs) };
     sendKill(task, effects);
   }
+}
+
+/** Notifies the frameworks of the tasks that may still move, and returns these. */
+function spareTasks(state: MasterState, agent: Agent, draining: Draining, effects: MasterEffect[]): Set<Task> {
+  const deadlineMs = moveDeadlineMs(state, draining);
+  if (state.nowMs >= deadlineMs) return new Set();
+  const tasks = [...agent.tasks].filter((task) => movesItself(task) && !isTerminal(task.state));
+  for (const task of tasks) {
+    const detail = { taskId: task.id, agentId: agent.id, state: forwardedState(task), latest: task.statuses.at(-1) };
+    const status = masterStatus(state, { ...detail, reason: 'REASON_AGENT_DRAINING', message: 'Agent is draining' });
+    toFramework(task.framework, { type: 'UPDATE', status }, effects);
+  }
+  const atMs = Math.min(state.nowMs + NOTICE_MS, deadlineMs);
+  if (tasks.length > 0) effects.push({ type: 'SetTimer', timer: `drain/${agent.id}`, atMs });
+  return new Set(tasks);
+}
+
+export function drainTimerFired(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
+  const agent = state.agents.get(id);
+  // A disconnected agent continues when it reregisters.
+  if (agent?.link != null && state.draining.get(id)?.info.state === 'DRAINING') continueDrain(state, agent, effects);
 }
 
 /** The task's kill policy, with its grace period limited to the maximum; absent: the executor's default. */

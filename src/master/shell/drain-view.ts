@@ -1,0 +1,40 @@
+/** What a drain does to the tasks of an agent, before it begins or while it lasts. */
+import type { DrainedTask, DrainView } from '../../protocol/job-responses.js';
+import { isTerminal } from '../../protocol/messages/task.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
+import { isKnownAgent, moveDeadlineMs, movesItself } from '../core/agents/drain.js';
+import type { MasterState, Task } from '../core/state.js';
+import type { JobService } from './job-service.js';
+
+type Jobs = Pick<JobService, 'find'> | null;
+
+function viewTask(task: Task, jobs: Jobs): DrainedTask {
+  const found = jobs?.find(task.id.split('.')[0]!);
+  const isInstance = found?.state.scheduler.frameworkId === task.framework.id && found.state.byTask.has(task.id);
+  return {
+    task_id: task.id,
+    name: task.name,
+    framework_id: task.framework.id,
+    job: isInstance ? found.job.stored.spec.name : null,
+    fate: !isInstance ? 'LOST' : movesItself(task) ? 'MOVES' : 'RESTARTS',
+  };
+}
+
+/** Null: the agent is unknown. */
+export function viewDrain(
+  state: MasterState,
+  jobs: Jobs,
+  agentId: AgentId,
+  mayView: (task: Task) => boolean = () => true,
+): DrainView | null {
+  if (!isKnownAgent(state, agentId)) return null;
+  const draining = state.draining.get(agentId);
+  const isDraining = draining?.info.state === 'DRAINING';
+  const tasks = [...(state.agents.get(agentId)?.tasks ?? [])].filter((one) => !isTerminal(one.state) && mayView(one));
+  return {
+    agent_id: agentId,
+    state: draining === undefined ? null : isDraining ? 'DRAINING' : 'DRAINED',
+    deadline: isDraining ? moveDeadlineMs(state, draining) / 1000 : null,
+    tasks: tasks.map((task) => viewTask(task, jobs)),
+  };
+}
