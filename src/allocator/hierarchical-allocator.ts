@@ -30,6 +30,7 @@ import type {
   InverseOfferResponse, PlainDemandRequest, ReturnedOffer, Unavailability, Used,
 } from './model.js';
 import { type Precedence, precedenceOf } from './precedence.js';
+import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './quota.js';
 import type { Quota } from './role-tree.js';
 import { recoverOffers } from './returned-offers.js';
@@ -57,11 +58,14 @@ export class HierarchicalAllocator {
   private isClosed = false;
   /** Checks the arguments of calls without changes, for callers that store them first. */
   readonly checks: CallChecks;
+  /** For the master's preemption; not part of the library's interface. */
+  readonly preemption: PreemptionCalls;
 
   /** Throws MeteError (INVALID_ARGUMENT) for options out of range. */
   constructor(options: AllocatorOptions) {
     this.state = createState(options);
     this.checks = new CallChecks(this.state);
+    this.preemption = new PreemptionCalls(this.state);
   }
 
   /** The engine in use: 'native' or 'typescript'. */

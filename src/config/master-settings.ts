@@ -13,6 +13,7 @@ import {
 } from './common-settings.js';
 import { DOMAIN, ENSEMBLE, QUANTITY_SETS, WEIGHTS } from './cluster-types.js';
 import { duration, FLAG, integer, LIST, number, oneOf, PATH, TEXT } from './value-types.js';
+import { PREEMPTION_SETTINGS } from './preemption-settings.js';
 import { REGISTRY_SETTINGS } from './registry-settings.js';
 import { RATE, SHARE } from './rate-types.js';
 import { optional, setting } from './setting.js';
@@ -219,6 +220,7 @@ export const MASTER_SETTINGS = {
   ...REGISTRY_SETTINGS,
   ...MASTER_ACCESS,
   ...ALLOCATION,
+  ...PREEMPTION_SETTINGS,
   ...MEMBERS,
   ...HISTORY,
   heartbeatIntervalMs: setting(

@@ -3,6 +3,7 @@
  * allocation on an agent equals its offers, active tasks and executors.
  */
 import assert from 'node:assert/strict';
+import { heldOn } from '../../src/master/core/preemption/room.js';
 import type { Agent, Framework, MasterState } from '../../src/master/core/state.js';
 import { hasReleasedResources } from '../../src/master/core/tasks/tasks.js';
 import { type Sums, withShared } from '../../src/master/core/resource-sums.js';
@@ -128,7 +129,7 @@ function checkAgent(state: MasterState, agent: Agent): void {
   }
   for (const offer of agent.inverseOffers) assert.equal(state.inverseOffers.get(offer.id), offer);
   const expected = new Map<string, Resources>();
-  const add = (framework: Framework, role: string, resources: Resources): void => {
+  const add = (framework: { id: string }, role: string, resources: Resources): void => {
     if (resources.isEmpty) return;
     const key = `${framework.id} ${role}`;
     expected.set(key, (expected.get(key) ?? Resources.EMPTY).plus(resources));
@@ -140,6 +141,7 @@ function checkAgent(state: MasterState, agent: Agent): void {
   for (const executors of agent.executors.values()) {
     for (const { framework, role, resources } of executors.values()) add(framework, role, resources);
   }
+  for (const { frameworkId: id, role, resources } of heldOn(state, agent)) add({ id }, role, resources);
   for (const offer of agent.offers) {
     assert.equal(state.offers.get(offer.id), offer);
     add(offer.framework, offer.role, offer.resources);

@@ -22,6 +22,7 @@ export function killTask(state: AgentState, message: MessageOf<'KILL_TASK'>, eff
     updateByAgent(state, framework, taskId, to, 'REASON_EXECUTOR_TERMINATED', text, undefined, effects);
     return;
   }
+  if (message.preemption !== undefined) task.preemption = message.preemption;
   killKnown(state, task, killPolicy, effects);
 }
 

@@ -55,6 +55,8 @@ export interface Task {
   forwarded: { readonly state: TaskState; readonly uuid: Uint8Array } | null;
   /** A requested kill. It is resent to an executor that reconnects. */
   kill: { readonly policy: KillPolicy | undefined } | null;
+  /** Set if the master preempts the task: the message for its terminal status. */
+  preemption?: string;
 }
 
 /** Why an executor is terminating, if the agent knows more than the driver. */

@@ -118,7 +118,9 @@ function handleUpdate(
   link: LinkId | null,
   effects: Effects,
 ): void {
-  const update = state.drainConfig === null ? given : updateWhileDraining(state.drainConfig, framework, given);
+  const task = framework.tasks.get(given.status.taskId);
+  const own = task?.preemption === undefined ? given : updateOfPreempted(task.preemption, given);
+  const update = state.drainConfig === null ? own : updateWhileDraining(state.drainConfig, framework, own);
   const { status } = update;
   if (framework.terminating) {
     invalidUpdate(state, effects, 'its framework is terminating', status);
@@ -126,7 +128,6 @@ function handleUpdate(
     acknowledgeExecutor(update, link, effects);
     return;
   }
-  const task = framework.tasks.get(status.taskId);
   let check = checkUpdate(state.streams, update);
   if (check === 'NEW' && task === undefined && link !== null) check = checkUnknown(state, framework, update);
   if (check !== 'NEW') {
@@ -162,6 +163,12 @@ function shrink({ config }: AgentState, executor: Executor, effects: Effects): v
   const { containerId, generated } = executor;
   if (!config.isolates || generated || executor.state === 'TERMINATING' || executor.state === 'TERMINATED') return;
   if (!isIdleWithoutCpus(executor)) effects.push({ type: 'ResizeExecutor', containerId, shrinks: true });
+}
+
+/** The agent adds the reason, so that it reaches the framework even if the master fails over. */
+function updateOfPreempted(message: string, update: StatusUpdate): StatusUpdate {
+  if (update.status.state !== 'TASK_KILLED') return update;
+  return { ...update, status: { ...update.status, reason: 'REASON_CONTAINER_PREEMPTED', message } };
 }
 
 /** Adjusts an update during draining: the reason of a kill is the drain. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { packageFolder } from '../../base/package-folder.js';
 import { configTexts } from '../../config/config.js';
 import { MASTER_SETTINGS, type MasterConfiguration } from '../../config/master-settings.js';
+import { preemptionOf } from '../../config/preemption-settings.js';
 import { loopbackWarning, masterExposure } from '../../config/warnings.js';
 import type { ChosenEngine } from '../../engine/create-engine.js';
 import { openElection, type OpenElection } from '../../ha/open-election.js';
@@ -33,6 +34,7 @@ function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({
     offerTimeoutMs: config.offerTimeoutMs,
     reofferIntervalMs: config.reofferIntervalMs,
+    preemption: preemptionOf(config),
     roles: config.roles,
     weights: config.weights,
     rootSubmissions: config.rootSubmissions,

@@ -10,7 +10,7 @@ import { agentOf, type Attempt, isDone, type JobState, type Piece, setSpeculatio
 import { awaitOffers, updateSuppression } from './match-offers.js';
 import { watchStragglers } from './stragglers.js';
 import { failureTexts, logRecovered, recordFailure, recordLoss } from './failure-log.js';
-import { measure } from './work-splitter.js';
+import { measure, returnSpan } from './work-splitter.js';
 
 /** Consecutive failures on one agent, of any piece, after which it is avoided for a while. */
 const FAILURES_IN_ROW = 3;
@@ -124,6 +124,10 @@ function ended(
     launchAgain(state, piece, null);
     return;
   }
+  if (status.reason === 'REASON_CONTAINER_PREEMPTED') {
+    splitAgain(state, piece);
+    return;
+  }
   const lost = end === 'lost' || INFRASTRUCTURE_REASONS.has(reason);
   if (lost) {
     piece.losses++;
@@ -144,6 +148,17 @@ function ended(
     return;
   }
   launchAgain(state, piece, agentId);
+}
+
+/** The work of a preempted piece is split anew, for the slots that are left. Neither piece nor agent has failed. */
+function splitAgain(state: JobState, piece: Piece): void {
+  if (piece.state !== 'running' || piece.attempts.size > 0 || piece.failures + piece.losses > 0) {
+    launchAgain(state, piece, null);
+    return;
+  }
+  setSpeculation(state, piece, 'none');
+  state.pieces.delete(piece.id);
+  returnSpan(state.splitter, piece);
 }
 
 /** Queues a piece again, unless another attempt is running or its result is being merged. */

@@ -78,6 +78,14 @@ export function nextSpan(splitter: WorkSplitter, slots: number): Span | null {
   return span;
 }
 
+/** Takes back a span that was not completed. */
+export function returnSpan(splitter: WorkSplitter, { from, to }: Span): void {
+  const { unassigned } = splitter;
+  const after = unassigned.findIndex((span) => span.from >= to);
+  unassigned.splice(after < 0 ? unassigned.length : after, 0, { from, to });
+  splitter.unassignedUnits += to - from;
+}
+
 /** The end of a piece. The job can move it with `boundary`. */
 function endOf(shape: WorkShape, { from, to: end }: Span, to: number): number {
   const wanted = shape.boundary?.(from, to) ?? to;

@@ -7,6 +7,7 @@ import type { Acls } from '../../authorizer/acls.js';
 import { MeteError } from '../../base/errors.js';
 import { MAX_PING_TIMEOUTS, PING_TIMEOUT_MS } from '../../base/mesos-defaults.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
+import type { PreemptionSettings } from './preemption/settings.js';
 
 export interface MasterConfig {
   /** The master's id is the prefix of all ids it generates. */
@@ -22,6 +23,8 @@ export interface MasterConfig {
    * after the previous allocation. Absent: with the next batch allocation, as in Mesos.
    */
   readonly reofferIntervalMs?: number;
+  /** Absent: no task is preempted. */
+  readonly preemption?: PreemptionSettings;
   readonly agentPingTimeoutMs?: number;
   /** Number of consecutive missed pings after which an agent is unreachable. */
   readonly maxAgentPingTimeouts?: number;
@@ -77,6 +80,7 @@ export interface RemovalRate {
 type Optional =
   | 'offerTimeoutMs'
   | 'reofferIntervalMs'
+  | 'preemption'
   | 'roles'
   | 'acls'
   | 'cluster'

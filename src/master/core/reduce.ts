@@ -22,6 +22,8 @@ import { allocate, respondToInverseOffers, decline, timeOutOffers } from './offe
 import { operatorCalled, operatorStored } from './operators/operator-calls.js';
 import { acknowledgeOperation, reconcileOperations, operationStatusUpdate } from './operations/feedback.js';
 import { pong } from './agents/pings.js';
+import { allocateWithPreemption, preemptionTimerFired } from './preemption/index.js';
+import { labelTasks } from './preemption/labels.js';
 import { reconcile } from './tasks/reconcile.js';
 import { rejectBeforeRecovery, recoveryTimedOut, registryRecovered } from './recovery.js';
 import { admissionStored, registerAgent, unregisterAgent } from './agents/registration.js';
@@ -46,7 +48,9 @@ const FRAMEWORK_CALLS: {
     state.counters.plain.messages_unregister_framework++;
     removeFramework(state, framework, effects);
   },
-  ACCEPT: acceptOffers,
+  ACCEPT: (state, framework, call, effects) => {
+    acceptOffers(state, framework, labelTasks(state, framework, call), effects);
+  },
   DECLINE: decline,
   ACCEPT_INVERSE_OFFERS: respondToInverseOffers,
   DECLINE_INVERSE_OFFERS: respondToInverseOffers,
@@ -198,7 +202,8 @@ function linkClosed(state: MasterState, linkId: LinkId, effects: MasterEffect[])
 
 function timerFired(state: MasterState, timer: string, effects: MasterEffect[]): void {
   if (timer === 'allocate') {
-    allocate(state, effects);
+    if (state.preemption === null) allocate(state, effects);
+    else allocateWithPreemption(state, state.preemption, effects);
     storeRoleUsages(state, effects);
   } else if (timer === 'offers') timeOutOffers(state, effects);
   else if (timer === 'recovered') recoveryTimedOut(state, effects);
@@ -206,6 +211,7 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
   else if (timer === 'registry-gc') runRegistryGc(state, effects);
   else if (timer === 'reports') continueReports(state, effects);
   else if (timer === 'demand') checkNextDemand(state, effects);
+  else if (timer === 'preemption') preemptionTimerFired(state, effects);
   else {
     const slash = timer.indexOf('/');
     TIMERS[timer.slice(0, slash)]?.(state, timer.slice(slash + 1), effects);

@@ -26,6 +26,7 @@ import type { Continuation } from './continuation.js';
 import { type DemandChecks, noDemandChecks } from './demand-checks.js';
 import type { History } from './history.js';
 import type { RecordOfLink } from './link-record.js';
+import { createPreemptionState, type PreemptionState } from './preemption/records.js';
 import { Releases } from './releases.js';
 import { fill } from './valid-entries.js';
 
@@ -165,6 +166,8 @@ export interface InverseOffer {
   readonly agent: Agent;
   readonly unavailability: UnavailabilityMessage;
   readonly madeMs: number;
+  /** Set if it announces a preemption, not maintenance; the allocator does not know it then. */
+  readonly notice?: { readonly resources: Resources; isAccepted: boolean };
 }
 
 /** A status without data and uuid, which would keep whole frames in memory. */
@@ -198,7 +201,7 @@ export interface Task {
   updateState: TaskState | null;
   updateUuid: readonly [number, number, number, number] | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
-  kill: { readonly policy: KillPolicy | undefined } | null;
+  kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
 }
 
 /** How this master learned of a task. The history may have those that an agent reported already. */
@@ -239,6 +242,14 @@ export interface Removals {
   /** Earliest time to mark the next agent. */
   nextAtMs: number;
   timerSet: boolean;
+}
+
+export interface StateRecords {
+  readonly framework: Framework;
+  readonly agent: Agent;
+  readonly task: Task;
+  readonly offer: Offer;
+  readonly inverseOffer: InverseOffer;
 }
 
 export interface MasterState {
@@ -311,6 +322,8 @@ export interface MasterState {
   readonly awaitedSince: Map<FrameworkId, number>;
   readonly counters: Counters;
   readonly demandChecks: DemandChecks<Framework>;
+  /** Null: preemption is off. */
+  readonly preemption: PreemptionState<StateRecords> | null;
   nextStore: number;
   nextFramework: number;
   nextAgent: number;
@@ -377,6 +390,7 @@ export function createMaster(config: MasterConfig): MasterState {
     awaitedSince: new Map(),
     counters: createCounters(),
     demandChecks: noDemandChecks(),
+    preemption: settings.preemption === undefined ? null : createPreemptionState(settings.preemption),
     nextStore: 1,
     nextFramework: 0,
     nextAgent: 0,

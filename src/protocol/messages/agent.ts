@@ -153,7 +153,12 @@ export const AGENT_EVENTS = {
     launchExecutor: optional(flag('The task needs a new executor.')),
     defaultUser,
   }),
-  KILL_TASK: message('KILL_TASK', 'Kill a task.', { frameworkId, taskId, killPolicy: optional(killPolicy) }),
+  KILL_TASK: message('KILL_TASK', 'Kill a task.', {
+    frameworkId,
+    taskId,
+    killPolicy: optional(killPolicy),
+    preemption: since(3, optional(text('The task is preempted; the message for its terminal status.'))),
+  }),
   SHUTDOWN_EXECUTOR: message('SHUTDOWN_EXECUTOR', 'Shut down an executor.', { frameworkId, executorId }),
   SHUTDOWN_FRAMEWORK: message('SHUTDOWN_FRAMEWORK', 'Shut down all executors of a framework.', { frameworkId }),
   FRAMEWORK_TO_EXECUTOR: message('FRAMEWORK_TO_EXECUTOR', 'Data from a framework to its executor.', {

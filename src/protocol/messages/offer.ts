@@ -29,7 +29,14 @@ export const offer = object(
 export type OfferMessage = Type.Static<typeof offer>;
 
 export const inverseOffer = object(
-  { id: offerId, url: optional(url), frameworkId, agentId: optional(agentId), unavailability },
+  {
+    id: offerId,
+    url: optional(url),
+    frameworkId,
+    agentId: optional(agentId),
+    unavailability,
+    resources: since(3, optional(resourceList)),
+  },
   'An inverse offer: a request to release resources.',
 );
 export type InverseOfferMessage = Type.Static<typeof inverseOffer>;

@@ -194,7 +194,7 @@ const OFFERS: readonly SchemaNumbers[] = [
     id: 1, framework_id: 2, agent_id: 3, hostname: 4, resources: 5, executor_ids: 6, attributes: 7, url: 8,
     unavailability: 9, allocation_info: 10, domain: 11, gang: 100,
   }],
-  [inverseOffer, { id: 1, url: 2, framework_id: 3, agent_id: 4, unavailability: 5 }],
+  [inverseOffer, { id: 1, url: 2, framework_id: 3, agent_id: 4, unavailability: 5, resources: 6 }],
   [operationStatus, {
     operation_id: 1, state: [2, OPERATION_STATES], message: 3, converted_resources: 4, uuid: 5, agent_id: 6,
     resource_provider_id: 7,

@@ -2,6 +2,7 @@
  * Invariants that must hold after every event under any network fault, and those that must hold once the cluster is
  * quiet. Each check returns the violations; an empty list means that it passed.
  */
+import { heldOn } from '../../master/core/preemption/room.js';
 import type { AgentState, Task as AgentTask } from '../../agent/core/state.js';
 import type { Agent, Framework, MasterState } from '../../master/core/state.js';
 import { hasReleasedResources } from '../../master/core/tasks/tasks.js';
@@ -43,6 +44,7 @@ function checkAgentBooks(state: MasterState, agent: Agent): string[] {
     const key = `${frameworkId} in ${role}`;
     books.set(key, (books.get(key) ?? Resources.EMPTY).plus(resources));
   };
+  for (const { frameworkId, role, resources } of heldOn(state, agent)) book(frameworkId, role, resources);
   for (const offer of agent.offers) book(offer.frameworkId, offer.role, offer.resources);
   for (const task of agent.tasks) {
     if (!hasReleasedResources(task.state)) book(task.framework.id, task.role, task.resources);

@@ -16,7 +16,7 @@ import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer, OfferBas
 import { validateInverseOffers } from '../validation/index.js';
 import { awaitedFrameworks, offersSent, responded } from './responses.js';
 
-function newOfferId(state: MasterState): OfferId {
+export function newOfferId(state: MasterState): OfferId {
   return `${state.settings.masterInfo.id}-O${state.nextOffer++}` as OfferId;
 }
 
@@ -31,7 +31,7 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   sendAllocation(state, hasReturns ? allocator.allocate(nowMs, awaited) : allocator.run(nowMs, awaited), effects);
 }
 
-function sendAllocation(state: MasterState, allocation: Allocation, effects: MasterEffect[]): void {
+export function sendAllocation(state: MasterState, allocation: Allocation, effects: MasterEffect[]): void {
   const byFramework = new Map<Framework, OfferMessage[]>();
   const gangs = new Map<number, Gang>();
   const broken = brokenGangs(state, allocation.offers);
@@ -263,8 +263,9 @@ function makeInverseOffer(
 }
 
 /** Removes an outstanding inverse offer from the allocator, without a response. */
-export function withdrawInverseOffer(state: MasterState, { agent, framework }: InverseOffer): void {
-  if (agent.unavailability !== null) state.allocator.updateInverseOffer(agent.id, framework.id, null);
+export function withdrawInverseOffer(state: MasterState, { agent, framework, notice }: InverseOffer): void {
+  if (notice !== undefined || agent.unavailability === null) return;
+  state.allocator.updateInverseOffer(agent.id, framework.id, null);
 }
 
 export function removeInverseOffer(
@@ -293,8 +294,9 @@ export function respondToInverseOffers(
   for (const id of call.inverseOfferIds) {
     const inverseOffer = state.inverseOffers.get(id);
     if (inverseOffer === undefined || inverseOffer.framework !== framework) continue;
-    const { agent } = inverseOffer;
-    state.allocator.updateInverseOffer(agent.id, framework.id, answer, call.filters ?? {});
+    const { agent, notice } = inverseOffer;
+    if (notice !== undefined) notice.isAccepted = answer === 'ACCEPT';
+    else state.allocator.updateInverseOffer(agent.id, framework.id, answer, call.filters ?? {});
     removeInverseOffer(state, inverseOffer, false, effects);
   }
 }

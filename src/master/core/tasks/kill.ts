@@ -35,7 +35,8 @@ export function killTask(task: Task, policy: KillPolicy | undefined, effects: Ma
 export function sendKill(task: Task, effects: MasterEffect[]): void {
   const { agent, framework, kill: wanted } = task;
   if (agent === null || wanted === null) return;
-  const { policy } = wanted;
-  const message = { type: 'KILL_TASK', frameworkId: framework.id, taskId: task.id } as const;
+  const { policy, preemption } = wanted;
+  const why = preemption === undefined ? {} : { preemption };
+  const message = { type: 'KILL_TASK', frameworkId: framework.id, taskId: task.id, ...why } as const;
   toAgent(agent, policy === undefined ? message : { ...message, killPolicy: policy }, effects);
 }

@@ -6,6 +6,7 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { isTerminal, type StatusUpdate, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
 import type { MasterEffect } from '../events.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
+import { observeStatus } from '../preemption/endings.js';
 import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
 import { removeTask, updateTask } from './tasks.js';
@@ -80,6 +81,8 @@ export function statusUpdate(
     toAgent(agent, { type: 'SHUTDOWN_FRAMEWORK', frameworkId: update.frameworkId }, effects);
   }
   if (task !== undefined && state.draining.size > 0) status = drainedStatus(state, agent, task, status);
+  const { preemption } = state;
+  if (task !== undefined && preemption !== null) status = observeStatus(state, preemption, task, status, effects);
   const isForwarded = framework !== undefined && framework.link !== null;
   if (task !== undefined && status.uuid !== undefined) {
     // Recorded also while the framework is disconnected, so that a reconciliation does not report states that are yet

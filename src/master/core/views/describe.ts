@@ -86,8 +86,9 @@ export function describeFramework(framework: Framework): OperatorFramework {
 }
 
 export function describeInverseOffer(offer: InverseOffer): InverseOfferMessage {
-  const { id, frameworkId, agentId, agent, unavailability } = offer;
-  return { id, url: urlOf(agent), frameworkId, agentId, unavailability };
+  const { id, frameworkId, agentId, agent, unavailability, notice } = offer;
+  const resources = notice === undefined ? {} : { resources: resourcesToMessages(notice.resources) };
+  return { id, url: urlOf(agent), frameworkId, agentId, unavailability, ...resources };
 }
 
 /** A framework with its allocated and offered resources, which events omit. Offers are listed separately. */

@@ -5,6 +5,7 @@
 import type { TaskState } from '../../../protocol/messages/task.js';
 import { fromMilli } from '../../../resources/amount.js';
 import { ACTIVE_STATES, COUNTER_NAMES, TERMINAL_STATES, reasonEntries } from '../counters.js';
+import { preemptionMetrics } from '../preemption/views.js';
 import type { Agent, Framework, MasterState } from '../state.js';
 import { withShared } from '../resource-sums.js';
 import { totalOfAgents, usedOnAgents } from '../usage.js';
@@ -67,7 +68,7 @@ function clusterMetrics(state: MasterState, atMs: number): Metrics {
   tasksInto(metrics, state);
   operationsInto(metrics, state);
   resourcesInto(metrics, state);
-  return Object.assign(metrics, state.allocator.metrics());
+  return Object.assign(metrics, state.allocator.metrics(), preemptionMetrics(state));
 }
 
 function peersInto(metrics: Metrics, name: string, peers: readonly (Agent | Framework)[]): void {

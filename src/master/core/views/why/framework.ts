@@ -4,6 +4,7 @@ import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../proto
 import { fromMilli } from '../../../../resources/amount.js';
 import { type Quantities, quantitiesFromRecord } from '../../../../resources/quantities.js';
 import { forecastWait } from '../../forecast/index.js';
+import { preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
 import { amountMap, seconds } from '../json.js';
@@ -67,6 +68,7 @@ export function* explainFramework(
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
   const reasons: ReasonJson[] = obstacles.map((obstacle) => reasonJson(obstacle, texts));
   if (isContended) reasons.push(...fairness(context, framework, waiting));
+  reasons.push(...preemptionReasons(state, framework, waiting, nowMs));
   const failing = failingText(framework);
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());

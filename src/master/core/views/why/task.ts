@@ -2,6 +2,7 @@
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
 import { isTerminal } from '../../../../protocol/messages/task.js';
+import { victimText } from '../../preemption/views.js';
 import type { Framework, Task } from '../../state.js';
 import { seconds } from '../json.js';
 import { explainFramework, type WhyContext } from './framework.js';
@@ -26,8 +27,14 @@ export function* explainTask(context: WhyContext, framework: Framework, task: Ta
   if (isTerminal(task.state)) {
     const ago = sinceMs === null ? '' : ` ${timeBetween(sinceMs, nowMs)} ago`;
     const own = yield* explainFramework(context, framework, framework.roles.has(task.role) ? [task.role] : undefined);
-    const summary = `${name} ended with ${task.state}${ago}. ${own.summary}`;
+    const last = task.statuses.at(-1);
+    const cause = last?.reason === 'REASON_CONTAINER_PREEMPTED' ? `: ${last.message ?? 'preempted'}` : '';
+    const summary = `${name} ended with ${task.state}${ago}${cause}. ${own.summary}`;
     return { ...own, ...about, summary };
+  }
+  const notice = victimText(state, task, nowMs);
+  if (notice !== null) {
+    return { summary: `${name} ${notice}.`, ...about, reasons: [{ reason: 'preemption', text: notice }], agents: [] };
   }
   const [reason, text] = liveReason(task, host, age, state.unreachableAgents.get(task.agentId), nowMs);
   return { summary: `${name} ${text}.`, ...about, reasons: [{ reason, text }], agents: [] };

@@ -1,0 +1,147 @@
+/**
+ * What the master needs from the allocator to preempt tasks (docs/preemption.md). The allocator knows no tasks, so the
+ * master chooses the victims. These calls do not check their arguments.
+ */
+import type { Quantities } from '../../resources/quantities.js';
+import { Resources } from '../../resources/resources.js';
+import { amountsFor } from '../../resources/task-resources.js';
+import { attributeValue } from '../constraint-rows.js';
+import { countTasks, sendDemand, stateOf } from '../demand.js';
+import { refreshGang, stopGang } from '../gangs.js';
+import { recountAvailable, trackUsed } from '../holdings.js';
+import type { Client, DemandState, Used } from '../model.js';
+import type { Quota } from '../role-tree.js';
+import type { AllocatorState } from '../state.js';
+import { triggerAll } from '../triggers.js';
+import { viewWaitingClient } from '../waiting-client.js';
+import { heldByRoles, quotaAmountsOf } from './loads.js';
+import { runTrial, type Trial, type TrialResult } from './trial.js';
+
+export interface ClientName {
+  readonly frameworkId: string;
+  readonly role: string;
+}
+
+/** A request with wanted tasks. A gang wants all of them, whatever it has gathered. */
+export interface WaitingRequest extends DemandState {
+  /** Its position in the demand. */
+  readonly index: number;
+}
+
+/** The agents as one request sees them. */
+export interface RequestView {
+  /** The value of the attribute `near`, '' without one; null: the agent does not suit the request. */
+  placeOf(agentId: string): string | null;
+  /** What the client's gang has gathered on the agent. */
+  gathered(agentId: string): Resources;
+  available(agentId: string): Resources;
+}
+
+export class PreemptionCalls {
+  constructor(private readonly state: AllocatorState) {}
+
+  /** The requests for which a client waits, in order; none if it is inactive or unknown. */
+  waiting({ frameworkId, role }: ClientName): WaitingRequest[] {
+    const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
+    if (client?.role.frameworks.isActive(frameworkId) !== true) return [];
+    return (client.demand ?? []).flatMap((request, index) => {
+      if (request.wanted === 0) return [];
+      return [{ ...stateOf(request), index, wanted: request.gang === true ? request.count : request.wanted }];
+    });
+  }
+
+  /** Clients with another priority than 0: the next run offers them tasks with this priority. */
+  prioritized(): (ClientName & { readonly priority: number })[] {
+    const { roles, rerankedRoles } = this.state;
+    const found = [];
+    for (const role of roles.values()) {
+      if (!role.hasPriorities && !rerankedRoles.has(role)) continue;
+      for (const { framework, priority } of role.clients) {
+        if (priority !== 0) found.push({ frameworkId: framework.id, role: role.name, priority });
+      }
+    }
+    return found;
+  }
+
+  /** What the clients of each role hold, without the roles below it. */
+  heldByRoles(): ReadonlyMap<string, Quantities> {
+    return heldByRoles(this.state);
+  }
+
+  /** The quota consumption of the top-level roles; empty without quotas. Visits all agents. */
+  consumption(): ReadonlyMap<string, Quantities> {
+    return quotaAmountsOf(this.state)?.consumed ?? new Map();
+  }
+
+  quota(role: string): Quota {
+    return this.state.roleTree.quota(role);
+  }
+
+  /** Agents on which the client has declined enough for a task of the request do not suit it. */
+  view(name: ClientName, index: number): RequestView {
+    const { state } = this;
+    const client = this.clientOf(name);
+    const request = client.demand![index]!;
+    const waiting = viewWaitingClient(state, client.framework, name.role);
+    const declined = new Set<number>();
+    for (const { agent, resources } of state.filters.ofClient(client)) {
+      if (countTasks(request, amountsFor(resources), 1) > 0) declined.add(agent.index);
+    }
+    return {
+      placeOf(agentId) {
+        if (!waiting.suits(agentId, index)) return null;
+        const agent = state.agents.get(agentId)!;
+        if (declined.has(agent.index)) return null;
+        return request.near === undefined ? '' : attributeValue(agent, request.near);
+      },
+      gathered: (agentId) => client.gang?.pieces.get(agentId)?.resources ?? Resources.EMPTY,
+      available: (agentId) => this.available(agentId),
+    };
+  }
+
+  available(agentId: string): Resources {
+    return this.state.agents.get(agentId)!.available.nonShared();
+  }
+
+  /** What the client would be offered; this allocator stays unchanged. */
+  trial(name: ClientName, trial: Trial): TrialResult {
+    return runTrial(this.state, this.clientOf(name), trial);
+  }
+
+  /** What a gang has gathered on the agent and holds back. */
+  gatheredOn(agentId: string): Used[] {
+    const gang = this.state.gangs.gathering?.gang;
+    const piece = gang?.pieces.get(agentId);
+    if (gang === undefined || piece === undefined) return [];
+    return [{ frameworkId: gang.client.framework.id, role: gang.client.role.name, resources: piece.resources }];
+  }
+
+  /** Frees what the client's gang has gathered. */
+  returnGathered(name: ClientName): void {
+    const { gang } = this.clientOf(name);
+    if (gang !== null) stopGang(this.state, gang);
+  }
+
+  /** Allocates available resources to a client. `recoverResources` frees them. */
+  hold({ frameworkId, role }: ClientName, agentId: string, resources: Resources): void {
+    const { state } = this;
+    const agent = state.agents.get(agentId)!;
+    trackUsed(state, state.frameworks.get(frameworkId)!, agent, { frameworkId, role, resources });
+    recountAvailable(state, agent);
+  }
+
+  /** Counts tasks of a request as offered: the master offers held resources for them. */
+  countOffered(name: ClientName, index: number, tasks: number): void {
+    const { state } = this;
+    const client = this.clientOf(name);
+    this.returnGathered(name);
+    client.demand![index]!.wanted -= tasks;
+    refreshGang(state, client);
+    sendDemand(state, client);
+    triggerAll(state);
+  }
+
+  private clientOf({ frameworkId, role }: ClientName): Client {
+    return this.state.frameworks.get(frameworkId)!.clients.get(role)!;
+  }
+}

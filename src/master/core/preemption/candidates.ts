@@ -1,0 +1,182 @@
+/** The tasks that a claim may preempt, agent by agent, and what their end would cost and free. */
+import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
+import type { Quantities } from '../../../resources/quantities.js';
+import { Resources } from '../../../resources/resources.js';
+import { amountsFor } from '../../../resources/task-resources.js';
+import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
+import { hasReleasedResources, ResourceSum } from '../usage.js';
+import type { Entitlement } from './claims.js';
+import type { Ledger } from './ledger.js';
+import type { PreemptionState, Victim } from './model.js';
+import {
+  claimantLabel, formerClaimants, gangOf, inheritedMs, lostMs, minRuntimeMs, priorityOf, progressOf,
+} from './task-facts.js';
+
+/** Amounts in the order of the request's resources. */
+export type Vector = readonly number[];
+
+export interface Candidate extends Victim {
+  readonly role: string;
+  readonly resources: Resources;
+  /** Lower tiers are preempted first: 0 for revocable resources, 1 for the lowest priority of the role, else 2. */
+  readonly tier: number;
+  /** What its end frees for the claimant. */
+  readonly frees: ReadonlyMap<Agent, Vector>;
+}
+
+/** An agent that suits the request. */
+export interface Site {
+  readonly agent: Agent;
+  /** What the claimant may use without victims, including `offers`. */
+  readonly spare: Resources;
+  readonly free: Vector;
+  /** Offers to frameworks that state no demand; they are rescinded. */
+  readonly offers: readonly Offer[];
+  /** The cheapest first. */
+  readonly candidates: readonly Candidate[];
+}
+
+/** What the searches of one check share. */
+export interface Search {
+  readonly state: MasterState;
+  readonly preemption: PreemptionState;
+  readonly ledger: Ledger;
+  /** The lowest priority of the running tasks of a role; Infinity without tasks. */
+  lowestPriority(role: string): number;
+  /** The number of agents and tasks that were examined. */
+  work: number;
+}
+
+/** Work that was preempted so often runs to its end. */
+export const MAX_PREEMPTIONS = 8;
+
+export function isLive(task: Task): boolean {
+  return task.agent !== null && !hasReleasedResources(task.state);
+}
+
+export class Candidates {
+  readonly need: Vector;
+  private readonly names: readonly string[];
+  private readonly label: string;
+  private readonly gangs = new Map<Framework, Map<string, { tasks: Task[]; made?: Candidate | null }>>();
+  private readonly concerned = new Map<string, Map<number, boolean>>();
+  private readonly vectors = new Map<Resources, Vector>();
+
+  /** `restricted`: resources of which the claimant may use only what victims free. */
+  constructor(
+    private readonly search: Search,
+    private readonly claim: Entitlement,
+    private readonly view: RequestView,
+    private readonly restricted: ReadonlySet<string>,
+  ) {
+    const { resources } = claim.request;
+    this.names = [...resources.keys()];
+    this.need = [...resources.values()];
+    this.label = claimantLabel(claim);
+  }
+
+  /** Null if the agent has no room for a task, even without all candidates. */
+  siteOf(agent: Agent): Site | null {
+    const { need, claim, view, restricted } = this;
+    this.search.work += 1 + agent.tasks.size;
+    const found = new Set<Candidate>();
+    for (const task of agent.tasks) {
+      const candidate = this.candidateOf(task);
+      if (candidate !== null) found.add(candidate);
+    }
+    const offers = [...agent.offers].filter(({ framework, role }) => !framework.demandRoles.has(role));
+    let spare = view.available(agent.id).plus(view.gathered(agent.id));
+    for (const { resources } of offers) spare = spare.plus(resources.nonShared());
+    if (restricted.size > 0) {
+      spare = spare.filter(({ descriptor }) => descriptor.reservedRole !== null || !restricted.has(descriptor.name));
+    }
+    const free = this.vectorOf(spare);
+    // The allocator withholds free room from a single task for a reason, such as a planned start of another request.
+    const isWithheld = claim.request.gang !== true && offers.length === 0 && need.every((one, k) => one <= free[k]!);
+    const candidates = [...found].sort((a, b) => a.cost - b.cost);
+    const most = (k: number): number => candidates.reduce((sum, { frees }) => sum + frees.get(agent)![k]!, free[k]!);
+    if (isWithheld || need.some((one, k) => one > most(k))) return null;
+    return { agent, spare, free, offers, candidates };
+  }
+
+  private vectorOf(resources: Resources): Vector {
+    let vector = this.vectors.get(resources);
+    if (vector !== undefined) return vector;
+    const amounts: Quantities = amountsFor(resources.allocatableTo(this.claim.role));
+    this.vectors.set(resources, (vector = this.names.map((name) => amounts.get(name) ?? 0)));
+    return vector;
+  }
+
+  private candidateOf(task: Task): Candidate | null {
+    if (!isLive(task) || !this.concerns(task)) return null;
+    const name = gangOf(task);
+    if (name === undefined) return this.made([task]);
+    const gang = this.gangsOf(task.framework).get(name)!;
+    if (gang.made === undefined) gang.made = this.made(gang.tasks);
+    return gang.made;
+  }
+
+  private concerns(task: Task): boolean {
+    const priority = priorityOf(task);
+    let ofRole = this.concerned.get(task.role);
+    if (ofRole === undefined) this.concerned.set(task.role, (ofRole = new Map<number, boolean>()));
+    let isConcerned = ofRole.get(priority);
+    if (isConcerned === undefined) ofRole.set(priority, (isConcerned = this.claim.concerns(task.role, priority)));
+    return isConcerned;
+  }
+
+  private gangsOf(framework: Framework): Map<string, { tasks: Task[]; made?: Candidate | null }> {
+    let gangs = this.gangs.get(framework);
+    if (gangs !== undefined) return gangs;
+    this.gangs.set(framework, (gangs = new Map()));
+    this.search.work += framework.tasks.size;
+    for (const task of framework.tasks.values()) {
+      const name = isLive(task) ? gangOf(task) : undefined;
+      if (name === undefined) continue;
+      if (gangs.has(name)) gangs.get(name)!.tasks.push(task);
+      else gangs.set(name, { tasks: [task] });
+    }
+    return gangs;
+  }
+
+  private isPreemptible(task: Task): boolean {
+    const { preemption, state } = this.search;
+    if (task.kill !== null || preemption.endings.has(task) || !this.concerns(task)) return false;
+    const runtimeMs = state.nowMs - progressOf(preemption, task, state.nowMs).startedMs;
+    const former = formerClaimants(task);
+    if (runtimeMs < minRuntimeMs(preemption, task)) return false;
+    return former.length < MAX_PREEMPTIONS && !former.includes(this.label);
+  }
+
+  /** Null unless all tasks may be preempted. */
+  private made(tasks: readonly Task[]): Candidate | null {
+    const { preemption, state, ledger } = this.search;
+    const { role } = tasks[0]!;
+    if (!tasks.every((task) => task.role === role && this.isPreemptible(task))) return null;
+    const frees = new Map<Agent, Vector>();
+    let cost = 0;
+    let tier = 0;
+    for (const task of tasks) {
+      const before = frees.get(task.agent!);
+      const vector = this.vectorOf(task.resources);
+      frees.set(task.agent!, before === undefined ? vector : vector.map((amount, k) => amount + before[k]!));
+      // With one more millisecond, the smaller of two tasks that have just started is cheaper.
+      const ms = lostMs(preemption, task, state.nowMs) + inheritedMs(task) + 1;
+      cost += ms * ledger.share(task.resources.scalarQuantities());
+      tier = Math.max(tier, this.tierOf(task));
+    }
+    return { tasks, cost, tier, role, resources: sumOf(tasks), frees };
+  }
+
+  private tierOf(task: Task): number {
+    if (task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
+    return priorityOf(task) <= this.search.lowestPriority(task.role) ? 1 : 2;
+  }
+}
+
+export function sumOf(tasks: readonly Task[]): Resources {
+  if (tasks.length <= 1) return tasks[0]?.resources ?? Resources.EMPTY;
+  const sum = new ResourceSum();
+  for (const { resources } of tasks) sum.add(resources);
+  return sum.total();
+}

@@ -1,0 +1,111 @@
+/** Who may preempt, for how many tasks, and whose tasks (docs/preemption.md, "When"). */
+import { governed } from '../../../allocator/preemption/loads.js';
+import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import type { Resources } from '../../../resources/resources.js';
+import { topLevelRole } from '../../../resources/role-name.js';
+import type { Ledger, ShareNode } from './ledger.js';
+import type { Claim, Claimant, Trigger } from './model.js';
+
+/** A claim with its rule for victims. */
+export interface Entitlement extends Claim {
+  /** Whether tasks of this role and priority can be victims at all. */
+  concerns(role: string, priority: number): boolean;
+  /** Whether the role may lose these resources, by the current amounts of the ledger. */
+  allows(role: string, resources: Resources): boolean;
+}
+
+/** Further tasks wait for the next preemption, unless they are a gang. */
+const MAX_TASKS = 1000;
+
+/** Shares that differ by less count as equal. */
+const EPSILON = 1e-9;
+
+/** Null if that is not enough: a gang needs all its tasks. */
+function claimOf(claimant: Claimant, trigger: Trigger, request: WaitingRequest, most: number): Claim | null {
+  const { gang, wanted } = request;
+  const tasks = Math.min(most, wanted, gang === true ? Infinity : MAX_TASKS);
+  return tasks < (gang === true ? wanted : 1) ? null : { ...claimant, trigger, request, tasks };
+}
+
+/** Tasks with a lower priority in the same role. */
+export function priorityClaim(claimant: Claimant, request: WaitingRequest): Entitlement {
+  const own = request.priority ?? 0;
+  return {
+    ...claimOf(claimant, 'priority', request, Infinity)!,
+    concerns: (role, priority) => role === claimant.role && priority < own,
+    allows: () => true,
+  };
+}
+
+/** Whether a guarantee covers the resources: their role consumes no more of them than it is guaranteed. */
+function isGuaranteed(ledger: Ledger, role: string, resources: Resources): boolean {
+  const below = ledger.belowGuarantee(role);
+  if (below.size === 0) return false;
+  // Reservations count towards the guarantee whether tasks use them or not.
+  const used = governed(resources).size > 0 ? governed(resources) : resources.scalarQuantities();
+  const guaranteed = [...below].filter(([name]) => used.has(name));
+  return guaranteed.length > 0 && guaranteed.every(([, milli]) => milli >= 0);
+}
+
+/** For the tasks that fit into the guarantee of a top-level role: tasks of other roles that no guarantee covers. */
+export function quotaClaim(ledger: Ledger, claimant: Claimant, request: WaitingRequest): Entitlement | null {
+  const fitting = [...ledger.belowGuarantee(claimant.role)].flatMap(([name, milli]) => {
+    const needed = request.resources.get(name);
+    return needed === undefined ? [] : [Math.floor(milli / needed)];
+  });
+  const claim = fitting.length === 0 ? null : claimOf(claimant, 'quota', request, Math.min(...fitting));
+  if (claim === null) return null;
+  const top = topLevelRole(claimant.role);
+  return {
+    ...claim,
+    concerns: (role) => topLevelRole(role) !== top,
+    allows: (role, resources) => !isGuaranteed(ledger, role, resources),
+  };
+}
+
+/** The tasks that lift a node to `part` of its fair share, and not above the whole. */
+function tasksFor(ledger: Ledger, { held, fair }: ShareNode, request: WaitingRequest, part: number): number {
+  const { resources, gang, wanted } = request;
+  const mayAdd = (before: number, after: number): boolean =>
+    ledger.share(held, resources, before) < part * fair - EPSILON &&
+    ledger.share(held, resources, after) <= fair + EPSILON;
+  if (gang === true) return mayAdd(0, wanted) ? wanted : 0;
+  let tasks = 0;
+  while (tasks < Math.min(wanted, MAX_TASKS) && mayAdd(tasks, tasks + 1)) tasks++;
+  return tasks;
+}
+
+/**
+ * For a role below `part` of its fair share: tasks of roles above theirs, which keep at least that part. Both hold at
+ * every level of the role tree below the closest common ancestor.
+ */
+export function shareClaim(
+  ledger: Ledger,
+  claimant: Claimant,
+  request: WaitingRequest,
+  part: number,
+): Entitlement | null {
+  const own = ledger.chainOf(claimant.role);
+  const tasks = own.map((node) => tasksFor(ledger, node, request, part));
+  const highest = tasks.lastIndexOf(0) + 1;
+  const claim = highest === own.length ? null : claimOf(claimant, 'share', request, Math.min(...tasks.slice(highest)));
+  if (claim === null) return null;
+  const branchOf = (role: string): readonly ShareNode[] => {
+    const chain = ledger.chainOf(role);
+    const level = chain.findIndex((node, at) => node !== own[at]);
+    return level < highest ? [] : chain.slice(level);
+  };
+  const isAbove = ({ held, fair }: ShareNode): boolean => ledger.share(held) > fair + EPSILON;
+  const top = topLevelRole(claimant.role);
+  return {
+    ...claim,
+    concerns: (role) => branchOf(role).length > 0 && branchOf(role).every(isAbove),
+    allows(role, resources) {
+      if (topLevelRole(role) !== top && isGuaranteed(ledger, role, resources)) return false;
+      const amounts = resources.scalarQuantities();
+      return branchOf(role).every((node) => {
+        return isAbove(node) && ledger.share(node.held, amounts, -1) >= part * node.fair - EPSILON;
+      });
+    },
+  };
+}

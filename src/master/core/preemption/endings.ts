@@ -1,0 +1,114 @@
+/** The end of victims: inverse offers, kills, the terminal status, and the count of lost work. */
+import { groupBy } from '../../../base/group-by.js';
+import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
+import { fromMilli } from '../../../resources/amount.js';
+import type { MasterEffect } from '../events.js';
+import { newOfferId, removeInverseOffer } from '../offers/offers.js';
+import { info, toFramework } from '../send.js';
+import type { Agent, Framework, InverseOffer, MasterState, Task } from '../state.js';
+import { sendKill } from '../tasks/kill.js';
+import { describeInverseOffer } from '../views/describe.js';
+import { isLive, sumOf } from './candidates.js';
+import { bequeath } from './labels.js';
+import { type Claim, countersOf, type Ending, type Preemption, type PreemptionState, type Victim } from './model.js';
+import { lostMs, noteProgress } from './task-facts.js';
+import { preemptedText } from './text.js';
+
+/** Sends each framework an inverse offer for the resources of its victims on each agent. */
+export function giveNotice(
+  state: MasterState,
+  own: PreemptionState,
+  { claim, victims, deadlineMs, inverseOffers }: Preemption,
+  effects: MasterEffect[],
+): void {
+  const all = victims.flatMap(({ tasks }) => tasks);
+  for (const [framework, ofFramework] of groupBy(all, (task) => task.framework)) {
+    const made: InverseOffer[] = [];
+    for (const [agent, tasks] of groupBy(ofFramework, (task) => task.agent!)) {
+      const isSent = framework.active && deadlineMs > state.nowMs;
+      const inverseOffer = isSent ? makeInverseOffer(state, framework, agent, tasks, deadlineMs) : null;
+      if (inverseOffer !== null) made.push(inverseOffer);
+      const ending = { claim, deadlineMs, inverseOffer, killedMs: null, message: null };
+      for (const task of tasks) own.endings.set(task, { ...ending });
+    }
+    if (made.length === 0) continue;
+    inverseOffers.push(...made);
+    toFramework(framework, { type: 'INVERSE_OFFERS', inverseOffers: made.map(describeInverseOffer) }, effects);
+  }
+}
+
+function makeInverseOffer(
+  state: MasterState,
+  framework: Framework,
+  agent: Agent,
+  tasks: readonly Task[],
+  deadlineMs: number,
+): InverseOffer {
+  const ids = { id: newOfferId(state), frameworkId: framework.id, agentId: agent.id };
+  const notice = { resources: sumOf(tasks), isAccepted: false };
+  const unavailability = { startMs: deadlineMs };
+  const inverseOffer = { ...ids, framework, agent, unavailability, madeMs: state.nowMs, notice };
+  state.inverseOffers.set(ids.id, inverseOffer);
+  framework.inverseOffers.add(inverseOffer);
+  agent.inverseOffers.add(inverseOffer);
+  return inverseOffer;
+}
+
+/** Rescinds the inverse offers that are still outstanding. */
+export function endNotice(state: MasterState, { inverseOffers }: Preemption, effects: MasterEffect[]): void {
+  for (const inverseOffer of inverseOffers.splice(0)) {
+    if (state.inverseOffers.has(inverseOffer.id)) removeInverseOffer(state, inverseOffer, true, effects);
+  }
+}
+
+/** These tasks are no victims any more, unless they are being killed already. */
+export function spare({ endings }: PreemptionState, victims: readonly Victim[]): void {
+  for (const task of victims.flatMap(({ tasks }) => tasks)) {
+    if (isLive(task) && task.kill === null) endings.delete(task);
+  }
+}
+
+export function killVictim(state: MasterState, own: PreemptionState, task: Task, effects: MasterEffect[]): void {
+  const ending = own.endings.get(task);
+  if (ending === undefined || !isLive(task)) return;
+  // A kill by its framework is a preemption only if the framework has accepted the inverse offer.
+  if (task.kill !== null && !isPreempted(task, ending)) return;
+  ending.killedMs = state.nowMs;
+  const gracePeriodMs = Math.min(own.settings.gracePeriodMs, task.extras.killPolicy?.gracePeriodMs ?? Infinity);
+  const preemption = preemptedText(ending.claim, task, lostMs(own, task, state.nowMs));
+  task.kill = { policy: { gracePeriodMs }, preemption };
+  sendKill(task, effects);
+}
+
+function isPreempted({ kill }: Task, { killedMs, inverseOffer }: Ending): boolean {
+  return killedMs !== null || (kill !== null && inverseOffer?.notice?.isAccepted === true);
+}
+
+/** Notes the progress of a task. Returns the status, with reason and message if the task was preempted. */
+export function observeStatus(
+  state: MasterState,
+  own: PreemptionState,
+  task: Task,
+  status: TaskStatus,
+  effects: MasterEffect[],
+): TaskStatus {
+  if (!isTerminal(status.state) || own.endings.has(task)) noteProgress(own, task, status, state.nowMs);
+  const ending = status.state === 'TASK_KILLED' ? own.endings.get(task) : undefined;
+  if (ending === undefined || !isPreempted(task, ending)) return status;
+  ending.message ??= countLoss(own, ending.claim, task, ending.killedMs ?? state.nowMs, effects);
+  return { ...status, reason: 'REASON_CONTAINER_PREEMPTED', message: ending.message };
+}
+
+/** Returns the message for the status. */
+function countLoss(own: PreemptionState, claim: Claim, task: Task, atMs: number, effects: MasterEffect[]): string {
+  const ms = lostMs(own, task, atMs);
+  const counters = countersOf(own, task.role);
+  counters.preempted++;
+  for (const [name, milli] of task.resources.scalarQuantities()) {
+    counters.lost.set(name, (counters.lost.get(name) ?? 0) + (fromMilli(milli) * ms) / 1000);
+  }
+  bequeath(own, task, claim, ms);
+  const message = preemptedText(claim, task, ms);
+  info(effects, 'task preempted', { framework: task.framework.id, task: task.id, role: task.role, reason: message });
+  return message;
+}

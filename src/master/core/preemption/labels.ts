@@ -1,0 +1,82 @@
+/**
+ * Adds labels to tasks at their launch: the priority of their offer, their gang or task group, and what they inherit
+ * from a run that was preempted.
+ */
+import type { Label } from '../../../protocol/messages/common.js';
+import type { MessageOf } from '../../../protocol/messages/messages.js';
+import type { OperationMessage } from '../../../protocol/messages/offer.js';
+import { labelValue, PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
+import type { TaskInfo } from '../../../protocol/messages/task.js';
+import { tasksOf } from '../offers/accept.js';
+import type { Framework, MasterState, Offer, Task } from '../state.js';
+import type { Claim, Inheritance, PreemptionState } from './model.js';
+import { claimantLabel, formerClaimants, inheritedMs } from './task-facts.js';
+
+/** Per framework; the oldest is dropped. */
+const MAX_INHERITANCES = 10_000;
+
+/** Keeps what the next run of a preempted task inherits. */
+export function bequeath({ inheritances }: PreemptionState, task: Task, claim: Claim, lostMs: number): void {
+  const { framework, name, role, resources } = task;
+  const list = inheritances.get(framework) ?? [];
+  const claimants = [...formerClaimants(task), claimantLabel(claim)];
+  list.push({ name, role, resources, claimants, lostMs: lostMs + inheritedMs(task), isShared: false });
+  if (list.length > MAX_INHERITANCES) list.shift();
+  inheritances.set(framework, list);
+}
+
+function hasSameAmounts({ resources = [] }: TaskInfo, { resources: former }: Inheritance): boolean {
+  const amounts = new Map<string, number>();
+  for (const { name, scalar = 0 } of resources) amounts.set(name, (amounts.get(name) ?? 0) + scalar);
+  return [...former.scalarQuantities()].every(([name, milli]) => Math.round(1000 * (amounts.get(name) ?? 0)) === milli);
+}
+
+/**
+ * A task with the name of a preempted one is its next run. Some frameworks never use a name again, so the first other
+ * task of the same size inherits, too.
+ */
+function inherit(list: Inheritance[], task: TaskInfo, role: string): Inheritance | undefined {
+  const named = list.findIndex((one) => one.role === role && one.name === task.name);
+  if (named >= 0) return list.splice(named, 1)[0];
+  const alike = list.find((one) => !one.isShared && one.role === role && hasSameAmounts(task, one));
+  if (alike !== undefined) alike.isShared = true;
+  return alike;
+}
+
+function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, gang: string | undefined): TaskInfo {
+  const inherited = inherit(own.inheritances.get(offer.framework) ?? [], task, offer.role);
+  const defaults = [
+    [PREEMPTION_LABELS.priority, own.priorities.get(offer)?.toString()],
+    [PREEMPTION_LABELS.gang, gang],
+    [PREEMPTION_LABELS.preemptedFor, inherited?.claimants.join(' ')],
+    [PREEMPTION_LABELS.lostSeconds, inherited === undefined ? undefined : String(Math.round(inherited.lostMs / 1000))],
+  ] as const;
+  const added = defaults.flatMap(([key, value]): Label[] => {
+    return value === undefined || labelValue(task.labels, key) !== undefined ? [] : [{ key, value }];
+  });
+  return added.length === 0 ? task : { ...task, labels: [...(task.labels ?? []), ...added] };
+}
+
+/** The call with labels on its tasks. Labels that the framework has set stay. */
+export function labelTasks(state: MasterState, framework: Framework, call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
+  const { preemption: own } = state;
+  if (own === null || call.operations === undefined) return call;
+  const offers = call.offerIds.flatMap((id) => state.offers.get(id) ?? []);
+  if (offers.length < call.offerIds.length || offers.some((offer) => offer.framework !== framework)) return call;
+  const priorityOf = (offer: Offer): number => own.priorities.get(offer) ?? 0;
+  const [offer] = offers.sort((a, b) => priorityOf(b) - priorityOf(a));
+  if (offer === undefined) return call;
+  const isUsed = offers.some((one) => own.freed.has(one)) && call.operations.some((one) => tasksOf(one).length > 0);
+  if (isUsed) own.unused.delete(framework);
+  const operations = call.operations.map((operation, at): OperationMessage => {
+    const { launch, launchGroup } = operation;
+    if (launch !== undefined) {
+      const taskInfos = launch.taskInfos.map((task) => labelled(own, offer, task, offer.gang?.id));
+      return { ...operation, launch: { ...launch, taskInfos } };
+    }
+    if (launchGroup === undefined) return operation;
+    const tasks = launchGroup.taskGroup.tasks.map((task) => labelled(own, offer, task, `${offer.id}.${at}`));
+    return { ...operation, launchGroup: { ...launchGroup, taskGroup: { tasks } } };
+  });
+  return { ...call, operations };
+}

@@ -1,0 +1,134 @@
+/** The room of a preemption: held for the claimant as it becomes free, and offered when it is complete. */
+import type { Used } from '../../../allocator/model.js';
+import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import { groupBy } from '../../../base/group-by.js';
+import { equalQuantities } from '../../../resources/quantities.js';
+import type { Resources } from '../../../resources/resources.js';
+import type { MasterEffect } from '../events.js';
+import { sendAllocation } from '../offers/offers.js';
+import type { Agent, MasterState, Task } from '../state.js';
+import { isLive, sumOf } from './candidates.js';
+import { type Claim, countersOf, type Place, type Preemption, type PreemptionState, type Victim } from './model.js';
+
+/** A framework that does not use freed room waits twice as long each time, but no longer than this. */
+const MAX_BACKOFF_MS = 3_600_000;
+
+function common(a: Resources, b: Resources): Resources {
+  return a.minus(a.minus(b));
+}
+
+/** The request of a claim in the current demand, which may have been stated again; null if it no longer waits. */
+export function currentRequest({ allocator }: MasterState, claim: Claim): WaitingRequest | null {
+  const shapeOf = ({ gang, near, priority, agentId, constraints, count }: WaitingRequest): string =>
+    JSON.stringify([gang === true ? count : 0, near, priority ?? 0, agentId, constraints]);
+  const shape = shapeOf(claim.request);
+  const isSame = (request: WaitingRequest): boolean =>
+    equalQuantities(request.resources, claim.request.resources) && shapeOf(request) === shape;
+  return allocator.preemption.waiting(claim).find(isSame) ?? null;
+}
+
+function tasksByAgent(victims: readonly Victim[]): Map<string, Task[]> {
+  return groupBy(victims.flatMap(({ tasks }) => tasks), ({ agentId }) => agentId);
+}
+
+/** What is free on the agent of a place and may be held. `tasks`: the victims there. */
+function takeable({ allocator }: MasterState, { agent, held, allowed }: Place, tasks: readonly Task[]): Resources {
+  const available = allocator.preemption.available(agent.id);
+  if (allowed === null) return available;
+  return common(available, allowed.plus(sumOf(tasks.filter((task) => !isLive(task)))).minus(held));
+}
+
+/** Holds what has become free. Call it before every allocation. */
+export function holdRoom(state: MasterState, { claim, places, victims }: Preemption): void {
+  const tasksOn = places.some(({ allowed }) => allowed !== null) ? tasksByAgent(victims) : null;
+  for (const place of places) {
+    const more = common(place.room.minus(place.held), takeable(state, place, tasksOn?.get(place.agent.id) ?? []));
+    if (more.isEmpty) continue;
+    state.allocator.preemption.hold(claim, place.agent.id, more);
+    place.held = place.held.plus(more);
+  }
+}
+
+/** Gives up places. The allocator has already freed what was held on a removed agent or for a removed framework. */
+export function releasePlaces(state: MasterState, preemption: Preemption, places: readonly Place[]): void {
+  const { framework, role } = preemption.claim;
+  const released = new Set(places);
+  preemption.places = preemption.places.filter((place) => !released.has(place));
+  if (state.frameworks.get(framework.id) !== framework) return;
+  for (const { agent, held } of places) {
+    if (state.agents.get(agent.id) === agent) state.allocator.recoverResources(framework.id, agent.id, role, held);
+  }
+}
+
+/** The victims without whose end a room stays incomplete; others may have ended instead. REQUIRES: `holdRoom`. */
+export function neededVictims({ places, victims }: Preemption): Victim[] {
+  const tasksOn = tasksByAgent(victims);
+  const rooms = new Map(places.map(({ agent, room, held }) => {
+    const coming = sumOf((tasksOn.get(agent.id) ?? []).filter(isLive));
+    return [agent.id as string, { missing: room.minus(held), coming }];
+  }));
+  return victims.toSorted((a, b) => b.cost - a.cost).filter((victim) => {
+    const parts = [...tasksByAgent([victim])].flatMap(([agentId, tasks]) => {
+      const room = rooms.get(agentId);
+      return room === undefined ? [] : [{ room, rest: room.coming.minus(sumOf(tasks.filter(isLive))) }];
+    });
+    if (parts.some(({ room, rest }) => !rest.contains(room.missing))) return true;
+    for (const { room, rest } of parts) room.coming = rest;
+    return false;
+  });
+}
+
+/**
+ * Offers the places that are complete; those of a gang only together. Quotas and agents may have changed, so this is
+ * tried again first. Returns false if the allocator would no longer offer them.
+ */
+export function offerRoom(
+  state: MasterState,
+  own: PreemptionState,
+  preemption: Preemption,
+  { index, gang, wanted }: WaitingRequest,
+  effects: MasterEffect[],
+): boolean {
+  const { claim, places } = preemption;
+  const { framework, role, request } = claim;
+  const complete = places.filter(({ room, held }) => held.contains(room));
+  if (complete.length === 0 || (gang === true && complete.length < places.length)) return true;
+  const calls = state.allocator.preemption;
+  calls.returnGathered(claim);
+  const tasks = Math.min(wanted, complete.reduce((sum, place) => sum + place.tasks, 0));
+  const usable = new Map(complete.map(({ agent, held }) => [agent.id, held]));
+  const released = complete.map(({ held }) => ({ role, resources: held }));
+  const result = calls.trial(claim, { request: index, tasks, usable, released });
+  releasePlaces(state, preemption, complete);
+  if (result.tasks === 0) return false;
+  for (const { agentId, resources } of result.offers) calls.hold(claim, agentId, resources);
+  calls.countOffered(claim, index, result.tasks);
+  const before = framework.offers.size;
+  const offers = result.offers.map(({ tasks: _, ...offer }) => offer);
+  sendAllocation(state, { offers, inverseOffers: [] }, effects);
+  for (const offer of [...framework.offers].slice(before)) {
+    own.freed.add(offer);
+    if ((request.priority ?? 0) !== 0) own.priorities.set(offer, request.priority!);
+  }
+  countersOf(own, role).offered += result.tasks;
+  if (!preemption.hasOffered) expectUse(state, own, claim);
+  preemption.hasOffered = true;
+  return true;
+}
+
+/** Until the framework launches a task in freed room, it cannot preempt again for a while. */
+function expectUse({ nowMs }: MasterState, { unused, settings }: PreemptionState, { framework }: Claim): void {
+  const count = (unused.get(framework)?.count ?? 0) + 1;
+  const backoffMs = Math.min(Math.max(settings.waitMs, 1000) * 2 ** count, MAX_BACKOFF_MS);
+  unused.set(framework, { count, untilMs: nowMs + backoffMs });
+}
+
+/** What is allocated on an agent in addition to offers, tasks and executors: for claimants, and gathered by a gang. */
+export function heldOn({ preemption, frameworks, allocator }: MasterState, agent: Agent): Used[] {
+  const rooms = [...(preemption?.running.values() ?? [])].flatMap(({ claim: { framework, role }, places }) => {
+    if (frameworks.get(framework.id) !== framework) return [];
+    const held = places.filter((place) => place.agent === agent && !place.held.isEmpty);
+    return held.map((place) => ({ frameworkId: framework.id, role, resources: place.held }));
+  });
+  return [...rooms, ...allocator.preemption.gatheredOn(agent.id)];
+}

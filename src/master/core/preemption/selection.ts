@@ -1,0 +1,145 @@
+/**
+ * Selects victims. The claimant's tasks are placed one by one, each where room for it costs least. On an agent, the
+ * cheapest set of victims is found by branch and bound.
+ */
+import { Heap } from '../../../base/heap.js';
+import type { Agent } from '../state.js';
+import type { Candidate, Site, Vector } from './candidates.js';
+import type { Entitlement } from './claims.js';
+import type { Ledger } from './ledger.js';
+
+export interface Price {
+  /** The highest tier of a victim; it counts before the cost. */
+  readonly tier: number;
+  readonly cost: number;
+}
+
+export interface Selection extends Price {
+  readonly victims: readonly Candidate[];
+  /** The number of the claimant's tasks on each site that gets some. */
+  readonly placed: ReadonlyMap<Site, number>;
+  readonly tasks: number;
+}
+
+interface Cover extends Price {
+  readonly victims: readonly Candidate[];
+}
+
+/** The search on an agent ends after so many steps, plus two for each candidate, with the best set so far. */
+const MAX_STEPS = 2000;
+
+const TIERS = [0, 1, 2];
+
+export function isCheaper(a: Price, b: Price): boolean {
+  return a.tier < b.tier || (a.tier === b.tier && a.cost < b.cost);
+}
+
+function coverOf(victims: readonly Candidate[]): Cover {
+  const tier = victims.reduce((most, victim) => Math.max(most, victim.tier), 0);
+  return { victims, tier, cost: victims.reduce((sum, { cost }) => sum + cost, 0) };
+}
+
+function plus(a: Vector, b: Vector, sign = 1): Vector {
+  return a.map((amount, k) => amount + sign * b[k]!);
+}
+
+/** The cheapest candidates that free what is missing on the agent; null if there are none. */
+function cheapest(
+  ledger: Ledger,
+  claim: Entitlement,
+  agent: Agent,
+  candidates: readonly Candidate[],
+  missing: Vector,
+): Cover | null {
+  const frees = candidates.map((candidate) => candidate.frees.get(agent)!);
+  // What the candidates from each position on free together.
+  const rest = new Array<Vector>(candidates.length + 1).fill(missing.map(() => 0));
+  for (let at = candidates.length - 1; at >= 0; at--) rest[at] = plus(rest[at + 1]!, frees[at]!);
+  const chosen: Candidate[] = [];
+  let best: Cover | null = null;
+  let steps = MAX_STEPS + 2 * candidates.length;
+  const extend = (from: number, left: Vector, cost: number): void => {
+    if (left.every((amount) => amount <= 0)) {
+      best = coverOf([...chosen]);
+      return;
+    }
+    for (let at = from; at < candidates.length && steps-- > 0; at++) {
+      const candidate = candidates[at]!;
+      if (cost + candidate.cost >= (best?.cost ?? Infinity) || left.some((amount, k) => amount > rest[at]![k]!)) return;
+      const helps = left.some((amount, k) => amount > 0 && frees[at]![k]! > 0);
+      if (!helps || !claim.allows(candidate.role, candidate.resources)) continue;
+      chosen.push(candidate);
+      ledger.change(candidate.role, candidate.resources, -1);
+      extend(at + 1, plus(left, frees[at]!, -1), cost + candidate.cost);
+      ledger.change(candidate.role, candidate.resources, 1);
+      chosen.pop();
+    }
+  };
+  extend(0, missing, 0);
+  return best;
+}
+
+/** Places at most `tasks` tasks that each have this need. The ledger is unchanged afterwards. */
+export function select(
+  ledger: Ledger,
+  claim: Entitlement,
+  sites: readonly Site[],
+  need: Vector,
+  tasks: number,
+): Selection {
+  const free = new Map(sites.map(({ agent, free: vector }) => [agent, vector]));
+  const siteOf = new Map(sites.map((site) => [site.agent, site]));
+  const victims = new Set<Candidate>();
+  const placed = new Map<Site, number>();
+  const coverOn = ({ agent, candidates }: Site): Cover | null => {
+    const missing = plus(need, free.get(agent)!, -1);
+    for (const tier of TIERS) {
+      const open = candidates.filter((candidate) => candidate.tier <= tier && !victims.has(candidate));
+      const cover = cheapest(ledger, claim, agent, open, missing);
+      if (cover !== null) return cover;
+    }
+    return null;
+  };
+  const release = (victim: Candidate, sign: 1 | -1): void => {
+    for (const [agent, vector] of victim.frees) {
+      if (free.has(agent)) free.set(agent, plus(free.get(agent)!, vector, sign));
+    }
+  };
+  // Prices in the queue are lower bounds: most sites are never searched.
+  const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
+  queue.reset(sites.map((site) => ({ site, ...lowerBound(site, need) })));
+  let count = 0;
+  while (count < tasks && queue.size > 0) {
+    const { site } = queue.pop()!;
+    const cover = coverOn(site);
+    if (cover === null) continue;
+    if (queue.size > 0 && isCheaper(queue.first()!, cover)) {
+      queue.push({ site, tier: cover.tier, cost: cover.cost });
+      continue;
+    }
+    const changed = new Set([site.agent]);
+    for (const victim of cover.victims) {
+      victims.add(victim);
+      ledger.change(victim.role, victim.resources, -1);
+      release(victim, 1);
+      for (const agent of victim.frees.keys()) changed.add(agent);
+    }
+    free.set(site.agent, plus(free.get(site.agent)!, need, -1));
+    placed.set(site, (placed.get(site) ?? 0) + 1);
+    count++;
+    for (const agent of changed) if (siteOf.has(agent)) queue.push({ site: siteOf.get(agent)!, tier: 0, cost: 0 });
+  }
+  for (const { role, resources } of victims) ledger.change(role, resources, 1);
+  // A later victim may have made an earlier one unnecessary.
+  for (const victim of [...victims].sort((a, b) => b.tier - a.tier || b.cost - a.cost)) {
+    release(victim, -1);
+    if ([...victim.frees.keys()].some((agent) => free.get(agent)?.some((amount) => amount < 0))) release(victim, 1);
+    else victims.delete(victim);
+  }
+  return { ...coverOf([...victims]), placed, tasks: count };
+}
+
+function lowerBound({ free, candidates }: Site, need: Vector): Price {
+  if (need.every((amount, k) => amount <= free[k]!)) return { tier: 0, cost: 0 };
+  return { tier: candidates.reduce((least, { tier }) => Math.min(least, tier), Infinity), cost: candidates[0]!.cost };
+}

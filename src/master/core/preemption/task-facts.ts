@@ -1,0 +1,86 @@
+/** What preemption knows about a task: its labels, how long it has run, and when it last saved its work. */
+import { parseDuration } from '../../../base/duration.js';
+import { labelValue, PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
+import type { TaskStatus } from '../../../protocol/messages/task.js';
+import { isSelfOrAncestor } from '../../../resources/role-name.js';
+import type { RecordedStatus, Task } from '../state.js';
+import type { Claim, PreemptionState } from './model.js';
+
+const NUMBER = /^-?\d{1,15}(\.\d+)?$/;
+
+function labelOf({ extras }: Task, name: keyof typeof PREEMPTION_LABELS): string | undefined {
+  return labelValue(extras.labels, PREEMPTION_LABELS[name]);
+}
+
+/** Null if the text is no number. */
+function numberOf(text: string | undefined): number | null {
+  return text !== undefined && NUMBER.test(text) ? Number(text) : null;
+}
+
+export function priorityOf(task: Task): number {
+  return numberOf(labelOf(task, 'priority')) ?? 0;
+}
+
+export function gangOf(task: Task): string | undefined {
+  return labelOf(task, 'gang');
+}
+
+/** The running time that earlier runs of the task lost. */
+export function inheritedMs(task: Task): number {
+  return 1000 * Math.max(0, numberOf(labelOf(task, 'lostSeconds')) ?? 0);
+}
+
+/** The claimants for which earlier runs of the task were preempted. */
+export function formerClaimants(task: Task): string[] {
+  return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
+}
+
+/** A claimant in the label `preemptedFor`. */
+export function claimantLabel({ frameworkId, role, request }: Claim): string {
+  return `${frameworkId.replaceAll(' ', '_')}:${role}:${request.priority ?? 0}`;
+}
+
+/** The time that a task must have run; Infinity: it is never preempted. An invalid label protects it. */
+export function minRuntimeMs({ settings }: PreemptionState, task: Task): number {
+  const { minRuntimeMs: least, protectedRoles } = settings;
+  if (task.extras.labels === undefined) return least;
+  if (protectedRoles?.some((role) => isSelfOrAncestor(role, task.role)) === false) return least;
+  if ((labelOf(task, 'preemptible') ?? 'true') !== 'true') return Infinity;
+  const text = labelOf(task, 'minRuntime') ?? '0';
+  const seconds = numberOf(text);
+  return Math.max(least, seconds === null ? (parseDuration(text) ?? Infinity) : 1000 * seconds);
+}
+
+function isCheckpoint({ labels }: RecordedStatus): boolean {
+  return labelValue(labels, PREEMPTION_LABELS.checkpoint) !== undefined;
+}
+
+function timeOf({ timestamp }: RecordedStatus, nowMs: number): number {
+  return Math.min(nowMs, timestamp === undefined ? Infinity : 1000 * timestamp);
+}
+
+/** Tasks that agents have reported to this master have only the times of their statuses. */
+export function progressOf(
+  { progress }: PreemptionState,
+  task: Task,
+  nowMs: number,
+): { readonly startedMs: number; savedMs: number } {
+  const known = progress.get(task);
+  if (known !== undefined) return known;
+  const [first] = task.statuses;
+  const startedMs = first === undefined ? nowMs : timeOf(first, nowMs);
+  const saved = task.statuses.findLast(isCheckpoint);
+  return { startedMs, savedMs: saved === undefined ? startedMs : timeOf(saved, nowMs) };
+}
+
+/** Call it before the status is recorded: it replaces the one before it if the state is the same. */
+export function noteProgress(preemption: PreemptionState, task: Task, status: TaskStatus, nowMs: number): void {
+  const known = progressOf(preemption, task, nowMs);
+  if (isCheckpoint(status)) known.savedMs = Math.max(known.savedMs, timeOf(status, nowMs));
+  preemption.progress.set(task, known);
+}
+
+/** The running time that is lost if the task is killed at this time. */
+export function lostMs(preemption: PreemptionState, task: Task, atMs: number): number {
+  return Math.max(0, atMs - progressOf(preemption, task, atMs).savedMs);
+}

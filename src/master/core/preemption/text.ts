@@ -1,0 +1,28 @@
+/** The words for a preemption, in statuses, logs and explanations. */
+import type { Task } from '../state.js';
+import { cutName, nameOf } from '../views/why/text.js';
+import type { Claim } from './model.js';
+
+const UNITS = [
+  ['hours', 3600],
+  ['minutes', 60],
+] as const;
+
+/** `for ads/report by priority 10` */
+export function claimText({ role, framework, trigger, request }: Claim): string {
+  const why = { priority: `priority ${request.priority ?? 0}`, quota: 'quota', share: 'fair share' }[trigger];
+  return `for ${role === '*' ? '' : `${cutName(role)}/`}${nameOf(framework)} by ${why}`;
+}
+
+/** `14 cpu-minutes` */
+export function workText(resource: 'cpu' | 'gpu', seconds: number): string {
+  const [unit, size] = UNITS.find(([, length]) => seconds >= 2 * length) ?? ['seconds', 1];
+  return `${Math.round(seconds / size)} ${resource}-${unit}`;
+}
+
+/** `preempted for ads/report by priority 10; 14 cpu-minutes lost` */
+export function preemptedText(claim: Claim, { resources }: Task, lostMs: number): string {
+  const resource = resources.get('gpus') > 0 ? 'gpu' : 'cpu';
+  const seconds = (resources.amount(`${resource}s`) * lostMs) / 1000;
+  return `preempted ${claimText(claim)}; ${workText(resource, seconds)} lost`;
+}

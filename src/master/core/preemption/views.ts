@@ -1,0 +1,76 @@
+/** Preemption in metrics and in the explanations of `mete why`. */
+import { timeBetween } from '../../../base/duration.js';
+import type { ReasonJson } from '../../../protocol/master-responses.js';
+import type { Framework, MasterState, Task } from '../state.js';
+import { isLive } from './candidates.js';
+import { claimantKey, type Obstacle, type Preemption, type PreemptionState } from './model.js';
+import { claimText } from './text.js';
+
+const OBSTACLES: Readonly<Record<Obstacle, string>> = {
+  'no victims': 'preemption would not help: the tasks that it may preempt do not make enough room',
+  'not offered': 'preemption would not help: in a trial, quota or its minimum resources kept the room from it',
+};
+
+export function preemptionMetrics({ preemption: own }: MasterState): Record<string, number> {
+  if (own === null) return {};
+  const metrics: Record<string, number> = { 'master/preemption/running': own.running.size };
+  let total = 0;
+  for (const [role, { preempted, offered, lost }] of own.counters) {
+    const prefix = `master/preemption/roles/${role}`;
+    metrics[`${prefix}/tasks_preempted`] = preempted;
+    metrics[`${prefix}/tasks_offered`] = offered;
+    for (const [name, seconds] of lost) metrics[`${prefix}/resources/${name}/lost_secs`] = seconds;
+    total += preempted;
+  }
+  metrics['master/preemption/tasks_preempted'] = total;
+  return metrics;
+}
+
+function timeLeft(nowMs: number, untilMs: number): string {
+  return timeBetween(nowMs, untilMs, Math.ceil);
+}
+
+function courseText({ victims, isKilled, deadlineMs }: Preemption, nowMs: number): string {
+  const count = victims.flatMap(({ tasks }) => tasks).filter(isLive).length;
+  const tasks = count === 1 ? '1 task is' : `${count} tasks are`;
+  if (isKilled) return `${tasks} being killed for it; the room is held for it`;
+  return `${tasks} preempted for it in ${timeLeft(nowMs, deadlineMs)}; the room is held for it`;
+}
+
+function claimantText(own: PreemptionState, framework: Framework, role: string, nowMs: number): string | null {
+  const key = claimantKey({ frameworkId: framework.id, role });
+  const preemption = own.running.get(key);
+  if (preemption !== undefined) return courseText(preemption, nowMs);
+  const wait = own.waits.get(key);
+  if (wait === undefined) return null;
+  const { untilMs = 0 } = own.unused.get(framework) ?? {};
+  if (untilMs > nowMs) return `it has not used the room of a preemption; no other for ${timeLeft(nowMs, untilMs)}`;
+  if (wait.obstacle !== null) return OBSTACLES[wait.obstacle];
+  const sinceMs = Math.min(wait.starvedSinceMs ?? Infinity, wait.priority > 0 ? wait.prioritySinceMs : Infinity);
+  const fromMs = sinceMs + own.settings.waitMs;
+  if (fromMs > nowMs && fromMs < Infinity) return `it may preempt tasks in ${timeLeft(nowMs, fromMs)}`;
+  return 'it may preempt nothing: no task of its role has a lower priority, and it has no claim on other roles';
+}
+
+/** What preemption does for a framework that waits in these roles. */
+export function preemptionReasons(
+  { preemption: own }: MasterState,
+  framework: Framework,
+  roles: readonly string[],
+  nowMs: number,
+): ReasonJson[] {
+  if (own === null) return [];
+  return roles.flatMap((role) => {
+    const text = claimantText(own, framework, role, nowMs);
+    return text === null ? [] : [{ reason: 'preemption', role, text }];
+  });
+}
+
+/** `will be preempted for ads/report by priority 10 in 8s`; null if the running task is no victim. */
+export function victimText({ preemption: own }: MasterState, task: Task, nowMs: number): string | null {
+  const ending = own?.endings.get(task);
+  if (ending === undefined) return null;
+  const { claim, killedMs, deadlineMs } = ending;
+  if (killedMs !== null) return `is being preempted ${claimText(claim)}`;
+  return `will be preempted ${claimText(claim)} in ${timeLeft(nowMs, deadlineMs)}`;
+}

@@ -1,0 +1,204 @@
+/** Which tasks are preempted, and for whom. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Cluster, labels } from './fixtures.js';
+
+const MINUTE = 60_000;
+const URGENT = { resources: { cpus: 2 }, priority: 10 };
+
+test('preempts the set with the least lost work, not the youngest task', () => {
+  const cluster = new Cluster();
+  const [a, b] = [cluster.agent('cpus:8'), cluster.agent('cpus:2')];
+  const batch = cluster.tenant('batch').run('small-1', b, { cpus: 1 }).run('small-2', b, { cpus: 1 });
+  cluster.world.advance(MINUTE);
+  batch.run('large', a, { cpus: 8 });
+  cluster.world.advance(MINUTE);
+  const report = cluster.tenant('report').want(URGENT);
+  assert.deepEqual(cluster.preempted(), ['small-1', 'small-2']);
+  assert.deepEqual(report.offeredCpus(), [2]);
+});
+
+test('preempts nothing if no agent would have enough room', () => {
+  const cluster = new Cluster();
+  const batch = cluster.tenant('batch');
+  for (const name of ['a', 'b']) {
+    const agent = cluster.agent('cpus:2');
+    batch.run(name, agent, { cpus: 1 }).run(`${name}-fixed`, agent, { cpus: 1 }, labels({ preemptible: 'false' }));
+  }
+  cluster.tenant('report').want(URGENT);
+  assert.deepEqual(cluster.preempted(), []);
+  assert.deepEqual(batch.peer.take('INVERSE_OFFERS'), []);
+});
+
+test('a priority preempts neither the same priority nor other roles', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:5');
+  cluster.tenant('other', 'eng').run('other', agent, { cpus: 2 });
+  cluster.tenant('low').run('low', agent, { cpus: 1 });
+  const first = cluster.tenant('first').want(URGENT);
+  first.useOffers(2);
+  cluster.tenant('second').want(URGENT);
+  assert.deepEqual(cluster.preempted(), []);
+});
+
+test('the lowest priority of a role gives way first', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:4');
+  const batch = cluster.tenant('batch').run('old', agent, { cpus: 2 }, labels({ priority: '-1' }));
+  cluster.world.advance(MINUTE);
+  batch.run('young', agent, { cpus: 2 });
+  cluster.tenant('report').want(URGENT);
+  assert.deepEqual(cluster.preempted(), ['old']);
+});
+
+test('work before a checkpoint does not count as lost', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:4');
+  const batch = cluster.tenant('batch').run('old', agent, { cpus: 2 });
+  cluster.world.advance(5 * MINUTE);
+  batch.run('young', agent, { cpus: 2 });
+  cluster.world.advance(MINUTE);
+  batch.report(agent, 'old', 'TASK_RUNNING', labels({ checkpoint: 'step 7' }));
+  batch.report(agent, 'young', 'TASK_RUNNING', { healthy: true });
+  cluster.tenant('report').want(URGENT);
+  cluster.world.advance(MINUTE);
+  assert.deepEqual(cluster.obey().map(({ taskId, message }) => [taskId, message]), [
+    ['old', 'preempted for ads/report by priority 10; 86 cpu-seconds lost'],
+  ]);
+});
+
+test('a task is not preempted before its minimum running time', () => {
+  for (const [settings, values] of [
+    [{}, { 'min-runtime': '2m' }],
+    [{}, { 'min-runtime': '120' }],
+    [{ minRuntimeMs: 2 * MINUTE }, {}],
+  ] as const) {
+    const cluster = new Cluster(settings);
+    cluster.tenant('batch').run('task', cluster.agent('cpus:2'), { cpus: 2 }, labels(values));
+    cluster.tenant('report').want(URGENT);
+    cluster.world.advance(2 * MINUTE);
+    assert.deepEqual(cluster.obey(), []);
+    cluster.world.advance(MINUTE);
+    assert.equal(cluster.obey().length, 1);
+  }
+});
+
+test('only protected roles can opt out', () => {
+  for (const [role, expected] of [['ads/web', []], ['eng', ['task']]] as const) {
+    const cluster = new Cluster({ protectedRoles: ['ads'] });
+    cluster.tenant('batch', role).run('task', cluster.agent('cpus:2'), { cpus: 2 }, labels({ preemptible: 'false' }));
+    cluster.tenant('report', role).want(URGENT);
+    assert.deepEqual(cluster.preempted(), expected);
+  }
+});
+
+test('a guarantee takes back what it lacks, but nothing that another guarantee covers', () => {
+  const cluster = new Cluster();
+  cluster.agent('cpus:8');
+  const eng = cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 6 });
+  const ops = cluster.tenant('ops', 'ops').want({ resources: { cpus: 1 }, count: 2 });
+  const ofEng = eng.useOffers(1);
+  cluster.world.advance(MINUTE);
+  ops.useOffers(1);
+  cluster.quota('ops', { guarantees: { cpus: 2 } });
+  cluster.quota('eng', { guarantees: { cpus: 1 } });
+  cluster.quota('ads', { guarantees: { cpus: 3 } });
+  const ads = cluster.tenant('report').want({ resources: { cpus: 1 }, count: 8 });
+  const victims = cluster.preempted();
+  assert.deepEqual([victims.length, victims.every((id) => ofEng.includes(id))], [3, true]);
+  assert.equal(ads.useOffers(1).length, 3);
+  assert.deepEqual(cluster.preempted(), []);
+});
+
+test('in a role at its limit, a priority preempts although the cluster has room', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:8');
+  cluster.agent('cpus:8');
+  cluster.quota('ads', { limits: { cpus: 3 } });
+  const batch = cluster.tenant('batch').run('old', agent, { cpus: 1 });
+  cluster.world.advance(MINUTE);
+  batch.run('young', agent, { cpus: 2 });
+  const report = cluster.tenant('report').want(URGENT);
+  cluster.world.advance(MINUTE);
+  assert.deepEqual(report.offeredCpus(), []);
+  assert.deepEqual(cluster.obey().map(({ taskId }) => taskId), ['young']);
+  assert.deepEqual(report.offeredCpus(), [2]);
+});
+
+test('preempts nothing if the trial gives the room to no one: a guarantee needs it', () => {
+  const cluster = new Cluster();
+  cluster.tenant('batch').run('task', cluster.agent('cpus:2'), { cpus: 2 });
+  cluster.quota('eng', { guarantees: { cpus: 2 } });
+  cluster.tenant('report').want(URGENT);
+  assert.deepEqual(cluster.preempted(), []);
+});
+
+test('fair shares preempt only with the setting, and only up to its part of the share', () => {
+  for (const [fairShare, victims] of [[0, 0], [0.5, 3], [1, 6]] as const) {
+    const cluster = new Cluster({ fairShare }, { weights: [{ role: 'ads', weight: 3 }] });
+    cluster.agent('cpus:8');
+    cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 100 }).useOffers(1);
+    const ads = cluster.tenant('report').want({ resources: { cpus: 1 }, count: 100 });
+    assert.equal(cluster.preempted().length, victims);
+    assert.equal(ads.useOffers(1).length, victims);
+    assert.deepEqual(cluster.preempted(), []);
+  }
+});
+
+test('a role below its fair share takes from its siblings if their parent has its share', () => {
+  const cluster = new Cluster({ fairShare: 1 });
+  cluster.agent('cpus:8');
+  const web = cluster.tenant('web', 'eng/web').want({ resources: { cpus: 1 }, count: 4 }).useOffers(1);
+  cluster.world.advance(MINUTE);
+  cluster.tenant('ads').want({ resources: { cpus: 1 }, count: 4 }).useOffers(1);
+  cluster.tenant('ml', 'eng/ml').want({ resources: { cpus: 1 }, count: 4 });
+  const victims = cluster.preempted();
+  assert.deepEqual([victims.length, victims.every((id) => web.includes(id))], [2, true]);
+});
+
+test('a gang is preempted as a whole, and costs as much as all its tasks', () => {
+  for (const [ageMs, isGang] of [[0, false], [10 * MINUTE, true]] as const) {
+    const cluster = new Cluster();
+    const batch = cluster.tenant('batch').run('single', cluster.agent('cpus:2'), { cpus: 2 });
+    cluster.world.advance(1000 + ageMs);
+    for (let i = 0; i < 3; i++) cluster.agent('cpus:2');
+    const gang = batch.want({ resources: { cpus: 2 }, count: 3, gang: true }).useOffers(2);
+    cluster.tenant('report').want(URGENT);
+    assert.deepEqual(cluster.preempted(), isGang ? gang : ['single']);
+  }
+});
+
+test('a gang gets room for all its tasks in one rack, or for none', () => {
+  const cluster = new Cluster();
+  const batch = cluster.tenant('batch');
+  batch.run('b1', cluster.agent('cpus:2', 'b'), { cpus: 2 }).run('b2', cluster.agent('cpus:2', 'b'), { cpus: 2 });
+  cluster.agent('cpus:2', 'b');
+  cluster.world.advance(MINUTE);
+  batch.run('a1', cluster.agent('cpus:2', 'a'), { cpus: 2 }).run('a2', cluster.agent('cpus:2', 'a'), { cpus: 2 });
+  const report = cluster.tenant('report').want({ ...URGENT, count: 4, gang: true, near: 'rack' });
+  assert.deepEqual(cluster.preempted(), []);
+  report.want({ ...URGENT, count: 3, gang: true, near: 'rack' });
+  cluster.world.advance(MINUTE);
+  assert.deepEqual(cluster.obey().map(({ taskId }) => taskId), ['b1', 'b2']);
+  assert.equal(report.useOffers(2).length, 3);
+});
+
+test('work is not preempted twice for one claimant, and has gained age against others', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:2');
+  const batch = cluster.tenant('batch').run('first', agent, { cpus: 2 }, { name: 'job' });
+  cluster.world.advance(10 * MINUTE);
+  const report = cluster.tenant('report').want(URGENT);
+  assert.deepEqual(cluster.preempted(), ['first']);
+  report.report(agent, report.useOffers(2)[0]!, 'TASK_FAILED');
+  batch.run('second', agent, { cpus: 2 }, { name: 'job' });
+  report.want(URGENT);
+  assert.deepEqual(cluster.preempted(), []);
+  report.want();
+  const other = cluster.agent('cpus:2');
+  batch.run('older', other, { cpus: 2 });
+  cluster.world.advance(MINUTE);
+  batch.report(agent, 'second', 'TASK_RUNNING', labels({ checkpoint: '' }));
+  cluster.tenant('another').want(URGENT);
+  assert.deepEqual(cluster.preempted(), ['older']);
+});
