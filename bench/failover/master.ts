@@ -5,7 +5,7 @@
  */
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import type { AgentCall, Message, SchedulerCall } from '../../src/protocol/messages/messages.js';
-import { decodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
+import { decodeEach, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { applyToRegistry, emptyRegistry } from '../../src/protocol/stored/registry.js';
 import type { RegistrySnapshot } from '../../src/protocol/stored/registry-snapshot.js';
 import { groupEffects } from '../../src/runner/runner.js';
@@ -84,7 +84,7 @@ export class BenchMaster {
     this.inbox = [];
     const events = this.measured('decode', () =>
       inbox.flatMap(({ link, frame }) =>
-        (decodeFrame(frame) as (AgentCall | SchedulerCall)[]).map(
+        (decodeEach(frame, true) as (AgentCall | SchedulerCall)[]).map(
           (message): MasterEvent => ({ type: 'MessageReceived', at: nowMs, link, message }),
         ),
       ),

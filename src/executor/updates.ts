@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ExecutorId } from '../protocol/schema/schema.js';
-import type { Reason, TaskInfo, TaskState, TaskStatus } from '../protocol/messages/task.js';
+import { type Reason, type TaskInfo, type TaskState, type TaskStatus, UUID_BYTES } from '../protocol/messages/task.js';
 
 /** A status report of a task. */
 export interface TaskReport {
@@ -35,7 +35,6 @@ export interface Updates {
   acknowledged(taskId: string, uuid: Uint8Array): TaskStatus | null;
 }
 
-const UUID_BYTES = 16;
 const COUNTER_AT = 10;
 
 /** The counter in a UUID of this process; -1 for others. */

@@ -14,6 +14,7 @@ import type { Link, LinkHandlers } from '../base/link.js';
 import {
   decodeEach, encodeFrames, firstOpcode, type FrameFault, type InvalidMessage, type Peer,
 } from '../protocol/codec/codec.js';
+import { countRows, intoRows, type WithColumns } from '../protocol/codec/columns.js';
 import type { Message, MessageType } from '../protocol/messages/messages.js';
 import { SendBuffers } from './send-buffers.js';
 import { type Queued, ReceiveQueue } from './receive-queue.js';
@@ -27,6 +28,8 @@ export type LinkEvent<M> =
 export interface CoreLinksOptions<M extends Message> {
   /** Accepted message types; others close the connection. */
   readonly accepts: ReadonlySet<MessageType>;
+  /** Whether the core takes messages with columns (columns.ts); absent: it gets their rows. */
+  readonly takesColumns?: boolean;
   readonly now: () => number;
   readonly push: (event: LinkEvent<M>) => PushResult;
   /** The current backpressure; absent: none. */
@@ -87,7 +90,7 @@ export interface CoreLinks<M extends Message> {
   /** A message connection has closed; only the first call counts. */
   gone(id: LinkId, reason: string): void;
   /** Sends messages in one frame; does nothing if the connection is closed. */
-  send(id: LinkId, messages: readonly Message[]): void;
+  send(id: LinkId, messages: readonly WithColumns<Message>[]): void;
   close(id: LinkId, reason: string): void;
   closeAll(reason: string): void;
   remoteOf(id: LinkId): string | undefined;
@@ -175,14 +178,14 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
     if (this.messageLinks.delete(id)) push({ type: 'LinkClosed', at: now(), link: id, reason });
   }
 
-  send(id: LinkId, messages: readonly Message[]): void {
+  send(id: LinkId, messages: readonly WithColumns<Message>[]): void {
     const link = this.links.get(id);
     if (link === undefined) {
-      this.messageLinks.get(id)?.send(messages);
+      this.messageLinks.get(id)?.send(intoRows(messages));
       return;
     }
     const { counters, options } = this;
-    counters.messagesOut += messages.length;
+    counters.messagesOut += countRows(messages);
     const mostWaiting = options.sendBufferBytes?.(id) ?? 0;
     const peer: Peer = {
       protocolVersion: link.protocolVersion,
@@ -298,7 +301,7 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
     counters.bytesIn += bytes.length;
     let messages: ReturnType<typeof decodeEach>;
     try {
-      messages = decodeEach(bytes);
+      messages = decodeEach(bytes, options.takesColumns);
     } catch (error) {
       if (!(error instanceof MeteError)) throw error;
       this.rejectFrame(id, link, error);
@@ -315,7 +318,7 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
         this.rejectFrame(id, link, unexpected(message.type));
         return;
       }
-      counters.messagesIn++;
+      counters.messagesIn += 1 + (message.more?.taskIds.length ?? 0);
       if (options.push({ type: 'MessageReceived', at, link: id, message: message as M }) === 'refused') {
         this.rejectFrame(id, link, overloaded());
         return;

@@ -12,6 +12,7 @@ import * as framework from '../../src/protocol/messages/framework.js';
 import { AGENT_HANDLERS, type Handler, MASTER_HANDLERS, STANDS_FOR } from './mesos-names.js';
 import { MESSAGES, type MessageType, OPCODES } from '../../src/protocol/messages/messages.js';
 import * as offer from '../../src/protocol/messages/offer.js';
+import { COLUMNS_OPCODE, MAX_ROWS } from '../../src/protocol/codec/columns.js';
 import { FRAME_LIMITS } from '../../src/protocol/codec/codec.js';
 import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT } from '../../src/protocol/codec/repeats.js';
 import * as scheduler from '../../src/protocol/messages/scheduler.js';
@@ -199,6 +200,11 @@ of that field in the record with the same number that ended last before this one
 ${MAX_REPEATED_TEXT} characters, numbers, and objects, lists and maps of up to ${MAX_REPEATED_BYTES} bytes can be
 repeated. In full, the repeated values of a frame take at most ${MAX_REPEATED_FRAME_BYTES} bytes; a text or number
 counts as ${MAX_REPEATED_TEXT}. So a hundred status updates of one agent take a third of the space.
+
+**Columns.** Between peers of version 3, the opcode ${COLUMNS_OPCODE} may follow a STATUS_UPDATE, UPDATE, ACKNOWLEDGE,
+STATUS_UPDATE_ACKNOWLEDGEMENT or RUN_TASK. Its body stands for up to ${MAX_ROWS} more messages that equal the one before,
+except for the task id, uuid and timestamp. It has the list \`taskIds\`; for statuses and acknowledgements \`uuids\`, 16
+bytes for each; and for statuses the list \`timestamps\`. Each of these messages counts as a repeated value.
 
 | Limit | |
 | --- | --- |

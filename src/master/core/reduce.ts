@@ -3,6 +3,7 @@
  * connection on which they subscribed or registered.
  */
 import type { LinkId } from '../../base/core.js';
+import { countRows } from '../../protocol/codec/columns.js';
 import type { AgentCall, MessageOf, SchedulerCall } from '../../protocol/messages/messages.js';
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
 import { acceptOffers } from './offers/gang.js';
@@ -159,7 +160,7 @@ function messageReceived(
 ): void {
   const link = state.links.get(linkId);
   if (link === undefined) {
-    state.counters.plain.dropped_messages++;
+    state.counters.plain.dropped_messages += countRows([message]);
     return;
   }
   const { owner } = link;
@@ -174,7 +175,7 @@ function messageReceived(
   } else if (owner?.type === 'agent' && type in AGENT_CALLS) {
     const handler = AGENT_CALLS[type as keyof typeof AGENT_CALLS] as Handler<Agent, typeof message>;
     handler(state, owner.agent, message, effects);
-  } else rejectUnregistered(state, link, type, effects);
+  } else rejectUnregistered(state, link, message, effects);
 }
 
 /**
@@ -183,12 +184,12 @@ function messageReceived(
 function rejectUnregistered(
   state: MasterState,
   link: LinkRecord,
-  type: (SchedulerCall | AgentCall)['type'],
+  message: SchedulerCall | AgentCall,
   effects: MasterEffect[],
 ): void {
-  state.counters.plain.dropped_messages++;
+  state.counters.plain.dropped_messages += countRows([message]);
   if (link.owner !== null) return;
-  if (type in AGENT_CALLS) toLink(link.id, { type: 'PING', connected: false }, effects);
+  if (message.type in AGENT_CALLS) toLink(link.id, { type: 'PING', connected: false }, effects);
   else toLink(link.id, { type: 'ERROR', message: 'Framework disconnected' }, effects);
 }
 

@@ -270,12 +270,14 @@ function reportLimit(
 }
 
 function createLinks(
-  { log }: MasterDriverOptions,
+  { log, journal, messageLimit }: MasterDriverOptions,
   runner: Runner<MasterState, MasterEvent>,
   push: (event: Incoming) => PushResult,
 ): CoreLinks<SchedulerCall | AgentCall> {
   return createCoreLinks<SchedulerCall | AgentCall>({
     accepts: ACCEPTED_TYPES,
+    // Journals and rate limits have one entry for each message.
+    takesColumns: journal === undefined && messageLimit === undefined,
     now: () => runner.now(),
     push,
     pressure: () => backpressureOf(runner),

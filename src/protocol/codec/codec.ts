@@ -10,13 +10,18 @@
  */
 import { Unpackr } from 'msgpackr';
 import { MeteError } from '../../base/errors.js';
+import {
+  addColumns, appendRows, canFollow, type Columns, COLUMNS_OPCODE, columnsSchema, intoColumns, intoRows,
+  type WithColumns,
+} from './columns.js';
 import { NOT_CANONICAL, type Read } from './frame-reader.js';
 import { countFrame, mayExceed } from './frame-scan.js';
 import type { FrameWriter } from './frame-writer.js';
 import { type Message, MESSAGES, type MessageType, OPCODES } from '../messages/messages.js';
 import { messageNodesAt, readableBy } from './older-peers.js';
 import { compileReads } from './read-compiler.js';
-import { withoutRepeats } from './repeats.js';
+import { MAX_REPEATED_FRAME_BYTES, withoutRepeats } from './repeats.js';
+import { findFault } from '../schema/refusal.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { withoutUnknownFields } from './unknown-fields.js';
 import { checkMessage } from '../schema/validate.js';
@@ -33,21 +38,28 @@ const TYPE_OF: ReadonlyMap<unknown, MessageType> = new Map(
 const unpackr = new Unpackr({ useRecords: true, mapsAsObjects: true, copyBuffers: true, structuredClone: false });
 
 const TYPES = Object.keys(MESSAGES) as MessageType[];
-const { reader, reads } = compileReads(TYPES.map((type) => ({ type, node: bodyOf(nodeOf(MESSAGES[type])) })));
+const COLUMNS = nodeOf(columnsSchema);
+const { reader, reads } = compileReads([
+  ...TYPES.map((type) => ({ type, node: bodyOf(nodeOf(MESSAGES[type])) })),
+  { type: null, node: COLUMNS },
+]);
+const readColumns = reads.at(-1)!;
 const READS: ReadonlyMap<number, Read> = new Map(TYPES.map((type, i) => [OPCODES[type], reads[i]!]));
 
 /** The encoder of a protocol version. */
 interface Form {
   readonly writer: FrameWriter;
   readonly writes: ReadonlyMap<MessageType, Write>;
+  readonly writeColumns: Write;
 }
 
 const OWN_FORM = compileForm(new Map(TYPES.map((type) => [type, nodeOf(MESSAGES[type])])));
 const olderForms = new Map<number, Form>();
 
 function compileForm(nodes: ReadonlyMap<MessageType, Node>): Form {
-  const { writer, writes } = compileWrites([...nodes.values()].map(bodyOf));
-  return { writer, writes: new Map([...nodes.keys()].map((type, i) => [type, writes[i]!])) };
+  const { writer, writes } = compileWrites([...[...nodes.values()].map(bodyOf), COLUMNS]);
+  const byType = new Map([...nodes.keys()].map((type, i) => [type, writes[i]!]));
+  return { writer, writes: byType, writeColumns: writes.at(-1)! };
 }
 
 /** Removes the type of a message. */
@@ -84,6 +96,31 @@ export function encodeFrame(messages: readonly Message[], version = PROTOCOL_VER
   return writer.end();
 }
 
+/** A frame with columns (columns.ts); null if there are none, or if the frame would exceed a limit. */
+function encodeColumns(messages: readonly WithColumns<Message>[]): Uint8Array | null {
+  const joined = intoColumns(messages);
+  if (joined === null) return null;
+  const { writer, writes, writeColumns } = OWN_FORM;
+  writer.begin(true);
+  writer.list(joined.reduce((items, { more }) => items + (more === undefined ? 2 : 4), 0));
+  try {
+    for (const message of joined) {
+      const before = writer.size;
+      writer.number(OPCODES[message.type]);
+      writes.get(message.type)!(writer, message);
+      if (message.more === undefined) continue;
+      if (!writer.countRepeated((writer.size - before) * message.more.taskIds.length)) return null;
+      writer.number(COLUMNS_OPCODE);
+      writeColumns(writer, message.more);
+    }
+  } catch (error) {
+    intoRows(messages).forEach(checkMessage);
+    throw error;
+  }
+  const frame = writer.end();
+  return frame.length <= FRAME_VALUES_BYTES ? frame : null;
+}
+
 /** The first protocol version whose peers understand repeated values. */
 const REPEATS_VERSION = 2;
 
@@ -116,9 +153,12 @@ export interface Peer {
 }
 
 /** Encodes messages as frames, in order; a single long message gets its own frame. Throws like `encodeFrame`. */
-export function encodeFrames(messages: readonly Message[], peer: Peer = {}): Uint8Array[] {
-  const { onLong = ({ message }) => message, onUnreadable = () => undefined } = peer;
+export function encodeFrames(given: readonly WithColumns<Message>[], peer: Peer = {}): Uint8Array[] {
   const version = commonVersion(peer.protocolVersion);
+  const frame = version === PROTOCOL_VERSION ? encodeColumns(given) : null;
+  if (frame !== null) return [frame];
+  const { onLong = ({ message }) => message, onUnreadable = () => undefined } = peer;
+  const messages = intoRows(given);
   if (version === PROTOCOL_VERSION) return framesOf(messages, version, onLong);
   const others: Message[] = [];
   const readable = readableBy(version, messages, (message, error) => {
@@ -157,7 +197,7 @@ function frameFault(frame: Uint8Array, mostBytes: number): string | null {
  * UNKNOWN_MESSAGE for an unknown opcode, LIMIT_EXCEEDED for too many values or definitions.
  */
 export function decodeFrame(bytes: Uint8Array): Message[] {
-  return readCanonical(bytes) ?? readGeneral(bytes, (invalid) => {
+  return readCanonical(bytes, false) ?? readGeneral(bytes, (invalid) => {
     throw invalid.error;
   });
 }
@@ -172,23 +212,42 @@ export interface InvalidMessage {
   readonly error: MeteError;
 }
 
-/** As `decodeFrame`, but returns an `InvalidMessage` in place of a message that does not match its schema. */
-export function decodeEach(bytes: Uint8Array): (Message | InvalidMessage)[] {
-  return readCanonical(bytes) ?? readGeneral(bytes, (invalid) => invalid);
+/**
+ * As `decodeFrame`, but returns an `InvalidMessage` in place of a message that does not match its schema.
+ * `keepsColumns`: STATUS_UPDATE and ACKNOWLEDGE may have columns in place of the messages that follow them.
+ */
+export function decodeEach(bytes: Uint8Array, keepsColumns = false): (WithColumns<Message> | InvalidMessage)[] {
+  return readCanonical(bytes, keepsColumns) ?? readGeneral(bytes, (invalid) => invalid);
 }
 
 /** Decodes a frame in canonical form; returns null for any other. */
-function readCanonical(bytes: Uint8Array): Message[] | null {
+function readCanonical(bytes: Uint8Array, keepsColumns: boolean): WithColumns<Message>[] | null {
   if (bytes.length > FRAME_LIMITS.values) checkCounts(bytes);
   try {
     reader.begin(bytes);
     const length = reader.list(FRAME_LIMITS.values);
     if (length % 2 !== 0) return null;
-    const messages: Message[] = [];
+    const messages: WithColumns<Message>[] = [];
+    /** Size of the item before, if that is a message. */
+    let size = 0;
     for (let i = 0; i < length; i += 2) {
-      const read = READS.get(reader.integer());
-      if (read === undefined) return null;
-      messages.push(read(reader) as Message);
+      const before = reader.size;
+      const opcode = reader.integer();
+      const read = READS.get(opcode);
+      if (read !== undefined) {
+        messages.push(read(reader) as Message);
+        size = reader.size - before;
+        continue;
+      }
+      if (opcode !== COLUMNS_OPCODE || size === 0) return null;
+      const first = messages[messages.length - 1]!;
+      const more = readColumns(reader) as Columns;
+      if (!canFollow(first, more)) return null;
+      reader.countRepeated(size * more.taskIds.length);
+      size = 0;
+      const isKept = keepsColumns && (first.type === 'STATUS_UPDATE' || first.type === 'ACKNOWLEDGE');
+      if (isKept) addColumns(first, more);
+      else appendRows(messages, first, more);
     }
     reader.end();
     return messages;
@@ -197,6 +256,9 @@ function readCanonical(bytes: Uint8Array): Message[] | null {
     throw error;
   }
 }
+
+/** More than senders may repeat, since a message that is measured alone includes its record definitions. */
+const MAX_ROW_BYTES = 4 * MAX_REPEATED_FRAME_BYTES;
 
 function readGeneral<Invalid>(
   bytes: Uint8Array,
@@ -208,12 +270,28 @@ function readGeneral<Invalid>(
     throw invalidFrame(bytes, 'it is not a list of opcodes and bodies');
   }
   const messages: (Message | Invalid)[] = [];
+  /** The item before, if that is a valid message. */
+  let first: Message | null = null;
+  let repeatedBytes = 0;
   for (let i = 0; i < frame.length; i += 2) {
+    const before: Message | null = first;
+    first = null;
+    if (frame[i] === COLUMNS_OPCODE) {
+      const more = withoutUnknownFields(COLUMNS, frame[i + 1]) as Columns;
+      if (before === null || findFault(COLUMNS, more, 'columns') !== null || !canFollow(before, more)) {
+        throw invalidFrame(bytes, 'it has columns that do not match the message before them');
+      }
+      repeatedBytes += encodeFrame([before]).length * more.taskIds.length;
+      if (repeatedBytes > MAX_ROW_BYTES) throw invalidFrame(bytes, 'its columns repeat too many bytes');
+      appendRows(messages, before, more);
+      continue;
+    }
     const type = TYPE_OF.get(frame[i]);
     if (type === undefined) throw unknownOpcode(frame[i]);
     const value = valueOf(type, frame[i + 1], bytes);
     try {
-      messages.push(checkMessage(value));
+      first = checkMessage(value);
+      messages.push(first);
     } catch (error) {
       if (!(error instanceof MeteError)) throw error;
       messages.push(onInvalid({ type: 'INVALID', messageType: type, value, error }));

@@ -154,24 +154,25 @@ export class FrameReader {
 
   repeatedText(value: unknown): string {
     if (typeof value !== 'string' || value.length > MAX_REPEATED_TEXT) throw NOT_CANONICAL;
-    this.repeat(MAX_REPEATED_TEXT);
+    this.countRepeated(MAX_REPEATED_TEXT);
     return value;
   }
 
   repeatedNumber(value: unknown): number {
     if (typeof value !== 'number') throw NOT_CANONICAL;
-    this.repeat(MAX_REPEATED_TEXT);
+    this.countRepeated(MAX_REPEATED_TEXT);
     return value;
   }
 
   /** An object, list or map of this size. */
   repeatedValue(value: unknown, size: number | undefined): unknown {
     if (value === undefined || size === undefined || size > MAX_REPEATED_BYTES) throw NOT_CANONICAL;
-    this.repeat(size);
+    this.countRepeated(size);
     return value;
   }
 
-  private repeat(size: number): void {
+  /** Counts bytes that the frame stands for, but does not contain. */
+  countRepeated(size: number): void {
     this.repeatedBytes += size;
     if (this.repeatedBytes > MAX_REPEATED_FRAME_BYTES) throw NOT_CANONICAL;
   }

@@ -90,10 +90,16 @@ export class FrameWriter {
 
   /** As `repeatScalar`, for a value of this size. */
   repeat(size: number): boolean {
-    if (size > MAX_REPEATED_BYTES || this.repeatedBytes + size > MAX_REPEATED_FRAME_BYTES) return false;
-    this.repeatedBytes += size;
+    if (size > MAX_REPEATED_BYTES || !this.countRepeated(size)) return false;
     this.reserve(1);
     this.out[this.at++] = REPEAT;
+    return true;
+  }
+
+  /** Counts bytes that the frame stands for, but does not contain; returns false if they would be too many. */
+  countRepeated(size: number): boolean {
+    if (this.repeatedBytes + size > MAX_REPEATED_FRAME_BYTES) return false;
+    this.repeatedBytes += size;
     return true;
   }
 

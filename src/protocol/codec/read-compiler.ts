@@ -23,13 +23,13 @@ interface Parts {
   readonly setOf: Map<Node, number>;
 }
 
-/** Returns one decoder for each message body, in order, and the reader that they use. */
-export function compileReads(bodies: readonly { readonly type: string; readonly node: Node }[]): {
+/** Returns one decoder for each body, in order, and the reader that they use. The type null: it is not a message. */
+export function compileReads(bodies: readonly { readonly type: string | null; readonly node: Node }[]): {
   readonly reader: FrameReader;
   readonly reads: Read[];
 } {
   const parts: Parts = { functions: [], names: new Map(), schemas: [], sets: [], setOf: new Map() };
-  const names = bodies.map(({ type, node }) => functionFor(node, parts, `type: '${type}', `));
+  const names = bodies.map(({ type, node }) => functionFor(node, parts, type === null ? '' : `type: '${type}', `));
   const { schemas, sets } = parts;
   const all = [...parts.names.values()];
   const general = schemas.map((_schema, i) => `s${i}`);

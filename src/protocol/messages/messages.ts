@@ -47,7 +47,8 @@ export type Message =
 
 /**
  * Ranges: from 1 framework to master, 50 master to framework; from 100 agent to master, 150 master to agent; from 200
- * executor to agent, 250 agent to executor; from 300 authentication by the client, 350 by the server.
+ * executor to agent, 250 agent to executor; from 300 authentication by the client, 350 by the server. 400 is the
+ * opcode of columns (codec/columns.ts).
  */
 export const OPCODES = {
   SUBSCRIBE: 1,

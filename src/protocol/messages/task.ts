@@ -165,6 +165,9 @@ export const taskStatus = object(
 );
 export type TaskStatus = Type.Static<typeof taskStatus>;
 
+/** Length of the uuid of a status. */
+export const UUID_BYTES = 16;
+
 /** Maximum length of a status message, in characters. Agents and masters store it. */
 const STATUS_MESSAGE_LENGTH = 65_536;
 

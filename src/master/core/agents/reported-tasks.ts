@@ -5,7 +5,7 @@
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import { isTerminal, type TaskMessage } from '../../../protocol/messages/task.js';
+import { isTerminal, type TaskMessage, UUID_BYTES } from '../../../protocol/messages/task.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import { Resources } from '../../../resources/resources.js';
 import { taskAdded } from '../changes.js';
@@ -14,7 +14,7 @@ import type { MasterEffect } from '../events.js';
 import { addExecutor, executorOf, removeExecutor } from '../tasks/executors.js';
 import { toAgent, toFramework } from '../send.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
-import { awaitAcknowledgement, UUID_BYTES } from '../tasks/status-updates.js';
+import { awaitAcknowledgement } from '../tasks/status-updates.js';
 import { masterStatus, forwardedState } from '../tasks/master-statuses.js';
 import {
   addTask, hasReleasedResources, removeTask, restoreTask, takeUnreachableTasks, type TaskPlacement,

@@ -1,35 +1,39 @@
 /**
  * Forwards status updates from agents to frameworks, and acknowledgements back. The master does not resend: agents do
  * until the acknowledgement. A task is removed when its terminal status is acknowledged.
+ *
+ * Both messages may have columns (src/protocol/codec/columns.ts). They have the same effect as their rows, and are
+ * forwarded as columns; test/master/columns.test.ts compares the two.
  */
+import { addColumns, type Columns, intoRows, type WithColumns } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import { isTerminal, type StatusUpdate, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
+import {
+  isTerminal, type StatusUpdate, type TaskState, type TaskStatus, UUID_BYTES,
+} from '../../../protocol/messages/task.js';
 import type { MasterEffect } from '../events.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { observeStatus } from '../preemption/endings.js';
 import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
-import { removeTask, updateTask } from './tasks.js';
-
-export const UUID_BYTES = 16;
+import { recordedStatus, removeTask, updateTask } from './tasks.js';
 
 type Words = readonly [number, number, number, number];
 
 /**
  * Records a status that needs an acknowledgement, with its uuid as four 32-bit words: the bytes would keep the whole
- * frame in memory.
+ * frame in memory. `at`: where the uuid begins.
  */
-export function awaitAcknowledgement(task: Task, state: TaskState, uuid: Uint8Array): void {
+export function awaitAcknowledgement(task: Task, state: TaskState, uuid: Uint8Array, at = 0): void {
   task.updateState = state;
-  task.updateUuid = [wordAt(uuid, 0), wordAt(uuid, 4), wordAt(uuid, 8), wordAt(uuid, 12)];
+  task.updateUuid = [wordAt(uuid, at), wordAt(uuid, at + 4), wordAt(uuid, at + 8), wordAt(uuid, at + 12)];
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
-function isSameUuid(words: Words, uuid: Uint8Array): boolean {
-  for (let i = 0; i < 4; i++) if (words[i] !== wordAt(uuid, 4 * i)) return false;
+function isSameUuid(words: Words, uuid: Uint8Array, at: number): boolean {
+  for (let i = 0; i < 4; i++) if (words[i] !== wordAt(uuid, at + 4 * i)) return false;
   return true;
 }
 
@@ -61,12 +65,16 @@ function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['
 export function statusUpdate(
   state: MasterState,
   agent: Agent,
-  call: MessageOf<'STATUS_UPDATE'>,
+  call: WithColumns<MessageOf<'STATUS_UPDATE'>>,
   effects: MasterEffect[],
 ): void {
+  const { update, more } = call;
+  if (more !== undefined && !isRoutine(state, agent, update)) {
+    for (const row of intoRows([call])) statusUpdate(state, agent, row, effects);
+    return;
+  }
   const { plain } = state.counters;
   plain.messages_status_update++;
-  const { update } = call;
   let status = statusOf(update, agent);
   if (status.agentId !== agent.id || (status.uuid !== undefined && status.uuid.length !== UUID_BYTES)) {
     plain.invalid_status_updates++;
@@ -89,39 +97,94 @@ export function statusUpdate(
     // to be delivered.
     awaitAcknowledgement(task, status.state, status.uuid);
   }
-  if (isForwarded) toFramework(framework, { type: 'UPDATE', status }, effects);
+  if (isForwarded) toFramework(framework, addColumns({ type: 'UPDATE', status }, more), effects);
   if (task !== undefined) updateTask(state, task, status, update.latestState);
   if (task !== undefined && isForwarded) plain.valid_status_updates++;
   else plain.invalid_status_updates++;
+  if (more !== undefined) updateRows(state, agent, framework!, update, more);
+}
+
+/** Whether statuses like this one need nothing but `updateRows`: they are valid, and are forwarded unchanged. */
+function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, status }: StatusUpdate): boolean {
+  return (
+    (status.state === 'TASK_STARTING' || status.state === 'TASK_RUNNING' || status.state === 'TASK_FINISHED') &&
+    status.agentId === agent.id &&
+    status.labels === undefined &&
+    (status.executorId !== undefined || executorId === undefined) &&
+    (state.frameworks.get(frameworkId)?.link ?? null) !== null &&
+    state.changes === null
+  );
+}
+
+/** Updates the tasks of the rows that follow an update. */
+function updateRows(state: MasterState, agent: Agent, framework: Framework, first: StatusUpdate, more: Columns): void {
+  const { plain } = state.counters;
+  const { taskIds, uuids, timestamps } = more;
+  const like = recordedStatus(first.status);
+  plain.messages_status_update += taskIds.length;
+  framework.counters.events.UPDATE += taskIds.length;
+  for (let i = 0; i < taskIds.length; i++) {
+    const task = findTask(agent, framework, taskIds[i]!);
+    if (task === undefined) {
+      plain.invalid_status_updates++;
+      continue;
+    }
+    awaitAcknowledgement(task, like.state, uuids!, i * UUID_BYTES);
+    updateTask(state, task, { ...like, taskId: task.id, timestamp: timestamps![i]! }, first.latestState);
+    plain.valid_status_updates++;
+  }
 }
 
 /** ACKNOWLEDGE: forwarded to the agent; removes the task if its terminal status is acknowledged. */
 export function acknowledge(
   state: MasterState,
   framework: Framework,
-  call: MessageOf<'ACKNOWLEDGE'>,
+  call: WithColumns<MessageOf<'ACKNOWLEDGE'>>,
   effects: MasterEffect[],
 ): void {
   const { plain } = state.counters;
-  plain.messages_status_update_acknowledgement++;
-  const { agentId, taskId, uuid } = call;
+  const { agentId, taskId, uuid, more } = call;
+  const taskIds = more?.taskIds ?? NO_TASKS;
+  framework.counters.calls.ACKNOWLEDGE += taskIds.length;
+  plain.messages_status_update_acknowledgement += 1 + taskIds.length;
   const agent = state.agents.get(agentId);
   if (agent === undefined || agent.link === null || uuid.length !== UUID_BYTES) {
-    plain.invalid_status_update_acknowledgements++;
+    plain.invalid_status_update_acknowledgements += 1 + taskIds.length;
     return;
   }
-  const task = findTask(agent, framework, taskId);
+  /** The rows that are not forwarded; the call itself is row 0. */
+  let ignored = takeAcknowledgement(state, findTask(agent, framework, taskId), uuid, 0, effects) ? null : new Set([0]);
+  for (let i = 0; i < taskIds.length; i++) {
+    const task = findTask(agent, framework, taskIds[i]!);
+    if (!takeAcknowledgement(state, task, more!.uuids!, i * UUID_BYTES, effects)) (ignored ??= new Set()).add(i + 1);
+  }
+  const message = addColumns({ type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, more);
+  if (ignored === null) return toAgent(agent, message, effects);
+  for (const [i, row] of intoRows([message]).entries()) if (!ignored.has(i)) toAgent(agent, row, effects);
+}
+
+const NO_TASKS: Columns['taskIds'] = [];
+
+/** Returns whether the acknowledgement is forwarded. `at`: where its uuid begins. */
+function takeAcknowledgement(
+  state: MasterState,
+  task: Task | undefined,
+  uuid: Uint8Array,
+  at: number,
+  effects: MasterEffect[],
+): boolean {
+  const { plain } = state.counters;
   if (task !== undefined) {
     if (task.updateState === null || task.updateUuid === null) {
       // This master has not forwarded the update; the agent will resend it.
       plain.invalid_status_update_acknowledgements++;
-      warn(effects, 'ignoring acknowledgement of an update not sent by this master', { task: taskId });
-      return;
+      warn(effects, 'ignoring acknowledgement of an update not sent by this master', { task: task.id });
+      return false;
     }
-    if (isTerminal(task.updateState) && isSameUuid(task.updateUuid, uuid)) removeTask(state, task);
+    if (isTerminal(task.updateState) && isSameUuid(task.updateUuid, uuid, at)) removeTask(state, task);
   }
-  toAgent(agent, { type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, effects);
   plain.valid_status_update_acknowledgements++;
+  return true;
 }
 
 /** Sets the reason, and if needed the state, for a task killed by draining its agent. */

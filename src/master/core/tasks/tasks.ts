@@ -94,8 +94,10 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   return task;
 }
 
-function recordedStatus(status: TaskStatus): RecordedStatus {
-  const { taskId, state, source, agentId, timestamp } = status;
+/** The status without its data and uuid. */
+export function recordedStatus(status: TaskStatus): RecordedStatus {
+  if (status.uuid === undefined && status.data === undefined) return status;
+  const { taskId, state, source, agentId, executorId, timestamp, containerStatus } = status;
   // Most statuses have only these fields. A copy of all but two fields is slow.
   const isPlain =
     source !== undefined &&
@@ -103,13 +105,16 @@ function recordedStatus(status: TaskStatus): RecordedStatus {
     timestamp !== undefined &&
     status.message === undefined &&
     status.reason === undefined &&
-    status.executorId === undefined &&
     status.healthy === undefined &&
     status.checkStatus === undefined &&
     status.labels === undefined &&
-    status.containerStatus === undefined &&
     status.unreachableTimeMs === undefined;
-  if (isPlain) return { taskId, state, source, agentId, timestamp };
+  if (isPlain && executorId === undefined && containerStatus === undefined) {
+    return { taskId, state, source, agentId, timestamp };
+  }
+  if (isPlain && executorId !== undefined && containerStatus !== undefined) {
+    return { taskId, state, source, agentId, executorId, timestamp, containerStatus };
+  }
   const { data: _data, uuid: _uuid, ...rest } = status;
   return rest;
 }

@@ -19,9 +19,9 @@ export function upgradeOperation(operation: OperationMessage): OperationMessage 
 }
 
 function upgradeResource(resource: Resource): Resource {
-  const { role, reservation, ...rest } = resource;
-  if (role === undefined && reservation === undefined) return resource;
+  if (resource.role === undefined && resource.reservation === undefined) return resource;
   if (validateReservations(resource) !== null) return resource;
+  const { role, reservation, ...rest } = resource;
   if (role === undefined || role === '*' || (rest.reservations ?? []).length > 0) return rest;
   return {
     ...rest,
