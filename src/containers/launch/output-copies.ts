@@ -16,8 +16,8 @@ import type { User } from './users.js';
 
 export interface CopiedOutput extends OpenOutput {
   /**
-   * Resolves when no process has the pipes open and everything is in the files; to false if a part could not be written,
-   * since the disk was full.
+   * Resolves when no process has the pipes open and everything is in the files; to false if a part could not be
+   * written, since the disk was full.
    */
   readonly copied: Promise<boolean>;
 }
@@ -63,8 +63,8 @@ function copyTo(file: number, path: string, user: User | null): { end: number; c
 }
 
 /**
- * Replaces open output files, which it closes, by pipes to them; on systems without named pipes the files themselves are
- * used.
+ * Replaces open output files, which it closes, by pipes to them; on systems without named pipes the files themselves
+ * are used.
  */
 export async function copyOutput(files: OpenOutput, user: User | null): Promise<CopiedOutput> {
   const directory = await mkdtemp(join(tmpdir(), 'mete-output-')).catch(() => null);
