@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
-import { decodeEach, decodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
+import { decodeEach, decodeFrame, encodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { MAX_REPEATED_FRAME_BYTES, REPEAT, withoutRepeats } from '../../src/protocol/codec/repeats.js';
 import { type Message, OPCODES } from '../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId, TaskId } from '../../src/protocol/schema/schema.js';
@@ -33,7 +33,9 @@ test('frames with repeated values decode to the same messages, also with a gener
     fc.property(similar, (messages) => {
       const frames = encodeFrames(messages).map((frame) => frame.slice());
       assert.deepEqual(frames.flatMap(decodeFrame), messages);
-      const bodies = frames.flatMap((frame) => general.unpack(withoutRepeats(frame)) as unknown[]);
+      const withoutColumns = encodeFrame(messages, undefined, true);
+      assert.deepEqual(decodeFrame(withoutColumns), messages);
+      const bodies = general.unpack(withoutRepeats(withoutColumns)) as unknown[];
       assert.deepEqual(bodies.filter((_, i) => i % 2 === 0), messages.map(({ type }) => OPCODES[type]));
     }),
     { numRuns: 200 },

@@ -19,6 +19,7 @@ import { countFrame, mayExceed } from './frame-scan.js';
 import type { FrameWriter } from './frame-writer.js';
 import { type Message, MESSAGES, type MessageType, OPCODES } from '../messages/messages.js';
 import { messageNodesAt, readableBy } from './older-peers.js';
+import { pack } from './pack.js';
 import { compileReads } from './read-compiler.js';
 import { MAX_REPEATED_FRAME_BYTES, withoutRepeats } from './repeats.js';
 import { findFault } from '../schema/refusal.js';
@@ -257,8 +258,10 @@ function readCanonical(bytes: Uint8Array, keepsColumns: boolean): WithColumns<Me
   }
 }
 
-/** More than senders may repeat, since a message that is measured alone includes its record definitions. */
+/** More than senders may repeat, since a message that is measured alone includes its field names. */
 const MAX_ROW_BYTES = 4 * MAX_REPEATED_FRAME_BYTES;
+
+type Fields = Readonly<Record<string, unknown>>;
 
 function readGeneral<Invalid>(
   bytes: Uint8Array,
@@ -270,34 +273,48 @@ function readGeneral<Invalid>(
     throw invalidFrame(bytes, 'it is not a list of opcodes and bodies');
   }
   const messages: (Message | Invalid)[] = [];
-  /** The item before, if that is a valid message. */
-  let first: Message | null = null;
-  let repeatedBytes = 0;
+  const add = (value: Fields): void => {
+    try {
+      messages.push(checkMessage(value));
+    } catch (error) {
+      if (!(error instanceof MeteError)) throw error;
+      messages.push(onInvalid({ type: 'INVALID', messageType: value['type'] as MessageType, value, error }));
+    }
+  };
+  /** The item before, if that is a message. */
+  let before: Fields | null = null;
+  let rowBytes = 0;
   for (let i = 0; i < frame.length; i += 2) {
-    const before: Message | null = first;
-    first = null;
     if (frame[i] === COLUMNS_OPCODE) {
-      const more = withoutUnknownFields(COLUMNS, frame[i + 1]) as Columns;
-      if (before === null || findFault(COLUMNS, more, 'columns') !== null || !canFollow(before, more)) {
-        throw invalidFrame(bytes, 'it has columns that do not match the message before them');
-      }
-      repeatedBytes += encodeFrame([before]).length * more.taskIds.length;
-      if (repeatedBytes > MAX_ROW_BYTES) throw invalidFrame(bytes, 'its columns repeat too many bytes');
-      appendRows(messages, before, more);
+      const { rows, size } = uncheckedRows(before, frame[i + 1], bytes);
+      rowBytes += size * rows.length;
+      if (rowBytes > MAX_ROW_BYTES) throw invalidFrame(bytes, 'its columns repeat too many bytes');
+      rows.forEach(add);
+      before = null;
       continue;
     }
     const type = TYPE_OF.get(frame[i]);
     if (type === undefined) throw unknownOpcode(frame[i]);
-    const value = valueOf(type, frame[i + 1], bytes);
-    try {
-      first = checkMessage(value);
-      messages.push(first);
-    } catch (error) {
-      if (!(error instanceof MeteError)) throw error;
-      messages.push(onInvalid({ type: 'INVALID', messageType: type, value, error }));
-    }
+    before = valueOf(type, frame[i + 1], bytes);
+    add(before);
   }
   return messages;
+}
+
+/** The rows of columns, and the size of one. The message before them may be invalid; then they are, too. */
+function uncheckedRows(before: Fields | null, body: unknown, bytes: Uint8Array): { rows: Message[]; size: number } {
+  const reason = 'it has columns that do not match the message before them';
+  const more = withoutUnknownFields(COLUMNS, body) as Columns;
+  const rows: Message[] = [];
+  try {
+    if (before !== null && findFault(COLUMNS, more, 'columns') === null && canFollow(before as Message, more)) {
+      appendRows(rows, before as Message, more);
+      return { rows, size: pack(before).length };
+    }
+  } catch (cause) {
+    throw invalidFrame(bytes, reason, cause);
+  }
+  throw invalidFrame(bytes, reason);
 }
 
 /** Returns the opcode of the first message without decoding the frame; null if there is none. */
@@ -312,12 +329,12 @@ export function firstOpcode(bytes: Uint8Array): number | null {
   return head === 0xcd && high !== undefined && low !== undefined ? high * 256 + low : null;
 }
 
-function valueOf(type: MessageType, body: unknown, bytes: Uint8Array): Readonly<Record<string, unknown>> {
+function valueOf(type: MessageType, body: unknown, bytes: Uint8Array): Fields {
   if (typeof body !== 'object' || body === null || Object.getPrototypeOf(body) !== Object.prototype) {
     throw invalidFrame(bytes, `the body of ${type} is not an object`);
   }
   if (Object.hasOwn(body, 'type')) throw invalidFrame(bytes, `the body of ${type} must not have a field 'type'`);
-  return withoutUnknownFields(nodeOf(MESSAGES[type]), { type, ...body }) as Readonly<Record<string, unknown>>;
+  return withoutUnknownFields(nodeOf(MESSAGES[type]), { type, ...body }) as Fields;
 }
 
 function unpack(bytes: Uint8Array): unknown {
