@@ -112,7 +112,8 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
     status.labels === undefined &&
     (status.executorId !== undefined || executorId === undefined) &&
     (state.frameworks.get(frameworkId)?.link ?? null) !== null &&
-    state.changes === null
+    state.changes === null &&
+    state.preemption === null
   );
 }
 
