@@ -332,10 +332,13 @@ function createLifecycle(options: ExecutorsOptions): Lifecycle {
   return { launchContainer, awaitExit, started, adopt, adoptHosted };
 }
 
+/** One for all containers, since the default reason collects a stack trace each time. */
+const DESTROYED = new DOMException('the container is destroyed', 'AbortError');
+
 function destroy(entry: Entry): void {
   if (entry.destroyed) return;
   entry.destroyed = true;
-  entry.giveUp.abort();
+  entry.giveUp.abort(DESTROYED);
   void entry.container?.destroy();
 }
 
