@@ -128,6 +128,7 @@ export function removeAgent(state: AllocatorState, id: string): void {
   state.agentIds.giveBack(agent.index);
   state.pendingAgents.delete(agent);
   state.inMaintenance.delete(agent);
+  state.plan.forget(agent.index);
 }
 
 function dropFiltersOf(state: AllocatorState, agent: AgentRecord): void {

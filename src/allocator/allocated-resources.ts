@@ -11,7 +11,8 @@ import { untrackClient } from './clients.js';
 import { wantAgain } from './demand-changes.js';
 import { addHeld, countHeld, holds, notHeld, recountAvailable, release, removeHeld, setAvailable } from './holdings.js';
 import { checkFlag } from './input-checks.js';
-import type { Filters } from './model.js';
+import type { Filters, PlannedOffer } from './model.js';
+import { removeEnd, trimEnds } from './planning/ends.js';
 import { ensureKindsOf } from './rebuild.js';
 import { sendAgent } from './send.js';
 import type { AllocatorState } from './state.js';
@@ -45,6 +46,7 @@ export function recoverResources(
   resources: Resources,
   filters: Filters | null,
   isUnused: boolean,
+  planned?: PlannedOffer,
 ): void {
   checkResources('resources', resources);
   checkFlag('isUnused', isUnused);
@@ -60,17 +62,20 @@ export function recoverResources(
   if (framework === undefined || resources.isEmpty) return;
   const client = framework.clients.get(role);
   if (agent === undefined) {
-    if (isUnused && client !== undefined) wantAgain(state, client, agent, resources);
+    if (isUnused && client !== undefined) wantAgain(state, client, agent, resources, planned);
     return;
   }
   if (client === undefined || !holds(agent, client, resources)) {
     throw notHeld(frameworkId, agentId, role, resources);
   }
   const subscribed = framework.roles.has(role);
-  if (isUnused) wantAgain(state, client, agent, resources);
+  if (isUnused) wantAgain(state, client, agent, resources, planned);
+  if (planned !== undefined) removeEnd(state.plan, agent, client, resources, planned.endMs);
   release(state, client, agent, resources);
   const deadlineMs = subscribed ? filterDeadlineMs(state, filters) : 0;
-  if (deadlineMs > 0) state.filters.add(client, agent, resources, deadlineMs, state.generation);
+  if (deadlineMs === 0) return;
+  state.filters.add(client, agent, resources, deadlineMs, state.generation);
+  state.plan.touchClient(client);
 }
 
 /** The conversions that change the agent's total; it already includes added copies of shared lots. */
@@ -108,6 +113,8 @@ export function updateAllocation(
   if (!updated.isEmpty) addHeld(agent, client, updated);
   countHeld(state, client, agent, updated, 1, 0);
   countHeld(state, client, agent, offered, -1, 0);
+  trimEnds(state.plan, agent, client);
+  state.plan.touchAgent(agent.index);
   moveTotal(state, agent, total, onTotal);
   refreshShared(state, agent, conversions);
   if (!framework.roles.has(role)) untrackClient(state, client);

@@ -5,13 +5,16 @@ import type { AgentRecord } from './agent-record.js';
 import { releaseRequestRow } from './constraint-rows.js';
 import { countTasks, sendDemand } from './demand.js';
 import { refreshGang } from './gangs.js';
-import type { Client, RequestRecord } from './model.js';
+import { type Client, isPlanned, type PlannedOffer, type RequestRecord } from './model.js';
+import { issueTickets } from './planning/tickets.js';
 import type { AllocatorState } from './state.js';
 
 /** Replaces the demand of a client; null: it states nothing. */
 export function replaceDemand(state: AllocatorState, client: Client, demand: readonly RequestRecord[] | null): void {
   const before = client.demand;
   if (before === null && demand === null) return;
+  issueTickets(state, client, demand ?? []);
+  if (demand?.some(({ ticket }) => ticket !== undefined) === true) state.plan.clients.add(client);
   client.demand = demand;
   refreshGang(state, client);
   sendDemand(state, client);
@@ -20,20 +23,27 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   if (demand !== null) state.windows.close(client, state.program);
 }
 
+/** The requests that an offer may be for. Callers that have only planned requests need not say which. */
+function requestsFor(demand: readonly RequestRecord[], planned: PlannedOffer | undefined): readonly RequestRecord[] {
+  if (planned !== undefined) return demand.filter(({ ticket }) => ticket?.serial === planned.serial);
+  return demand.some(isPlanned) && !demand.every(isPlanned) ? demand.filter((one) => !isPlanned(one)) : demand;
+}
+
 /**
  * Resources of an offer came back unused: the tasks that fit into them are wanted again. `agent` is undefined if it is
- * gone.
+ * gone. A planned offer is for one request.
  */
 export function wantAgain(
   state: AllocatorState,
   client: Client,
   agent: AgentRecord | undefined,
   resources: Resources,
+  planned: PlannedOffer | undefined,
 ): void {
   if (client.demand === null) return;
   const left = amountsFor(resources);
   let any = false;
-  for (const request of client.demand) {
+  for (const request of requestsFor(client.demand, planned)) {
     const offered = request.count - request.wanted;
     if (offered === 0 || (agent !== undefined && request.excludes?.(agent) === true)) continue;
     const tasks = countTasks(request, left, offered);

@@ -23,7 +23,9 @@ export const MAX_PRIORITY = 1_000_000_000;
 /** The longest duration of a task: 365 days. */
 export const MAX_DURATION_MS = 365 * 86_400_000;
 
-const FIELDS = ['resources', 'count', 'constraints', 'agentId', 'gang', 'near', 'priority', 'durationMs'];
+const MAX_ID_LENGTH = 255;
+
+const FIELDS = ['resources', 'count', 'constraints', 'agentId', 'gang', 'near', 'priority', 'durationMs', 'id'];
 
 /** Compiles constraints of a request: returns whether they exclude an agent. Throws MeteError if they are invalid. */
 export type CompileConstraints = (constraints: unknown, field: string) => RequestRecord['excludes'];
@@ -35,9 +37,11 @@ export function checkDemand(field: string, requests: unknown, compile: CompileCo
   }
   const records: RequestRecord[] = [];
   const different = new Set<string>();
+  const ids = new Set<string>();
   checkList(field, requests, (at, request) => {
     const record = checkRequest(at, request, compile);
     checkOrder(`${at}.priority`, record, records.at(-1));
+    if (record.id !== undefined) checkUnique(`${at}.id`, record.id, ids);
     records.push(record);
     if (record.constraints !== undefined) different.add(JSON.stringify(record.constraints));
     if (different.size <= MAX_CONSTRAINTS) return;
@@ -57,7 +61,7 @@ function checkRequest(field: string, value: unknown, compile: CompileConstraints
   if (unknown !== undefined) {
     throw invalid(`${field}.${unknown}`, value[unknown], 'no such field is known', `give ${FIELDS.join(', ')}`);
   }
-  const { resources: given, count, agentId, gang, near, priority, durationMs } = value as unknown as DemandRequest;
+  const { resources: given, count, agentId, gang, near, priority, durationMs, id } = value as unknown as DemandRequest;
   const resources = isRecord(given) ? quantitiesFromRecord(given, `${field}.resources`) : given;
   checkResources(`${field}.resources`, resources);
   if (!Number.isInteger(count) || count < 1 || count > MAX_TASKS) {
@@ -68,6 +72,7 @@ function checkRequest(field: string, value: unknown, compile: CompileConstraints
   if (near !== undefined) checkNear(`${field}.near`, near, gang);
   if (priority !== undefined) checkPriority(`${field}.priority`, priority);
   if (durationMs !== undefined) checkDuration(`${field}.durationMs`, durationMs);
+  if (id !== undefined) checkName(`${field}.id`, id);
   const constraints = copyOf(`${field}.constraints`, value['constraints']);
   return {
     resources: new Map(resources),
@@ -78,6 +83,7 @@ function checkRequest(field: string, value: unknown, compile: CompileConstraints
     ...(near === undefined ? {} : { near }),
     ...(priority === undefined ? {} : { priority }),
     ...(durationMs === undefined ? {} : { durationMs }),
+    ...(id === undefined ? {} : { id }),
     excludes: exclusionOf(constraints === undefined ? null : compile(constraints, `${field}.constraints`), agentId),
     wanted: count,
   };
@@ -127,6 +133,16 @@ function checkPriority(field: string, priority: unknown): void {
 function checkDuration(field: string, durationMs: unknown): void {
   if (typeof durationMs === 'number' && durationMs >= 1 && durationMs <= MAX_DURATION_MS) return;
   throw invalid(field, durationMs, 'it is not a duration', 'give milliseconds, from 1 ms to 365 days, or leave it out');
+}
+
+function checkName(field: string, id: unknown): void {
+  if (typeof id === 'string' && id !== '' && id.length <= MAX_ID_LENGTH) return;
+  throw invalid(field, id, 'it is not the id of a request', `give a text of 1 to ${MAX_ID_LENGTH} characters`);
+}
+
+function checkUnique(field: string, id: string, ids: Set<string>): void {
+  if (ids.has(id)) throw invalid(field, id, 'another request has this id', 'give each request its own');
+  ids.add(id);
 }
 
 /** Requests are met in their order. */

@@ -5,7 +5,7 @@
  */
 import { releaseRequestRow, rowOfRequest } from './constraint-rows.js';
 import type { Encoding } from './encoding.js';
-import type { Client, DemandState, RequestRecord } from './model.js';
+import { type Client, type DemandState, isPlanned, type RequestRecord } from './model.js';
 import { updatePriority } from './priorities.js';
 import type { ProgramRequest } from './program.js';
 import type { AllocatorState } from './state.js';
@@ -13,7 +13,13 @@ import type { AllocatorState } from './state.js';
 /** Stands for a resource that no agent has: no agent has so much of anything. */
 const NEVER: readonly (readonly [kind: number, amount: number])[] = [[0, 2 ** 60]];
 
+/** After a change of a client's demand. */
 export function sendDemand(state: AllocatorState, client: Client): void {
+  state.plan.touchClient(client);
+  sendRequests(state, client);
+}
+
+function sendRequests(state: AllocatorState, client: Client): void {
   const { awaitingKinds, encoding, program } = state;
   awaitingKinds.delete(client);
   updatePriority(state, client);
@@ -29,12 +35,13 @@ export function sendDemand(state: AllocatorState, client: Client): void {
 
 /**
  * The tasks of each request that may be offered now: those with the priority of the client before an unmet gang, or the
- * gang alone while it `collects` them.
+ * gang alone while it `collects` them. Planned requests count only `withPlanned`: the engine does not serve them.
  */
-export function openTasks({ demand, gang, priority: own }: Client, collects: boolean): number[] {
+export function openTasks({ demand, gang, priority: own }: Client, collects: boolean, withPlanned = false): number[] {
   let isBeforeGang = true;
   return (demand ?? []).map((request) => {
     const { priority = 0 } = request;
+    if (isPlanned(request)) return withPlanned ? request.wanted : 0;
     const isUnmetGang = request.gang === true && request.wanted > 0;
     const isOpen = isUnmetGang ? gang?.request === request && collects : isBeforeGang;
     if (isUnmetGang) isBeforeGang = false;
@@ -61,7 +68,7 @@ export function encodeRequest(
 /** Sends demands again that named unknown resources, if there are new kinds. */
 export function sendAwaiting(state: AllocatorState): void {
   for (const [client, kinds] of state.awaitingKinds) {
-    if (kinds !== state.encoding.kindCount) sendDemand(state, client);
+    if (kinds !== state.encoding.kindCount) sendRequests(state, client);
   }
 }
 
@@ -72,7 +79,7 @@ export function dropDemand(state: AllocatorState, client: Client): void {
 }
 
 /** A request without internal fields. */
-export function stateOf({ excludes: _excludes, ...state }: RequestRecord): DemandState {
+export function stateOf({ excludes: _excludes, ticket: _ticket, ...state }: RequestRecord): DemandState {
   return state;
 }
 

@@ -126,7 +126,7 @@ function demandsFor({ encoding, program }: AllocatorState, { clients, agents }: 
     return rows++;
   };
   return clients.map((client) => {
-    const open = openTasks(client, true);
+    const open = openTasks(client, true, true);
     return client.demand?.map((request, i) => encodeRequest(encoding, request, open[i]!, rowOf(request))) ?? null;
   });
 }

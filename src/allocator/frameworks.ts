@@ -11,6 +11,7 @@ import { checkDemand } from './demand-checks.js';
 import { stopGang } from './gangs.js';
 import { heldBy, recountAvailable, release, trackUsed } from './holdings.js';
 import type {
+  Client,
   DemandRequest,
   FrameworkOptions,
   FrameworkRecord,
@@ -19,6 +20,7 @@ import type {
   UsedOnAgent,
 } from './model.js';
 import { compileOfferConstraints, constraintCompiler, type OfferConstraintsFilter } from './offer-constraints.js';
+import { issueTickets } from './planning/tickets.js';
 import { ensureKinds } from './rebuild.js';
 import { sendClient } from './send.js';
 import type { AllocatorState } from './state.js';
@@ -214,6 +216,12 @@ export function rolesOf(framework: FrameworkRecord, roles: readonly string[]): r
   return [...(roles.length === 0 ? framework.roles : new Set(roles))];
 }
 
+/** The client of a framework in one of its roles. */
+export function clientOf(state: AllocatorState, id: string, role: string): Client {
+  const framework = frameworkOf(state, id);
+  return framework.clients.get(rolesOf(framework, [role])[0]!)!;
+}
+
 export function suppressOffers(state: AllocatorState, id: string, roles: readonly string[]): void {
   const framework = frameworkOf(state, id);
   for (const role of rolesOf(framework, roles)) {
@@ -250,8 +258,10 @@ export function setDemand(
   rolesOf(framework, [role]);
   const compile = constraintCompiler(state.settings.offerConstraintLimits);
   const demand = requests === null ? null : checkDemand('requests', requests, compile);
+  const client = framework.clients.get(role)!;
+  issueTickets(state, client, demand ?? []);
   countUnanswered(state, demand ?? [], unanswered);
-  replaceDemand(state, framework.clients.get(role)!, demand);
+  replaceDemand(state, client, demand);
   if (framework.active) triggerAll(state);
 }
 

@@ -10,7 +10,7 @@ import type { AgentRecord } from './agent-record.js';
 import { sendDemand } from './demand.js';
 import { findPlaces } from './gang-places.js';
 import { release } from './holdings.js';
-import type { Client, Gang, Offer } from './model.js';
+import { type Client, type Gang, isPlanned, type Offer } from './model.js';
 import { byPriority } from './priorities.js';
 import type { AllocatorState } from './state.js';
 import { triggerAgent, triggerAll } from './triggers.js';
@@ -26,7 +26,7 @@ export const GANGS_PER_BATCH = 16;
 /** Updates the gang of a client after a change of its demand: the first request with wanted tasks, if it is one. */
 export function refreshGang(state: AllocatorState, client: Client): void {
   const front = client.demand?.find(({ wanted }) => wanted > 0);
-  const request = front?.gang === true ? front : undefined;
+  const request = front?.gang === true && !isPlanned(front) ? front : undefined;
   if (client.gang?.request === request) return;
   if (client.gang !== null) {
     stopGang(state, client.gang);

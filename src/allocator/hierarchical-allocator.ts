@@ -26,9 +26,12 @@ import {
 import * as inverse from './inverse-offers.js';
 import { collectMetrics, collectRunTimes } from './metrics.js';
 import type {
-  AgentOptions, AgentUpdate, Allocation, DemandRequest, Filters, FrameworkOptions, FrameworkUpdate,
-  InverseOfferResponse, PlainDemandRequest, ReturnedOffer, Unavailability, Used,
+  AgentOptions, AgentUpdate, Allocation, DemandRequest, ExpectedEnd, Filters, FrameworkOptions, FrameworkUpdate,
+  HeldResources, InverseOfferResponse, PlainDemandRequest, ReturnedOffer, Unavailability, Used,
 } from './model.js';
+import { checkEnd, checkExpectedEnds, checkHeld } from './planning/checks.js';
+import { expectEnds, moveEnd } from './planning/ends.js';
+import { isPlanning, plannedStartOf, type PlannedStartView } from './planning/view.js';
 import { type Precedence, precedenceOf } from './precedence.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './quota.js';
@@ -128,9 +131,7 @@ export class HierarchicalAllocator {
 
   /** The clients that are offered free resources before the framework in this role. */
   precedence(frameworkId: string, role: string): Precedence {
-    const framework = frameworkOf(this.state, frameworkId);
-    const [own] = frameworks.rolesOf(framework, [role]);
-    return precedenceOf(this.state, framework.clients.get(own!)!);
+    return precedenceOf(this.state, frameworks.clientOf(this.state, frameworkId, role));
   }
 
   /** The next time at which `run` has work, in milliseconds of the caller's clock. */
@@ -294,8 +295,31 @@ export class HierarchicalAllocator {
 
   /** What a framework waits for in a role, and whether the agents can meet it. */
   demand(frameworkId: string, role: string): StatedDemand {
-    const framework = frameworkOf(this.state, frameworkId);
-    return demandIn(this.state, framework.clients.get(frameworks.rolesOf(framework, [role])[0]!)!);
+    return demandIn(this.state, frameworks.clientOf(this.state, frameworkId, role));
+  }
+
+  /** Whether requests with a duration still wait after the last run. */
+  get isPlanning(): boolean {
+    return isPlanning(this.state);
+  }
+
+  /** The earliest planned start of the tasks that a framework waits for in a role; null if the plan has none. */
+  plannedStart(frameworkId: string, role: string): PlannedStartView | null {
+    return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role));
+  }
+
+  /** Changes the latest end of held resources, as when a task with a limit starts or ends. Infinity: unknown. */
+  moveEnd(held: HeldResources, fromMs: number, toMs: number): void {
+    checkHeld('held', held);
+    checkEnd('fromMs', fromMs);
+    checkEnd('toMs', toMs);
+    moveEnd(this.state, held, fromMs, toMs);
+  }
+
+  /** Replaces the estimates of when tasks without a limit end. Plans use them, but promise nothing that needs them. */
+  expectEnds(ends: readonly ExpectedEnd[]): void {
+    checkExpectedEnds(ends);
+    expectEnds(this.state, ends);
   }
 
   /**

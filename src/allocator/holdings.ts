@@ -9,6 +9,7 @@ import type { AgentRecord } from './agent-record.js';
 import { mergeUsed } from './claims.js';
 import { trackClient, untrackClient } from './clients.js';
 import type { Client, FrameworkRecord, Used } from './model.js';
+import { trimEnds } from './planning/ends.js';
 import { sendAvailable } from './send.js';
 import type { AllocatorState } from './state.js';
 
@@ -130,6 +131,8 @@ function isAllThatWasSent(agent: AgentRecord, resources: Resources): boolean {
 export function release(state: AllocatorState, client: Client, agent: AgentRecord, resources: Resources): void {
   if (!agent.columns.takeBack(agent.index, client, resources)) removeHeld(agent, client, resources);
   countHeld(state, client, agent, resources, -1, 0);
+  if (state.plan.ends.size > 0) trimEnds(state.plan, agent, client);
+  state.plan.touchAgent(agent.index);
   if (agent.overcommitted) recountAvailable(state, agent);
   else if (isAllThatWasSent(agent, resources)) setAvailable(state, agent, resources);
   else setAvailable(state, agent, agent.available.plus(resources.nonShared()));

@@ -55,6 +55,8 @@ export interface DemandRequest {
   readonly priority?: number;
   /** A task takes at most so long. Such requests are planned (docs/plan.md). */
   readonly durationMs?: number;
+  /** With a duration: a name that is unique in the demand. Offers for the request have it. */
+  readonly id?: string;
 }
 
 /** The same with plain amounts, such as `{ cpus: 1 }`. */
@@ -116,10 +118,30 @@ export interface Offer {
   readonly unavailability: Unavailability | null;
   /** The offers of one gang have the same number: their tasks are launched together or not at all. */
   readonly gang?: number;
+  /** Only in offers for a request with a duration. */
+  readonly planned?: PlannedOffer | undefined;
 }
 
+/** An offer of the plan is for the tasks of one request. */
+export interface PlannedOffer {
+  /** The allocator's number of the request, and its `id`. */
+  readonly serial: number;
+  readonly request?: string;
+  readonly durationMs: number;
+  /** The plan expects the resources back at this time. */
+  readonly endMs: number;
+  /** In a lent gap: the promised start before which the tasks must end. */
+  readonly untilMs?: number;
+}
+
+/** Resources that a framework holds. */
+export type HeldResources = Pick<Offer, 'frameworkId' | 'agentId' | 'role' | 'resources'>;
+
+/** When a task without a limit is likely to end. */
+export type ExpectedEnd = HeldResources & { readonly endMs: number };
+
 /** A declined offer, or the unused part of an accepted one. */
-export type ReturnedOffer = Pick<Offer, 'frameworkId' | 'agentId' | 'role' | 'resources'>;
+export type ReturnedOffer = HeldResources & Pick<Offer, 'planned'>;
 
 export interface InverseOffer {
   readonly frameworkId: string;
@@ -145,6 +167,24 @@ export interface RequestRecord extends DemandState {
   /** Whether its constraints exclude an agent; null without constraints. */
   readonly excludes: ((agent: ConstrainedAgent & { readonly id: string }) => boolean) | null;
   wanted: number;
+  /** With a duration. */
+  ticket?: Ticket;
+}
+
+/** What a request with a duration keeps when its demand is stated again. */
+export interface Ticket {
+  readonly serial: number;
+  /** Since when it waits. */
+  readonly sinceMs: number;
+  /** When it last got a promise. */
+  promisedMs: number | null;
+  /** False while its role has reserved resources that it needs. */
+  isPlanned: boolean;
+}
+
+/** Whether the plan serves a request, instead of the engine. */
+export function isPlanned({ ticket }: RequestRecord): boolean {
+  return ticket?.isPlanned === true;
 }
 
 /** A request whose tasks are offered together; see gangs.ts. */

@@ -107,7 +107,10 @@ export function rebuildEngine(state: AllocatorState, kinds: number): void {
   state.minimums.sets.length = 1;
   state.minimums.numbers.clear();
   state.constraints = noConstraints();
+  // The plan does not change by this.
+  const { isStale } = state.plan;
   resend(state);
+  state.plan.isStale = isStale;
   restoreContents(state, contents);
   state.builtSize = sizeOf(state);
   old.engine.close();

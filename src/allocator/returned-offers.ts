@@ -23,8 +23,8 @@ export function recoverOffers(state: AllocatorState, offers: readonly ReturnedOf
     const index = agents[i]!;
     if (index !== OTHER) recoverUntouched(state, index, state.clientsByIndex[clients[i]!]!, deadlineMs);
   }
-  for (const { frameworkId, agentId, role, resources } of others) {
-    recoverResources(state, frameworkId, agentId, role, resources, filters, true);
+  for (const { frameworkId, agentId, role, resources, planned } of others) {
+    recoverResources(state, frameworkId, agentId, role, resources, filters, true, planned);
   }
 }
 
@@ -67,11 +67,12 @@ const CLIENTS = 2 ** 24;
 /** Checks any other offer. Unknown frameworks and agents are ignored, as in `recoverResources`. */
 function checkOther(state: AllocatorState, field: string, offer: unknown, earlier: Earlier): void {
   checkObject(field, offer);
-  const { frameworkId, agentId, role, resources } = offer as unknown as ReturnedOffer;
+  const { frameworkId, agentId, role, resources, planned } = offer as unknown as ReturnedOffer;
   checkId(`${field}.frameworkId`, frameworkId);
   checkId(`${field}.agentId`, agentId);
   checkText(`${field}.role`, role);
   checkResources(`${field}.resources`, resources);
+  if (planned !== undefined) checkObject(`${field}.planned`, planned);
   const framework = state.frameworks.get(frameworkId);
   const agent = state.agents.get(agentId);
   if (framework === undefined || agent === undefined || resources.isEmpty) return;

@@ -24,6 +24,7 @@ import {
 import { addHeld } from './holdings.js';
 import { makeInverseOffers } from './inverse-offers.js';
 import type { Allocation, Client, Offer, Unavailability } from './model.js';
+import { runPlan } from './planning/run.js';
 import { priorityOf, sendRanks } from './priorities.js';
 import { compactIfWorthwhile } from './rebuild.js';
 import { sendTotals } from './send.js';
@@ -141,6 +142,8 @@ function cycle(
   sendTotals(state);
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
+  const { plan } = state;
+  const isDeferred = (plan.clients.size > 0 || plan.board !== null) && runPlan(state, allocation.offers, true);
   if (candidates === null || candidates.size === state.agents.size) startGangs(state);
   if (candidates !== null) for (const agent of candidates) program.nameAgent(agent.index);
   program.flush();
@@ -150,6 +153,7 @@ function cycle(
     state.agentColumns.offeredRun[state.agents.get(offer.agentId)!.index] = state.run;
     allocation.offers.push(offer);
   }
+  if (isDeferred) runPlan(state, allocation.offers, false);
   if (state.inMaintenance.size > 0) {
     allocation.inverseOffers.push(...makeInverseOffers(state, candidates, due.dueMs, due.generation));
   }
@@ -180,7 +184,7 @@ function noteTimes(state: AllocatorState, startedMs: number, endedMs: number): v
 /** Turns the engine's grants into offers and records them; the engine has counted them already. */
 function takeGrants(state: AllocatorState, count: number, offers: Offer[]): void {
   if (count === 0) return;
-  const { agentColumns: columns, clientsByIndex } = state;
+  const { agentColumns: columns, clientsByIndex, plan } = state;
   const { grants, amounts } = state.program.engine;
   const mayReachGang = new Set<Client>();
   columns.moreOffers.clear();
@@ -188,6 +192,7 @@ function takeGrants(state: AllocatorState, count: number, offers: Offer[]): void
     const client = clientsByIndex[grants[at]!]!;
     const index = grants[at + 1]!;
     let resources = columns.availableOf(index);
+    plan.touchAgent(index);
     if (grants[at + 2] !== GRANT_WHOLE) {
       const sent = columns.sent[index];
       const before = resources;
@@ -195,6 +200,11 @@ function takeGrants(state: AllocatorState, count: number, offers: Offer[]): void
       const isAll = resources === before && before === sent!.resources;
       columns.setAvailable(index, isAll ? sent!.sharedPart : before.minus(resources.nonShared()));
       if (!columns.grant(index, client, resources)) addHeld(state.agentsByIndex[index]!, client, resources);
+    } else if (plan.withheld.size > 0 && plan.withheld.has(index)) {
+      const before = resources;
+      resources = before.minus(plan.withheld.get(index)!);
+      columns.setAvailable(index, before.minus(resources));
+      addHeld(state.agentsByIndex[index]!, client, resources);
     } else if (!columns.grantAll(index, client)) {
       columns.setAvailable(index, Resources.EMPTY);
       addHeld(state.agentsByIndex[index]!, client, resources);

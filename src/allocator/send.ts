@@ -42,6 +42,7 @@ export function barsOf(state: AllocatorState, agent: AgentRecord): number {
 }
 
 export function sendAgent(state: AllocatorState, agent: AgentRecord): void {
+  state.plan.outdate();
   state.program.setAgent(agent.index, agent.ordinal, isOfferable(state, agent), barsOf(state, agent));
 }
 
@@ -54,10 +55,18 @@ export function sendTotals({ totals, program, encoding }: AllocatorState): void 
 
 /** Sends the available resources of the agent. */
 export function sendAvailable(state: AllocatorState, agent: AgentRecord): void {
-  const { encoding, program } = state;
+  state.plan.touchAgent(agent.index);
+  sendOfferable(state, agent);
+}
+
+/** Sends what the engine may offer: the available resources, except those that the plan withholds. */
+export function sendOfferable(state: AllocatorState, agent: AgentRecord): void {
+  const { encoding, program, plan: { withheld } } = state;
   const { available } = agent;
   let { sent } = agent;
-  if (sent === null || sent.resources !== available || sent.by !== encoding) {
+  if (withheld.size > 0 && withheld.has(agent.index)) {
+    agent.sent = sent = encoding.encode(available.minus(withheld.get(agent.index)!));
+  } else if (sent === null || sent.resources !== available || sent.by !== encoding) {
     agent.sent = sent = encoding.encode(available);
     agent.available = sent.resources;
   }

@@ -105,9 +105,16 @@ const checkFrameworkFields = objectOf({
   inverseFilters: recordOf(listOf(checkTimer)),
 });
 
+const checkTicket = objectOf({
+  serial: checkPositive,
+  sinceMs: checkMoment,
+  promisedMs: orNull(checkMoment),
+  isPlanned: checkFlag,
+});
+
 /** Requests are checked when they are restored. */
 const checkDemandState: Check = (field, value) => {
-  checkFields(field, value, { count: checkPositive, wanted: checkCount }, ['count', 'wanted']);
+  checkFields(field, value, { count: checkPositive, wanted: checkCount, ticket: checkTicket }, ['count', 'wanted']);
   const { count, wanted } = value as { count: number; wanted: number };
   if (wanted > count) throw invalid(`${field}.wanted`, wanted, 'it is more than the count', 'take a new snapshot');
 };
@@ -150,6 +157,24 @@ const checkGangs = objectOf({
   ),
 });
 
+const checkPlan = objectOf({
+  nextSerial: checkPositive,
+  plannedMs: orNull(checkMoment),
+  isStale: checkFlag,
+  rests: listOf(objectOf({ role: checkText, untilMs: checkMoment })),
+  ends: listOf((field, value) => {
+    checkHolding(field, value);
+    objectOf({ agentId: checkAnyId, endMs: checkMoment, isEstimate: checkFlag })(field, value);
+  }),
+  starts: listOf(
+    objectOf({
+      serial: checkPositive,
+      isPromised: checkFlag,
+      slots: listOf(objectOf({ agentId: checkAnyId, count: checkPositive, startMs: checkMoment })),
+    }),
+  ),
+});
+
 const checkShape = objectOf({
   clock: objectOf({
     clockMs: checkMoment,
@@ -181,6 +206,7 @@ export function checkSnapshot(snapshot: AllocatorSnapshot): void {
   checkShape('snapshot', snapshot);
   if (snapshot.usage !== undefined) checkRoleUsages('snapshot.usage', snapshot.usage);
   if (snapshot.gangs !== undefined) checkGangs('snapshot.gangs', snapshot.gangs);
+  if (snapshot.plan !== undefined) checkPlan('snapshot.plan', snapshot.plan);
   checkOrdinals(snapshot);
   checkReferences(snapshot);
 }

@@ -2,7 +2,7 @@
  * The form of a snapshot: JSON values only.
  */
 import type { Attribute } from '../resources/attributes.js';
-import type { FaultDomain, InverseOfferResponse, Unavailability } from './model.js';
+import type { FaultDomain, InverseOfferResponse, Ticket, Unavailability } from './model.js';
 import type { RoleUsage } from './usage-table.js';
 
 export const FORMAT = 'mete-allocator';
@@ -44,6 +44,8 @@ export interface RequestSnapshot {
   near?: string;
   priority?: number;
   durationMs?: number;
+  id?: string;
+  ticket?: Ticket;
   wanted: number;
 }
 
@@ -97,6 +99,16 @@ export interface GangsSnapshot {
   };
 }
 
+export interface PlanSnapshot {
+  nextSerial: number;
+  plannedMs: number | null;
+  isStale: boolean;
+  rests: { role: string; untilMs: number }[];
+  ends: (HoldingSnapshot & { agentId: string; resources: Amounts; endMs: number; isEstimate: boolean })[];
+  /** The later starts of the last plan; `serial` is that of a request's ticket. */
+  starts: { serial: number; isPromised: boolean; slots: { agentId: string; count: number; startMs: number }[] }[];
+}
+
 /** JSON values only. */
 export interface AllocatorSnapshot {
   format: typeof FORMAT;
@@ -128,6 +140,8 @@ export interface AllocatorSnapshot {
   usage?: readonly RoleUsage[];
   /** Absent if there was no gang, and in snapshots of earlier versions. */
   gangs?: GangsSnapshot;
+  /** Absent if there was no request with a duration and no end is known. */
+  plan?: PlanSnapshot;
   /** Grants of every node of the role sorter, and of each role's frameworks, by path. */
   grants: { roles: Amounts; frameworks: Record<string, Amounts> };
 }

@@ -20,6 +20,7 @@ import { addHeld, countHeld, noteUnclaimed, recountAvailable } from './holdings.
 import type { AgentOptions, FrameworkRecord, RequestRecord, Used } from './model.js';
 import { updateQuota, updateWeights } from './quota.js';
 import { constraintCompiler } from './offer-constraints.js';
+import { restorePlan, takePlan } from './planning/snapshot.js';
 import { ensureKindsOf } from './rebuild.js';
 import { isDefaultQuota } from './role-tree.js';
 import { checkSnapshot } from './snapshot-checks.js';
@@ -40,6 +41,7 @@ export function takeSnapshot(state: AllocatorState): AllocatorSnapshot {
   state.program.flush();
   const roles = byName(state.roleTree.roles());
   const gangs = takeGangs(state);
+  const plan = takePlan(state);
   return {
     format: FORMAT,
     version: VERSION,
@@ -73,6 +75,7 @@ export function takeSnapshot(state: AllocatorState): AllocatorSnapshot {
     windows: windowSnapshots(state),
     ...(state.usage === null ? {} : { usage: usageOfRoles(state) }),
     ...(gangs === undefined ? {} : { gangs }),
+    ...(plan === undefined ? {} : { plan }),
     grants: {
       roles: grantsOf(state, state.roleSorter),
       frameworks: Object.fromEntries(byName(state.roles.values()).map((r) => [r.name, grantsOf(state, r.frameworks)])),
@@ -123,7 +126,8 @@ function frameworkSnapshot(framework: FrameworkRecord): FrameworkSnapshot {
 }
 
 function requestSnapshot(request: RequestRecord): RequestSnapshot {
-  return { ...stateOf(request), resources: quantitiesToRecord(request.resources) };
+  const ticket = request.ticket === undefined ? {} : { ticket: { ...request.ticket } };
+  return { ...stateOf(request), resources: quantitiesToRecord(request.resources), ...ticket };
 }
 
 function agentSnapshot(agent: AgentRecord): AgentSnapshot {
@@ -217,6 +221,7 @@ function restoreContent(state: AllocatorState, snapshot: AllocatorSnapshot): voi
   const { clock } = snapshot;
   Object.assign(state, clock, { resumeAtMs: clock.resumeAtMs ?? Infinity });
   setUsage(state, state.clockMs, snapshot.usage ?? []);
+  if (snapshot.plan !== undefined) restorePlan(state, snapshot.plan);
   state.paused = snapshot.paused;
   state.expectedAgents = snapshot.expectedAgents;
   state.pending = snapshot.pending;
@@ -251,11 +256,15 @@ function restoreDemand(
   role: string,
   requests: readonly RequestSnapshot[],
 ): void {
-  const plain = requests.map(({ wanted: _wanted, resources, ...request }) => {
+  const plain = requests.map(({ wanted: _wanted, ticket: _ticket, resources, ...request }) => {
     return { ...request, resources: quantitiesFromRecord(resources, 'demand') };
   });
   const demand = checkDemand('demand', plain, constraintCompiler(state.settings.offerConstraintLimits));
-  requests.forEach(({ wanted }, i) => (demand[i]!.wanted = wanted));
+  requests.forEach(({ wanted, ticket }, i) => {
+    const request = demand[i]!;
+    request.wanted = wanted;
+    if (ticket !== undefined && request.durationMs !== undefined) request.ticket = { ...ticket };
+  });
   replaceDemand(state, framework.clients.get(role)!, demand);
 }
 

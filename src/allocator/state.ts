@@ -12,6 +12,8 @@ import { checkOptions } from './input-checks.js';
 import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients } from './model.js';
 import type { OfferConstraintLimits } from './offer-constraints.js';
 import { OfferFilters } from './offer-filters.js';
+import { PLAN_ORDERS, type PlanOrder } from './plan/plan-model.js';
+import { PlanTable } from './planning/table.js';
 import { EngineProgram } from './program.js';
 import { RoleTree } from './role-tree.js';
 import { Ids, SorterTree } from './sorter-tree.js';
@@ -49,6 +51,8 @@ export interface AllocatorOptions {
   readonly frameworkSorter?: FrameworkSorter;
   /** With the role sorter `usage`: the time after which past use counts half. */
   readonly usageHalfLifeMs?: number;
+  /** The order of requests with a duration and equal priority in a role (docs/plan.md). */
+  readonly planOrder?: PlanOrder;
   /** The master's own fault domain. */
   readonly domain?: FaultDomain | null;
   /** Random seed of all random orders. */
@@ -109,6 +113,7 @@ export interface AllocatorState {
   readonly minimums: MinimumTable;
   constraints: ConstraintTable;
   readonly gangs: GangTable;
+  readonly plan: PlanTable;
   /** Roles in which priorities have changed since the last run. */
   readonly rerankedRoles: Set<RoleClients>;
   /** Clients that wait for resources that no agent has, with the number of kinds when their demand was sent. */
@@ -183,6 +188,7 @@ export function settingsOf(options: AllocatorOptions): Settings {
     roleSorter: options.roleSorter ?? 'drf',
     frameworkSorter: options.frameworkSorter ?? 'drf',
     usageHalfLifeMs: options.usageHalfLifeMs ?? DAY_MS,
+    planOrder: options.planOrder ?? 'fair',
     domain: options.domain ?? null,
     seed: options.seed ?? 0,
     agentRecoveryFactor: options.agentRecoveryFactor ?? 0.8,
@@ -203,6 +209,9 @@ export function settingsOf(options: AllocatorOptions): Settings {
   if (!(factor >= 0 && factor <= 1)) throw invalid('agentRecoveryFactor', factor, 'it is out of range', 'give 0 to 1');
   checkSorter('roleSorter', settings.roleSorter, ROLE_SORTERS);
   checkSorter('frameworkSorter', settings.frameworkSorter, FRAMEWORK_SORTERS);
+  if (!PLAN_ORDERS.includes(settings.planOrder)) {
+    throw invalid('planOrder', settings.planOrder, 'unknown order', `give ${PLAN_ORDERS.join(', ')}`);
+  }
   const { usageHalfLifeMs: halfLifeMs } = settings;
   if (!(halfLifeMs >= MIN_HALF_LIFE_MS && halfLifeMs <= MAX_HALF_LIFE_MS)) {
     throw invalid('usageHalfLifeMs', halfLifeMs, 'it is out of range', 'give milliseconds: 1 minute to 365 days');
@@ -269,6 +278,7 @@ export function createState(options: AllocatorOptions): AllocatorState {
     minimums: { sets: [settings.minAllocatable], numbers: new Map() },
     constraints: noConstraints(),
     gangs: noGangs(),
+    plan: new PlanTable(),
     rerankedRoles: new Set(),
     awaitingKinds: new Map(),
     totals: new ClusterTotals(),
@@ -293,6 +303,7 @@ export function createState(options: AllocatorOptions): AllocatorState {
   };
   sendSettings(state);
   state.roleTree.onReserved = (role, quantities, sign) => {
+    state.plan.outdate();
     const vector = state.encoding.vector(quantities).map((amount) => sign * amount);
     state.program.consume(state.encoding.role(role), vector);
   };

@@ -5,13 +5,14 @@
 import type { Resources } from '../resources/resources.js';
 import { amountsFor } from '../resources/task-resources.js';
 import { countTasks } from './demand.js';
-import type { RequestRecord } from './model.js';
+import { isPlanned, type PlannedOffer, type RequestRecord } from './model.js';
 import type { AllocatorState } from './state.js';
 
 /** The resources of an offer. */
 export interface OfferedResources {
   readonly agentId: string;
   readonly resources: Resources;
+  readonly planned?: PlannedOffer | undefined;
 }
 
 /** Counts the tasks that fit into the offers as offered, request by request; a gang only if all of its tasks do. */
@@ -21,11 +22,12 @@ export function countUnanswered(
   offers: readonly OfferedResources[],
 ): void {
   if (demand.length === 0) return;
-  for (const { agentId, resources } of offers) {
+  for (const { agentId, resources, planned } of offers) {
     const agent = agents.get(agentId);
     if (agent === undefined) continue;
     const left = amountsFor(resources);
     for (const request of demand) {
+      if (planned === undefined ? isPlanned(request) : planned.serial !== request.ticket?.serial) continue;
       const tasks = request.excludes?.(agent) === true ? 0 : countTasks(request, left, request.wanted);
       if (tasks === 0) continue;
       for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);

@@ -41,5 +41,6 @@ export function recoverUntouched(state: AllocatorState, index: number, client: C
     if (refusal === NONE) refusal = filters.addRefusal(agentsByIndex[index]!, resources);
     if (!filters.addFilter(refusal, client, deadlineMs, generation)) refusal = NONE;
   }
+  state.plan.touchAgent(index);
   program.recover(client.index, index, refusal);
 }

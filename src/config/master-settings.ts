@@ -1,4 +1,5 @@
 /** Settings of `mete master`. Limits of ping settings are Mesos'. */
+import { PLAN_ORDERS } from '../allocator/plan/plan-model.js';
 import { MASTER_DEFAULTS } from '../master/core/config.js';
 import { MASTER_ACCESS } from './access-settings.js';
 import type { Config } from './config.js';
@@ -57,6 +58,12 @@ const ALLOCATION = {
     duration({ min: MIN_HALF_LIFE_MS, max: MAX_HALF_LIFE_MS }),
     24 * 60 * MINUTE,
     'with --role-sorter usage: the time after which past use counts half',
+  ),
+  planOrder: setting(
+    oneOf(PLAN_ORDERS),
+    'fair',
+    'order of requests with a duration and equal priority in a role: short and old ones first (fair), short ones ' +
+      'first (short-first), or by arrival (fifo)',
   ),
   frameworkSorter: setting(FRAMEWORK_SORTER, 'drf', 'sorter for frameworks within a role', 'framework_sorter'),
   minAllocatableResources: setting(

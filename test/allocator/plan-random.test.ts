@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type {
-  Plan, PlanInput, PlannedStart, PlanOptions, PlanRequest, RunningWork, Slot,
+  Plan, PlanInput, PlannedStart, PlanOptions, PlanQuota, PlanRequest, RunningWork, Slot,
 } from '../../src/allocator/plan/plan-model.js';
-import { makePlan } from '../../src/allocator/plan/planner.js';
+import { makePlan, waitingOf } from '../../src/allocator/plan/planner.js';
 import { TimeLine } from '../../src/allocator/plan/time-line.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { boundaries, PlanOracle } from '../oracle/plan.js';
@@ -24,6 +24,8 @@ class Cluster {
   readonly options: PlanOptions;
   readonly totals: Float64Array;
   private readonly weights: readonly number[];
+  private readonly parents: readonly number[];
+  private readonly quotas: readonly PlanQuota[];
   private readonly excluded: Uint8Array;
   private readonly racks: Int32Array;
   private readonly hasPriorities: boolean;
@@ -44,14 +46,21 @@ class Cluster {
     const agents = random.whole(1, 8);
     this.totals = Float64Array.from({ length: agents * KINDS }, () => random.whole(1, 8));
     this.weights = Array.from({ length: random.whole(1, 4) }, () => random.pick([1, 1, 2, 0.5]));
+    // Role 0 may be the parent of the next two, and has no requests then.
+    const isTree = this.weights.length > 2 && random.chance(0.5);
+    this.parents = this.weights.map((_, role) => (isTree && (role === 1 || role === 2) ? 0 : -1));
+    this.quotas = Array.from({ length: random.pick([0, 0, 1, 2]) }, () => ({
+      guarantees: Float64Array.from([random.pick([0, 0, 3]), 0]),
+      limits: Float64Array.from([random.pick([Infinity, 6, 12]), random.pick([Infinity, 8])]),
+    }));
     this.excluded = Uint8Array.from({ length: agents }, () => random.whole(0, 1));
     this.racks = Int32Array.from({ length: agents }, () => random.whole(-1, 2));
     this.hasPriorities = random.chance(0.3);
   }
 
   input(): PlanInput {
-    const { nowMs, totals, weights, tasks, requests, promises } = this;
-    return { nowMs, kinds: KINDS, totals, weights, running: tasks, requests, promises };
+    const { nowMs, totals, weights, parents, quotas, tasks, requests, promises } = this;
+    return { nowMs, kinds: KINDS, totals, weights, parents, quotas, running: tasks, requests, promises };
   }
 
   private arrive(): void {
@@ -59,9 +68,11 @@ class Cluster {
     const count = random.chance(0.3) ? random.whole(2, 12) : random.whole(1, 2);
     const isGang = count > 1 && random.chance(0.5);
     const need = Float64Array.from([random.whole(1, 5), random.whole(0, 4)]);
+    const role = random.whole(this.parents.includes(0) ? 1 : 0, this.weights.length - 1);
+    const top = this.parents[role] === 0 ? 0 : role;
     this.requests.push({
       id: ++this.ids,
-      role: random.whole(0, this.weights.length - 1),
+      role,
       priority: this.hasPriorities ? random.whole(-1, 1) : 0,
       // As if it had waited before: old requests come first, and get promises.
       sinceMs: this.nowMs - (random.chance(0.5) ? 0 : random.whole(0, 1000 * HOUR_MS)),
@@ -71,6 +82,7 @@ class Cluster {
         isGang,
         excluded: random.chance(0.2) ? this.excluded : null,
         places: isGang && random.chance(0.4) ? this.racks : null,
+        quota: top < this.quotas.length ? top : undefined,
       },
       count,
     });
@@ -80,11 +92,12 @@ class Cluster {
   advance({ due, later }: Plan): void {
     const { random, nowMs } = this;
     for (const { request, slots } of due) {
-      const { need, lengthMs } = request.work;
+      const { need, lengthMs, quota } = request.work;
       for (const { agent, count } of slots) {
         const realMs = this.isLate && random.chance(0.2) ? 1.5 * lengthMs : lengthMs * random.pick([0.1, 0.7, 1]);
         const endMs = nowMs + lengthMs;
-        this.tasks.push({ agent, role: request.role, need, count, endMs, realEndMs: nowMs + Math.ceil(realMs) });
+        const realEndMs = nowMs + Math.ceil(realMs);
+        this.tasks.push({ agent, role: request.role, need, count, quota, endMs, realEndMs });
       }
       const started = slots.reduce((sum, { count }) => sum + count, 0);
       this.requests = this.requests.flatMap((own) => {
@@ -125,12 +138,13 @@ function startsOf(slots: readonly Slot[]): number[] {
 }
 
 /** Returns the number of promised starts that were compared. */
-function checkPromises({ requests, promises }: PlanInput, { due, later }: Plan): number {
+function checkPromises(input: PlanInput, options: PlanOptions, { due, later }: Plan): number {
+  const { requests, promises } = input;
+  const { roles } = waitingOf(input, options);
   let compared = 0;
-  for (const { request: { id, role, priority }, slots } of promises) {
+  for (const { request: { id, role }, slots } of promises) {
     const waiting = requests.find((request) => request.id === id);
-    const isOvertaken = requests.some((own) => own.role === role && own.priority > priority);
-    if (waiting === undefined || isOvertaken) continue;
+    if (waiting === undefined || roles[role]!.queue[0] !== waiting) continue;
     const planned = [...due, ...later].filter((start) => start.isPromised && start.request.id === id);
     const before = startsOf(slots).slice(0, waiting.count);
     const after = startsOf(planned.flatMap((start) => start.slots));
@@ -158,7 +172,7 @@ function play(
     if (hasReference) assert.deepEqual(plan, new PlanOracle(input, cluster.options).plan(), place);
     checkAmounts(input, plan);
     broken += plan.broken;
-    if (!isLate) compared += checkPromises(input, plan);
+    if (!isLate) compared += checkPromises(input, cluster.options, plan);
     cluster.advance(plan);
   }
   return [compared, broken];

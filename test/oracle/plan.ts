@@ -9,7 +9,7 @@ import type {
 const HOUR_MS = 3_600_000;
 const SHORTEST_STEP_MS = 16_384;
 
-/** After how many hours size counts an eighth, and after how many the first request is promised a start. */
+/** After how many hours size counts an eighth, and after how many a request is overdue. */
 const HOURS = { fair: [36, 48], 'short-first': [720, 720], fifo: [0, 0] } as const;
 
 /** Resources in use on an agent from one time until another. */
@@ -19,6 +19,7 @@ interface Use {
   readonly count: number;
   readonly fromMs: number;
   readonly untilMs: number;
+  readonly quota: number | undefined;
 }
 
 function stepAt(distanceMs: number, fineness: number): number {
@@ -53,14 +54,14 @@ export class PlanOracle {
       return totals.reduce((sum, amount, i) => sum + (i % kinds === k ? amount : 0), 0);
     });
     this.uses = this.agents.map(() => []);
-    for (const { agent, need, count, endMs } of running) {
-      this.uses[agent]!.push({ agent, need, count, fromMs: nowMs, untilMs: Math.max(endMs, nowMs + 1) });
+    for (const { agent, need, count, endMs, quota } of running) {
+      this.uses[agent]!.push({ agent, need, count, quota, fromMs: nowMs, untilMs: Math.max(endMs, nowMs + 1) });
     }
   }
 
-  private use({ need, lengthMs }: PlannedWork, { agent, count, startMs }: Slot): Use {
+  private use({ need, lengthMs, quota }: PlannedWork, { agent, count, startMs }: Slot): Use {
     const fromMs = Math.max(startMs, this.input.nowMs);
-    return { agent, need, count, fromMs, untilMs: fromMs + lengthMs };
+    return { agent, need, count, quota, fromMs, untilMs: fromMs + lengthMs };
   }
 
   private release(work: PlannedWork, slots: readonly Slot[]): void {
@@ -78,6 +79,7 @@ export class PlanOracle {
     const { kinds, totals } = this.input;
     const { fromMs, untilMs } = this.use(work, slot);
     if (work.excluded?.[slot.agent] === 1) return false;
+    if (slot.startMs <= this.input.nowMs && work.declined?.has(slot.agent) === true) return false;
     return this.times.every((stepMs, i) => {
       const endMs = this.times[i + 1] ?? Infinity;
       const isIn = (use: { fromMs: number; untilMs: number }): boolean => use.fromMs < endMs && use.untilMs > stepMs;
@@ -85,7 +87,22 @@ export class PlanOracle {
       return work.need.every((one, k) => {
         const used = this.uses[slot.agent]!.reduce((sum, use) => sum + (isIn(use) ? use.need[k]! * use.count : 0), 0);
         return one === 0 || used + one * slot.count <= totals[slot.agent * kinds + k]!;
-      });
+      }) && this.isAllowed(work, slot.count, isIn);
+    });
+  }
+
+  /** Whether so many more tasks keep their limits, and leave what the guarantees of all quotas still need. */
+  private isAllowed({ need, quota }: PlannedWork, count: number, isIn: (use: Use) => boolean): boolean {
+    const { quotas = [] } = this.input;
+    if (quotas.length === 0) return true;
+    const uses = this.uses.flat().filter(isIn);
+    return need.every((one, k) => {
+      const usedBy = (own: readonly Use[]): number => own.reduce((sum, use) => sum + use.need[k]! * use.count, 0);
+      const consumed = quotas.map((_, q) => usedBy(uses.filter((use) => use.quota === q)));
+      const unmet = quotas.map(({ guarantees }, q) => Math.max(0, guarantees[k]! - consumed[q]!));
+      const surplus = Math.max(0, this.total[k]! - usedBy(uses) - unmet.reduce((sum, amount) => sum + amount));
+      if (one === 0 || quota === undefined) return one * count <= surplus;
+      return one * count <= surplus + unmet[quota]! && consumed[quota]! + one * count <= quotas[quota]!.limits[k]!;
     });
   }
 
@@ -118,9 +135,10 @@ export class PlanOracle {
     const slots: Slot[] = [];
     for (const agent of agents) {
       const tasks = this.tasksOn(work, agent, startMs, count - countOf(slots));
-      if (tasks > 0) slots.push({ agent, count: tasks, startMs });
+      if (tasks === 0) continue;
+      slots.push({ agent, count: tasks, startMs });
+      this.uses[agent]!.push(this.use(work, slots.at(-1)!));
     }
-    for (const slot of slots) this.uses[slot.agent]!.push(this.use(work, slot));
     return slots;
   }
 
@@ -134,7 +152,11 @@ export class PlanOracle {
       room.set(place, all);
       if (all < count) continue;
       const near = this.agents.filter((other) => (work.places?.[other] ?? 0) === place);
-      return this.placeTasks(work, count, startMs, near);
+      const slots = this.placeTasks(work, count, startMs, near);
+      if (countOf(slots) === count) return slots;
+      // The quotas do not allow all of them.
+      this.release(work, slots);
+      return [];
     }
     return [];
   }
@@ -152,9 +174,14 @@ export class PlanOracle {
     return size / (factor * factor * factor);
   }
 
-  /** The requests of a role in their order, behind the one with the promise. */
-  private queueOf(role: number, promised: PlanRequest | undefined): PlanRequest[] {
-    const rank = (request: PlanRequest): number => (request === promised ? -Infinity : this.rank(request));
+  private isOverdue({ sinceMs }: PlanRequest): boolean {
+    return this.input.nowMs - sinceMs >= HOURS[this.options.order][1] * HOUR_MS;
+  }
+
+  /** The requests of a role in their order; an overdue one with a promise is the first of its priority. */
+  private queueOf(role: number): PlanRequest[] {
+    const isPromised = ({ id }: PlanRequest): boolean => this.input.promises.some(({ request }) => request.id === id);
+    const rank = (own: PlanRequest): number => (isPromised(own) && this.isOverdue(own) ? -Infinity : this.rank(own));
     return this.input.requests.filter((request) => request.role === role).sort((a, b) => {
       if (a.priority !== b.priority) return b.priority - a.priority;
       if (rank(a) !== rank(b)) return rank(a) < rank(b) ? -1 : 1;
@@ -163,11 +190,9 @@ export class PlanOracle {
   }
 
   private promisesToKeep(): { request: PlanRequest; slots: Slot[] }[] {
-    const { requests, promises } = this.input;
-    return promises.flatMap(({ request: { id, role }, slots }) => {
-      const own = requests.filter((request) => request.role === role);
-      const request = own.find((candidate) => candidate.id === id);
-      if (request === undefined || own.some(({ priority }) => priority > request.priority)) return [];
+    return this.input.promises.flatMap(({ request: { id, role }, slots }) => {
+      const [request] = this.queueOf(role);
+      if (request?.id !== id) return [];
       // Others may have started: the first tasks of the slots are those that still wait.
       const tasks = slots.flatMap((slot) => Array.from({ length: slot.count }, () => slot)).slice(0, request.count);
       const left = slots.map((slot) => ({ ...slot, count: tasks.filter((own_) => own_ === slot).length }));
@@ -176,8 +201,8 @@ export class PlanOracle {
   }
 
   plan(): Plan {
-    const { nowMs, weights, running, kinds } = this.input;
-    const { order, laterStarts } = this.options;
+    const { nowMs, weights, running, kinds, parents } = this.input;
+    const { laterStarts } = this.options;
     const promises = this.promisesToKeep();
     const broken = promises.filter(({ request: { work }, slots }) => {
       const isKept = slots.every((slot, i) => {
@@ -192,20 +217,27 @@ export class PlanOracle {
     const held = weights.map(() => new Float64Array(kinds));
     const hold = (role: number, need: Float64Array, count: number): void => {
       need.forEach((amount, k) => (held[role]![k]! += amount * count));
+      if ((parents?.[role] ?? -1) >= 0) hold(parents![role]!, need, count);
     };
     for (const { role, need, count } of running) hold(role, need, count);
     const share = (role: number): number => this.shareOf(held[role]!) / weights[role]!;
     const queues = weights.map((_, role) => {
       const promise = promises.find(({ request }) => request.role === role);
-      const queue = this.queueOf(role, promise?.request);
-      return { role, queue, first: queue[0], left: queue[0]?.count ?? 0, promise, later: 0, isPromising: false };
+      const queue = this.queueOf(role);
+      const placed: PlanRequest[] = [];
+      return { role, queue, first: queue[0], left: queue[0]?.count ?? 0, promise, later: 0, placed };
     });
+    /** Of each child of a role the leaf whose turn it would be; the best of them. */
+    const next = (parent: number): (typeof queues)[number] | undefined => {
+      return queues.filter(({ role }) => (parents?.[role] ?? -1) === parent).flatMap((child) => {
+        const leaf = child.left > 0 ? child : next(child.role);
+        return leaf === undefined ? [] : [{ role: child.role, leaf, sinceMs: leaf.queue[0]!.sinceMs }];
+      }).sort((a, b) => share(a.role) - share(b.role) || a.sinceMs - b.sinceMs || a.role - b.role)[0]?.leaf;
+    };
     const due: PlannedStart[] = [];
     const later: PlannedStart[] = [];
     for (;;) {
-      const [turn] = queues.filter(({ left }) => left > 0).sort((a, b) => {
-        return share(a.role) - share(b.role) || a.queue[0]!.sinceMs - b.queue[0]!.sinceMs || a.role - b.role;
-      });
+      const turn = next(-1);
       if (turn === undefined) return { due, later, broken: broken.length };
       const request = turn.queue[0]!;
       const { work } = request;
@@ -220,15 +252,15 @@ export class PlanOracle {
       const mayWait = promised !== undefined || turn.later === 0 || later.length < laterStarts;
       const slots = this.place(work, count, !mayWait);
       hold(turn.role, work.need, countOf(slots));
+      if (slots.length > 0) turn.placed.push(request);
       const now = slots.filter(({ startMs }) => startMs <= nowMs);
       const then = slots.filter(({ startMs }) => startMs > nowMs);
       if (now.length > 0) due.push({ request, slots: now, isPromised: promised !== undefined });
       if (then.length > 0) {
-        const isOld = nowMs - request.sinceMs >= HOURS[order][1] * HOUR_MS;
-        const isFirst = isOld && request === turn.first && !turn.isPromising;
+        const isNext = request === turn.first || (this.isOverdue(request) && request.priority === turn.first!.priority);
+        const isFirst = isNext && turn.later === 0 && turn.placed[0] === request;
         later.push({ request, slots: then, isPromised: promised !== undefined || isFirst });
         turn.later++;
-        turn.isPromising ||= promised !== undefined || isFirst;
       }
       turn.left -= count;
       if (countOf(slots) < count || turn.left === 0) {

@@ -1,14 +1,19 @@
 /**
- * What is free on each agent in each step of a plan's time line, and the search for the earliest start of work.
+ * What is free on each agent in each step of a plan's time line, and the search for the earliest start of work. A space
+ * serves many plans: `setLoad` replaces what runs on one agent.
  *
  * An amount that is free in a step is free during all of it: resources of running tasks become free with the first step
  * that starts after their latest end.
  */
-import type { PlanInput, PlannedWork, RunningWork, Slot } from './plan-model.js';
+import type { AgentLoad, PlannedWork, PlanQuota, Slot } from './plan-model.js';
+import { PlanSums } from './plan-sums.js';
 import type { TimeLine } from './time-line.js';
 
 /** Agents whose largest free amounts are known together, so that the search can skip them. */
 const BLOCK = 16;
+
+/** More bounds would cost more than they save. */
+const MAX_BOUNDS = 64;
 
 /** Tasks of this work start in this step at the earliest, until resources are released. */
 interface Bound {
@@ -17,43 +22,74 @@ interface Bound {
 }
 
 export class PlanSpace {
-  private readonly kinds: number;
-  private readonly agents: number;
+  readonly sums: PlanSums;
   private readonly blocks: number;
   /** By step, agent and kind. */
   private readonly free: Float64Array;
   /** By step, block of agents and kind: at least the largest free amount on an agent of the block. */
   private readonly largest: Float64Array;
+  private readonly loads: (AgentLoad | undefined)[];
+  /** By step and kind: how the free amounts of one agent change from the step before. */
+  private readonly changes: Float64Array;
   private bounds: Bound[] = [];
 
+  /** Nothing is free at first. */
   constructor(
-    private readonly line: TimeLine,
-    { kinds, totals, running }: Pick<PlanInput, 'kinds' | 'totals' | 'running'>,
+    readonly line: TimeLine,
+    private readonly kinds: number,
+    private readonly agents: number,
+    quotas: readonly PlanQuota[],
   ) {
-    this.kinds = kinds;
-    this.agents = kinds === 0 ? 0 : totals.length / kinds;
-    this.blocks = Math.ceil(this.agents / BLOCK);
-    this.free = new Float64Array(line.count * totals.length);
+    this.blocks = Math.ceil(agents / BLOCK);
+    this.sums = new PlanSums(line.count, kinds, quotas);
+    this.free = new Float64Array(line.count * agents * kinds);
     this.largest = new Float64Array(line.count * this.blocks * kinds);
-    this.fill(totals, running);
+    this.loads = new Array<AgentLoad | undefined>(agents).fill(undefined);
+    this.changes = new Float64Array(line.count * kinds);
   }
 
-  private fill(totals: Float64Array, running: readonly RunningWork[]): void {
-    const { free, kinds, line } = this;
-    const width = totals.length;
-    free.set(totals);
-    // First the changes from step to step, then their sums.
-    for (const { agent, need, count, endMs } of running) {
-      const step = Math.max(1, line.firstFrom(endMs));
-      for (let k = 0; k < kinds; k++) {
-        free[agent * kinds + k]! -= need[k]! * count;
-        if (step < line.count) free[step * width + agent * kinds + k]! += need[k]! * count;
+  loadOf(agent: number): AgentLoad {
+    return this.loads[agent]!;
+  }
+
+  /** Replaces what runs on an agent. Its planned slots stay, even if they no longer fit. */
+  setLoad(agent: number, load: AgentLoad): void {
+    const { changes, kinds } = this;
+    const steps = this.line.count;
+    const before = this.loads[agent];
+    this.loads[agent] = load;
+    this.bounds.length = 0;
+    changes.fill(0);
+    if (before !== undefined) this.countLoad(before, -1);
+    this.countLoad(load, 1);
+    for (let k = 0; k < kinds; k++) {
+      for (let step = 0, amount = 0; step < steps; step++) {
+        amount += changes[step * kinds + k]!;
+        if (amount !== 0) this.add(step, agent, k, amount);
       }
     }
-    for (let i = width; i < free.length; i++) free[i]! += free[i - width]!;
-    for (let step = 0; step < line.count; step++) {
-      for (let block = 0; block < this.blocks; block++) this.updateLargest(step, block);
+  }
+
+  private countLoad({ free, uses }: AgentLoad, sign: 1 | -1): void {
+    const { changes, kinds, line } = this;
+    for (let k = 0; k < kinds; k++) changes[k]! += sign * free[k]!;
+    for (const use of uses) {
+      const step = Math.max(1, line.firstFrom(use.endMs));
+      const count = sign * use.count;
+      this.sums.consume(use, count, 0, step - 1);
+      if (step < line.count) for (let k = 0; k < kinds; k++) changes[step * kinds + k]! += count * use.need[k]!;
     }
+  }
+
+  private add(step: number, agent: number, kind: number, amount: number): void {
+    const { free, largest, kinds } = this;
+    const at = (step * this.agents + agent) * kinds + kind;
+    const before = free[at]!;
+    const after = before + amount;
+    free[at] = after;
+    this.sums.free[step * kinds + kind]! += (after > 0 ? after : 0) - (before > 0 ? before : 0);
+    const top = (step * this.blocks + ((agent / BLOCK) | 0)) * kinds + kind;
+    if (after > largest[top]!) largest[top] = after;
   }
 
   private updateLargest(step: number, block: number): void {
@@ -79,22 +115,38 @@ export class PlanSpace {
     const slots: Slot[] = [];
     let left = count;
     const end = onlyNow ? 1 : line.count;
-    let step = this.earliest(work);
+    const first = this.earliest(work);
+    let step = first;
     for (; step < end && left > 0; step++) {
       const last = line.lastStep(line.startsMs[step]!, work.lengthMs);
-      if (work.isGang) left -= this.placeGang(work, count, step, last, slots);
-      else left -= this.placeTasks(work, left, step, last, slots);
+      const allowed = this.sums.tasksIn(work, step, last, left);
+      if (!work.isGang) left -= this.placeTasks(work, allowed, step, last, slots);
+      else if (allowed === count) left -= this.placeGang(work, count, step, last, slots);
     }
     // If tasks are left, the last step is full, too; otherwise it may have room for more.
-    if (!work.isGang) this.noteBound(work, left > 0 ? step : step - 1);
+    const bound = left > 0 ? step : step - 1;
+    if (!work.isGang && work.declined === undefined && bound > first) this.noteBound(work, bound);
+    return slots;
+  }
+
+  /** Plans up to `count` tasks of work that is no gang now, on these agents in their order. */
+  placeOn(work: PlannedWork, count: number, agents: readonly number[]): Slot[] {
+    const slots: Slot[] = [];
+    const startMs = this.line.nowMs;
+    const last = this.line.lastStep(startMs, work.lengthMs);
+    let left = this.sums.tasksIn(work, 0, last, count);
+    for (let i = 0; i < agents.length && left > 0; i++) {
+      const tasks = this.tasksOn(work, agents[i]!, 0, last, left);
+      if (tasks > 0) this.take(work, { agent: agents[i]!, count: tasks, startMs }, slots);
+      left -= tasks;
+    }
     return slots;
   }
 
   private noteBound(work: PlannedWork, step: number): void {
-    if (step <= 0) return;
     // Bounds that say no more than the new one are dropped, so that few remain.
     this.bounds = this.bounds.filter((bound) => bound.step > step || !isContained(work, bound.work));
-    this.bounds.push({ work, step });
+    if (this.bounds.length < MAX_BOUNDS) this.bounds.push({ work, step });
   }
 
   /** While nothing is released, work cannot start earlier than work before it that needed no more and was no longer. */
@@ -107,7 +159,7 @@ export class PlanSpace {
   private placeTasks(work: PlannedWork, count: number, step: number, last: number, slots: Slot[]): number {
     let placed = 0;
     for (let block = 0; block < this.blocks && placed < count; block++) {
-      if (!this.mayFit(work, step, block)) continue;
+      if (!this.mayFit(work, step, last, block)) continue;
       const end = Math.min(this.agents, (block + 1) * BLOCK);
       for (let agent = block * BLOCK; agent < end && placed < count; agent++) {
         const tasks = this.tasksOn(work, agent, step, last, count - placed);
@@ -115,32 +167,36 @@ export class PlanSpace {
         this.take(work, { agent, count: tasks, startMs: this.line.startsMs[step]! }, slots);
         placed += tasks;
       }
+      this.updateLargest(step, block);
     }
     return placed;
   }
 
   /** Plans all tasks of a gang, or none: on the first agents, or in the first place, with room for all. */
   private placeGang(work: PlannedWork, count: number, step: number, last: number, slots: Slot[]): number {
-    const found: [agent: number, tasks: number][] = [];
-    const roomOf = new Map<number, number>();
+    const { places } = work;
+    /** Pairs of agent and tasks. */
+    const found: number[] = [];
+    const roomOf: number[] = [];
     let place = -1;
     for (let block = 0; block < this.blocks && place < 0; block++) {
-      if (!this.mayFit(work, step, block)) continue;
+      if (!this.mayFit(work, step, last, block)) continue;
       const end = Math.min(this.agents, (block + 1) * BLOCK);
       for (let agent = block * BLOCK; agent < end && place < 0; agent++) {
-        const own = work.places === null ? 0 : work.places[agent]!;
-        const room = roomOf.get(own) ?? 0;
-        const tasks = own < 0 ? 0 : this.tasksOn(work, agent, step, last, count - room);
+        const own = places === null ? 0 : places[agent]!;
+        if (own < 0) continue;
+        const room = roomOf[own] ?? 0;
+        const tasks = this.tasksOn(work, agent, step, last, count - room);
         if (tasks === 0) continue;
-        found.push([agent, tasks]);
-        roomOf.set(own, room + tasks);
+        found.push(agent, tasks);
+        roomOf[own] = room + tasks;
         if (room + tasks === count) place = own;
       }
     }
     if (place < 0) return 0;
-    for (const [agent, tasks] of found) {
-      if (work.places !== null && work.places[agent] !== place) continue;
-      this.take(work, { agent, count: tasks, startMs: this.line.startsMs[step]! }, slots);
+    for (let i = 0; i < found.length; i += 2) {
+      if (places !== null && places[found[i]!] !== place) continue;
+      this.take(work, { agent: found[i]!, count: found[i + 1]!, startMs: this.line.startsMs[step]! }, slots);
     }
     return count;
   }
@@ -150,70 +206,76 @@ export class PlanSpace {
     slots.push(slot);
   }
 
-  /** Whether a task may fit on an agent of the block in this step. */
-  private mayFit({ need }: PlannedWork, step: number, block: number): boolean {
-    const { largest, kinds } = this;
-    const at = (step * this.blocks + block) * kinds;
-    for (let k = 0; k < kinds; k++) if (largest[at + k]! < need[k]!) return false;
+  /** Whether a task may fit on an agent of the block from step `first` to step `last`. */
+  private mayFit({ need }: PlannedWork, first: number, last: number, block: number): boolean {
+    const { largest, kinds, blocks } = this;
+    for (let step = first; step <= last; step++) {
+      const at = (step * blocks + block) * kinds;
+      for (let k = 0; k < kinds; k++) if (largest[at + k]! < need[k]!) return false;
+    }
     return true;
   }
 
   /** The number of tasks, at most `most`, that fit on an agent from step `first` to step `last`. */
-  private tasksOn({ need, excluded }: PlannedWork, agent: number, first: number, last: number, most: number): number {
-    if (excluded?.[agent] === 1) return 0;
+  tasksOn(work: PlannedWork, agent: number, first: number, last: number, most: number): number {
     const { free, kinds } = this;
+    const { need, excluded, declined } = work;
     const width = this.agents * kinds;
     let tasks = most;
     for (let at = first * width + agent * kinds, step = first; step <= last; step++, at += width) {
       for (let k = 0; k < kinds; k++) {
         const one = need[k]!;
-        if (one === 0 || free[at + k]! >= one * tasks) continue;
-        tasks = Math.floor(free[at + k]! / one);
-        if (tasks <= 0) return 0;
+        const amount = free[at + k]!;
+        if (one === 0 || amount >= one * tasks) continue;
+        if (amount < one) return 0;
+        tasks = Math.floor(amount / one);
       }
     }
-    return tasks;
+    return excluded?.[agent] === 1 || (first === 0 && declined?.has(agent) === true) ? 0 : tasks;
   }
 
-  /** Adds the slots of an earlier plan; false, and nothing changes, if the resources of one are not free any more. */
-  reserve(work: PlannedWork, slots: readonly Slot[]): boolean {
+  /** Adds as many tasks of the slots as still fit, at most `most`, and returns their slots. */
+  reserve(work: PlannedWork, slots: readonly Slot[], most: number): Slot[] {
     const { line } = this;
-    for (const [i, slot] of slots.entries()) {
+    const kept: Slot[] = [];
+    let left = most;
+    for (const slot of slots) {
       const first = line.stepAt(slot.startMs);
       const last = line.lastStep(slot.startMs, work.lengthMs);
-      if (this.tasksOn(work, slot.agent, first, last, slot.count) < slot.count) {
-        for (const reserved of slots.slice(0, i)) this.change(work, reserved, 1);
-        return false;
-      }
-      this.change(work, slot, -1);
+      const allowed = this.sums.tasksIn(work, first, last, Math.min(slot.count, left));
+      const count = this.tasksOn(work, slot.agent, first, last, allowed);
+      if (count > 0) this.take(work, count === slot.count ? slot : { ...slot, count }, kept);
+      left -= count;
     }
-    return true;
+    return kept;
   }
 
+  /** Adds slots whether they fit or not. */
+  occupy(work: PlannedWork, slots: readonly Slot[]): void {
+    for (const slot of slots) this.change(work, slot, -1);
+  }
+
+  /** REQUIRES: slots that start now were added at the same time of the time line. */
   release(work: PlannedWork, slots: readonly Slot[]): void {
-    this.bounds = [];
-    for (const slot of slots) {
-      this.change(work, slot, 1);
-      const last = this.line.lastStep(slot.startMs, work.lengthMs);
-      for (let step = this.line.stepAt(slot.startMs); step <= last; step++) {
-        this.updateLargest(step, Math.floor(slot.agent / BLOCK));
-      }
-    }
+    this.bounds.length = 0;
+    for (const slot of slots) this.change(work, slot, 1);
   }
 
-  private change({ need, lengthMs }: PlannedWork, { agent, count, startMs }: Slot, sign: 1 | -1): void {
-    const { free, kinds, line } = this;
-    const width = this.agents * kinds;
-    const last = line.lastStep(startMs, lengthMs);
-    for (let step = line.stepAt(startMs), at = step * width + agent * kinds; step <= last; step++, at += width) {
-      for (let k = 0; k < kinds; k++) free[at + k]! += sign * count * need[k]!;
+  private change(work: PlannedWork, { agent, count, startMs }: Slot, sign: 1 | -1): void {
+    const { kinds, line } = this;
+    const first = line.stepAt(startMs);
+    const last = line.lastStep(startMs, work.lengthMs);
+    this.sums.consume(work, -sign * count, first, last);
+    for (let step = first; step <= last; step++) {
+      for (let k = 0; k < kinds; k++) this.add(step, agent, k, sign * count * work.need[k]!);
     }
   }
 }
 
 /** Whether `a` needs no more than `b` of anything, is no longer, and may run wherever `b` may. */
 function isContained(a: PlannedWork, b: PlannedWork): boolean {
-  if (a.lengthMs > b.lengthMs || (a.excluded !== null && a.excluded !== b.excluded)) return false;
+  if (a.lengthMs > b.lengthMs || a.quota !== b.quota) return false;
+  if (a.excluded !== null && a.excluded !== b.excluded) return false;
   for (let k = 0; k < a.need.length; k++) if (a.need[k]! > b.need[k]!) return false;
   return true;
 }

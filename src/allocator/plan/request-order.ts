@@ -4,7 +4,7 @@
  *
  * Only +, *, / and square roots are used: they give the same result on every platform.
  */
-import type { PlanOrder, PlanRequest } from './plan-model.js';
+import { type PlanOrder, shareOf, type WaitingTasks } from './plan-model.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -14,29 +14,37 @@ const LONGEST_MS = 720 * HOUR_MS;
 interface Patience {
   /** After this time of waiting, the size of a request counts an eighth. 0: only the age counts. */
   readonly ageMs: number;
-  /** The first request of a role is promised a start after this time. */
+  /** After this time, smaller requests of the same role no longer delay a promised start. */
   readonly promiseMs: number;
 }
 
-export const PATIENCE: Readonly<Record<PlanOrder, Patience>> = {
+const PATIENCE: Readonly<Record<PlanOrder, Patience>> = {
   fair: { ageMs: 36 * HOUR_MS, promiseMs: 48 * HOUR_MS },
   'short-first': { ageMs: 720 * HOUR_MS, promiseMs: 720 * HOUR_MS },
   fifo: { ageMs: 0, promiseMs: 0 },
 };
 
-/**
- * Sorts the requests of a role. `shareOf` is the dominant share of all tasks of a request; `promised` comes first among
- * those of its priority.
- */
-export function ordered(
-  requests: readonly PlanRequest[],
-  order: PlanOrder,
-  nowMs: number,
-  shareOf: (request: PlanRequest) => number,
-  promised: PlanRequest | null,
-): PlanRequest[] {
+/** Whether a request has waited so long that its promise also holds against smaller requests of its role. */
+export function isOverdue({ sinceMs }: WaitingTasks, order: PlanOrder, nowMs: number): boolean {
+  return nowMs - sinceMs >= PATIENCE[order].promiseMs;
+}
+
+export interface Ranking {
+  readonly order: PlanOrder;
+  readonly nowMs: number;
+  /** The amounts of the whole cluster. */
+  readonly total: Float64Array;
+  /** The ids of requests with a promise. */
+  readonly promised: ReadonlySet<number>;
+}
+
+/** Sorts the requests of a role. An overdue one with a promise comes first among those of its priority. */
+export function ordered<R extends WaitingTasks>(requests: readonly R[], ranking: Ranking): R[] {
+  const { order, nowMs, total, promised } = ranking;
   const ranked = requests.map((request) => {
-    return { request, rank: request === promised ? -Infinity : rankOf(order, request, shareOf(request), nowMs) };
+    const isFirst = promised.has(request.id) && isOverdue(request, order, nowMs);
+    const share = shareOf(request.work.need, total) * request.count;
+    return { request, rank: isFirst ? -Infinity : rankOf(order, request, share, nowMs) };
   });
   ranked.sort((a, b) => {
     const byPriority = b.request.priority - a.request.priority;
@@ -48,7 +56,7 @@ export function ordered(
 }
 
 /** Requests with a lower rank come first. */
-function rankOf(order: PlanOrder, { sinceMs, work }: PlanRequest, share: number, nowMs: number): number {
+function rankOf(order: PlanOrder, { sinceMs, work }: WaitingTasks, share: number, nowMs: number): number {
   const { ageMs } = PATIENCE[order];
   if (ageMs === 0) return sinceMs;
   const age = (nowMs - sinceMs) / ageMs;

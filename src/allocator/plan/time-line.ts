@@ -16,8 +16,7 @@ export interface TimeLineOptions {
 }
 
 export class TimeLine {
-  /** The start of each step, ascending; the first is now. The last step has no end. */
-  readonly startsMs: readonly number[];
+  private readonly starts: number[];
 
   constructor(nowMs: number, { fineness, horizonMs }: TimeLineOptions) {
     const starts = [nowMs];
@@ -31,7 +30,21 @@ export class TimeLine {
       }
       starts.push(at);
     }
-    this.startsMs = starts;
+    this.starts = starts;
+  }
+
+  /** The start of each step, ascending; the first is now. The last step has no end. */
+  get startsMs(): readonly number[] {
+    return this.starts;
+  }
+
+  get nowMs(): number {
+    return this.starts[0]!;
+  }
+
+  /** REQUIRES: it is before the second step. */
+  moveTo(nowMs: number): void {
+    this.starts[0] = nowMs;
   }
 
   get count(): number {

@@ -17,6 +17,7 @@ export function allocatorOptions(config: MasterConfiguration): Omit<AllocatorOpt
     roleSorter: config.roleSorter,
     usageHalfLifeMs: config.usageHalfLifeMs,
     frameworkSorter: config.frameworkSorter,
+    planOrder: config.planOrder,
     domain: config.domain ?? null,
     agentRecoveryFactor: config.agentRecoveryFactor,
     recoveryTimeoutMs: config.allocatorRecoveryTimeoutMs,

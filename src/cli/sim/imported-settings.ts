@@ -8,7 +8,7 @@ import { allocatorOptions } from '../services/allocator-options.js';
 /** Settings that affect offers. */
 const IMPORTED = ['roleSorter', 'frameworkSorter', 'usageHalfLifeMs', 'allocationIntervalMs', 'reofferIntervalMs',
   'firstOffers', 'minAllocatableResources', 'fairSharingExcludedResourceNames', 'filterGpuResources',
-  'offerTimeoutMs'] as const;
+  'offerTimeoutMs', 'planOrder'] as const;
 
 export interface ImportedSettings {
   /** Values by the name of the master's flag. */

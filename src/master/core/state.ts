@@ -7,6 +7,7 @@
  */
 import { checkWeight } from '../../allocator/checks.js';
 import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
+import type { PlannedOffer } from '../../allocator/model.js';
 import { type Authorizer, createAuthorizer } from '../../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
@@ -149,6 +150,8 @@ export interface Offer {
   readonly madeMs: number;
   /** Null: it can be accepted alone. */
   readonly gang: Gang | null;
+  /** Only if it is for a request with a duration. */
+  readonly planned?: PlannedOffer | undefined;
 }
 
 /** Offers that are accepted, declined and rescinded together. */
@@ -202,6 +205,8 @@ export interface Task {
   updateUuid: readonly [number, number, number, number] | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
+  /** When its `max_completion_time` is over, if this master has launched it and it holds resources. */
+  latestEndMs?: number | undefined;
 }
 
 /** How this master learned of a task. The history may have those that an agent reported already. */
@@ -341,6 +346,8 @@ export interface MasterState {
   /** Time of the last allocation. */
   allocatedMs: number;
   offersAtMs: number;
+  /** When the first offer of a lent gap may end, and when the plan may get new estimates of the ends of tasks. */
+  readonly plan: { gapsEndMs: number; expectEndsAtMs: number };
 }
 
 /** Creates the state of a master. Throws MeteError (INVALID_ARGUMENT) for an invalid configuration. */
@@ -403,6 +410,7 @@ export function createMaster(config: MasterConfig): MasterState {
     reofferAtMs: Infinity,
     allocatedMs: -Infinity,
     offersAtMs: Infinity,
+    plan: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity },
   };
   if (!settings.awaitsRegistry) loadRegistry(state, emptyRegistry());
   return state;

@@ -16,6 +16,7 @@ export const demandRequest = object(
     near: optional(text('With gang: all on agents with the same value of this attribute, such as `rack`.')),
     priority: since(3, optional(integer('Within the role; the highest first. Default 0.'))),
     durationMs: since(3, optional(durationMs('A task takes at most so long; it is killed then.', 'duration'))),
+    id: since(3, optional(text('With a duration: a name, unique in the role. Its offers have it as `request`.'))),
   },
   'Equal tasks that a framework waits for. Ranges and sets, such as ports, count by the number of their items.',
 );

@@ -23,6 +23,7 @@ export const offer = object(
     unavailability: optional(unavailability),
     allocationInfo: optional(allocationInfo),
     gang: since(2, optional(text('Gang: all offers with the same text are accepted in one ACCEPT, or none.'))),
+    request: since(3, optional(text('The `id` of the request with a duration that this offer is for.'))),
   },
   'An offer: resources of one agent for one framework in one role.',
 );

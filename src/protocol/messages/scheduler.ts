@@ -36,8 +36,8 @@ export const resourceRequest = object(
     resources: optional(resourceList),
     labels: since(2, optional(labels)),
   },
-  'Resources of one task. The labels `role`, `count`, `constraints`, `gang`, `near`, `priority` and `duration_ms` ' +
-    'have the other fields of a DemandRequest.',
+  'Resources of one task. The labels `role`, `count`, `constraints`, `gang`, `near`, `priority`, `duration_ms` ' +
+    'and `id` have the other fields of a DemandRequest.',
 );
 export type ResourceRequest = Type.Static<typeof resourceRequest>;
 

@@ -192,7 +192,7 @@ const OFFERS: readonly SchemaNumbers[] = [
   [allocationInfo, { role: 1 }],
   [offer, {
     id: 1, framework_id: 2, agent_id: 3, hostname: 4, resources: 5, executor_ids: 6, attributes: 7, url: 8,
-    unavailability: 9, allocation_info: 10, domain: 11, gang: 100,
+    unavailability: 9, allocation_info: 10, domain: 11, gang: 100, request: 101,
   }],
   [inverseOffer, { id: 1, url: 2, framework_id: 3, agent_id: 4, unavailability: 5, resources: 6 }],
   [operationStatus, {

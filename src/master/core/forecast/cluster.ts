@@ -295,12 +295,12 @@ class ClusterCopy {
 }
 
 /** When the task started, by the clock of its agent; null if it has not. */
-function startOf({ statuses }: Task): number | null {
+export function startOf({ statuses }: Task): number | null {
   const seconds = statuses[0]?.timestamp;
   return seconds === undefined ? null : seconds * 1000;
 }
 
-function endOf(task: Task | undefined): number | null {
+export function endOf(task: Task | undefined): number | null {
   const last = task?.statuses.at(-1);
   return last?.timestamp === undefined || !isTerminal(last.state) ? null : last.timestamp * 1000;
 }

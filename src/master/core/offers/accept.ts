@@ -17,6 +17,7 @@ import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
 import { warn } from '../send.js';
 import { responded } from './responses.js';
+import { limitOf, reportEnds, returnPlanned, withLimits } from './time-limits.js';
 import type { Framework, MasterState } from '../state.js';
 import { lossState, refuseTask } from '../tasks/master-statuses.js';
 import { validateOffers, validateOperationForm, validateOperationId } from '../validation/index.js';
@@ -80,10 +81,10 @@ export function tasksOf(operation: OperationMessage): readonly TaskInfo[] {
 
 /** Removes offers of one agent and role, and makes a pool of their resources. */
 export function mergeOffers(state: MasterState, framework: Framework, offerIds: readonly OfferId[]): Acceptance {
-  const first = state.offers.get(offerIds[0]!)!;
+  const offers = offerIds.map((id) => state.offers.get(id)!);
+  const first = offers[0]!;
   let offered = Resources.EMPTY;
-  for (const id of offerIds) {
-    const offer = state.offers.get(id)!;
+  for (const offer of offers) {
     offered = offered.plus(offer.resources);
     removeOffer(state, offer);
     responded(state, offer);
@@ -98,6 +99,9 @@ export function mergeOffers(state: MasterState, framework: Framework, offerIds: 
     shared: offered.sharedOnly(),
     resized: Resources.EMPTY,
     conversions: [],
+    planned: offers.filter(({ planned }) => planned !== undefined),
+    limitMs: limitOf(offers, state.nowMs),
+    limited: [],
   };
 }
 
@@ -136,23 +140,32 @@ function apply(
   operation: OperationMessage,
   effects: MasterEffect[],
 ): void {
-  if (operation.type === 'LAUNCH') launch(state, acceptance, tasksOf(operation), effects);
-  else if (operation.type === 'LAUNCH_GROUP') launchGroup(state, acceptance, operation, effects);
+  const { type } = operation;
+  if (type === 'LAUNCH') launch(state, acceptance, withLimits(acceptance, tasksOf(operation)), effects);
+  else if (type === 'LAUNCH_GROUP') launchGroup(state, acceptance, limitGroup(acceptance, operation), effects);
   else applyResourceOperation(state, acceptance, operation, effects);
+}
+
+function limitGroup(acceptance: Acceptance, operation: OperationMessage): OperationMessage {
+  const given = tasksOf(operation);
+  const tasks = withLimits(acceptance, given);
+  if (tasks === given || operation.launchGroup === undefined) return operation;
+  return { ...operation, launchGroup: { ...operation.launchGroup, taskGroup: { tasks: [...tasks] } } };
 }
 
 /** Updates the allocation with the conversions and recovers unused resources; filters apply to unconverted ones. */
 export function recoverRemaining(state: MasterState, acceptance: Acceptance, filters: Filters): void {
   const { framework, agent, role, offered, remaining, resized, conversions } = acceptance;
   const { allocator } = state;
-  if (conversions.length === 0) {
-    if (!remaining.isEmpty) allocator.recoverResources(framework.id, agent.id, role, remaining, filters);
-    return;
+  let declined = remaining;
+  if (conversions.length > 0) {
+    allocator.updateAllocation(framework.id, agent.id, role, offered, conversions);
+    const left = remaining.plus(resized);
+    const converted = left.minus(offered);
+    declined = left.minus(converted);
+    if (!converted.isEmpty) allocator.recoverResources(framework.id, agent.id, role, converted);
   }
-  allocator.updateAllocation(framework.id, agent.id, role, offered, conversions);
-  const left = remaining.plus(resized);
-  const converted = left.minus(offered);
-  const declined = left.minus(converted);
-  if (!converted.isEmpty) allocator.recoverResources(framework.id, agent.id, role, converted);
+  if (acceptance.planned.length > 0) declined = returnPlanned(state, acceptance, declined, filters);
   if (!declined.isEmpty) allocator.recoverResources(framework.id, agent.id, role, declined, filters);
+  if (acceptance.limited.length > 0) reportEnds(state, acceptance);
 }

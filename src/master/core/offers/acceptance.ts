@@ -1,7 +1,8 @@
 /** The state of one ACCEPT while its operations are performed. */
+import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { Conversion } from '../../../resources/operations.js';
 import type { Resources } from '../../../resources/resources.js';
-import type { Agent, Framework } from '../state.js';
+import type { Agent, Framework, Offer } from '../state.js';
 
 /** The pool of resources of one ACCEPT. */
 export interface Acceptance {
@@ -16,4 +17,9 @@ export interface Acceptance {
   /** Resized volumes, which later operations of this call cannot use. */
   resized: Resources;
   readonly conversions: Conversion[];
+  /** The offers for requests with a duration, and the time limit that tasks get; Infinity: none. */
+  readonly planned: readonly Offer[];
+  readonly limitMs: number;
+  /** The tasks with a time limit, launched or not. */
+  readonly limited: TaskInfo[];
 }

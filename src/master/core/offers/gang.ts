@@ -8,6 +8,7 @@ import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { accept, mergeOffers, recoverRemaining, refuseAll, tasksOf } from './accept.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from './offers.js';
+import { withLimits } from './time-limits.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 import { launch, launchRefusalOf } from '../tasks/launch.js';
 import { refuseTask } from '../tasks/master-statuses.js';
@@ -48,7 +49,7 @@ function acceptGang(
   }));
   const [invalid] = parts.flatMap((part) => launchRefusalOf(state, part.acceptance, part.tasks) ?? []);
   for (const part of parts) {
-    if (invalid === undefined) launch(state, part.acceptance, part.tasks, effects);
+    if (invalid === undefined) launch(state, part.acceptance, withLimits(part.acceptance, part.tasks), effects);
     recoverRemaining(state, part.acceptance, call.filters ?? {});
   }
   if (invalid !== undefined) refuseTasks(state, framework, tasks, `A task of the gang is invalid: ${invalid}`, effects);

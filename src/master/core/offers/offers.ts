@@ -11,6 +11,7 @@ import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/sch
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { MasterEffect } from '../events.js';
+import { renewExpectedEnds } from '../forecast/expected-ends.js';
 import { toFramework, warn } from '../send.js';
 import type { Agent, Framework, Gang, InverseOffer, MasterState, Offer, OfferBase } from '../state.js';
 import { validateInverseOffers } from '../validation/index.js';
@@ -27,6 +28,8 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   const hasReturns = state.reofferAtMs <= nowMs;
   if (hasReturns) state.reofferAtMs = Infinity;
   state.allocatedMs = nowMs;
+  if (state.plan.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
+  renewExpectedEnds(state);
   const awaited = awaitedFrameworks(state);
   sendAllocation(state, hasReturns ? allocator.allocate(nowMs, awaited) : allocator.run(nowMs, awaited), effects);
 }
@@ -38,7 +41,7 @@ export function sendAllocation(state: MasterState, allocation: Allocation, effec
   for (const grant of allocation.offers) {
     const parties = partiesOf(state, grant);
     if (parties === null || (grant.gang !== undefined && broken.has(grant.gang))) {
-      state.allocator.recoverResources(grant.frameworkId, grant.agentId, grant.role, grant.resources, null, true);
+      state.allocator.recoverOffers([grant]);
       continue;
     }
     const { framework, agent } = parties;
@@ -85,7 +88,7 @@ function makeOffer(
   state: MasterState,
   framework: Framework,
   agent: Agent,
-  { role, resources, gang: number }: Grant,
+  { role, resources, gang: number, planned }: Grant,
   gangs: Map<number, Gang>,
 ): OfferMessage {
   const id = newOfferId(state);
@@ -100,7 +103,9 @@ function makeOffer(
     resources,
     madeMs: state.nowMs,
     gang,
+    planned,
   };
+  if (planned !== undefined) state.plan.gapsEndMs = Math.min(state.plan.gapsEndMs, planned.untilMs ?? Infinity);
   if (number !== undefined && gang !== null) gangs.set(number, gang);
   gang?.offers.add(offer);
   state.offers.set(offer.id, offer);
@@ -111,7 +116,8 @@ function makeOffer(
 
 /** An offer as sent to its framework; the role is included only for MULTI_ROLE frameworks. */
 export function offerMessage(offer: Offer): OfferMessage {
-  const { framework, agent, role, resources } = offer;
+  const { framework, agent, role, resources, planned } = offer;
+  const unavailability = planned?.untilMs === undefined ? agent.unavailability : endOfGap(agent, planned.untilMs);
   const multiRole = framework.capabilities.has('MULTI_ROLE');
   const executors = agent.executors.get(framework.id);
   return {
@@ -120,10 +126,26 @@ export function offerMessage(offer: Offer): OfferMessage {
     ...(agent.offerBase ??= offerBaseOf(agent)),
     resources: resourcesToMessages(resources, multiRole ? role : undefined),
     ...(executors === undefined ? {} : { executorIds: [...executors.keys()] }),
-    ...(agent.unavailability === null ? {} : { unavailability: agent.unavailability }),
+    ...(unavailability === null ? {} : { unavailability }),
     ...(multiRole ? { allocationInfo: { role } } : {}),
     ...(offer.gang === null ? {} : { gang: offer.gang.id }),
+    ...(planned?.request === undefined ? {} : { request: planned.request }),
   };
+}
+
+/** A lent gap is an unavailability without an end, unless maintenance starts earlier. */
+function endOfGap({ unavailability }: Agent, untilMs: number): UnavailabilityMessage {
+  return unavailability !== null && unavailability.startMs <= untilMs ? unavailability : { startMs: untilMs };
+}
+
+/** Rescinds the offers of lent gaps that are over: a promised start needs their resources. */
+function rescindEndedGaps(state: MasterState, effects: MasterEffect[]): void {
+  state.plan.gapsEndMs = Infinity;
+  for (const offer of state.offers.values()) {
+    const untilMs = offer.planned?.untilMs ?? Infinity;
+    if (untilMs <= state.nowMs) rescindOffer(state, offer, effects);
+    else state.plan.gapsEndMs = Math.min(state.plan.gapsEndMs, untilMs);
+  }
 }
 
 function offerBaseOf(agent: Agent): OfferBase {
@@ -154,7 +176,7 @@ export function removeOffer(state: MasterState, offer: Offer): void {
 
 /** Recovers an offer's resources without notifying the framework. */
 export function discardOffer(state: MasterState, offer: Offer, filters: Filters | null = null): void {
-  state.allocator.recoverResources(offer.frameworkId, offer.agentId, offer.role, offer.resources, filters, true);
+  state.allocator.recoverOffers([offer], filters);
   removeOffer(state, offer);
 }
 

@@ -10,6 +10,7 @@ import { countReason } from '../counters.js';
 import { recordEnd } from '../ended-tasks.js';
 import { hasReleasedResources } from '../usage.js';
 import { evictOldest } from '../history.js';
+import { forgetEnd } from '../offers/time-limits.js';
 import type { Agent, Framework, RecordedStatus, MasterState, Task, TaskExtras } from '../state.js';
 import { reoffer } from '../send.js';
 import { countTerminated } from './master-statuses.js';
@@ -144,6 +145,7 @@ export function updateTask(state: MasterState, task: Task, status: TaskStatus, l
   if (!ends) return;
   task.endedMs = state.nowMs;
   if (task.agent !== null) addSums(state.counters.used, task.resources, -1);
+  forgetEnd(state, task);
   state.releases.add(task.framework.id, task.agentId, task.role, task.resources);
   reoffer(state);
   countTerminated(state, task.framework, next);
@@ -163,6 +165,7 @@ function countTransition({ agent, framework, state }: Task, before: TaskState): 
 export function removeTask(state: MasterState, task: Task, unreachable = false): void {
   const { framework, agent } = task;
   if (!hasReleasedResources(task.state)) {
+    forgetEnd(state, task);
     state.allocator.recoverResources(framework.id, task.agentId, task.role, task.resources);
     if (agent !== null) addSums(state.counters.used, task.resources, -1);
   }

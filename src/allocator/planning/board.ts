@@ -1,0 +1,125 @@
+/** Translates agents, holdings and quotas into the planner's numbers, and keeps them up to date. */
+import type { Quantities } from '../../resources/quantities.js';
+import { topLevelRole } from '../../resources/role-name.js';
+import type { AgentRecord } from '../agent-record.js';
+import type { Client } from '../model.js';
+import type { AgentLoad, PlanQuota, Use } from '../plan/plan-model.js';
+import { PlanSpace } from '../plan/plan-space.js';
+import { SHORTEST_STEP_MS, TimeLine } from '../plan/time-line.js';
+import { isDefaultQuota } from '../role-tree.js';
+import type { AllocatorState } from '../state.js';
+import { plannedAmounts } from './ends.js';
+import type { Board, KnownEnd } from './table.js';
+
+/** Nothing is planned that starts after 50 days. */
+const HORIZON_MS = 2 ** 32;
+
+/** Larger clusters have a coarser time line: 38 steps instead of 129. */
+const SMALL_CLUSTER = 1000;
+
+const NO_ENDS: readonly KnownEnd[] = [];
+
+/** The start of the shortest step that contains a time. The time line is the same during all of it. */
+export function stepStartMs(atMs: number): number {
+  return Math.floor(atMs / SHORTEST_STEP_MS) * SHORTEST_STEP_MS;
+}
+
+/** A board with all running work and no request. `more` are agents that it has besides the allocator's. */
+export function newBoard(state: AllocatorState, names: readonly string[], more = 0): Board {
+  const agents = [...state.agents.values()];
+  const fineness = agents.length <= SMALL_CLUSTER ? 8 : 2;
+  const line = new TimeLine(stepStartMs(state.clockMs) + 1, { fineness, horizonMs: HORIZON_MS });
+  line.moveTo(state.clockMs);
+  const quotas = quotasOf(state, names);
+  const totals = state.totals.amounts();
+  const board: Board = {
+    space: new PlanSpace(line, names.length, agents.length + more, [...quotas.values()]),
+    names,
+    total: Float64Array.from(names, (name) => totals.get(name) ?? 0),
+    agents,
+    places: new Int32Array(state.agentsByIndex.length),
+    quotas: new Map([...quotas.keys()].map((role, number) => [role, number])),
+    vectors: new WeakMap(),
+    exclusions: new Map(),
+    values: new Map(),
+    entries: new Map(),
+    queues: new Map(),
+    later: [],
+    promises: [],
+    promised: new Map(),
+    changed: new Set(),
+    fresh: new Set(),
+    unsettled: new Set(),
+  };
+  agents.forEach((agent, place) => {
+    board.places[agent.index] = place;
+    board.space.setLoad(place, loadOf(state, board, agent));
+  });
+  return board;
+}
+
+/** What the quotas leave for unreserved resources. */
+function quotasOf({ roleTree }: AllocatorState, names: readonly string[]): Map<string, PlanQuota> {
+  const quotas = new Map<string, PlanQuota>();
+  for (const { name: role, quota, reserved } of roleTree.roles()) {
+    if (isDefaultQuota(quota)) continue;
+    const rest = (amounts: Quantities, absent: number): Float64Array => {
+      return Float64Array.from(names, (name) => Math.max(0, (amounts.get(name) ?? absent) - (reserved.get(name) ?? 0)));
+    };
+    quotas.set(role, { guarantees: rest(quota.guarantees, 0), limits: rest(quota.limits, Infinity) });
+  }
+  return quotas;
+}
+
+export function updateAgents(state: AllocatorState, board: Board): void {
+  const { changedAgents } = state.plan;
+  if (changedAgents.size === 0) return;
+  for (const index of changedAgents) {
+    const place = board.places[index]!;
+    board.space.setLoad(place, loadOf(state, board, board.agents[place]!));
+    board.changed.add(place);
+    board.unsettled.add(place);
+  }
+  changedAgents.clear();
+}
+
+/** The result must not be changed. */
+export function vectorOf({ names, vectors }: Board, amounts: Quantities): Float64Array {
+  let vector = vectors.get(amounts);
+  if (vector === undefined) {
+    vector = new Float64Array(names.length);
+    for (let k = 0; k < names.length; k++) vector[k] = amounts.get(names[k]!) ?? 0;
+    vectors.set(amounts, vector);
+  }
+  return vector;
+}
+
+export function quotaOf({ quotas }: Board, { role }: Client): number | undefined {
+  return quotas.size === 0 ? undefined : quotas.get(topLevelRole(role.name));
+}
+
+function loadOf({ plan, clockMs }: AllocatorState, board: Board, agent: AgentRecord): AgentLoad {
+  // On an agent that has shrunk, what ends may not become free.
+  const ends = agent.overcommitted ? NO_ENDS : (plan.ends.get(agent.index) ?? NO_ENDS);
+  const fromMs = stepStartMs(clockMs);
+  const uses = ends.map(({ client, amounts, endMs }): Use => {
+    // What is late is expected to be as late again.
+    const expectedMs = endMs < fromMs ? 2 * fromMs - endMs : endMs;
+    return { need: vectorOf(board, amounts), count: 1, endMs: expectedMs, quota: quotaOf(board, client) };
+  });
+  if (board.quotas.size > 0) addOpenEnds(board, agent, ends, uses);
+  return { free: vectorOf(board, plannedAmounts(agent.available)), uses };
+}
+
+/** Adds what roles with a quota hold beyond their known ends. */
+function addOpenEnds(board: Board, agent: AgentRecord, ends: readonly KnownEnd[], uses: Use[]): void {
+  agent.holders.forEach((client, i) => {
+    const quota = quotaOf(board, client);
+    if (quota === undefined) return;
+    const need = vectorOf(board, agent.holdings[i]!.unreserved().nonRevocable().scalarQuantities()).slice();
+    ends.forEach((end, at) => {
+      if (end.client === client) for (let k = 0; k < need.length; k++) need[k]! -= uses[at]!.need[k]!;
+    });
+    uses.push({ need, count: 1, endMs: Infinity, quota });
+  });
+}

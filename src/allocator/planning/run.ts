@@ -1,0 +1,128 @@
+/**
+ * The plan's part of an allocation run (docs/plan.md). Before the engine's cycle it offers the planned tasks that are
+ * due, and withholds what promised starts need. After the cycle it offers what rivals have left.
+ */
+import type { Offer } from '../model.js';
+import { fillGaps } from '../plan/gaps.js';
+import { countOf, type PlannedStart } from '../plan/plan-model.js';
+import { planIn } from '../plan/planner.js';
+import type { AllocatorState } from '../state.js';
+import { stepStartMs, updateAgents } from './board.js';
+import { PlannedOffers } from './offers.js';
+import { waitingRoles } from './queues.js';
+import { Rivals } from './rivals.js';
+import type { Board, Entry } from './table.js';
+import { updateBoard } from './update.js';
+import { updatePromised, withhold, withholdNothing } from './withheld.js';
+
+/** Later starts in a plan, besides one for each role. */
+export const LATER_STARTS = 32;
+
+/** Adds the offers that are due. With `isFirst`, starts may wait for rivals; returns whether some do. */
+export function runPlan(state: AllocatorState, offers: Offer[], isFirst: boolean): boolean {
+  const { plan } = state;
+  const before = plan.board;
+  const board = updateBoard(state);
+  if (board === null) {
+    if (plan.withheld.size > 0) withholdNothing(state);
+    if (plan.board !== null) updatePromised(plan.board);
+    return false;
+  }
+  const isPlanDue = isTimeToPlan(state);
+  if (!isPlanDue && board.changed.size + board.fresh.size === 0) return false;
+  const due = isPlanDue ? replan(state, board) : fill(state, board);
+  updatePromised(board);
+  for (const { request, slots } of due) {
+    board.space.release(request.work, slots);
+    for (const { agent } of slots) board.changed.add(agent);
+    // If it is not offered, it may fit on other agents, too.
+    board.fresh.add(request.client);
+  }
+  const isDeferred = due.length > 0 && offerDue(state, board, due, offers, isFirst);
+  updateAgents(state, board);
+  withhold(state, board, board !== before);
+  return isDeferred;
+}
+
+/** A new plan is made in each step of the time line, and after changes at most once per allocation interval. */
+function isTimeToPlan({ plan: { plannedMs, isStale }, clockMs, settings }: AllocatorState): boolean {
+  if (plannedMs === null || stepStartMs(plannedMs) !== stepStartMs(clockMs)) return true;
+  return isStale && clockMs - plannedMs >= settings.allocationIntervalMs;
+}
+
+function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
+  const { plan, settings, clockMs } = state;
+  const { space, queues } = board;
+  plan.plannedMs = clockMs;
+  plan.isStale = false;
+  for (const [role, untilMs] of plan.rests) if (untilMs <= clockMs) plan.rests.delete(role);
+  for (const { request, slots } of board.later) space.release(request.work, slots);
+  const promises = board.later.filter(({ isPromised }) => isPromised);
+  const options = { order: settings.planOrder, laterStarts: LATER_STARTS };
+  queues.clear();
+  const { due, later, broken } = planIn(space, waitingRoles(state, board), promises, options);
+  board.later = later;
+  const known = new Set(promises.map(({ request }) => request.id));
+  for (const { request: { id, record }, isPromised } of later) {
+    if (isPromised && !known.has(id)) record.ticket!.promisedMs = clockMs;
+  }
+  // A new promise can change the order of its role. One that has moved leaves room for requests before it.
+  queues.clear();
+  board.changed.clear();
+  board.fresh.clear();
+  for (const { slots } of promises) for (const { agent } of slots) board.changed.add(agent);
+  if (broken > 0) for (const client of board.entries.keys()) board.fresh.add(client);
+  return due;
+}
+
+function fill(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
+  const { changed, fresh } = board;
+  const changes = { agents: changed, isNew: ({ client }: Entry): boolean => fresh.size > 0 && fresh.has(client) };
+  const { due, later, released } = fillGaps(board.space, waitingRoles(state, board), board.later, changes);
+  board.later = later;
+  changed.clear();
+  fresh.clear();
+  for (const agent of released) changed.add(agent);
+  return due;
+}
+
+/** Promised starts come first. Returns whether a start waits for rivals. */
+function offerDue(
+  state: AllocatorState,
+  board: Board,
+  due: readonly PlannedStart<Entry>[],
+  offers: Offer[],
+  isFirst: boolean,
+): boolean {
+  const { total } = board;
+  const rivals = new Rivals(state);
+  const planned = new PlannedOffers(state, board, offers);
+  const free = board.space.sums.free.slice(0, total.length);
+  const most = offers.length + state.settings.offersPerRun;
+  let isDeferred = false;
+  let isLeft = false;
+  let isOffered = false;
+  for (const start of [...due.filter(({ isPromised }) => isPromised), ...due.filter(({ isPromised }) => !isPromised)]) {
+    const { request, slots, isPromised } = start;
+    const { need } = request.work;
+    const count = countOf(slots);
+    const claim = isFirst ? rivals.claimBefore(request.client) : 0;
+    if (claim > 0 && isPromised) rest(state, request);
+    else if (claim > 0 && need.some((one, k) => one > 0 && one * count + claim * total[k]! > free[k]!)) {
+      isDeferred = true;
+      continue;
+    }
+    const tasks = isPromised || offers.length < most ? planned.offer(start) : 0;
+    for (let k = 0; k < need.length; k++) free[k]! -= need[k]! * tasks;
+    isLeft ||= tasks < count;
+    isOffered ||= tasks > 0;
+  }
+  planned.finish();
+  if (isLeft && isOffered) state.gangs.isMoreOpen = true;
+  return isDeferred;
+}
+
+/** A promise has come before a rival with a lower share. The role gets no new one for as long as this one has held. */
+function rest({ plan, clockMs }: AllocatorState, { client, record }: Entry): void {
+  plan.rests.set(client.role.name, 2 * clockMs - (record.ticket!.promisedMs ?? clockMs));
+}

@@ -1,0 +1,124 @@
+/**
+ * The plan in the allocator's state (docs/plan.md). The rest of the allocator only reports changes here; without
+ * requests that state a duration, these calls do next to nothing.
+ */
+import type { Quantities } from '../../resources/quantities.js';
+import type { Resources } from '../../resources/resources.js';
+import type { AgentRecord } from '../agent-record.js';
+import type { Client, RequestRecord, RoleClients } from '../model.js';
+import type { PlannedStart, PlannedWork, Slot, WaitingTasks } from '../plan/plan-model.js';
+import type { PlanSpace } from '../plan/plan-space.js';
+
+/** A part of a client's holding on an agent that ends at a known time. */
+export interface KnownEnd {
+  readonly client: Client;
+  readonly endMs: number;
+  /** It is only expected: no limit enforces it. */
+  readonly isEstimate: boolean;
+  amounts: Quantities;
+}
+
+/** A request as the planner sees it; `id` is the serial number of its ticket. */
+export interface Entry extends WaitingTasks {
+  readonly client: Client;
+  readonly record: RequestRecord;
+}
+
+/** A later start that is independent of a board. */
+export interface SavedStart {
+  readonly serial: number;
+  readonly isPromised: boolean;
+  readonly slots: readonly (Omit<Slot, 'agent'> & { readonly agent: AgentRecord })[];
+}
+
+export interface PromisedSlot {
+  readonly work: PlannedWork;
+  readonly slot: Slot;
+}
+
+/**
+ * The cluster in the planner's numbers, for one step of the time line. Except for `later`, all of it can be computed
+ * again from the allocator's records.
+ */
+export interface Board {
+  readonly space: PlanSpace;
+  /** The names of the kinds of resources: those that requests need. */
+  readonly names: readonly string[];
+  readonly total: Float64Array;
+  /** In the order of their addition; the planner's numbers are places in this list. */
+  readonly agents: readonly AgentRecord[];
+  /** The place of each agent, by its index. */
+  readonly places: Int32Array;
+  /** The numbers of quotas, by top-level role. */
+  readonly quotas: ReadonlyMap<string, number>;
+  readonly vectors: WeakMap<Quantities, Float64Array>;
+  /** Excluded agents by constraints, and the numbers of values by attribute. */
+  readonly exclusions: Map<string, Uint8Array | null>;
+  readonly values: Map<string, Int32Array>;
+  readonly entries: Map<Client, readonly Entry[]>;
+  /** The entries of each role in their order, until they change. */
+  readonly queues: Map<RoleClients, readonly Entry[]>;
+  /** The later starts of the last plan; the space has their slots. */
+  later: readonly PlannedStart<Entry>[];
+  /** The promised ones, and their slots by agent. */
+  promises: readonly PlannedStart<Entry>[];
+  readonly promised: Map<number, PromisedSlot[]>;
+  /** Agents and clients that have changed since tasks were last started. */
+  readonly changed: Set<number>;
+  readonly fresh: Set<Client>;
+  /** Agents of which the withheld resources must be computed again. */
+  readonly unsettled: Set<number>;
+}
+
+export class PlanTable {
+  /** Clients with a request that states a duration. */
+  readonly clients = new Set<Client>();
+  /** Those of them that are active and wait for planned tasks, with these requests. */
+  readonly waiting = new Map<Client, readonly RequestRecord[]>();
+  /** Those of them that have changed since the last run, or have offer filters, which may end. */
+  readonly changedClients = new Set<Client>();
+  /** The indexes of agents that have changed since the board was updated. */
+  readonly changedAgents = new Set<number>();
+  /** By the index of the agent. */
+  readonly ends = new Map<number, KnownEnd[]>();
+  /** Free resources that promised starts need, by the index of the agent. The engine does not see them. */
+  readonly withheld = new Map<number, Resources>();
+  /** Roles that get no new promise before a time, by name. */
+  readonly rests = new Map<string, number>();
+  board: Board | null = null;
+  /** The later starts while there is no board. */
+  saved: readonly SavedStart[] = [];
+  /** Whether the board must be made again. */
+  isOutdated = false;
+  /** Whether anything has changed since the last plan. */
+  isStale = false;
+  /** The time of the last plan; null: there was none. */
+  plannedMs: number | null = null;
+  nextSerial = 1;
+
+  /** Free resources or known ends of an agent have changed. */
+  touchAgent(index: number): void {
+    this.isStale = true;
+    if (this.board !== null) this.changedAgents.add(index);
+  }
+
+  /** Demand, activity or filters of a client have changed. */
+  touchClient(client: Client): void {
+    if (!this.clients.has(client)) return;
+    this.isStale = true;
+    this.changedClients.add(client);
+  }
+
+  /** An agent is removed. */
+  forget(index: number): void {
+    this.ends.delete(index);
+    this.withheld.delete(index);
+    this.outdate();
+  }
+
+  /** Agents, reservations or quotas have changed. */
+  outdate(): void {
+    this.isStale = true;
+    this.isOutdated = true;
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * When tasks without a time limit are likely to end, for the plan: the median of the observed lengths of tasks that
+ * were as old. Tasks of a role in which hardly any has ended get no estimate, nor do those that may be services.
+ */
+import type { ExpectedEnd } from '../../../allocator/model.js';
+import { heldBy } from '../offers/time-limits.js';
+import type { Executor, Framework, MasterState, Task } from '../state.js';
+import { hasReleasedResources } from '../usage.js';
+import { endOf, startOf } from './cluster.js';
+import { TaskLengths } from './task-lengths.js';
+
+/** Estimates are renewed after this time, and a millisecond for each task. */
+const RENEW_MS = 5_000;
+
+/** The ends that a role needs, and the latest ones of a framework that count. */
+const LEAST_ENDED = 3;
+const MOST_ENDED = 200;
+
+/** Nothing is withheld from other frameworks for an end that is later and only expected. */
+const LONGEST_MS = 3_600_000;
+
+/** Gives the allocator new estimates if requests with a duration wait and the last ones are old. */
+export function renewExpectedEnds(state: MasterState): void {
+  const { allocator, nowMs } = state;
+  if (state.plan.expectEndsAtMs > nowMs || !allocator.isPlanning) return;
+  const running = [...state.frameworks.values()].flatMap(({ tasks }) => [...tasks.values()]).filter((task) => {
+    return task.latestEndMs === undefined && !hasReleasedResources(task.state);
+  });
+  state.plan.expectEndsAtMs = nowMs + RENEW_MS + running.length;
+  allocator.expectEnds(running.length === 0 ? [] : expectedEnds(state, running));
+}
+
+function expectedEnds(state: MasterState, running: readonly Task[]): ExpectedEnd[] {
+  const { nowMs } = state;
+  const lengths = new Lengths();
+  for (const { completedTasks } of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
+    for (const task of completedTasks.toArray().slice(-MOST_ENDED)) {
+      const lengthMs = (endOf(task) ?? NaN) - (startOf(task) ?? NaN);
+      if (lengthMs >= 0) lengths.of(task).observe(0, lengthMs, true);
+    }
+  }
+  const ageOf = (task: Task): number => Math.max(0, nowMs - (startOf(task) ?? nowMs));
+  for (const task of running) lengths.of(task).observe(0, ageOf(task), false);
+  const ends: ExpectedEnd[] = [];
+  const executors = new Map<Executor, number>();
+  for (const task of running) {
+    const restMs = lengths.endedIn(task.role) < LEAST_ENDED ? Infinity : lengths.restOf(task, ageOf(task));
+    const endMs = restMs <= LONGEST_MS ? nowMs + restMs : Infinity;
+    if (endMs < Infinity) ends.push({ ...heldBy(task), endMs });
+    const executor = task.executorId === null ? undefined : executorOf(task);
+    if (executor !== undefined) executors.set(executor, Math.max(endMs, executors.get(executor) ?? 0));
+  }
+  for (const [{ framework, agent, role, resources }, endMs] of executors) {
+    if (endMs < Infinity) ends.push({ frameworkId: framework.id, agentId: agent.id, role, resources, endMs });
+  }
+  return ends;
+}
+
+function executorOf({ agent, framework, executorId }: Task): Executor | undefined {
+  return agent?.executors.get(framework.id)?.get(executorId!);
+}
+
+/** A table for each role, and below it for each of its frameworks. */
+class Lengths {
+  private readonly roles = new Map<string, { all: TaskLengths; frameworks: Map<Framework, TaskLengths> }>();
+
+  of({ role, framework }: Task): TaskLengths {
+    let tables = this.roles.get(role);
+    if (tables === undefined) this.roles.set(role, (tables = { all: new TaskLengths(), frameworks: new Map() }));
+    // Frameworks with a single task, as those of `mete execute`, need no table of their own.
+    if (framework.tasks.size <= 1 && framework.counters.offersAccepted <= 1) return tables.all;
+    let own = tables.frameworks.get(framework);
+    if (own === undefined) tables.frameworks.set(framework, (own = new TaskLengths(tables.all)));
+    return own;
+  }
+
+  endedIn(role: string): number {
+    return this.roles.get(role)!.all.ended;
+  }
+
+  /** Whole seconds, so that the last bits of logarithms do not change a plan. */
+  restOf(task: Task, ageMs: number): number {
+    return 1000 * Math.ceil((this.of(task).endOf(ageMs, 0.5) - ageMs) / 1000);
+  }
+}
