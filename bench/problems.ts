@@ -31,6 +31,7 @@ import resources from './resources/scenario.js';
 import security from './security/scenario.js';
 import statedDemand from './stated-demand/scenario.js';
 import suppressOffers from './suppress-offers/scenario.js';
+import taskHistory from './task-history/scenario.js';
 import taskLife from './task-life/scenario.js';
 import transport from './transport/scenario.js';
 import updateAllocation from './update-allocation/scenario.js';
@@ -69,6 +70,7 @@ export const PROBLEMS: readonly Problem[] = [
   failover,
   agentRestart,
   taskLife,
+  taskHistory,
   commandTasks,
   images,
   containers,

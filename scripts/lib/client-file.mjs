@@ -12,14 +12,14 @@ import { ROOT } from './process.mjs';
 
 /** `mete run` is among them if it runs a command, not a job. */
 export const CLIENT_COMMANDS = [
-  ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill'],
+  ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill', 'history'],
   ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services'],
   ...['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
   ...['quota', 'weight', 'maintenance', 'reserve', 'volume', 'context', 'completion', '__complete'],
 ];
 
 /** Modules that are bundled although they are imported on demand. */
-const FOLDERS = 'jobs/managed|tasks|views|operators|contexts|completion';
+const FOLDERS = 'jobs/managed|tasks|history|views|operators|contexts|completion';
 const BUNDLED = new RegExp(`^src/cli/(?:program|jobs/(?:commands|execute)|(?:${FOLDERS})/[\\w-]+)\\.js$`);
 
 /** Leaves other imports on demand to dist/src. @type {import('esbuild').Plugin} */

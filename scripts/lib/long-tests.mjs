@@ -16,6 +16,7 @@ export const LONG = [
   'storage/process-lock', 'tidy/', 'transport/hostile', 'transport/many-clients', 'transport/pipelines', 'ui/masters',
   'allocator/gangs-random', 'allocator/waiting', 'images/programs', 'ui/actions', 'ui/container-', 'vectors/',
   'e2e/services', 'compat/credentials',
+  'e2e/history', 'master/shell/history/plays', 'ui/history',
   'library/gate-examples',
 ];
 

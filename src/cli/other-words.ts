@@ -8,8 +8,9 @@ const RUNS_INSIDE = 'mete exec TASK runs a command in the container of a task';
 
 const COMMANDS: ReadonlyMap<string, string> = new Map(
   ([
-    [['ps', 'ls', 'list', 'squeue', 'queue', 'qstat', 'sacct', 'pods', 'containers', 'task'], LISTS_TASKS],
+    [['ps', 'ls', 'list', 'squeue', 'queue', 'qstat', 'pods', 'containers', 'task'], LISTS_TASKS],
     [['apps', 'deployments', 'cronjobs'], 'mete jobs lists services and other jobs'],
+    [['sacct', 'sreport', 'qacct', 'usage', 'accounting', 'cost'], 'mete history shows what ran and who used what'],
     [['framework', 'schedulers'], 'mete frameworks lists frameworks'],
     [['nodes', 'node', 'hosts', 'machines', 'workers', 'slaves', 'sinfo'], LISTS_AGENTS],
     [['top', 'htop', 'stats'], 'mete agents --watch shows the use of agents'],

@@ -9,24 +9,27 @@ import type { CommandContext } from './context.js';
 
 export const OUTPUT_FORMATS = ['json', 'table', 'tsv'] as const;
 
-const FORMAT = oneOf(OUTPUT_FORMATS);
-
 interface FormatFlags {
   readonly json?: boolean;
-  readonly output?: (typeof OUTPUT_FORMATS)[number];
+  readonly output?: string;
 }
 
 /**
  * Adds `--json` and `--output`. The latter changes `context.terminal` and the flag `json` before the command runs.
- * A table in a pipe is not truncated.
+ * A table in a pipe is not truncated. The command itself prints any further `formats`.
  */
-export function withOutput(command: Command, context: CommandContext, json = 'print as JSON'): Command {
+export function withOutput(
+  command: Command,
+  context: CommandContext,
+  json = 'print as JSON',
+  formats: readonly string[] = OUTPUT_FORMATS,
+): Command {
   return command
     .option('--json', json)
     .option(
-      '-o, --output <json|table|tsv>',
+      `-o, --output <${formats.join('|')}>`,
       'tsv: tab-separated, safe for spreadsheets (default: table on a terminal)',
-      (text) => FORMAT.read(text, '--output'),
+      (text) => oneOf(formats).read(text, '--output'),
     )
     .hook('preAction', () => {
       const { json: isJson, output } = command.opts<FormatFlags>();

@@ -45,6 +45,11 @@ export const GROUPS: readonly Group[] = [
     load: async () => (await import('./tasks/commands.js')).addTaskCommands,
   },
   {
+    heading: TASKS,
+    commands: ['history'],
+    load: async () => (await import('./history/commands.js')).addHistoryCommand,
+  },
+  {
     heading: CLUSTER,
     commands: ['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
     load: async () => (await import('./views/commands.js')).addViewCommands,

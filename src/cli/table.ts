@@ -5,6 +5,7 @@
  */
 import Table from 'cli-table3';
 import stringWidth from 'string-width';
+import { printableCell, withoutFormula } from '../columns/spreadsheet.js';
 
 /** Whether the output is a terminal, and its width. */
 export interface TerminalSize {
@@ -44,10 +45,7 @@ export function formatTable(head: Cells, rows: readonly Cells[]): string {
   return [line(head), line(widths.map((width) => '-'.repeat(width))), ...rows.map(line)].join('\n');
 }
 
-/** Replaces control characters: cursor movement, colors, line ends. */
-export function printableCell(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, ' ');
-}
+export { printableCell };
 
 /** Shrinks the widest columns until all fit the terminal; none gets narrower than `NARROWEST`. */
 export function fitWidths(widths: readonly number[], columns: number): number[] {
@@ -82,6 +80,16 @@ function endOf(text: string, width: number): string {
   const letters = [...text];
   while (letters.length > 0 && stringWidth(letters.join('')) > width) letters.shift();
   return letters.join('');
+}
+
+/** Breaks a text between words into at most `most` lines of a width; the last is cut. */
+export function wrapText(text: string, width: number, most: number): string[] {
+  const rest = text.trim();
+  if (stringWidth(rest) <= width) return rest === '' ? [] : [rest];
+  if (most === 1) return [`${startOf(rest, width - 1)}…`];
+  const start = startOf(rest, width);
+  const line = rest[start.length] === ' ' ? start : start.replace(/ +[^ ]*$/, '');
+  return [line, ...wrapText(rest.slice(line.length), width, most - 1)];
 }
 
 /** Cuts names to a width: at the end, at the start or in the middle, whichever keeps most of them different. */
@@ -124,11 +132,6 @@ function fittedTable(head: Cells, rows: readonly Cells[], fitted: readonly numbe
   const named = head.map((name, i) => (NAMES.has(name) ? cutNames(rows.map((row) => row[i]!), fitted[i]!) : null));
   rows.forEach((row, at) => table.push(row.map((cell, i) => named[i]?.[at] ?? cell)));
   return table.toString().split('\n').map((line) => line.trimEnd()).join('\n');
-}
-
-/** Spreadsheets run a cell as a formula if it begins like one; an apostrophe makes it text. Numbers stay. */
-function withoutFormula(cell: string): string {
-  return /^\s*[=+\-@\uff1d\uff0b\uff0d\uff20]./.test(cell) && Number.isNaN(Number(cell)) ? `'${cell}` : cell;
 }
 
 /** Spreadsheets read a cell that begins with a quotation mark up to the next one, also across tabs and lines. */

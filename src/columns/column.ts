@@ -9,6 +9,8 @@ export interface SharedColumn<Row> {
   readonly value: (row: Row) => string | number;
   /** What commands print instead, since scripts and other commands need it: the id beside a name, all digits. */
   readonly exact?: (row: Row) => string;
+  /** What terminals and the web UI show instead of a number with many digits. */
+  readonly rounded?: (row: Row) => string;
   /** Times are in seconds, 0 for none; mem and disk are in MB. */
   readonly format?: 'id' | 'time' | 'count' | 'cpus' | 'mem' | 'disk' | 'gpus';
   /** The resource of which the value is the used amount, and its total. */

@@ -1,5 +1,6 @@
 /** Settings of `mete master`. Limits of ping settings are Mesos'. */
 import { PLAN_ORDERS } from '../allocator/plan/plan-model.js';
+import { MIB } from '../base/size.js';
 import { MASTER_DEFAULTS } from '../master/core/config.js';
 import { MASTER_ACCESS } from './access-settings.js';
 import type { Config } from './config.js';
@@ -13,8 +14,9 @@ import {
   portSetting,
 } from './common-settings.js';
 import { DOMAIN, ENSEMBLE, QUANTITY_SETS, WEIGHTS } from './cluster-types.js';
-import { duration, FLAG, integer, LIST, number, oneOf, PATH, TEXT } from './value-types.js';
 import { PREEMPTION_SETTINGS } from './preemption-settings.js';
+import { PRICES } from './prices.js';
+import { bytes, duration, FLAG, integer, LIST, number, oneOf, PATH, TEXT } from './value-types.js';
 import { REGISTRY_SETTINGS } from './registry-settings.js';
 import { RATE, SHARE } from './rate-types.js';
 import { optional, setting } from './setting.js';
@@ -24,6 +26,7 @@ import { quantitiesFromRecord } from '../resources/quantities.js';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
+const DAY = 24 * 60 * MINUTE;
 const COUNT = integer({ min: 0, max: 1_000_000 });
 const POSITIVE_TIME = duration({ min: 1 });
 const ROLE_SORTER = oneOf(ROLE_SORTERS);
@@ -216,12 +219,18 @@ const HISTORY = {
     'max_unreachable_tasks_per_framework',
   ),
   maxReportedTasks: setting(COUNT, 100_000, 'completed tasks that all agents together report after a failover'),
+  history: setting(FLAG, true, 'record ended tasks on disk, for mete history (docs/history.md)'),
+  historyDir: optional(PATH, 'directory of the history, which all masters may share; default: history in --work-dir'),
+  historyMaxSizeBytes: setting(bytes({ min: MIB }), 1024 * MIB, 'beyond this size, the oldest tasks become totals'),
+  historyTaskAgeMs: setting(duration({ min: MINUTE }), 90 * DAY, 'after this time, tasks in the history become totals'),
+  historyMaxAgeMs: setting(duration({ min: 60 * MINUTE }), 730 * DAY, 'after this time, totals are removed, too'),
+  historyPrices: optional(PRICES, "prices per hour in the history, as 'cpus:0.04;mem:0.005;gpus:2.5' (mem: 1 GB)"),
 };
 
 export const MASTER_SETTINGS = {
   ...LISTEN_SETTINGS,
   port: portSetting(5050),
-  workDir: optional(PATH, 'directory for the registry, which then survives a restart', 'work_dir'),
+  workDir: optional(PATH, 'directory for the registry and the history, which then survive a restart', 'work_dir'),
   ...JOBS,
   ...ELECTION,
   ...REGISTRY_SETTINGS,

@@ -24,6 +24,8 @@ export type Stored = (ok: boolean, outcomes: readonly RegistryOutcome[]) => void
 export interface Registrar {
   /** The state after all accepted operations; it may be ahead of the stored state by one write. */
   readonly registry: Registry;
+  /** The id of the master that led before this one; absent: none did. */
+  readonly previousLeader?: string | undefined;
   /** Stores operations in order. A rejected operation does not affect the others. */
   store(operations: readonly RegistryOperation[], done: Stored): void;
   /** Metrics with the names of Mesos, `registrar/…`. */
@@ -66,7 +68,8 @@ export async function openRegistrar(options: RegistrarOptions): Promise<Registra
   const writes = form.writesOfLeader(leader);
   const commit = backend.commit(image?.version ?? 0, writes);
   const version = await withTimeout(storeTimeoutMs, 'registry_store_timeout', backend, commit);
-  return new StoringRegistrar(options, read?.registry ?? registry, form, { version, fetchMs, stopwatch });
+  const opened = { version, fetchMs, stopwatch, previousLeader: read?.leader?.id };
+  return new StoringRegistrar(options, read?.registry ?? registry, form, opened);
 }
 
 function refuseMissingCapabilities({ minimumCapabilities }: Registry, leader: MasterInfo, location: string): void {
@@ -108,9 +111,11 @@ interface Opened {
   readonly version: number;
   readonly fetchMs: number;
   readonly stopwatch: () => number;
+  readonly previousLeader: string | undefined;
 }
 
 class StoringRegistrar implements Registrar {
+  readonly previousLeader: string | undefined;
   private readonly queue: Queued[] = [];
   private readonly durations: Durations = createDurations();
   private version: number;
@@ -126,6 +131,7 @@ class StoringRegistrar implements Registrar {
     private readonly opened: Opened,
   ) {
     this.version = opened.version;
+    this.previousLeader = opened.previousLeader;
   }
 
   store(operations: readonly RegistryOperation[], done: Stored): void {

@@ -8,6 +8,7 @@ import { requestJson, type RequestError } from './http-client.js';
 import { PageContext } from './context.js';
 import { BrowsePage, ExecutorPage, TailPage } from './executor.jsx';
 import { FrameworkPage, FrameworksPage } from './frameworks.jsx';
+import { HistoryPage } from './history.jsx';
 import { Home } from './home.jsx';
 import { JobPage, JobsPage } from './jobs.jsx';
 import { AgentLogPage, MasterLogPage } from './logs.jsx';
@@ -28,6 +29,7 @@ const MAIN_PAGES: readonly (readonly [name: string, path: string, page: () => JS
   ['Agents', 'agents', AgentsPage],
   ['Roles', 'roles', RolesPage],
   ['Offers', 'offers', OffersPage],
+  ['History', 'history', HistoryPage],
   ['Maintenance', 'maintenance', MaintenancePage],
 ];
 

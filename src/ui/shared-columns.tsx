@@ -14,7 +14,8 @@ export function webColumns<Row, Key extends string>(
   return keys.map((key) => ({ ...webColumn(columns[key]), ...changes[key] }));
 }
 
-function webColumn<Row>({ title, value, format, use }: SharedColumn<Row>): Column<Row> {
+export function webColumn<Row>({ title, value, rounded, format, use }: SharedColumn<Row>): Column<Row> {
+  if (rounded !== undefined) return { title, value, show: rounded, isNumber: true };
   if (use !== undefined) {
     const show = (row: Row): ComponentChildren => (
       <Use kind={use.kind} used={Number(value(row))} total={use.total(row)} />

@@ -62,6 +62,18 @@ function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   });
 }
 
+function historyOf(config: MasterConfiguration): MasterOptions['history'] {
+  const { workDir, historyDir: directory = workDir === undefined ? undefined : join(workDir, 'history') } = config;
+  if (!config.history || directory === undefined) return undefined;
+  return {
+    directory,
+    maxBytes: config.historyMaxSizeBytes,
+    taskAgeMs: config.historyTaskAgeMs,
+    maxAgeMs: config.historyMaxAgeMs,
+    prices: config.historyPrices,
+  };
+}
+
 /** Joins the configured leader election; null without one. */
 async function electionOf(
   config: MasterConfiguration,
@@ -125,6 +137,7 @@ async function startIn(
     journal: config.journal,
     jobs: config.jobs,
     notifyHosts: config.notifyHosts,
+    history: historyOf(config),
     logFile: config.logFile ?? config.externalLogFile,
     webuiDir: config.webuiDir ?? join(packageFolder(), 'dist/ui'),
     access: { ...masterAccess(config, warn, usesCertificates(tls)), audit },

@@ -8,7 +8,8 @@ export function headingOf<Row>({ title, heading = title.toUpperCase() }: SharedC
 
 /** Terminals show short ids and ages; scripts get complete ids and times. */
 export function cellOf<Row>(column: SharedColumn<Row>, row: Row, isTerminal: boolean): string {
-  const { value, exact, format, use } = column;
+  const { value, exact, rounded, format, use } = column;
+  if (isTerminal && rounded !== undefined) return rounded(row);
   const found = exact?.(row) ?? value(row);
   if (use !== undefined) return `${found}/${use.total(row)}`;
   if (format === 'time') {

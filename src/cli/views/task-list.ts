@@ -51,7 +51,7 @@ export function hasFilters({ state, framework, agent, since, limit, all }: TaskF
 }
 
 /** `failed,lost` to `TASK_FAILED,TASK_LOST`. */
-function readStates(given: readonly string[]): string {
+export function readStates(given: readonly string[]): string {
   const states = given.flatMap((text) => text.split(',')).map((word) => {
     const state = `TASK_${word.trim().toUpperCase().replace(/^TASK_/, '')}`;
     if (Object.hasOwn(TASK_STATES, state)) return state;

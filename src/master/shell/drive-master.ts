@@ -65,10 +65,13 @@ export interface MasterDriverOptions {
   readonly onExit: (reason: string, code: number) => void;
   /** Checked before effects are performed; if false, they are dropped. */
   readonly mayAct: () => boolean;
+  /** Called after each turn of the core. */
+  readonly onTurn?: () => void;
 }
 
 /** The part of Registrar used here. */
-export type MasterRegistrar = Pick<Registrar, 'registry' | 'store'> & Partial<Pick<Registrar, 'metrics' | 'close'>>;
+export type MasterRegistrar = Pick<Registrar, 'registry' | 'store' | 'previousLeader'> &
+  Partial<Pick<Registrar, 'metrics' | 'close'>>;
 
 export interface MasterDriver {
   /** Starts serving as the leader, with this registry. */
@@ -154,7 +157,10 @@ export function driveMaster(options: MasterDriverOptions): MasterDriver {
       deferred.open();
       links.release();
     },
-    onTurn: () => void (slowUntil = takeSlowFrames(links, runner, slowUntil)),
+    onTurn() {
+      options.onTurn?.();
+      slowUntil = takeSlowFrames(links, runner, slowUntil);
+    },
     onDefect: options.onDefect,
     ...openJournal(options),
   });

@@ -17,6 +17,8 @@ import * as views from '../core/views/index.js';
 import { type AccessOptions, createAccess, authorizeRequest, mayToggleLevel, REFUSED } from '../../http/access.js';
 import { agentTokenRoute } from './agent-keys.js';
 import type { LogFunction, MasterDriver } from './drive-master.js';
+import type { TaskHistory } from './history/history.js';
+import { historyRoutes } from './history/routes.js';
 import { createOperatorRequests } from './operator-requests.js';
 import type { JobService } from './job-service.js';
 import type { RecentUse } from './recent-use.js';
@@ -39,6 +41,8 @@ export interface RouteOptions {
   readonly recentUse: Pick<RecentUse, 'view'>;
   /** Null or absent: the master runs no jobs. */
   readonly jobs?: JobService | null;
+  /** Absent: the master keeps no history. */
+  readonly history?: TaskHistory | undefined;
   /** The leadership status; absent: a master without an election. */
   readonly leadershipStatus?: () => LeadershipStatus;
   readonly access?: AccessOptions;
@@ -69,6 +73,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
   const processMetrics = (): Metrics => ({
     ...driver.counters(),
     ...options.metrics.read(),
+    ...options.history?.metrics(),
     'master/operator_event_stream_subscribers': subscribers.count,
     'rate_limits/requests/refused': options.access?.requestLimit?.counters.refused ?? 0,
   });
@@ -97,6 +102,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
   ];
   const endpoints: Route[] = [
     ...readRoutes({ context, leadershipStatus, quickMetrics, nowMs, version, recentUse: options.recentUse }),
+    ...historyRoutes({ access, leadershipStatus, history: options.history }),
     ...writeRoutes({ access, leadershipStatus, operatorRequests }),
     ...fileRoutes(files, access.audit, canReadFile),
     { method: '*', path: '/api/v1', handle: operator },

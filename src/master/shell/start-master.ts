@@ -32,6 +32,7 @@ import { externalAddress } from '../../transport/external-address.js';
 import { driveMaster, type LogFunction, type MasterDriver, type MasterRegistrar } from './drive-master.js';
 import { createJobService, type JobServiceOptions } from './job-service.js';
 import { createWebhooks } from './webhooks.js';
+import { type HistorySettings, TaskHistory } from './history/history.js';
 import { createLeadership, type Leadership } from './leadership.js';
 import { MESOS_VERSION } from '../../protocol/mesos-version.js';
 import { MessageLimit } from './message-limit.js';
@@ -62,6 +63,8 @@ export interface MasterOptions {
   readonly jobs?: boolean;
   /** Hosts of the webhooks of jobs; default: all if `host` is a loopback address, else none. */
   readonly notifyHosts?: readonly string[] | undefined;
+  /** The history of ended tasks on disk; absent: none. */
+  readonly history?: HistorySettings | undefined;
   /** Path of the event journal. */
   readonly journal?: string | undefined;
   readonly log: LogFunction;
@@ -257,6 +260,9 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     onExit(reason, code);
   };
   const mayAct = (): boolean => leadership.mayAct();
+  const nowMs = (): number => clock.nowMs();
+  const hasStandbys = options.election !== undefined;
+  const history = options.history && new TaskHistory(state, { ...options.history, nowMs, mayAct, log, hasStandbys });
   const driver = publishing(options.onEvent, driveMaster({
     state,
     config,
@@ -267,6 +273,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     onDefect,
     onExit: leave,
     mayAct,
+    onTurn: () => history?.take(),
     credentials: options.access?.credentials,
     authenticationTimeoutMs: options.authenticationTimeoutMs,
     failures: options.access?.failures,
@@ -283,6 +290,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     async takeOver() {
       const open = options.openRegistrar ?? (() => Promise.resolve(createMemoryRegistrar()));
       registrar = await open(masterInfo, (error) => leave(`Failed to write the registry: ${error.message}`, 1));
+      history?.start(registrar.previousLeader ?? null);
       driver.recover(registrar);
       jobs?.recover(registrar);
     },
@@ -291,23 +299,19 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   });
   Object.assign(handlers, { driver, leadership });
   const metrics = watchProcess();
-  const recentUse = watchRecentUse(state, () => clock.nowMs());
+  const recentUse = watchRecentUse(state, nowMs);
   const close = async (): Promise<void> => {
     jobs?.stop();
     driver.stop();
+    await history?.close();
     await registrar?.close?.();
     await leadership.close();
     await listener.close('master shutting down');
     for (const part of [metrics, recentUse, level]) part.stop();
     state.allocator.close();
   };
-  const served = { state, driver, jobs, metrics, recentUse, version, log, level, onFault };
-  handlers.routes = createRoutes({
-    ...served,
-    ...routeOptions(options),
-    nowMs: () => clock.nowMs(),
-    leadershipStatus: () => leadership.status(),
-  });
+  const served = { state, driver, jobs, history, metrics, recentUse, version, log, level, onFault, nowMs };
+  handlers.routes = createRoutes({ ...served, ...routeOptions(options), leadershipStatus: () => leadership.status() });
   log('info', 'master listening', { address: masterInfo.pid, id: masterInfo.id, engine: state.allocator.engineName });
   const failed = leadership.begin().then(() => null, (error: unknown) => ({ error }));
   const failure = options.election === undefined ? await failed : null;

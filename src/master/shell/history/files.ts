@@ -1,0 +1,147 @@
+/**
+ * The files of a history. Each begins with a line of JSON, its format number and the id of its master; blocks follow.
+ *
+ *     TIME.tasks          records; one master appends to it, and none after that one
+ *     FIRST-LAST.totals   totals that replace the files with the times FIRST to LAST; never changed
+ *
+ * TIME is the time of creation in milliseconds, and greater than that of every earlier file. The first line also states
+ * the size of the file before, as its master read it: a former leader may complete a write later, when the new one has
+ * recorded the same tasks.
+ */
+import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Block, NO_TIMES, type Times } from './block.js';
+import type { Gap } from './record.js';
+
+/** Raise it if older versions would misread a change. They leave such files alone. */
+export const HISTORY_FORMAT = 1;
+
+const NAME = /^(\d{1,15})(?:\.tasks|-(\d{1,15})\.totals(\.new)?)$/;
+
+/** The first line of a file. */
+export interface Head {
+  readonly format: number;
+  readonly master: string;
+  /** Time and size of the file before. */
+  readonly follows?: readonly [time: number, bytes: number] | undefined;
+}
+
+/** Of a file that a crash left empty, or whose first line is corrupted. */
+const NO_HEAD: Head = { format: 0, master: '' };
+
+const MAX_HEAD_BYTES = 4096;
+
+export interface HistoryFile {
+  readonly path: string;
+  readonly kind: 'tasks' | 'totals';
+  readonly first: number;
+  readonly last: number;
+  /** Without what is being written. */
+  bytes: number;
+  head: Head;
+  /** Known once the file has been read. */
+  times: Times;
+  gaps: Gap[];
+}
+
+export function newFile(directory: string, kind: HistoryFile['kind'], first: number, last = first): HistoryFile {
+  const path = join(directory, kind === 'tasks' ? `${first}.tasks` : `${first}-${last}.totals`);
+  return { path, kind, first, last, bytes: 0, head: NO_HEAD, times: NO_TIMES, gaps: [] };
+}
+
+export function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ENOENT';
+}
+
+/** The files, oldest first. Removes what a crash has left: unfinished totals, and files that totals have replaced. */
+export async function listFiles(directory: string): Promise<HistoryFile[]> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const found: HistoryFile[] = [];
+  for (const name of await readdir(directory)) {
+    const [, first, last, unfinished] = NAME.exec(name) ?? [];
+    if (first === undefined) continue;
+    if (unfinished !== undefined) await rm(join(directory, name), { force: true });
+    else found.push(newFile(directory, last === undefined ? 'tasks' : 'totals', Number(first), Number(last ?? first)));
+  }
+  found.sort((a, b) => a.first - b.first || b.last - a.last || (a.kind === 'totals' ? -1 : 1));
+  const files: HistoryFile[] = [];
+  for (const file of found) {
+    if (file.last <= (files.at(-1)?.last ?? -1)) await rm(file.path, { force: true });
+    else files.push(await withHead(file));
+  }
+  files.forEach((file, i) => {
+    const [time, bytes = 0] = files[i + 1]?.head.follows ?? [];
+    if (file.kind === 'tasks' && time === file.first) file.bytes = Math.min(file.bytes, bytes);
+  });
+  return files;
+}
+
+/** An error is left to the reading of the whole file, which reports it. */
+async function withHead(file: HistoryFile): Promise<HistoryFile> {
+  const { size: bytes } = await stat(file.path);
+  try {
+    const handle = await open(file.path, 'r');
+    const { buffer } = await handle.read(Buffer.alloc(MAX_HEAD_BYTES)).finally(() => handle.close());
+    const { format, master, follows } = JSON.parse(buffer.toString('utf8', 0, buffer.indexOf('\n'))) as Head;
+    return { ...file, bytes, head: { format, master, follows: Array.isArray(follows) ? follows : undefined } };
+  } catch {
+    return { ...file, bytes };
+  }
+}
+
+/** The bytes after the first line. */
+export async function readBody({ path, bytes, head }: HistoryFile): Promise<Buffer> {
+  const all = await readFile(path);
+  return all.subarray(head === NO_HEAD ? 0 : all.indexOf('\n') + 1, bytes);
+}
+
+/** Writes at an offset and flushes. After a failure the same call overwrites whatever was written. */
+async function writeAt(path: string, flags: 'w' | 'r+', at: number, pieces: readonly Buffer[]): Promise<number> {
+  const bytes = Buffer.concat(pieces);
+  const handle = await open(path, flags, 0o600);
+  try {
+    for (let done = 0; done < bytes.length; ) {
+      done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
+    }
+    await handle.datasync();
+  } finally {
+    await handle.close();
+  }
+  return at + bytes.length;
+}
+
+function firstLine({ head }: HistoryFile): Buffer {
+  return Buffer.from(`${JSON.stringify(head)}\n`);
+}
+
+/** Makes new names durable. Windows cannot flush directories. */
+async function flushDirectory(directory: string): Promise<void> {
+  if (process.platform === 'win32') return;
+  const handle = await open(directory, 'r');
+  await handle.sync().finally(() => handle.close());
+}
+
+/** Appends to a file of tasks, or creates it. Returns its size. */
+export async function appendBlocks(file: HistoryFile, blocks: readonly Block[]): Promise<number> {
+  const pieces = blocks.map(({ bytes }) => bytes);
+  if (file.bytes > 0) return writeAt(file.path, 'r+', file.bytes, pieces);
+  const directory = dirname(file.path);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const bytes = await writeAt(file.path, 'w', 0, [firstLine(file), ...pieces]);
+  await flushDirectory(directory);
+  return bytes;
+}
+
+/** Creates a file of totals, whole or not at all. Returns its size. */
+export async function writeTotals(file: HistoryFile, blocks: readonly Block[]): Promise<number> {
+  const { path } = file;
+  const unfinished = `${path}.new`;
+  try {
+    const size = await writeAt(unfinished, 'w', 0, [firstLine(file), ...blocks.map(({ bytes }) => bytes)]);
+    await rename(unfinished, path);
+    await flushDirectory(dirname(path));
+    return size;
+  } finally {
+    await rm(unfinished, { force: true });
+  }
+}

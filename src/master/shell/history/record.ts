@@ -1,0 +1,124 @@
+/** A record of the history, and how a task of the master becomes one. */
+import { JOBS_FRAMEWORK } from '../../../framework/core/controller/create.js';
+import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
+import type { TaskState } from '../../../protocol/messages/task.js';
+import type { Quantities } from '../../../resources/quantities.js';
+import type { Task } from '../../core/state.js';
+
+/** What many tasks have in common. Records share the object, so that it is stored and examined once for a block. */
+export interface Owner {
+  readonly frameworkId: string;
+  readonly framework: string;
+  readonly job: string;
+  readonly role: string;
+  /** '' without authentication. */
+  readonly principal: string;
+  /** The users of the task and of its framework, to which ACLs refer. */
+  readonly user: string;
+  readonly frameworkUser: string;
+}
+
+export type Place = Readonly<Pick<AgentInfo, 'id' | 'hostname' | 'port'>>;
+
+/** The agent of totals. */
+export const NOWHERE: Place = { hostname: '' };
+
+/** A task that held resources from `startMs` to `endMs`, or the totals of several. */
+export interface HistoryRecord {
+  /** '' in totals. */
+  readonly id: string;
+  readonly name: string;
+  readonly owner: Owner;
+  readonly agent: Place;
+  /** Scalar resources in thousandths; in totals, the average between start and end. */
+  readonly amounts: Quantities;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly state: TaskState;
+  readonly reason: string;
+  readonly message: string;
+  /** Tasks that ended with it: 0 if it continues the record of a lost task. */
+  readonly tasks: number;
+  /** A master decided that the task had ended. Its agent may report otherwise. */
+  readonly isLost: boolean;
+}
+
+/** Why the history may lack tasks that ended in a period. */
+export type GapCause = 'other_leader' | 'write_failed' | 'unreadable';
+
+export interface Gap {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly cause: GapCause;
+}
+
+/** Maximum lengths of stored texts. */
+const NAME_LENGTH = 255;
+const MESSAGE_LENGTH = 1000;
+
+/** Maximum number of jobs whose owners are remembered for a framework. */
+const MAX_JOBS = 10_000;
+
+/** Commands run in frameworks whose name is that of the job after this prefix. */
+const COMMAND_PREFIX = 'mete execute ';
+
+function cut(text: string, length: number): string {
+  return text.length <= length ? text : `${text.slice(0, length - 1).replace(/[\ud800-\udbff]$/, '')}…`;
+}
+
+const owners = new WeakMap<FrameworkInfo, Map<string, Owner>>();
+
+/** A framework is one job, except that of the master's jobs, whose tasks have the names `JOB.INDEX`. */
+function ownerOf({ framework: { id: frameworkId, info }, name, role, user = info.user }: Task): Owner {
+  const ownJob = info.name === JOBS_FRAMEWORK ? name.replace(/\.\d+$/, '') : '';
+  let byJob = owners.get(info);
+  if (byJob === undefined || byJob.size > MAX_JOBS) owners.set(info, (byJob = new Map<string, Owner>()));
+  const key = ownJob === '' ? role : ownJob;
+  const known = byJob.get(key);
+  if (known?.role === role && known.user === user) return known;
+  const framework = cut(info.name, NAME_LENGTH);
+  const ofFramework = framework.startsWith(COMMAND_PREFIX) ? framework.slice(COMMAND_PREFIX.length) : framework;
+  const job = ownJob === '' ? ofFramework : cut(ownJob, NAME_LENGTH);
+  const owner = { frameworkId, framework, job, role, principal: info.principal ?? '', user, frameworkUser: info.user };
+  byJob.set(key, owner);
+  return owner;
+}
+
+/** A task that still holds its resources ends at `nowMs`. */
+export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord {
+  const { state, startedMs, endedMs } = task;
+  const last = task.statuses[task.statuses.length - 1];
+  // The agent may have reported the state ahead of its status.
+  const status = last?.state === state ? last : undefined;
+  return {
+    id: task.id,
+    name: cut(task.name, NAME_LENGTH),
+    owner: ownerOf(task),
+    agent,
+    amounts: task.resources.scalarQuantities(),
+    startMs: startedMs,
+    endMs: Math.max(startedMs, endedMs === 0 ? nowMs : endedMs),
+    state,
+    reason: status?.reason ?? '',
+    message: cut(status?.message ?? '', MESSAGE_LENGTH),
+    tasks: 1,
+    isLost: last?.source === 'SOURCE_MASTER',
+  };
+}
+
+/** Identifies a task, unless its framework reuses the id on the agent. Ids contain no control characters. */
+export function keyOf({ id, owner, agent }: HistoryRecord): string {
+  return `${id}\n${owner.frameworkId}\n${agent.id ?? ''}`;
+}
+
+/** A text of its own: a slice would keep all texts of its block in memory. */
+export function detached(text: string): string {
+  return Buffer.from(text).toString();
+}
+
+/** A record that stays valid after its block has been read. */
+export function copyOf(record: HistoryRecord): HistoryRecord {
+  const { owner, agent, amounts, startMs, endMs, state, reason, message, tasks, isLost } = record;
+  const [id, name] = [detached(record.id), detached(record.name)];
+  return { id, name, owner, agent, amounts, startMs, endMs, state, reason, message, tasks, isLost };
+}

@@ -1,0 +1,61 @@
+/** Reads the blocks of a history, one file at a time and with pauses, so that the master keeps responding. */
+import { pause } from '../../../http/time-slices.js';
+import { type Block, blocksIn, type Times } from './block.js';
+import { type HistoryFile, isMissing, readBody } from './files.js';
+
+/** Maximum time without a pause, apart from the time for one block. */
+const SLICE_MS = 2;
+
+/** Measures the time since the last pause: `if (slices.isOver) await slices.pause()`. */
+export class Slices {
+  private sinceMs = performance.now();
+
+  get isOver(): boolean {
+    return performance.now() - this.sinceMs >= SLICE_MS;
+  }
+
+  async pause(): Promise<void> {
+    await pause();
+    this.sinceMs = performance.now();
+  }
+}
+
+/** The records of a history at one moment, each once. */
+export interface Snapshot {
+  /** Oldest first. */
+  readonly files: readonly Readonly<HistoryFile>[];
+  readonly unwritten: readonly Block[];
+}
+
+export interface Scan {
+  /** Whether a file or block with these times is needed. The answer may change while the scan proceeds. */
+  readonly wants: (times: Times) => boolean;
+  readonly visit: (block: Block) => void;
+}
+
+/** The blocks of a file; none if an operator has removed it. */
+async function blocksOf(file: HistoryFile, slices: Slices): Promise<Block[]> {
+  const body = await readBody(file).catch((error: unknown) => {
+    if (isMissing(error)) return Buffer.alloc(0);
+    throw error;
+  });
+  const blocks: Block[] = [];
+  for (const block of blocksIn(body)) {
+    if (block !== null) blocks.push(block);
+    if (slices.isOver) await slices.pause();
+  }
+  return blocks;
+}
+
+/** Visits the wanted blocks, newest first. */
+export async function scan({ files, unwritten }: Snapshot, { wants, visit }: Scan): Promise<void> {
+  const slices = new Slices();
+  const visitAll = async (blocks: readonly Block[]): Promise<void> => {
+    for (const block of blocks.toReversed()) {
+      if (wants(block)) visit(block);
+      if (slices.isOver) await slices.pause();
+    }
+  };
+  await visitAll(unwritten);
+  for (const file of files.toReversed()) if (wants(file.times)) await visitAll(await blocksOf(file, slices));
+}
