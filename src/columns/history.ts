@@ -47,6 +47,11 @@ export function usedColumns({ prices }: PeriodJson, rows?: readonly UsedJson[]):
   return prices === undefined ? hours : [...hours, decimal('Cost', ({ cost = 0 }) => cost)];
 }
 
+/** Lists of tasks have little room. */
+export function mainUsedColumns(period: PeriodJson, tasks: readonly UsedJson[]): SharedColumn<UsedJson>[] {
+  return usedColumns(period, tasks).filter(({ title }) => ['CPU-h', 'GPU-h', 'Cost'].includes(title));
+}
+
 /** The name of use whose tasks are only in totals, which have no agents. */
 const NO_AGENT = '(no longer known)';
 
@@ -80,6 +85,11 @@ export function usageRows({ groups, others }: HistoryUsageJson): UsageJson[] {
   return others === undefined ? [...groups] : [...groups, { ...others, name: '(others)' }];
 }
 
+/** Without the domain and the default port. */
+function shortAddress(address: string): string {
+  return address.replace(/:5051$/, '').replace(/^([a-z][^.:]*)\.[^:]*/i, '$1');
+}
+
 const secondsOf = ({ start, end }: HistoryTaskJson, now: number): number =>
   Math.max(0, Math.round(((end ?? now) - start) * 1000) / 1000);
 
@@ -93,7 +103,7 @@ export function taskColumnsAt(now: number) {
     framework: { title: 'Framework', value: ({ framework_id: id }) => id },
     role: { title: 'Role', value: ({ role }) => role },
     user: { title: 'User', value: ({ user }) => user },
-    agent: { title: 'Agent', value: ({ agent }) => agent },
+    agent: { title: 'Agent', value: ({ agent }) => shortAddress(agent), exact: ({ agent }) => agent },
     state: {
       title: 'State',
       value: ({ state }) => state.slice('TASK_'.length).toLowerCase().replaceAll('_', ' '),
@@ -125,7 +135,7 @@ export const HISTORY_LISTS = {
   ],
   terminal: ['name', 'user', 'agent', 'state', 'ended', 'time'],
   wideTerminal: ['name', 'job', 'role', 'user', 'agent', 'state', 'ended', 'time'],
-  web: ['name', 'state', 'job', 'user', 'agent', 'ended', 'time'],
+  web: ['name', 'state', 'user', 'agent', 'ended', 'time'],
 } as const satisfies Readonly<Record<string, readonly HistoryColumn[]>>;
 
 /** Why a task did not simply finish; null if it did, or runs. */

@@ -1,8 +1,8 @@
 /** The history: who used what in a period, and the latest tasks. Each row has a time line. */
 import type { JSX } from 'preact';
 import {
-  explanationOf, GROUPINGS, HISTORY_LISTS, historyNotes, taskColumnsAt, USAGE_COLUMNS, usageColumns, usageRows,
-  usedColumns,
+  explanationOf, GROUPINGS, HISTORY_LISTS, historyNotes, mainUsedColumns, taskColumnsAt, USAGE_COLUMNS, usageColumns,
+  usageRows,
 } from '../columns/history.js';
 import { csvLine } from '../columns/spreadsheet.js';
 import type {
@@ -163,19 +163,23 @@ function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly 
   const { tasks, since, until } = list;
   const from = Math.max(since, Math.min(...tasks.map(({ start }) => start)));
   const span: Span = { from, to: Math.min(until, Math.max(...tasks.map(({ end = until }) => end))) };
-  const linked = (name: 'job' | 'user' | 'agent'): Partial<Column<HistoryTaskJson>> => ({
-    show: (task) => <a href={narrowed(selection, name, task[name])}>{task[name]}</a>,
+  const all = taskColumnsAt(now);
+  const linked = (key: 'name' | 'user' | 'agent', filter: Grouping & keyof HistoryTaskJson) => ({
+    show: (task: HistoryTaskJson) => (
+      <a href={narrowed(selection, filter, task[filter])} title={`Only ${filter} ${task[filter]}`}>
+        {all[key].value(task)}
+      </a>
+    ),
   });
   const shown = HISTORY_LISTS.web.filter((key) => !(key in selection.filters));
   const columns: Column<HistoryTaskJson>[] = [
-    ...webColumns(taskColumnsAt(now), shown, {
-      name: { show: ({ id, name }) => <span title={id}>{name || id}</span> },
+    ...webColumns(all, shown, {
+      name: linked('name', 'job'),
       state: { show: ({ state }) => <State of={state} /> },
-      job: linked('job'),
-      user: { ...linked('user'), isMinor: true },
-      agent: linked('agent'),
+      user: { ...linked('user', 'user'), isMinor: true },
+      agent: linked('agent', 'agent'),
     }),
-    ...usedColumns(list, tasks).map((column) => ({ ...webColumn(column), isMinor: true })),
+    ...mainUsedColumns(list, tasks).map((column) => ({ ...webColumn(column), isMinor: true })),
     { title: 'Time line', value: ({ start }) => start, show: (task) => <TaskBar task={task} span={span} /> },
   ];
   return (

@@ -76,7 +76,7 @@ test('lists tasks in 80 columns, with why they ended', async (t) => {
   const served = await serve(t, RECORDS);
   const lines = (await served.history(80)).out.split('\n');
   assert.ok(lines.every((line) => line.length <= 80));
-  assert.match(lines[1]!, /^web\.0 +ann +node1:5051 +finished +\w+ +10h00m +10\.00 +10\.00 +0$/);
+  assert.match(lines[1]!, /^web\.0 +ann +node1 +finished +\w+ +10h00m +10\.00 +0$/);
   assert.equal(lines.slice(3, 5).map((line) => line.trim()).join(' '), PREEMPTED);
   assert.equal(lines.at(-1), '  disk [2J full');
   const [, line] = (await served.history(null, 'backup', '-o', 'csv')).out.split('\n');

@@ -2,7 +2,7 @@
 import { MeteError } from '../../base/errors.js';
 import type { SharedColumn } from '../../columns/column.js';
 import {
-  explanationOf, HISTORY_LISTS, historyNotes, taskColumnsAt, usageColumns, usageRows, usedColumns,
+  explanationOf, HISTORY_LISTS, historyNotes, mainUsedColumns, taskColumnsAt, usageColumns, usageRows, usedColumns,
 } from '../../columns/history.js';
 import { csvLine } from '../../columns/spreadsheet.js';
 import type {
@@ -34,7 +34,7 @@ const MAX_GROUPS = 100_000;
 /** Tables are laid out a page at a time, which is slow for long ones. */
 const TABLE_TASKS = 1000;
 
-/** From this terminal width on, job and role are shown. */
+/** From this terminal width on, job, role and all hours are shown. */
 const WIDE_COLUMNS = 120;
 
 /** Explanations are cut after so many lines. */
@@ -87,9 +87,10 @@ function taskLines(page: HistoryTasksJson, printing: Printing): string[] {
   const all = taskColumnsAt(Date.now() / 1000);
   const { columns: width } = printing.context.terminal;
   const isTable = printing.format === 'table';
-  const keys = HISTORY_LISTS[isTable ? (width >= WIDE_COLUMNS ? 'wideTerminal' : 'terminal') : 'script'];
+  const isNarrow = isTable && width < WIDE_COLUMNS;
+  const keys = HISTORY_LISTS[isNarrow ? 'terminal' : isTable ? 'wideTerminal' : 'script'];
   const columns: SharedColumn<HistoryTaskJson>[] = keys.map((key) => all[key]);
-  columns.push(...usedColumns(page, isTable ? tasks : undefined));
+  columns.push(...(isNarrow ? mainUsedColumns(page, tasks) : usedColumns(page, isTable ? tasks : undefined)));
   const [head = '', ...lines] = linesOf(columns, tasks, printing);
   if (!isTable) return [head, ...lines];
   const explained = (task: HistoryTaskJson): string[] =>

@@ -104,7 +104,8 @@ export class TaskHistory {
     } catch (cause) {
       if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
       const [reason, hint] = [`it cannot be read: ${cause.message}`, 'check the directory on the master'];
-      throw new MeteError('UNAVAILABLE', { field: '--history-dir', value: this.options.directory, reason, hint, cause });
+      const value = this.options.directory;
+      throw new MeteError('UNAVAILABLE', { field: '--history-dir', value, reason, hint, cause });
     } finally {
       this.queries--;
     }
