@@ -5,18 +5,27 @@
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { obstacleFor } from '../../src/framework/core/controller/after.js';
+import { checkJob } from '../../src/framework/core/controller/check-job.js';
 import type { JobCall } from '../../src/framework/core/controller/events.js';
 import { countOf, isService } from '../../src/framework/core/controller/policies.js';
-import { isOver } from '../../src/framework/core/controller/state.js';
+import { isBetweenRuns, isOver, type Job } from '../../src/framework/core/controller/state.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
-import { isTerminal } from '../../src/protocol/messages/task.js';
-import type { AgentId } from '../../src/protocol/schema/schema.js';
+import type { Message } from '../../src/protocol/messages/messages.js';
 import { Cluster } from '../../src/sim/faults/cluster.js';
 import { Network } from '../../src/sim/faults/network.js';
-import { planLabels } from '../../src/sim/faults/task-plan.js';
+import { HEALTHS, planLabels } from '../../src/sim/faults/task-plan.js';
 import { createWorld, type World } from '../../src/sim/world.js';
+import { type Coverage, JobInvariants } from './job-invariants.js';
 
-const NAMES = ['web', 'sweep', 'db', 'report'] as const;
+const NAMES = ['web', 'sweep', 'db', 'report', 'cron'] as const;
+type Name = (typeof NAMES)[number];
+
+/** Faults that lose no task. */
+const MILD_FAULTS = ['master', 'master', 'freeze-master', 'break'] as const;
+const FAULTS = [
+  ...MILD_FAULTS, 'agent', 'disk', 'reboot', 'wipe', 'cut', 'executor', 'freeze', 'drain', 'drain',
+] as const;
+
 const CHAOS_MS = 120_000;
 const QUIET_MS = 40 * 60_000;
 
@@ -25,9 +34,7 @@ const STEP_LIMIT = 400_000;
 
 export interface JobPlay {
   readonly failure: string | null;
-  /** Tasks that were launched. */
-  readonly tasks: number;
-  readonly masters: number;
+  readonly coverage: Coverage;
 }
 
 export interface JobPlayOptions {
@@ -35,33 +42,80 @@ export interface JobPlayOptions {
   readonly log?: (line: string) => void;
 }
 
-function randomSpec(random: Random): JobSpec {
-  const name = random.pick(NAMES);
-  const restart = name === 'web' ? 'always' : name === 'db' ? 'always' : random.pick(['never', 'on-failure'] as const);
-  const plan = {
-    forMs: random.whole(100, 30_000),
-    end: restart === 'always' ? random.pick(['stay', 'stay', 'fail', 'finish', 'crash'] as const) : 'finish',
-    kill: random.pick(['obey', 'slow'] as const),
-  } as const;
-  const labels = Object.fromEntries(planLabels(plan).map(({ key, value = '' }) => [key, value]));
+function serviceFields(random: Random): Partial<JobSpec> {
+  const update = random.pick([{}, {}, { maxSurge: 0 }, { maxSurge: 3, maxUnavailable: 1 }]);
   return {
-    name,
-    command: 'x',
-    count: random.whole(1, 6),
-    restart,
-    resources: { cpus: 0.5, mem: 16 },
-    labels,
-    ...(name === 'db' ? { unreachable: 'wait' as const } : {}),
-    ...(name === 'sweep' ? { unreachable: 'replace' as const } : {}),
-    ...(name === 'report' ? { after: { sweep: random.pick(['succeeded', 'failed', 'ended'] as const) } } : {}),
+    restart: 'always',
+    ports: ['http'],
+    update: { ...update, progressDeadline: random.pick(['30s', '3m']) },
+    ...(random.chance(0.6) ? { health: { type: 'tcp', gracePeriod: '10s' } } : {}),
   };
 }
 
-function randomCall(random: Random): JobCall {
-  const name = random.pick(NAMES);
+function fieldsOf(name: Name, random: Random): Partial<JobSpec> {
+  const restart = random.pick([{}, { restart: 'on-failure' }] as const);
+  const condition = random.pick(['succeeded', 'failed', 'ended'] as const);
+  switch (name) {
+    case 'web':
+      return serviceFields(random);
+    case 'db':
+      return { ...serviceFields(random), unreachable: 'wait' };
+    case 'sweep':
+      return { ...random.pick([restart, { retries: 1 }]), unreachable: 'replace' };
+    case 'report':
+      return { ...restart, after: { [random.pick(['sweep', 'cron'])]: condition } };
+    case 'cron': {
+      const concurrencyPolicy = random.pick(['forbid', 'replace'] as const);
+      return { schedule: '* * * * *', concurrencyPolicy, ...(random.chance(0.5) ? { startingDeadline: '5s' } : {}) };
+    }
+  }
+}
+
+function randomSpec(random: Random, name: Name): JobSpec {
+  const fields = fieldsOf(name, random);
+  const ofService = random.pick(['stay', 'stay', 'stay', 'stay', 'fail', 'finish', 'crash'] as const);
+  const ofOther = fields.restart === undefined ? random.pick(['finish', 'fail'] as const) : 'finish';
+  const plan = {
+    forMs: random.whole(100, name === 'cron' ? 90_000 : 30_000),
+    end: fields.restart === 'always' ? ofService : ofOther,
+    kill: random.pick(['obey', 'slow'] as const),
+  } as const;
+  const labels = Object.fromEntries(planLabels(plan).map(({ key, value = '' }) => [key, value]));
+  const health = fields.health === undefined ? 'good' : random.pick(['good', 'good', ...HEALTHS]);
+  return checkJob({
+    name,
+    command: 'x',
+    count: random.whole(1, 6),
+    resources: { cpus: 0.25, mem: 16 },
+    labels: { ...labels, health },
+    notify: { url: 'http://hooks.invalid/' },
+    ...fields,
+  });
+}
+
+function randomCall(random: Random, name: Name): JobCall {
   const type = random.pick(['CREATE', 'APPLY', 'APPLY', 'SCALE', 'STOP', 'RESTART', 'RETRY', 'ROLLBACK'] as const);
-  if (type === 'CREATE' || type === 'APPLY') return { type, spec: randomSpec(random) };
+  if (type === 'CREATE' || type === 'APPLY') return { type, spec: randomSpec(random, name) };
   return type === 'SCALE' ? { type, name, count: random.whole(0, 7) } : { type, name };
+}
+
+/** A service whose instances stay healthy. */
+function isSteady({ stored: { spec: { labels = {} } } }: Job): boolean {
+  return labels['end'] === 'stay' && ['good', 'flaps'].includes(labels['health']!);
+}
+
+/** Exactly the wanted instances run, are healthy, and have the current revision. */
+function isServing({ stored, instances }: Job, tasks: readonly string[]): boolean {
+  const count = countOf(stored.spec);
+  return instances.size === count && tasks.length === count && [...instances.values()].every((instance) =>
+    instance.index < count && instance.isHealthy && instance.revision === stored.revision &&
+    tasks.includes(instance.taskId!));
+}
+
+/** An event or an effect. */
+interface Observed {
+  readonly type: string;
+  readonly message?: Message;
 }
 
 class Play {
@@ -70,7 +124,8 @@ class Play {
   readonly network: Network;
   readonly cluster: Cluster;
   failure: string | null = null;
-  readonly launched = new Set<string>();
+  private readonly invariants: JobInvariants;
+  private isSettling = false;
   private readonly calls = new Map<number, JobCall>();
 
   constructor(
@@ -110,13 +165,19 @@ class Play {
         options.log?.(`${this.at()} answer ${request}: ${status} ${message}`);
         this.answered(request, status);
       },
-      observe: () => this.check(),
+      webhook: (notification) => {
+        const isDelivered = this.isSettling || network.chance(0.7);
+        this.invariants.posted(notification, isDelivered);
+        return isDelivered ? { outcome: 'delivered' } : { outcome: 'failed', reason: 'down' };
+      },
+      observe: (owner, event, effects) => this.observe(owner, event, effects),
       ...(options.log === undefined
         ? {}
         : { log: (name, level, text, fields) => level !== 'debug' &&
           options.log!(`${this.at()} ${name} ${level}: ${text} ${JSON.stringify(fields ?? {})}`) }),
       defect: (name, error) => this.fail(`${name} threw ${error instanceof Error ? error.stack : String(error)}`),
     });
+    this.invariants = new JobInvariants(this.world, this.cluster, (what) => this.fail(what));
   }
 
   at(): string {
@@ -130,16 +191,39 @@ class Play {
   run(): JobPlay {
     const { world, cluster, random } = this;
     const agents = random.whole(2, 4);
-    for (let n = 1; n <= agents; n++) cluster.addAgent(`a${n}`, 'cpus:8;mem:4096');
-    for (let n = random.whole(3, 12); n > 0; n--) this.later(random.whole(100, CHAOS_MS), () => this.call());
-    for (let n = random.whole(0, 10); n > 0; n--) this.later(random.whole(100, CHAOS_MS), () => this.injectFault());
+    for (let n = 1; n <= agents; n++) cluster.addAgent(`a${n}`, 'cpus:12;mem:4096;ports:[31000-31099]');
+    // A few jobs get many changes.
+    const names = Array.from({ length: random.whole(1, 4) }, () => random.pick(NAMES));
+    const faults = random.chance(0.25) ? MILD_FAULTS : FAULTS;
+    this.invariants.isOnce = faults === MILD_FAULTS;
+    const sometime = (happen: () => void): void => this.later(random.whole(100, CHAOS_MS), happen);
+    for (const name of names) {
+      this.later(random.whole(100, 10_000), () => this.call({ type: 'APPLY', spec: randomSpec(random, name) }));
+    }
+    for (let n = random.whole(0, 10); n > 0; n--) sometime(() => this.call(randomCall(random, random.pick(names))));
+    for (let n = random.whole(0, 10); n > 0; n--) sometime(() => this.injectFault(random.pick(faults)));
+    // Failovers around the start of a run.
+    const dueInMs = 60_000 - (world.startMs % 60_000);
+    if (random.chance(0.3)) this.later(dueInMs + random.whole(-10, 80), () => this.injectFault('master'));
     this.runUntil(world.startMs + CHAOS_MS);
     this.settle();
-    return { failure: this.failure, tasks: this.launched.size, masters: cluster.masters.starts };
+    return { failure: this.failure, coverage: this.invariants.coverage };
   }
 
-  private call(): void {
-    const call = randomCall(this.random);
+  private observe(owner: string, event: Observed, effects: readonly Observed[]): void {
+    const { invariants, cluster: { jobs } } = this;
+    if (event.message?.type === 'LAUNCH') invariants.taskLaunched(event.message.task);
+    if (owner !== jobs?.name) return;
+    if (event.type === 'Started') invariants.leaderStarted(jobs.state);
+    invariants.controllerChanged(jobs.state, event.type === 'JobCalled');
+    for (const { message } of effects) {
+      if (message?.type === 'KILL') invariants.killSent(message.taskId, message.agentId);
+    }
+  }
+
+  private call(call: JobCall): void {
+    const changesCount = call.type === 'SCALE' || (call.type === 'APPLY' && this.cluster.jobs?.state.jobs.has('cron'));
+    if (call.type === 'RETRY' || changesCount === true) this.invariants.isOnce = false;
     const request = this.cluster.callJobs(call);
     this.options.log?.(`${this.at()} call ${request} ${JSON.stringify(call)}`);
     this.calls.set(request, call);
@@ -154,19 +238,16 @@ class Play {
     if (entry === undefined) this.fail(`${call.type} of ${name} was answered, but the registry does not have it`);
   }
 
-  private injectFault(): void {
+  private injectFault(fault: (typeof FAULTS)[number]): void {
     const { random, cluster, network } = this;
     const agent = random.pick([...cluster.agents.keys()]);
     const forMs = random.pick([random.whole(0, 3000), random.whole(0, 40_000)]);
-    const fault = random.pick([
-      'master', 'master', 'freeze-master', 'agent', 'disk', 'reboot', 'wipe', 'cut', 'break', 'executor', 'freeze',
-    ] as const);
     this.options.log?.(`${this.at()} fault ${fault} ${agent} ${forMs}`);
     switch (fault) {
       case 'master': {
         const { name } = cluster.master;
         cluster.masters.crash(name);
-        this.later(forMs, () => cluster.masters.start(name));
+        this.later(forMs * random.pick([1, 1, 4]), () => cluster.masters.start(name));
         break;
       }
       case 'freeze-master':
@@ -196,38 +277,15 @@ class Play {
         if (executors.length > 0) cluster.killExecutor(random.pick(executors), 9);
         break;
       }
+      case 'drain': {
+        const { id: agentId } = cluster.agents.get(agent)!.process.state.info;
+        const limit = random.chance(0.5) ? { maxGracePeriodMs: forMs } : {};
+        if (agentId !== undefined) cluster.operate({ type: 'DRAIN_AGENT', agentId, ...limit });
+        break;
+      }
       case 'freeze':
         cluster.agents.get(agent)!.process.freeze(forMs);
         break;
-    }
-  }
-
-  /** Tasks that really run, by job and index. */
-  private running(): Map<string, { readonly taskId: string; readonly agentId: AgentId }[]> {
-    const found = new Map<string, { taskId: string; agentId: AgentId }[]>();
-    for (const { process, ended } of this.cluster.executors.values()) {
-      if (ended || process?.alive !== true) continue;
-      for (const [taskId, { info, state }] of process.state.tasks) {
-        if (isTerminal(state)) continue;
-        this.launched.add(taskId);
-        found.set(info.name, [...(found.get(info.name) ?? []), { taskId, agentId: info.agentId }]);
-      }
-    }
-    return found;
-  }
-
-  /** An index runs twice only if one of the agents was unreachable, and never with `unreachable: wait`. */
-  private check(): void {
-    if (this.failure !== null) return;
-    const lost = new Set<AgentId>();
-    for (const operation of this.cluster.masters.disk.written) {
-      if (operation.type === 'MARK_AGENT_UNREACHABLE') lost.add(operation.agentId);
-    }
-    for (const [name, tasks] of this.running()) {
-      if (tasks.length < 2) continue;
-      const isExcused = !name.startsWith('db.') && tasks.some(({ agentId }) => lost.has(agentId));
-      const where = tasks.map(({ taskId, agentId }) => `${taskId} on ${agentId}`).join();
-      if (!isExcused) this.fail(`${name} runs as ${where}`);
     }
   }
 
@@ -236,6 +294,7 @@ class Play {
     const { cluster, network, world } = this;
     if (this.failure !== null) return;
     this.options.log?.(`${this.at()} settle`);
+    this.isSettling = true;
     network.healAll();
     for (const { name, process } of cluster.agents.values()) {
       process.freeze(0);
@@ -246,45 +305,54 @@ class Play {
     let left = ['nothing was checked'];
     while (this.failure === null && left.length > 0 && world.nowMs < limitMs) {
       this.runUntil(world.nowMs + 20_000);
-      this.markGone();
+      this.operate();
       left = this.differences();
     }
     if (left.length > 0) this.fail(`did not settle: ${left.slice(0, 5).join('; ')}`);
   }
 
-  /** An operator marks agents gone that will not return. */
-  private markGone(): void {
+  /** An operator marks agents gone that will not return, and reactivates those that are drained. */
+  private operate(): void {
     const { cluster } = this;
+    const { unreachableAgents, draining } = cluster.master.state;
     const present = new Set([...cluster.agents.values()].map(({ process }) => process.state.info.id));
-    for (const agentId of cluster.master.state.unreachableAgents.keys()) {
+    for (const agentId of unreachableAgents.keys()) {
       if (!present.has(agentId)) cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
+    }
+    for (const [agentId, { info }] of draining) {
+      if (info.state === 'DRAINED') cluster.operate({ type: 'REACTIVATE_AGENT', agentId });
     }
   }
 
   private differences(): string[] {
-    const { cluster } = this;
+    const { cluster, invariants } = this;
     const { jobs } = cluster;
     if (jobs?.alive !== true || !cluster.masters.isOneLeading) return ['no leader'];
-    const left: string[] = [];
-    const running = this.running();
+    const left = invariants.undelivered().map((id) => `notification ${id} is not delivered`);
+    for (const agentId of cluster.master.state.draining.keys()) left.push(`${agentId} is not drained`);
+    const running = invariants.running();
     for (const [name, job] of jobs.state.jobs) {
-      const { spec, stopped } = job.stored;
-      const isSteady = spec.labels?.['end'] === 'stay';
-      if (isService(spec) && stopped !== true) {
-        if (isSteady && job.counts.running !== countOf(spec)) left.push(`${name}: ${JSON.stringify(job.counts)}`);
-        if (jobs.state.updating.has(job) && isSteady) left.push(`${name} is updating`);
-        if (!isSteady) for (let index = 0; index < countOf(spec); index++) running.delete(`${name}.${index}`);
-        if (!isSteady) for (let index = 0; index < 3; index++) running.delete(`${name}.${countOf(spec) + index}`);
-        if (isSteady) for (let index = 0; index < countOf(spec); index++) {
-          if (running.get(`${name}.${index}`)?.length !== 1) left.push(`${name}.${index} does not run once`);
-          running.delete(`${name}.${index}`);
-        }
-      } else if (!isOver(job) && (!job.isHeld || obstacleFor(jobs.state, job) === null)) {
-        left.push(`${name}: ${JSON.stringify(job.counts)}`);
-      }
+      const own = [...running].filter(([task]) => task.startsWith(`${name}.`));
+      for (const [task] of own) running.delete(task);
+      const tasks = own.flatMap(([, all]) => all.map(({ taskId }) => taskId));
+      const isSettled = isService(job.stored.spec) && job.stored.stopped !== true
+        ? !isSteady(job) || (!jobs.state.updating.has(job) && isServing(job, tasks))
+        : this.hasEnded(job, tasks);
+      if (!isSettled) left.push(`${name}: ${job.healthy} healthy, ${JSON.stringify(job.counts)}, runs ${tasks.join()}`);
     }
     for (const [name] of running) left.push(`${name} still runs`);
     return left;
+  }
+
+  /** A job with a schedule may never rest; its run must have begun lately, and the next one must be planned. */
+  private hasEnded(job: Job, tasks: readonly string[]): boolean {
+    const { state } = this.cluster.jobs!;
+    const { dueMs, spec, isEndNotified, runs = [] } = job.stored;
+    if (job.isHeld) return obstacleFor(state, job) !== null;
+    if (isOver(job)) return tasks.length === 0 && (spec.schedule !== undefined || isEndNotified === true);
+    const isRecent = runs.some(({ startedMs = 0 }) => startedMs > state.nowMs - 120_000);
+    const isRunning = isRecent && job.counts.running === tasks.length && job.counts.running === countOf(spec);
+    return dueMs !== undefined && dueMs > state.nowMs && (isBetweenRuns(job) ? tasks.length === 0 : isRunning);
   }
 
   private runUntil(atMs: number): void {

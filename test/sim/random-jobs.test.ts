@@ -11,12 +11,13 @@ const { factory: engine } = chooseEngine('typescript');
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
 const RUNS = Number(process.env['METE_RUNS'] ?? 60);
 
-test(`in ${RUNS} random plays every index runs once, and in the end what was asked for`, () => {
-  let tasks = 0;
+test(`in ${RUNS} random plays the guarantees hold, and in the end what was asked for runs`, (t) => {
+  const sums = new Map<string, number>();
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
-    const play = playJobs(seed, { engine });
-    assert.equal(play.failure, null, `seed ${seed}`);
-    tasks += play.tasks;
+    const { failure, coverage } = playJobs(seed, { engine });
+    assert.equal(failure, null, `seed ${seed}`);
+    for (const [name, count] of Object.entries(coverage)) sums.set(name, (sums.get(name) ?? 0) + count);
   }
-  assert.ok(tasks > 5 * RUNS, `only ${tasks} tasks were launched`);
+  t.diagnostic(JSON.stringify(Object.fromEntries(sums)));
+  if (RUNS >= 60) for (const [name, sum] of sums) assert.ok(sum > 0, `the plays had no ${name}`);
 });

@@ -43,13 +43,13 @@ export function warmTimerFired(state: ControllerState, instance: Instance): void
 
 /** Ends the task of an instance. */
 export function stopTask(state: ControllerState, instance: Instance): void {
-  const { taskId, phase, healthyMs, job } = instance;
+  const { taskId, phase, job } = instance;
   if (taskId === null || phase === 'stopping') return;
   setPhase(state, instance, 'stopping');
   instance.killMs = Infinity;
   state.changedInstances.add(instance);
-  const delayMs = healthyMs === null ? 0 : shutdownDelayMsOf(job.stored.spec);
-  state.continuations.push({ type: 'kill', taskId, delayMs });
+  // Also if it is not healthy: the former leader may have listed it.
+  state.continuations.push({ type: 'kill', taskId, delayMs: shutdownDelayMsOf(job.stored.spec) });
 }
 
 /** The registry knows that the instance stops. */

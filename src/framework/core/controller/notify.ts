@@ -39,7 +39,7 @@ export function notify(state: ControllerState, job: Job, event: JobNotification[
   };
   const kept = notifications.filter((_one, i) => notifications.length < MAX_PENDING || i !== 1);
   amend(state, job, { notifications: [...kept, { id, url: webhook.url, body: JSON.stringify(body) }] });
-  state.continuations.push({ type: 'notify', name });
+  state.continuations.push({ type: 'notify', name, id });
 }
 
 export function notifyFailing(state: ControllerState, job: Job, message: string): void {
@@ -75,7 +75,7 @@ export function webhookPosted(
   amend(state, job, { notifications: rest.length === 0 ? undefined : rest });
   job.attempts = 0;
   job.isNotifying = false;
-  state.continuations.push({ type: 'notify', name });
+  if (rest.length > 0) state.continuations.push({ type: 'notify', name, id: rest[0]!.id });
   if (result.outcome === 'delivered') return;
   const { reason } = result;
   const lost = `${LOST}: ${reason}`;

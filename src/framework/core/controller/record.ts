@@ -103,7 +103,7 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
       break;
     case 'notify': {
       const job = state.jobs.get(continuation.name);
-      if (job !== undefined) deliver(job, effects);
+      if (job?.stored.notifications?.[0]?.id === continuation.id) deliver(job, effects);
       break;
     }
     case 'launch':

@@ -84,7 +84,7 @@ export type Continuation =
   | { readonly type: 'launch'; readonly offerId: OfferId; readonly tasks: readonly TaskInfo[] }
   | { readonly type: 'acknowledge'; readonly status: TaskStatus }
   | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
-  | { readonly type: 'notify'; readonly name: string }
+  | { readonly type: 'notify'; readonly name: string; readonly id: string }
   | { readonly type: 'answer'; readonly request: number; readonly name: string };
 
 export interface ControllerState {
