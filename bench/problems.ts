@@ -1,6 +1,7 @@
 /** All problems, in the order in which they run. */
 import addAndUpdateAgent from './add-and-update-agent/scenario.js';
 import agentRestart from './agent-restart/scenario.js';
+import services from './services/scenario.js';
 import allocatorBacklog from './allocator-backlog/scenario.js';
 import cluster from './cluster/scenario.js';
 import codec from './codec/scenario.js';
@@ -69,6 +70,7 @@ export const PROBLEMS: readonly Problem[] = [
   cluster,
   failover,
   agentRestart,
+  services,
   taskLife,
   taskHistory,
   commandTasks,
