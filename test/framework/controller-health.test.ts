@@ -132,6 +132,21 @@ test('a drain starts replacements first; other tasks are killed at once, and do 
   assert.deepEqual([on.job().state, on.tasks().size, on.view('sweep').instances[0]!.failures], ['RUNNING', 4, 0]);
 });
 
+test('instances keep to maxPerAgent, also in an update, and the job says if that is why one waits', () => {
+  const spec = { ...WEB, count: 3, maxPerAgent: 1, update: { maxSurge: 0 } };
+  const on = serving(spec, 3);
+  on.apply({ ...spec, command: 'y' });
+  for (let ms = 0; ms < 40_000; ms += 100) {
+    const agents = on.infos().map(({ agentId }) => agentId);
+    assert.equal(new Set(agents).size, agents.length);
+    on.advance(100);
+  }
+  assert.deepEqual([on.job().state, on.listed().length], ['RUNNING', 3]);
+  on.call({ type: 'SCALE', name: 'web', count: 4 });
+  on.advance(1000);
+  assert.equal(on.job().message, 'instance 3 waits for resources on an agent that maxPerAgent (1) allows');
+});
+
 test('an instance that cannot move serves until the deadline of the drain', () => {
   const on = serving({}, 1);
   const before = on.listed();

@@ -195,6 +195,13 @@ test('instances get ports and run only on agents with the attributes', () => {
   assert.equal(ports.size, 6, 'no port is used twice');
 });
 
+test('more instances than one call launches start on an agent without a pause', () => {
+  const on = new ControlledCluster(1);
+  on.create({ count: 510, resources: { cpus: 0.01, mem: 1 } });
+  on.advance(2000);
+  assert.equal(on.job().running, 510);
+});
+
 test('calls that conflict with the state of a job are rejected with what to do', () => {
   const on = new ControlledCluster();
   on.create({ name: 'sweep', restart: 'never' });
@@ -231,4 +238,39 @@ test('invalid descriptions name the field and a similar one', () => {
   refuses('INVALID_ARGUMENT', () => checkJob({ ...valid, timeout: 'soon' }), 'write 10mins');
   refuses('INVALID_ARGUMENT', () => checkJob({ ...valid, ports: ['a-b', 'a_b'] }), 'PORT_A_B');
   refuses('INVALID_ARGUMENT', () => checkJob({ ...valid, resources: { cpus: -1 } }), 'resources.cpus');
+});
+
+test('fields that contradict each other or leave the sandbox are rejected with a fix', () => {
+  const service = { restart: 'always', ports: ['http'] };
+  const file = { name: 'a', text: '' };
+  for (const [fields, wanted] of [
+    [{ schedule: '0 25 * * *' }, 'there is no hour 25'],
+    [{ timezone: 'UTC' }, 'the job has no schedule'],
+    [{ ...service, schedule: '@daily' }, 'a service always runs'],
+    [{ schedule: '@daily', after: { a: 'ended' } }, 'the first job of the chain'],
+    [{ schedule: '@daily', concurrencyPolicy: 'allow' }, 'forbid, replace'],
+    [{ health: { type: 'http' } }, 'give the job a port'],
+    [{ ...service, health: { type: 'tcp', port: 'admin' } }, 'use http'],
+    [{ ...service, health: { type: 'tcp', path: '/' } }, 'the type is tcp'],
+    [{ ...service, health: { type: 'http', path: '@elsewhere/' } }, 'begin it with /'],
+    [{ ...service, health: { type: 'http', intervall: '1s' } }, 'did you mean interval?'],
+    [{ health: { type: 'command', command: 'x', interval: '0s' } }, 'from 100 ms'],
+    [{ ...service, update: { maxSurge: 0, maxUnavailable: 0 } }, 'set one of them to at least 1'],
+    [{ update: {} }, 'only services are updated'],
+    [{ ...service, retries: 1 }, 'restart is always'],
+    [{ priority: 2e9 }, 'to 1000000000'],
+    [{ duration: '400days' }, '365 days'],
+    [{ module: 'pi' }, 'give its options in `args`'],
+    [{ notify: { url: 'ftp://example.org' } }, 'it is not an HTTP URL'],
+    [{ files: [{ ...file, name: 'a/../../b' }] }, 'it is not a path in the sandbox'],
+    [{ files: [{ ...file, name: '/b' }] }, 'it is not a path in the sandbox'],
+    [{ files: [{ ...file, name: 'stdout' }] }, 'the output of the task'],
+    [{ files: [file, { ...file, name: 'a/b' }] }, 'there is another file a'],
+    [{ files: [{ name: 'a' }] }, 'it has 0 contents'],
+    [{ files: [{ name: 'a', base64: 'a_b' }] }, 'the standard alphabet'],
+    [{ files: [{ name: 'a', text: '\ud800' }] }, 'use `base64`'],
+    [{ files: [{ ...file, exectuable: true }] }, 'did you mean executable?'],
+    [{ files: [{ name: 'a', text: 'x'.repeat(3e6) }] }, 'compress large files'],
+    [{ files: [file], stdin: 'b' }, 'add it to `files`'],
+  ] as const) refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', ...fields }), wanted);
 });

@@ -47,6 +47,7 @@ function serviceFields(random: Random): Partial<JobSpec> {
   return {
     restart: 'always',
     ports: ['http'],
+    ...(random.chance(0.2) ? { maxPerAgent: 6 } : {}),
     update: { ...update, progressDeadline: random.pick(['30s', '3m']) },
     ...(random.chance(0.6) ? { health: { type: 'tcp', gracePeriod: '10s' } } : {}),
   };
@@ -344,12 +345,14 @@ class Play {
     return left;
   }
 
-  /** A job with a schedule may never rest; its run must have begun lately, and the next one must be planned. */
+  /** A schedule and its chain may never rest; a run must have begun lately, and the next one must be planned. */
   private hasEnded(job: Job, tasks: readonly string[]): boolean {
     const { state } = this.cluster.jobs!;
     const { dueMs, spec, isEndNotified, runs = [] } = job.stored;
     if (job.isHeld) return obstacleFor(state, job) !== null;
     if (isOver(job)) return tasks.length === 0 && (spec.schedule !== undefined || isEndNotified === true);
+    const cron = state.jobs.get('cron')?.stored;
+    if (spec.after?.['cron'] !== undefined && cron?.dueMs !== undefined) return job.counts.running === tasks.length;
     const isRecent = runs.some(({ startedMs = 0 }) => startedMs > state.nowMs - 120_000);
     const isRunning = isRecent && job.counts.running === tasks.length && job.counts.running === countOf(spec);
     return dueMs !== undefined && dueMs > state.nowMs && (isBetweenRuns(job) ? tasks.length === 0 : isRunning);

@@ -9,7 +9,7 @@ import type { StoredNotification } from '../../protocol/stored/jobs.js';
 
 export interface Webhooks {
   /** Why the master does not send to this URL; null if it does. */
-  refusal(url: string): string | null;
+  readonly refusal: (url: string) => string | null;
   post(notification: StoredNotification): Promise<WebhookResult>;
   /** Aborts the requests in progress. */
   close(): void;

@@ -115,6 +115,7 @@ export const jobSpec = object(
     constraints: optional(
       map(text('Value.'), 'Attributes that an agent must have, such as `rack`; `hostname` is the name of its host.'),
     ),
+    maxPerAgent: optional(integer('At most so many instances run on one agent; default: no limit.')),
     role: optional(text('Role whose resources are used; default: `*`.')),
     priority: optional(integer('Within the role, the highest starts first; default: 0.')),
     preemptible: optional(flag('Whether its instances may be preempted; default: true.')),

@@ -47,6 +47,13 @@ test('errors name the field; jobs that do not exist are not found', async (t) =>
   assert.equal((await ask('/master/jobs')).status, 200);
 });
 
+test('a job whose webhook is not on an allowed host is rejected', async (t) => {
+  const { ask } = await serving(t, { notifyHosts: ['chat.invalid'] });
+  const { status, text } = await ask('/jobs', { ...SPEC, notify: { url: 'https://other.invalid/' } });
+  assert.deepEqual([status, /--notify-hosts other\.invalid$/.test(text)], [403, true]);
+  assert.equal((await ask('/jobs', { ...SPEC, notify: { url: 'https://chat.invalid/' } })).status, 200);
+});
+
 test('a master without jobs says so', async (t) => {
   const { ask } = await serving(t, { jobs: false });
   assert.deepEqual(await ask('/jobs'), { status: 404, text: 'This master was started with --no-jobs' });

@@ -107,9 +107,10 @@ function checkDurations(spec: JobSpec): ErrorDetail | null {
   return null;
 }
 
-function checkNumbers({ priority, retries, health, update }: JobSpec): ErrorDetail | null {
+function checkNumbers({ priority, retries, maxPerAgent, health, update }: JobSpec): ErrorDetail | null {
   const numbers: readonly (readonly [field: string, value: number | undefined, min: number, max: number])[] = [
     ['priority', priority, -MAX_PRIORITY, MAX_PRIORITY],
+    ['maxPerAgent', maxPerAgent, 1, MAX_COUNT],
     ['retries', retries, 0, MAX_COUNT],
     ['health.failures', health?.failures, 1, MAX_COUNT],
     ['update.maxSurge', update?.maxSurge, 0, MAX_COUNT],

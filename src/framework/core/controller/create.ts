@@ -42,7 +42,7 @@ function frameworkInfoOf(
     name: JOBS_FRAMEWORK,
     user,
     roles: roles.length === 0 ? ['*'] : [...roles],
-    capabilities: OWN_CAPABILITIES,
+    capabilities: [...OWN_CAPABILITIES, { type: 'TASK_KILLING_STATE' }],
     checkpoint: true,
     failoverTimeoutSeconds: FAILOVER_SECONDS,
     ...(principal === null ? {} : { principal }),

@@ -86,6 +86,13 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
   call(state.scheduler, { type: 'DECLINE', offerIds: unused, filters }, effects);
 }
 
+/** How many more instances `maxPerAgent` allows. Those that stop count, and so does the old task of a `ready` one. */
+function roomOn({ stored, instances }: Job, { agentId }: OfferMessage): number {
+  let { maxPerAgent: room = Infinity } = stored.spec;
+  if (room < Infinity) for (const instance of instances.values()) if (instance.agentId === agentId) room--;
+  return room;
+}
+
 function tasksOn(state: ControllerState, jobs: readonly Job[], offer: OfferMessage): TaskInfo[] {
   const role = offer.allocationInfo?.role ?? '*';
   const tasks: TaskInfo[] = [];
@@ -94,7 +101,9 @@ function tasksOn(state: ControllerState, jobs: readonly Job[], offer: OfferMessa
   for (const job of jobs) {
     const { spec } = job.stored;
     if (job.ready.size === 0 || roleOf(job) !== role || !isSuitable(spec, offer)) continue;
+    let room = roomOn(job, offer);
     for (const instance of job.ready) {
+      if (room-- <= 0) break;
       if (tasks.length === TASKS_PER_OFFER || size > SIZE_PER_OFFER) return tasks;
       const share = takeFor(spec, job.needs, left);
       if (share === null) break;

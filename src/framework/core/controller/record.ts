@@ -1,15 +1,11 @@
 /** What the registry stores of jobs and instances, and the writes of it. */
 import type { JobOperation, StoredInstance } from '../../../protocol/stored/jobs.js';
 import { acknowledge, call } from '../calls.js';
-import { REFUSE_SECONDS } from '../../../base/mesos-defaults.js';
 import type { ControllerEffects } from './events.js';
 import { killAfter } from './health.js';
 import { stateDemandSoon } from './launch.js';
 import { deliver } from './notify.js';
 import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
-
-/** Decline filter for the rest of a used offer. */
-const REST_REFUSE_SECONDS = 30;
 
 export function recordOf(instance: Instance): StoredInstance {
   const { index, phase, revision, taskId, agentId, failures, retries, retryMs, message, address } = instance;
@@ -131,7 +127,8 @@ function launchStored(
   }
   if (!isOpen) return;
   const offerIds = [offerId];
-  const filters = { refuseSeconds: wanted.length === 0 ? REFUSE_SECONDS : REST_REFUSE_SECONDS };
+  // Other instances may need the rest, and the master offers it again only if they do.
+  const filters = { refuseSeconds: 0 };
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: wanted } }];
   if (wanted.length === 0) call(scheduler, { type: 'DECLINE', offerIds, filters }, effects);
   else call(scheduler, { type: 'ACCEPT', offerIds, operations, filters }, effects);

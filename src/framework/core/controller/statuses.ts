@@ -10,7 +10,7 @@ import { stateDemandSoon } from './launch.js';
 import { notifyFailing } from './notify.js';
 import { restartOf, waitsForAgents } from './policies.js';
 import {
-  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setPhase, TIMERS,
+  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setHealthy, setPhase, TIMERS,
 } from './state.js';
 import { continueUpdateSoon, move, rollBack } from './update.js';
 
@@ -91,6 +91,10 @@ function isAlive(state: ControllerState, instance: Instance, status: TaskStatus,
     instance.runningMs ??= state.nowMs;
     if (instance.phase !== 'running') setPhase(state, instance, 'running');
     noteHealth(state, instance, status, effects);
+  } else if (status.state === 'TASK_KILLING') {
+    // Not by this controller: it is unhealthy, preempted, or at the end of its time.
+    instance.sickness ||= 'it is being killed';
+    setHealthy(state, instance, false);
   } else if (instance.phase !== 'running') setPhase(state, instance, 'starting');
   if (status.reason === 'REASON_AGENT_DRAINING') move(state, instance);
 }

@@ -1,6 +1,7 @@
 /** The task of an instance: its command, environment, files, health check and labels. */
 import type { JobFile, JobSpec } from '../../../protocol/messages/job.js';
 import { MOVES_LABEL } from '../../../protocol/messages/drain-label.js';
+import { PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import type { Share } from './needs.js';
@@ -70,9 +71,9 @@ function labelsOf(spec: JobSpec): Record<string, string> {
   const { priority = 0, preemptible, minRuntime } = spec;
   return {
     ...(isService(spec) ? { [MOVES_LABEL.key]: MOVES_LABEL.value } : {}),
-    ...(priority === 0 ? {} : { 'mete.priority': String(priority) }),
-    ...(preemptible === false ? { 'mete.preemptible': 'false' } : {}),
-    ...(minRuntime === undefined ? {} : { 'mete.min-runtime': String(msOf(minRuntime) / 1000) }),
+    ...(priority === 0 ? {} : { [PREEMPTION_LABELS.priority]: String(priority) }),
+    ...(preemptible === false ? { [PREEMPTION_LABELS.preemptible]: 'false' } : {}),
+    ...(minRuntime === undefined ? {} : { [PREEMPTION_LABELS.minRuntime]: String(msOf(minRuntime) / 1000) }),
     ...spec.labels,
   };
 }

@@ -113,7 +113,9 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
 /** Why an instance of the new revision is not healthy; null if it is, or if it is not of that revision. */
 export function delayOf(instance: Instance): string | null {
   const { phase, isHealthy, sickness, message, revision, job } = instance;
-  if (phase === 'ready') return 'waits for resources';
+  const { maxPerAgent } = job.stored.spec;
+  const where = maxPerAgent === undefined ? '' : ` on an agent that maxPerAgent (${maxPerAgent}) allows`;
+  if (phase === 'ready') return `waits for resources${where}`;
   if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;
   if (phase === 'unreachable') return 'is unreachable';

@@ -45,10 +45,13 @@ export function failureIn({ counts, instances }: Job): string {
   return '';
 }
 
-/** What an update waits for, or why an instance that runs is not healthy. */
+/** What `mete why` cannot know: the limit per agent, what an update waits for, or why an instance is not healthy. */
 function delayIn({ updating }: ControllerState, job: Job): string {
+  const { health, maxPerAgent } = job.stored.spec;
+  const [waiting] = job.ready;
+  if (waiting !== undefined && maxPerAgent !== undefined) return `instance ${waiting.index} ${delayOf(waiting)!}`;
   const isUpdating = updating.has(job);
-  if (!isUpdating && (job.stored.spec.health === undefined || job.healthy >= job.counts.running)) return '';
+  if (!isUpdating && (health === undefined || job.healthy >= job.counts.running)) return '';
   for (const instance of job.instances.values()) {
     const delay = isUpdating || instance.sickness !== '' ? delayOf(instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;

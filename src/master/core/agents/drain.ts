@@ -107,8 +107,10 @@ function spareTasks(state: MasterState, agent: Agent, draining: Draining, effect
 
 export function drainTimerFired(state: MasterState, id: AgentId, effects: MasterEffect[]): void {
   const agent = state.agents.get(id);
+  const draining = state.draining.get(id);
   // A disconnected agent continues when it reregisters.
-  if (agent?.link != null && state.draining.get(id)?.info.state === 'DRAINING') continueDrain(state, agent, effects);
+  if (agent?.link == null || draining?.info.state !== 'DRAINING') return;
+  if (spareTasks(state, agent, draining, effects).size === 0) continueDrain(state, agent, effects);
 }
 
 /** The task's kill policy, with its grace period limited to the maximum; absent: the executor's default. */
