@@ -130,6 +130,17 @@ test('a service that keeps failing notifies once in ten minutes', () => {
   assert.deepEqual(on.notified.map(({ event }) => event), ['failing']);
 });
 
+test('a job with a duration is killed after it, and the others of its framework are not', () => {
+  const on = new ControlledCluster(1);
+  const common = { command: 'x', count: 2, resources: { cpus: 2 } };
+  on.apply({ name: 'full', command: 'x', resources: { cpus: 8 }, labels: ends('finish', 2000) });
+  on.apply({ ...common, name: 'web', restart: 'always' });
+  on.apply({ ...common, name: 'short', duration: '1hrs', priority: 1 });
+  on.advance(10_000);
+  const limits = on.infos().map(({ name, maxCompletionTimeMs }) => `${name} ${maxCompletionTimeMs}`).sort();
+  assert.deepEqual(limits, ['short.0 3600000', 'short.1 3600000', 'web.0 undefined', 'web.1 undefined']);
+});
+
 test('of the jobs that wait, that with the highest priority starts first', () => {
   const on = new ControlledCluster(1);
   const big = { command: 'x', resources: { cpus: 8 }, labels: ends('finish', 2000), notify: NOTIFY };

@@ -58,6 +58,7 @@ export class JobInvariants {
     const tasks = this.running().get(name) ?? [];
     const isExcused = !/^(db|cron)\./.test(name) && tasks.some(({ agentId }) => this.wasUnreachable(agentId));
     if (tasks.length > 1 && !isExcused) this.fail(`${name} runs as ${tasks.map((one) => one.taskId).join()}`);
+    if (!name.startsWith('sweep.') && task.maxCompletionTimeMs !== undefined) this.fail(`${taskId} has a time limit`);
     const time = command?.environment?.variables?.find((variable) => variable.name === 'METE_SCHEDULED')?.value;
     if (time === undefined) return;
     const first = this.runs.get(`${name} ${time}`);

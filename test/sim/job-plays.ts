@@ -20,6 +20,8 @@ import { type Coverage, JobInvariants } from './job-invariants.js';
 const NAMES = ['web', 'sweep', 'db', 'report', 'cron'] as const;
 type Name = (typeof NAMES)[number];
 
+const LONG = { duration: '1hrs', priority: 1 } as const;
+
 /** Faults that lose no task. */
 const MILD_FAULTS = ['master', 'master', 'freeze-master', 'break'] as const;
 const FAULTS = [
@@ -62,7 +64,7 @@ function fieldsOf(name: Name, random: Random): Partial<JobSpec> {
     case 'db':
       return { ...serviceFields(random), unreachable: 'wait' };
     case 'sweep':
-      return { ...random.pick([restart, { retries: 1 }]), unreachable: 'replace' };
+      return { ...random.pick([restart, { retries: 1 }]), unreachable: 'replace', ...random.pick([{}, LONG]) };
     case 'report':
       return { ...restart, after: { [random.pick(['sweep', 'cron'])]: condition } };
     case 'cron': {

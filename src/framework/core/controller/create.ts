@@ -83,7 +83,6 @@ export function createController(options: ControllerOptions): ControllerState {
     stale: new Set(),
     ending: new Set(),
     changedServices: new Set(),
-    isDemandCut: false,
     lastNumber: 0,
     changedJobs: new Set(),
     removedJobs: new Set(),

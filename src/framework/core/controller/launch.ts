@@ -35,21 +35,19 @@ export function stateDemandSoon(state: ControllerState, effects: ControllerEffec
 }
 
 /** Jobs with equal needs are one request. Instances whose launch is being stored count, since their offer is open. */
-function demandOf(state: ControllerState, waiting: readonly Job[], role: string): DemandRequestMessage[] {
+function demandOf(waiting: readonly Job[], role: string): DemandRequestMessage[] {
   const requests = new Map<string, DemandRequestMessage & { count: number }>();
   const constraints = new Set<string>();
   for (const job of waiting) {
     if (roleOf(job) !== role) continue;
     const count = job.counts.ready + job.counts.storing;
-    const request = requestOf(job.stored.spec);
-    const key = JSON.stringify(request);
-    const condition = JSON.stringify(request.constraints ?? null);
+    const { message, key, condition } = requestOf(job.stored.spec);
     const known = requests.get(key);
     if (known !== undefined) known.count = Math.min(known.count + count, MAX_COUNT);
     else if (requests.size < MAX_REQUESTS && (constraints.size < MAX_CONSTRAINTS || constraints.has(condition))) {
       constraints.add(condition);
-      requests.set(key, { ...request, count: Math.min(count, MAX_COUNT) });
-    } else state.isDemandCut = true;
+      requests.set(key, { ...message, count: Math.min(count, MAX_COUNT) });
+    }
   }
   return [...requests.values()];
 }
@@ -57,7 +55,6 @@ function demandOf(state: ControllerState, waiting: readonly Job[], role: string)
 /** Joins the roles of all jobs, and states what is needed in each. */
 export function stateDemand(state: ControllerState, effects: ControllerEffects): void {
   const { scheduler } = state;
-  state.isDemandCut = false;
   const roles = new Set(rolesOf(scheduler.frameworkInfo));
   const before = roles.size;
   for (const job of state.jobs.values()) roles.add(roleOf(job));
@@ -67,7 +64,7 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
     call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
   }
   const waiting = byPriority([...state.jobs.values()].filter(({ counts }) => counts.ready + counts.storing > 0));
-  const demand = Object.fromEntries([...roles].map((role) => [role, demandOf(state, waiting, role)]));
+  const demand = Object.fromEntries([...roles].map((role) => [role, demandOf(waiting, role)]));
   call(scheduler, { type: 'REVIVE', demand }, effects);
 }
 
@@ -80,7 +77,6 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
     if (tasks.length === 0) unused.push(offer.id);
     else state.continuations.push({ type: 'launch', offerId: offer.id, tasks });
   }
-  if (state.isDemandCut && unused.length < offers.length) stateDemandSoon(state, effects);
   if (unused.length === 0) return;
   const filters = { refuseSeconds: REFUSE_SECONDS };
   call(state.scheduler, { type: 'DECLINE', offerIds: unused, filters }, effects);

@@ -1,4 +1,5 @@
 /** What the instances of a job need of an agent. */
+import { nameSalt } from '../../../base/mix32.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
@@ -21,8 +22,28 @@ export function needsOf(spec: JobSpec): Resources {
   return Resources.fromScalars(amountsOf(spec, 0));
 }
 
-/** What the job needs for one instance, as the master understands it. */
-export function requestOf(spec: JobSpec): DemandRequestMessage {
+export interface Request {
+  readonly message: DemandRequestMessage;
+  /** Equal for equal requests, and for equal constraints. */
+  readonly key: string;
+  readonly condition: string;
+}
+
+const requests = new WeakMap<JobSpec, Request>();
+
+/** What the job needs for one instance, as the master understands it. Offers name a request that has a duration. */
+export function requestOf(spec: JobSpec): Request {
+  const known = requests.get(spec);
+  if (known !== undefined) return known;
+  const plain = messageOf(spec);
+  const key = JSON.stringify(plain);
+  const id = spec.duration === undefined ? {} : { id: `${plain.durationMs}-${nameSalt(key)}` };
+  const request = { message: { ...plain, ...id }, key, condition: JSON.stringify(plain.constraints ?? null) };
+  requests.set(spec, request);
+  return request;
+}
+
+function messageOf(spec: JobSpec): DemandRequestMessage {
   const { ports = [], constraints = {}, priority = 0, duration } = spec;
   const attributeConstraints = Object.entries(constraints).map(([attributeName, value]) => ({
     selector: attributeName === 'hostname' ? { pseudoattributeType: 'HOSTNAME' as const } : { attributeName },
@@ -36,9 +57,13 @@ export function requestOf(spec: JobSpec): DemandRequestMessage {
   };
 }
 
-/** Numbers are compared as text, because the master's constraints ignore them. */
-export function isSuitable({ constraints = {} }: JobSpec, { hostname, attributes = [] }: OfferMessage): boolean {
-  return Object.entries(constraints).every(([wanted, value]) => {
+/**
+ * A task on an offer for a request with a duration is killed after it, so other jobs must not use that offer. Numbers
+ * are compared as text, because the master's constraints ignore them.
+ */
+export function isSuitable(spec: JobSpec, { hostname, attributes = [], request }: OfferMessage): boolean {
+  if (request !== undefined && request !== requestOf(spec).message.id) return false;
+  return Object.entries(spec.constraints ?? {}).every(([wanted, value]) => {
     if (wanted === 'hostname') return hostname === value;
     return attributes.some(({ name, text, scalar }) => name === wanted && (text ?? String(scalar)) === value);
   });

@@ -132,4 +132,6 @@ function launchStored(
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: wanted } }];
   if (wanted.length === 0) call(scheduler, { type: 'DECLINE', offerIds, filters }, effects);
   else call(scheduler, { type: 'ACCEPT', offerIds, operations, filters }, effects);
+  // The offer may have been made for another job, and the demand may lack jobs beyond the master's limits.
+  if (state.ready.size > 0) stateDemandSoon(state, effects);
 }

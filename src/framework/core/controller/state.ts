@@ -116,8 +116,6 @@ export interface ControllerState {
   readonly ending: Set<Job>;
   /** Names of jobs whose healthy instances have changed in this event. */
   readonly changedServices: Set<string>;
-  /** The stated demand lacks some jobs, because it would exceed the master's limits. */
-  isDemandCut: boolean;
   /** Number in the latest id of a task or notification; it only grows. */
   lastNumber: number;
   /** Changes that are not in a write yet. */
