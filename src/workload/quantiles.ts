@@ -15,12 +15,19 @@ export function valueAt(quantiles: Quantiles, share: number): number {
   return low * (high / low) ** ((share - lowShare) / (highShare - lowShare));
 }
 
-export function meanOf(quantiles: Quantiles): number {
+/** The mean, if larger values count as `most`. */
+export function meanOf(quantiles: Quantiles, most = Infinity): number {
   let sum = 0;
   for (let at = 1; at < quantiles.length; at++) {
     const [lowShare, low] = quantiles[at - 1]!;
     const [highShare, high] = quantiles[at]!;
-    sum += (highShare - lowShare) * (high === low ? low : (high - low) / Math.log(high / low));
+    sum += (highShare - lowShare) * meanBetween(low, high, most);
   }
   return sum;
+}
+
+function meanBetween(low: number, high: number, most: number): number {
+  if (high === low || low >= most) return Math.min(low, most);
+  const top = Math.min(high, most);
+  return (top - low + top * Math.log(high / top)) / Math.log(high / low);
 }

@@ -35,6 +35,8 @@ export interface SyntheticOptions {
   readonly agents: number | readonly AgentGroup[];
   /** Average demand as a share of the scarcest resource; above 1 the backlog keeps growing. */
   readonly load: number;
+  /** Larger jobs are cut to so many tasks; absent: 6,000, as published. */
+  readonly maxJobTasks?: number | undefined;
   /** Scales run times to this mean; absent: 1 h 40 min, as published. */
   readonly meanLengthMs?: number;
 }
@@ -94,11 +96,13 @@ interface Scale {
   /** Resources of the largest agent: the maximum for a task. */
   readonly largest: Required<Need>;
   readonly needs: number;
+  readonly maxJobTasks: number;
   readonly meanLengthMs: number;
   readonly meanGapMs: number;
 }
 
-function scaleOf(agents: readonly AgentGroup[], { load, meanLengthMs = MEAN_LENGTH_MS }: SyntheticOptions): Scale {
+function scaleOf(agents: readonly AgentGroup[], options: SyntheticOptions): Scale {
+  const { load, meanLengthMs = MEAN_LENGTH_MS, maxJobTasks = Infinity } = options;
   const total = { cpus: 0, mem: 0, gpus: 0 };
   const largest = { cpus: 0, mem: 0, gpus: 0 };
   for (const { count, resources } of agents) {
@@ -115,14 +119,14 @@ function scaleOf(agents: readonly AgentGroup[], { load, meanLengthMs = MEAN_LENG
     total.gpus === 0 ? 0 : (1 - WITHOUT_GPU) / total.gpus,
   ];
   const taskMs = meanLengthMs * Math.max(...shares);
-  return { largest, needs, meanLengthMs, meanGapMs: (meanOf(JOB_TASKS) * taskMs) / load };
+  return { largest, needs, maxJobTasks, meanLengthMs, meanGapMs: (meanOf(JOB_TASKS, maxJobTasks) * taskMs) / load };
 }
 
 function* jobs(random: Random, scale: Scale, tasks: number, frameworks: number): Generator<TaskBatch> {
   let atMs = 0;
   let left = tasks;
   for (let job = 1; left > 0; job++) {
-    const count = Math.min(left, Math.round(valueAt(JOB_TASKS, random.unit())));
+    const count = Math.min(left, scale.maxJobTasks, Math.round(valueAt(JOB_TASKS, random.unit())));
     left -= count;
     const need = needOf(random, scale);
     const lengthMs = heavyLengthMs(scale.meanLengthMs, random);

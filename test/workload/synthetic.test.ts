@@ -13,6 +13,18 @@ test('a distribution has the given quantiles, and their mean', () => {
   let sum = 0;
   for (let i = 0; i < 10_000; i++) sum += valueAt(quantiles, (i + 0.5) / 10_000);
   assert.ok(Math.abs(sum / 10_000 / meanOf(quantiles) - 1) < 0.001);
+  let cut = 0;
+  for (let i = 0; i < 10_000; i++) cut += Math.min(50, valueAt(quantiles, (i + 0.5) / 10_000));
+  assert.ok(Math.abs(cut / 10_000 / meanOf(quantiles, 50) - 1) < 0.001);
+});
+
+test('jobs can be cut to a size; tasks arrive at the same rate', () => {
+  const [whole, cut] = [undefined, 20].map((maxJobTasks) => {
+    const jobs = [...syntheticWorkload({ ...OPTIONS, maxJobTasks }).batches()];
+    return { largest: jobs.reduce((most, { count }) => Math.max(most, count), 0), endMs: jobs.at(-1)!.atMs };
+  });
+  assert.equal(cut!.largest, 20);
+  assert.ok(Math.abs(Math.log(cut!.endMs / whole!.endMs)) < 0.5, `${cut!.endMs} and ${whole!.endMs} ms`);
 });
 
 test('jobs are as published: most have one task, the largest hundredth has more than half of all tasks', () => {

@@ -8,8 +8,8 @@ export interface Metric {
   readonly title: string;
   /** Full name; default: the title. */
   readonly name?: string;
-  /** `index`: a value from 0 to 1 that is not a share. */
-  readonly unit: 'ms' | 'share' | 'index' | 'count';
+  /** `index`: a value from 0 to 1 that is not a share; `factor`: one from 1 on. */
+  readonly unit: 'ms' | 'share' | 'index' | 'factor' | 'count';
   readonly better: 'more' | 'less';
   readonly valueOf: (result: SimulationResult) => number | null;
 }
@@ -39,6 +39,24 @@ export function metricsOf(results: readonly SimulationResult[]): Metric[] {
     { title: 'offers', name: 'offers made', ...count, valueOf: ({ offers }) => offers.made },
     { title: 'declined', name: 'offers declined', ...count, valueOf: ({ offers }) => offers.declined },
   ];
+}
+
+const JOB_METRICS: readonly Metric[] = [
+  { title: 'mean slowdown', unit: 'factor', better: 'less', valueOf: ({ jobs }) => jobs.all.meanSlowdown },
+  { title: 'mean wait', unit: 'ms', better: 'less', valueOf: ({ jobs }) => jobs.all.meanWaitMs },
+  { title: 'longest wait', unit: 'ms', better: 'less', valueOf: ({ jobs }) => jobs.all.longestWaitMs },
+  {
+    title: 'of large jobs',
+    name: 'longest wait of large jobs',
+    unit: 'ms',
+    better: 'less',
+    valueOf: ({ jobs: { large } }) => (large.count === 0 ? null : large.longestWaitMs),
+  },
+];
+
+/** The waits of whole jobs, which plans shorten; none if no plan was simulated. */
+export function jobMetricsOf(results: readonly SimulationResult[]): readonly Metric[] {
+  return results.some(({ policy }) => policy === 'plan') ? JOB_METRICS : [];
 }
 
 const spanText = (ms: number): string => valueText(ms, 'ms');

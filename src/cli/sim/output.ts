@@ -3,7 +3,7 @@ import { valueText } from '../../report/units.js';
 import type { GroupResult } from '../../sim/workloads/measure.js';
 import type { SimulationResult } from '../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../workload/workload.js';
-import { type Metric, metricsOf } from './metrics.js';
+import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
 import { formatTable } from '../table.js';
 
 /** Maximum roles to print, sorted by wait time. */
@@ -25,7 +25,10 @@ export function printResults(
   results: readonly SimulationResult[],
   notes: readonly string[],
 ): string {
-  const parts = [`${workload.name}: ${sizeOf(workload)}, ${results[0]!.submitted} tasks`, overview(results)];
+  const parts = [`${workload.name}: ${sizeOf(workload)}, ${results[0]!.submitted} tasks`];
+  for (const metrics of [metricsOf(results), jobMetricsOf(results)]) {
+    if (metrics.length > 0) parts.push(overview(results, metrics));
+  }
   parts.push(results.length === 1 ? rolesTable(results[0]!.roles) : sharesTable(results));
   parts.push(...notes);
   return parts.join('\n\n');
@@ -35,11 +38,11 @@ const FORMATTERS: Readonly<Record<Metric['unit'], (value: number) => string>> = 
   ms: spanText,
   share: percent,
   index: (value) => value.toFixed(3),
+  factor: (value) => value.toFixed(1),
   count: String,
 };
 
-function overview(results: readonly SimulationResult[]): string {
-  const metrics = metricsOf(results);
+function overview(results: readonly SimulationResult[], metrics: readonly Metric[]): string {
   const rows = results.map((result) => {
     const cells = metrics.map(({ unit, valueOf }) => {
       const value = valueOf(result);

@@ -3,7 +3,7 @@ import type { Cell, LineChart, Part, Report, Section, Table } from '../../report
 import type { GroupResult, Moment } from '../../sim/workloads/measure.js';
 import type { SimulationResult } from '../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../workload/workload.js';
-import { type Metric, metricsOf } from './metrics.js';
+import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
 
 /** Maximum lines in a chart of roles; those with the largest shares are drawn. */
 const ROLES_DRAWN = 8;
@@ -43,7 +43,7 @@ const unitOf = ({ unit }: Metric): string => (unit === 'ms' || unit === 'share' 
 
 /** The table of the terminal output, and a comparison of all policies with the first. */
 function overviewOf(results: readonly SimulationResult[], notes: readonly string[]): Section {
-  const metrics = metricsOf(results);
+  const metrics = [...metricsOf(results), ...jobMetricsOf(results)];
   const table: Table = {
     kind: 'table',
     columns: [

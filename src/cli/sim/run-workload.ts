@@ -35,6 +35,7 @@ export interface SyntheticFlags extends SimulationFlags, JobTraits {
   readonly branches?: number;
   readonly load: number;
   readonly taskLength?: number;
+  readonly maxJobTasks?: number;
 }
 
 export type TraceFlags = SimulationFlags & TraceFileFlags & PlanFlags;
@@ -55,13 +56,14 @@ export function simulatePreset(name: string | undefined, flags: SimulationFlags,
 }
 
 export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext): number {
-  const { seed, tasks, frameworks, roles, branches, load, taskLength } = flags;
+  const { seed, tasks, frameworks, roles, branches, load, taskLength, maxJobTasks } = flags;
   const workload = syntheticWorkload({
     seed,
     tasks,
     frameworks,
     roles,
     load,
+    maxJobTasks,
     agents: flags.agents === undefined ? AGENTS : agentGroups(flags.agents),
     ...(branches === undefined ? {} : { branches }),
     ...(taskLength === undefined ? {} : { meanLengthMs: taskLength }),

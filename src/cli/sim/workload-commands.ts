@@ -70,6 +70,7 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
   flag(synthetic, 'branches', COUNT, 'number of parent roles in the role hierarchy (default: no hierarchy)');
   flag(synthetic, 'load', ABOVE_ZERO, 'mean demand for the scarcest resource, as a fraction of the cluster', 0.8);
   flag(synthetic, 'task-length', TIME, 'mean duration of tasks (default: 100mins)');
+  flag(synthetic, 'max-job-tasks', COUNT, 'maximum number of tasks in a job (default: 6000)');
   for (const [name, kind] of Object.entries(TRAIT_SETTINGS)) flag<unknown>(synthetic, name, kind, kind.doc);
   synthetic.action(async (flags: SyntheticFlags) => {
     const { simulateSynthetic } = await import('./run-workload.js');

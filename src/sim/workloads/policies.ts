@@ -28,6 +28,10 @@ const taskByTask = (workload: Workload): Workload => withBehavior(workload, { ta
 
 const stateDemand = (workload: Workload): Workload => withBehavior(workload, { statesDemand: true });
 
+function stateDurations(workload: Workload): Workload {
+  return withBehavior(workload, { statesDemand: true, statesDurations: true });
+}
+
 /** Set explicitly, because a running master that is simulated (what-if.ts) may use other sorters. */
 const BY_SHARE = { roleSorter: 'drf', frameworkSorter: 'drf' } as const;
 
@@ -60,6 +64,11 @@ export const POLICIES = {
     about: 'as weighted, but frameworks state what their tasks need, and are offered no more',
     allocator: BY_SHARE,
     workload: stateDemand,
+  },
+  plan: {
+    about: 'as demand, but frameworks also state how long their tasks take, and their starts are planned',
+    allocator: BY_SHARE,
+    workload: stateDurations,
   },
 } as const satisfies Record<string, Policy>;
 
