@@ -142,8 +142,8 @@ function extraTask(batch: TaskBatch, framework: number, atMs: number): TaskBatch
 
 /** Drops all waiting tasks; returns their number. */
 function clearBacklog({ backlog }: SimulatedFramework): number {
-  const { count } = backlog;
-  Object.assign(backlog, createBacklog());
+  const { count, lastId } = backlog;
+  Object.assign(backlog, createBacklog(), { lastId });
   return count;
 }
 

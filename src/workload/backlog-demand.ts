@@ -62,12 +62,21 @@ export function requestOf(stated: StatedTasks, { statesDurations = false }: Offe
   if (priority !== 0) request.priority = priority;
   if (job === null) return request;
   const { lengthMs, statedMs = lengthMs, near } = job.batch;
-  if (statesDurations && statedMs <= MAX_DURATION_MS) request.durationMs = Math.max(1, statedMs);
+  if (statesDurations && statedMs <= MAX_DURATION_MS) {
+    request.durationMs = Math.max(1, statedMs);
+    request.id = String(job.id);
+  }
   return isGang(job.batch) ? { ...request, gang: true, ...(near === undefined ? {} : { near }) } : request;
 }
 
-export function countStated(stated: readonly StatedTasks[]): number {
-  return stated.reduce((sum, { left }) => sum + left, 0);
+function countStated(stated: readonly StatedTasks[]): number {
+  return stated.reduce((sum, request) => sum + (request.job ?? request).left, 0);
+}
+
+/** Whether more tasks should be stated: all stated ones are launched, or half of the jobs while others wait behind. */
+export function isRunningOut(stated: readonly StatedTasks[], { waiting }: Backlog): boolean {
+  const open = stated.filter((request) => (request.job ?? request).left > 0).length;
+  return open === 0 || (stated[0]!.job !== null && 2 * open <= stated.length && open < waiting.length);
 }
 
 /** Whether the demand must be stated again for the tasks that were added at this place of the backlog. */

@@ -8,6 +8,8 @@ import { isGang, type TaskBatch } from './workload.js';
 export const MAX_BATCHES_SCANNED = 32;
 
 export interface Waiting {
+  /** Unique in the backlog. */
+  readonly id: number;
   readonly batch: TaskBatch;
   readonly needs: MilliNeeds;
   readonly priority: number;
@@ -18,6 +20,7 @@ export interface Backlog {
   /** Number of waiting tasks. */
   count: number;
   waiting: Waiting[];
+  lastId: number;
   /** The minimum of each resource over the first batches, cached; smaller offers are of no use. */
   minimum: MilliNeeds | null;
 }
@@ -30,7 +33,7 @@ export interface AssignedTask {
 }
 
 export function createBacklog(): Backlog {
-  return { count: 0, waiting: [], minimum: null };
+  return { count: 0, waiting: [], lastId: 0, minimum: null };
 }
 
 /** The place behind all batches that have a higher priority, or the same and were not submitted later. */
@@ -56,7 +59,8 @@ export function addToBacklog(backlog: Backlog, batch: TaskBatch, count = batch.c
     return place - 1;
   }
   if (place < MAX_BATCHES_SCANNED) backlog.minimum = null;
-  backlog.waiting.splice(place, 0, { batch, needs: milliNeeds(cpus, mem, gpus), priority, left: count });
+  const needs = milliNeeds(cpus, mem, gpus);
+  backlog.waiting.splice(place, 0, { id: ++backlog.lastId, batch, needs, priority, left: count });
   return place;
 }
 
@@ -129,8 +133,10 @@ export function takeJob(backlog: Backlog, job: Waiting, offers: readonly OfferMe
   return taken;
 }
 
-/** The first gang that needs exactly these offers; null: there is none. */
-export function gangFor({ waiting }: Backlog, offers: readonly OfferMessage[]): Waiting | null {
+/** The job that offers name as their request, or else the first gang that needs exactly them. Null: there is none. */
+export function jobFor({ waiting }: Backlog, offers: readonly OfferMessage[]): Waiting | null {
+  const { request } = offers[0]!;
+  if (request !== undefined) return waiting.find(({ id }) => id === Number(request)) ?? null;
   const offered = offers.map(offeredBy);
   const sumOf = (kind: keyof MilliNeeds): number =>
     offered.reduce((sum, own) => own[kind].reduce((all, { leftMilli }) => all + leftMilli, sum), 0);

@@ -12,10 +12,10 @@ import { reconcileCalls } from '../protocol/messages/reconcile-calls.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskStatus } from '../protocol/messages/task.js';
 import {
-  countLaunched, countStated, demandOfBacklog, isUnstated, requestOf, type StatedTasks,
+  countLaunched, demandOfBacklog, isRunningOut, isUnstated, requestOf, type StatedTasks,
 } from './backlog-demand.js';
 import {
-  addLostTask, addToBacklog, type AssignedTask, type Backlog, createBacklog, gangFor, takeForOffer, takeJob,
+  addLostTask, addToBacklog, type AssignedTask, type Backlog, createBacklog, jobFor, takeForOffer, takeJob,
 } from './backlog.js';
 import { sleepCommand } from './sleep-task.js';
 import type { FrameworkPlan, TaskBatch } from './workload.js';
@@ -261,9 +261,9 @@ function respondToOffers(
   const unused: OfferId[] = [];
   let isAsStated = true;
   for (const offer of offers) {
-    if (offer.gang !== undefined) {
-      isAsStated = false;
-      if (framework.offers.has(offer.id)) launchGang(framework, offer.gang, atMs, outlet);
+    if (offer.gang !== undefined || offer.request !== undefined) {
+      if (offer.request === undefined) isAsStated = false;
+      if (framework.offers.has(offer.id)) launchJob(framework, offer, atMs, outlet);
       continue;
     }
     const taken = takeForOffer(framework.backlog, offer, tasksPerOffer, statesDemand);
@@ -274,7 +274,7 @@ function respondToOffers(
   if (unused.length > 0) decline(framework, unused, outlet);
   if (!statesDemand) suppressIfIdle(framework, outlet);
   else if (framework.backlog.count > 0) {
-    if (!isAsStated || countStated(framework.stated) === 0) revive(framework, outlet);
+    if (!isAsStated || isRunningOut(framework.stated, framework.backlog)) revive(framework, outlet);
   }
   // An offer for withdrawn tasks would be followed by others.
   else if (unused.length > 0) suppressIfIdle(framework, outlet);
@@ -293,11 +293,12 @@ function decline(framework: SimulatedFramework, offerIds: OfferId[], outlet: Fra
   outlet.call({ type: 'DECLINE', offerIds, filters: { refuseSeconds: framework.plan.behavior.refuseSeconds } });
 }
 
-/** Answers all offers of a gang together. */
-function launchGang(framework: SimulatedFramework, gang: string, atMs: number, outlet: FrameworkOutlet): void {
+/** Answers an offer that is for one job, together with the other offers of its gang. */
+function launchJob(framework: SimulatedFramework, first: OfferMessage, atMs: number, outlet: FrameworkOutlet): void {
   const { backlog } = framework;
-  const offers = [...framework.offers.values()].filter((offer) => offer.gang === gang);
-  const job = gangFor(backlog, offers);
+  const { gang } = first;
+  const offers = gang === undefined ? [first] : [...framework.offers.values()].filter((offer) => offer.gang === gang);
+  const job = jobFor(backlog, offers);
   if (job !== null) {
     launch(framework, offers, takeJob(backlog, job, offers), atMs, outlet);
     return;
