@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { combined, overstated, sampled, simulatePlan } from '../../src/sim/workloads/plan-simulation.js';
+import { PLAN_ORDERS } from '../../src/allocator/plan/plan-model.js';
+import { createRandom } from '../../src/base/random.js';
+import { createEngineFactory } from '../../src/engine/create-engine.js';
+import {
+  combined, overstated, sampled, simulatePlan, simulateWithMaster,
+} from '../../src/sim/workloads/plan-simulation.js';
+import { inRacks } from '../../src/workload/agent-groups.js';
 import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/workload/workload.js';
 import { mete } from '../cli/run-mete.js';
 
@@ -38,6 +44,29 @@ test('short jobs come first, or the oldest', () => {
   assert.equal(simulatePlan(jobs, 'fifo').longestWaitMs, 108 * MINUTE_MS);
 });
 
+test('the planner alone and the whole master start jobs at about the same times', () => {
+  const random = createRandom(1);
+  const batches = Array.from({ length: 40 }, (_, job): TaskBatch => {
+    const tasks = { count: random.whole(1, 4), need: { cpus: random.whole(1, 2), mem: 1 }, isGang: true, near: 'rack' };
+    const lengthMs = random.whole(30_000, 300_000);
+    return { atMs: job * 20_000, framework: job % 2, job, ...tasks, lengthMs, priority: random.whole(0, 1) };
+  });
+  const workload: Workload = {
+    name: 'jobs',
+    agents: inRacks([{ count: 4, resources: 'cpus:4;mem:100' }], 2),
+    frameworks: ['a', 'b'].map((name) => ({ name, role: name, behavior: DEFAULT_BEHAVIOR })),
+    batches: () => batches,
+  };
+  for (const order of PLAN_ORDERS) {
+    const alone = simulatePlan(workload, order);
+    const whole = simulateWithMaster(workload, order, { engine: createEngineFactory('typescript'), seed: 1 });
+    assert.deepEqual([whole.count, whole.neverStarted], [40, 0]);
+    assert.ok(alone.meanSlowdown > 2, 'jobs compete');
+    const ratio = whole.meanWaitMs / alone.meanWaitMs;
+    assert.ok(ratio > 0.85 && ratio < 1.15, `${order}: ${whole.meanWaitMs} and ${alone.meanWaitMs} ms`);
+  }
+});
+
 test('samples, overstated durations and jobs that never fit', () => {
   const jobs = workloadOf([[0, 1, 1], [5, 8, 1], [6, 1, 1], [7, 1, 1]]);
   assert.equal(simulatePlan(jobs, 'fair').neverStarted, 1);
@@ -45,8 +74,8 @@ test('samples, overstated durations and jobs that never fit', () => {
   const stated = [...overstated(jobs, 5, 1).batches()].map(({ lengthMs, statedMs }) => statedMs! / lengthMs);
   assert.ok(stated.every((factor) => factor >= 1 && factor <= 5) && new Set(stated).size === 4, stated.join());
   const parts = [sampled(jobs, 0, 2), sampled(jobs, 2, 2)].map((part) => simulatePlan(part, 'fair'));
-  const { jobs: all, meanSlowdown, neverStarted } = combined(parts);
-  assert.deepEqual([all, meanSlowdown, neverStarted], [4, 1, 1]);
+  const { count, meanSlowdown, neverStarted } = combined(parts);
+  assert.deepEqual([count, meanSlowdown, neverStarted], [3, 1, 1]);
 });
 
 test('prints a table of orders; rejects flags without effect', async () => {
@@ -62,7 +91,8 @@ test('prints a table of orders; rejects flags without effect', async () => {
     [[...plan, '--samples', '4'], /--samples "?4"?: the trace has no job there/],
     [[...plan, '--html', 'x.html'], /--html "?x.html"?: it cannot be combined with --policy plan/],
     [['sim', 'trace', file, '--order', 'fair'], /--order "?fair"?: .* without --policy plan/],
-    [['sim', 'trace', file, '--policy', 'plan,drf'], /cannot be combined with other policies/],
+    [['sim', 'trace', file, '--policy', 'plan,drf'], /with other policies; use the policy durations/],
+    [['sim', 'kueue-topology', '--policy', 'plan'], /it ignores the quota limits of kueue-topology/],
   ];
   for (const [args, error] of errors) assert.match((await mete(...args)).err, error);
 });

@@ -54,9 +54,9 @@ const JOB_METRICS: readonly Metric[] = [
   },
 ];
 
-/** The waits of whole jobs, which plans shorten; none if no plan was simulated. */
+/** The waits of whole jobs, which plans shorten; none unless a policy states durations. */
 export function jobMetricsOf(results: readonly SimulationResult[]): readonly Metric[] {
-  return results.some(({ policy }) => policy === 'plan') ? JOB_METRICS : [];
+  return results.some(({ policy }) => policy === 'durations') ? JOB_METRICS : [];
 }
 
 const spanText = (ms: number): string => valueText(ms, 'ms');

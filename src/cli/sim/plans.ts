@@ -1,25 +1,31 @@
 /** `mete sim … --policy plan`: how long jobs wait if their users state how long they take. */
-import type { PlanOrder } from '../../allocator/plan/plan-model.js';
+import { PLAN_ORDERS, type PlanOrder } from '../../allocator/plan/plan-model.js';
 import { MeteError } from '../../base/errors.js';
 import { valueText } from '../../report/units.js';
-import { combined, overstated, sampled, simulatePlan } from '../../sim/workloads/plan-simulation.js';
-import { writeOutput } from '../../storage/output-file.js';
+import {
+  combined, overstated, sampled, simulatePlan, simulateWithMaster,
+} from '../../sim/workloads/plan-simulation.js';
+import { checkOutputs, writeOutput } from '../../storage/output-file.js';
 import type { Workload } from '../../workload/workload.js';
 import { type CommandContext, ExitCode } from '../context.js';
+import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import { formatTable } from '../table.js';
 import type { SimulationFlags } from './flags.js';
 
-/** The flags of a trace that only --policy plan uses. */
+/** The flags that only --policy plan uses. */
 export interface PlanFlags {
   readonly order?: string;
   readonly samples?: string;
   readonly sampleSize?: number;
   readonly overstate?: number;
+  readonly withMaster?: boolean;
 }
 
-const ORDERS: readonly PlanOrder[] = ['fair', 'short-first', 'fifo'];
 const SAMPLE_SIZE = 1024;
+const USE_DURATIONS = 'use the policy durations, with which the master plans';
+
+const OWN = ['order', 'samples', 'sampleSize', 'overstate', 'withMaster'] as const;
 
 /** Flags that have no effect on a plan. */
 const UNUSED = ['compare', 'html', 'quota', 'until', 'forecasts', 'usageHalfLife'] as const;
@@ -34,23 +40,24 @@ const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) =>
 export function isPlanned(flags: SimulationFlags & PlanFlags): boolean {
   const policies = (flags.policy ?? '').split(',').map((name) => name.trim());
   if (!policies.includes('plan')) {
-    const given = (['order', 'samples', 'sampleSize', 'overstate'] as const).find((name) => flags[name] !== undefined);
+    const given = OWN.find((name) => flags[name] !== undefined);
     if (given === undefined) return false;
     throw invalid(flagOf(given), flags[given], 'it has no effect without --policy plan', 'add --policy plan');
   }
   if (policies.length > 1) {
-    throw invalid('--policy', flags.policy, 'plan cannot be combined with other policies', 'simulate them separately');
+    throw invalid('--policy', flags.policy, 'plan cannot be combined with other policies', USE_DURATIONS);
   }
   const unused = UNUSED.find((name) => flags[name] !== undefined);
   if (unused === undefined) return true;
-  throw invalid(flagOf(unused), flags[unused], 'it cannot be combined with --policy plan', 'leave it out');
+  const hint = `leave it out, or ${USE_DURATIONS}`;
+  throw invalid(flagOf(unused), flags[unused], 'it cannot be combined with --policy plan', hint);
 }
 
 function ordersOf(text: string | undefined): PlanOrder[] {
-  return (text?.split(',') ?? ORDERS).map((name) => {
-    const found = ORDERS.find((order) => order === name.trim());
+  return (text?.split(',') ?? PLAN_ORDERS).map((name) => {
+    const found = PLAN_ORDERS.find((order) => order === name.trim());
     if (found !== undefined) return found;
-    throw invalid('--order', name, 'unknown order', `use ${ORDERS.join(', ')}`);
+    throw invalid('--order', name, 'unknown order', `use ${PLAN_ORDERS.join(', ')}`);
   });
 }
 
@@ -69,6 +76,11 @@ function samplesOf({ samples, sampleSize }: PlanFlags): number[] | null {
 /** Simulates the workload in each order, and prints a table. */
 export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
   const { seed, overstate = 1, sampleSize = SAMPLE_SIZE } = flags;
+  if (workload.limits !== undefined && flags.withMaster !== true) {
+    throw invalid('--policy', 'plan', `it ignores the quota limits of ${workload.name}`, 'add --with-master');
+  }
+  checkOutputs({ '--json': flags.json });
+  const master = flags.withMaster === true ? { engine: engineOfFlags({ ...flags }, context).factory, seed } : null;
   const orders = ordersOf(flags.order);
   const samples = samplesOf(flags);
   const whole = overstated(workload, overstate, seed);
@@ -79,12 +91,12 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   const results = orders.map((order) => {
     return combined(parts.map((part, i) => {
       if (live.redraws) live.show([`${order}: ${i} of ${parts.length} simulations done`]);
-      return simulatePlan(part, order);
+      return master === null ? simulatePlan(part, order) : simulateWithMaster(part, order, master);
     }));
   });
   live.close();
-  const rows = results.map(({ order, jobs, meanSlowdown, meanWaitMs, longestWaitMs }) => {
-    return [order, String(jobs), meanSlowdown.toFixed(1), valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
+  const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs }) => {
+    return [order, String(count), meanSlowdown.toFixed(1), valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
   });
   context.out(`\n${formatTable(['order', 'jobs', 'mean slowdown', 'mean wait', 'longest wait'], rows)}`);
   const { neverStarted } = results[0]!;

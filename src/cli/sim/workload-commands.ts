@@ -39,7 +39,9 @@ function simulationCommand(sim: Command, flag: AddFlag, name: string, about: str
   flag(command, 'usage-half-life', HALF_LIFE, 'with --policy usage: half-life of past use (default: 1days)');
   flag(command, 'forecasts', TIME, 'check forecasts of mete why against the simulation, one at each interval');
   flag(command, 'seed', SEED, 'random seed', 1);
-  return command;
+  flag(command, 'order', TEXT, 'with --policy plan: fair, short-first, fifo; comma-separated (default: all)');
+  flag(command, 'overstate', FACTOR, 'with --policy plan: users state up to n times the duration of a job');
+  return command.option('--with-master', 'with --policy plan: simulate the whole master, not only the planner; slower');
 }
 
 export function addWorkloadCommands(sim: Command, context: CommandContext, done: (code: number) => void): void {
@@ -77,10 +79,8 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
     done(simulateSynthetic(flags, context));
   });
   const trace = simulationCommand(sim, flag, 'trace', 'simulate the jobs of a trace file');
-  flag(trace, 'order', TEXT, 'with --policy plan: fair, short-first, fifo; comma-separated (default: all)');
   flag(trace, 'samples', TEXT, 'with --policy plan: parts to simulate, by the number of jobs before them, as 0,5000');
   flag(trace, 'sample-size', COUNT, 'number of jobs in each part (default: 1024)');
-  flag(trace, 'overstate', FACTOR, 'with --policy plan: users state up to n times the duration of a job');
   withTraceFiles(trace, context).action(async (files: string[], flags: TraceFlags) => {
     const { simulateTrace } = await import('./run-workload.js');
     done(await simulateTrace(files, flags, context));

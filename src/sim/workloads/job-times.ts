@@ -19,9 +19,11 @@ export interface JobResult {
 export interface JobResults {
   readonly all: JobResult;
   readonly large: JobResult;
+  /** Jobs that still wait at the end; they count with their wait so far. */
+  readonly waiting: number;
 }
 
-const NO_JOBS: JobResult = { count: 0, meanSlowdown: 1, meanWaitMs: 0, longestWaitMs: 0 };
+export const NO_JOBS: JobResult = { count: 0, meanSlowdown: 1, meanWaitMs: 0, longestWaitMs: 0 };
 
 /** The result of two sets of jobs together. */
 export function addJobs(a: JobResult, b: JobResult): JobResult {
@@ -35,7 +37,14 @@ export function addJobs(a: JobResult, b: JobResult): JobResult {
   };
 }
 
-export class JobTimes implements JobResults {
+/** The result of a job whose wait ends this long after the start of the workload. */
+export function jobResult({ atMs, lengthMs }: TaskBatch, elapsedMs: number): JobResult {
+  const waitMs = elapsedMs - atMs;
+  const slowdown = lengthMs === Infinity ? 1 : Math.max(1, (waitMs + lengthMs) / Math.max(lengthMs, SHORT_MS));
+  return { count: 1, meanSlowdown: slowdown, meanWaitMs: waitMs, longestWaitMs: waitMs };
+}
+
+export class JobTimes {
   all = NO_JOBS;
   large = NO_JOBS;
   /** Jobs of which only some tasks are launched, with their number. */
@@ -53,12 +62,10 @@ export class JobTimes implements JobResults {
 
   /** The wait of a job ends. Tasks that were lost are no new job. */
   addJob(batch: TaskBatch, elapsedMs: number): void {
-    const { atMs, count, need: { cpus, mem, gpus = 0 }, lengthMs, lostMs } = batch;
+    const { count, need: { cpus, mem, gpus = 0 }, lostMs } = batch;
     this.launched.delete(batch);
     if (lostMs !== undefined) return;
-    const waitMs = elapsedMs - atMs;
-    const slowdown = lengthMs === Infinity ? 1 : Math.max(1, (waitMs + lengthMs) / Math.max(lengthMs, SHORT_MS));
-    const job = { count: 1, meanSlowdown: slowdown, meanWaitMs: waitMs, longestWaitMs: waitMs };
+    const job = jobResult(batch, elapsedMs);
     this.all = addJobs(this.all, job);
     const share = count * dominantShare(Float64Array.of(cpus, mem, gpus), this.total);
     if (share >= LARGE_SHARE) this.large = addJobs(this.large, job);

@@ -156,6 +156,7 @@ export function createMeasure(workload: Workload, startMs: number, warmUpMs: num
     result(simulation) {
       watch(totals, workload, simulation, warmMs);
       const spanMs = simulation.world.nowMs - startMs;
+      const startedJobs = totals.jobs.all.count;
       // Waiting tasks count, too; otherwise starvation would lower the waiting times.
       simulation.frameworks.forEach(({ backlog }, position) => {
         for (const { batch, left } of backlog.waiting) {
@@ -163,7 +164,7 @@ export function createMeasure(workload: Workload, startMs: number, warmUpMs: num
           if (batch.atMs >= warmUpMs) totals.jobs.addJob(batch, spanMs);
         }
       });
-      return resultOf(totals, spanMs - warmUpMs);
+      return resultOf(totals, spanMs - warmUpMs, startedJobs);
     },
   };
 }
@@ -218,7 +219,7 @@ function byKind(amounts: Amounts, total: Amounts): ByKind {
   return Object.fromEntries(entries.filter((_, i) => total[i]! > 0));
 }
 
-function resultOf(totals: Totals, spanMs: number): Measured {
+function resultOf(totals: Totals, spanMs: number, startedJobs: number): Measured {
   const { ledger, whole, probes, jobs, roles, frameworks, lost, contendedMs, moments } = totals;
   const span = Math.max(1, spanMs);
   const group = ({ name, held, times, ended, shareMs }: Group): GroupResult => ({
@@ -232,7 +233,7 @@ function resultOf(totals: Totals, spanMs: number): Measured {
   return {
     waitingMs: percentilesOf(whole.times),
     probeWaitingMs: probes === null ? null : percentilesOf(probes.times),
-    jobs: { all: jobs.all, large: jobs.large },
+    jobs: { all: jobs.all, large: jobs.large, waiting: jobs.all.count - startedJobs },
     ended: whole.ended,
     lost,
     used: byKind(totals.usedMs.map((sum) => sum / span), ledger.total),

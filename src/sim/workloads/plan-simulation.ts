@@ -7,7 +7,9 @@ import { makePlan } from '../../allocator/plan/planner.js';
 import { Heap } from '../../base/heap.js';
 import { mix32, uniform } from '../../base/mix32.js';
 import { amountsOf } from '../../workload/amounts.js';
-import type { TaskBatch, Workload } from '../../workload/workload.js';
+import type { AgentGroup, TaskBatch, Workload } from '../../workload/workload.js';
+import { addJobs, type JobResult, jobResult, NO_JOBS } from './job-times.js';
+import { type SimulateOptions, simulateWorkload } from './simulate-workload.js';
 
 /** Kinds of resources that jobs need. */
 const KINDS = ['cpus', 'mem', 'gpus'] as const;
@@ -15,38 +17,31 @@ const KINDS = ['cpus', 'mem', 'gpus'] as const;
 /** Thousandths, as in the allocator. */
 const MILLI = 1000;
 
-/** The slowdown of shorter jobs is that of a job of this length, as in the literature. */
-const SHORT_MS = 10_000;
-
 /** Steps of 1/8 of their distance, for 25 days. */
 const TIME_LINE = { fineness: 8, horizonMs: 2 ** 31 };
 const LATER_STARTS = 32;
 
-export interface PlanOutcome {
+export interface PlanOutcome extends JobResult {
   readonly order: PlanOrder;
-  readonly jobs: number;
-  /** (wait + run time) / run time, at least 1; the mean over all jobs. */
-  readonly meanSlowdown: number;
-  readonly meanWaitMs: number;
-  readonly longestWaitMs: number;
   /** Jobs that no plan could start: they need more than the cluster has. */
   readonly neverStarted: number;
 }
 
 /** The results of several simulations with one order as one. */
 export function combined(outcomes: readonly PlanOutcome[]): PlanOutcome {
-  const sum = (valueOf: (outcome: PlanOutcome) => number): number => {
-    return outcomes.reduce((all, outcome) => all + valueOf(outcome), 0);
-  };
-  const started = Math.max(1, sum(({ jobs, neverStarted }) => jobs - neverStarted));
-  return {
-    order: outcomes[0]!.order,
-    jobs: sum(({ jobs }) => jobs),
-    meanSlowdown: sum(({ jobs, neverStarted, meanSlowdown }) => (jobs - neverStarted) * meanSlowdown) / started,
-    meanWaitMs: sum(({ jobs, neverStarted, meanWaitMs }) => (jobs - neverStarted) * meanWaitMs) / started,
-    longestWaitMs: Math.max(...outcomes.map(({ longestWaitMs }) => longestWaitMs)),
-    neverStarted: sum(({ neverStarted }) => neverStarted),
-  };
+  return outcomes.reduce((a, b) => {
+    return { order: a.order, ...addJobs(a, b), neverStarted: a.neverStarted + b.neverStarted };
+  });
+}
+
+/** The same with offers: frameworks state durations to the real master, whose allocator plans. */
+export function simulateWithMaster(
+  workload: Workload,
+  order: PlanOrder,
+  options: Pick<SimulateOptions, 'engine' | 'seed'>,
+): PlanOutcome {
+  const { jobs } = simulateWorkload(workload, { ...options, policy: 'durations', allocator: { planOrder: order } });
+  return { order, ...jobs.all, neverStarted: jobs.waiting };
 }
 
 /** Users state a random duration of up to `most` times the one that they would state. */
@@ -99,8 +94,16 @@ export function simulatePlan(workload: Workload, order: PlanOrder): PlanOutcome 
   return new PlanSimulation(workload, order).run();
 }
 
+/** The number of each agent's rack. */
+function racksOf(groups: readonly AgentGroup[]): Int32Array {
+  const racks = [...new Set(groups.map(({ attributes }) => attributes))];
+  const numbers = groups.flatMap(({ count, attributes }) => Array<number>(count).fill(racks.indexOf(attributes)));
+  return Int32Array.from(numbers);
+}
+
 class PlanSimulation {
   private readonly totals: Float64Array;
+  private readonly racks: Int32Array;
   private readonly roles: readonly string[];
   private readonly arrivals: Iterator<TaskBatch>;
   private arrival: TaskBatch | undefined;
@@ -111,9 +114,7 @@ class PlanSimulation {
   private nextStartMs = Infinity;
   private nowMs = 0;
   private jobs = 0;
-  private slowdown = 0;
-  private waitMs = 0;
-  private longestWaitMs = 0;
+  private started = NO_JOBS;
 
   constructor(
     private readonly workload: Workload,
@@ -125,6 +126,7 @@ class PlanSimulation {
       return Array.from({ length: count }, () => own);
     });
     this.totals = Float64Array.from(agents.flat());
+    this.racks = racksOf(workload.agents);
     this.roles = [...new Set(workload.frameworks.map(({ role }) => role))];
     this.arrivals = workload.batches()[Symbol.iterator]();
     this.arrival = this.nextArrival();
@@ -148,25 +150,16 @@ class PlanSimulation {
       this.nextStartMs = Infinity;
       if (this.waiting.size > 0) this.plan();
     }
-    const { order, jobs, slowdown, waitMs, longestWaitMs } = this;
-    const started = Math.max(1, jobs - this.waiting.size);
-    return {
-      order,
-      jobs,
-      meanSlowdown: slowdown / started,
-      meanWaitMs: waitMs / started,
-      longestWaitMs,
-      neverStarted: this.waiting.size,
-    };
+    return { order: this.order, ...this.started, neverStarted: this.waiting.size };
   }
 
   private submit(batch: TaskBatch): void {
-    const { need, count, statedMs = batch.lengthMs, isGang = false } = batch;
+    const { need, count, statedMs = batch.lengthMs, isGang = false, near, priority = 0 } = batch;
     const id = this.jobs++;
     const amounts = Float64Array.from(KINDS, (kind) => Math.round((need[kind] ?? 0) * MILLI));
     const role = this.roles.indexOf(this.workload.frameworks[batch.framework]!.role);
-    const work = { need: amounts, lengthMs: statedMs, isGang, excluded: null, places: null };
-    const request = { id, role, priority: 0, sinceMs: batch.atMs, work, count };
+    const work = { need: amounts, lengthMs: statedMs, isGang, excluded: null, places: near === undefined ? null : this.racks };
+    const request = { id, role, priority, sinceMs: batch.atMs, work, count };
     this.waiting.set(id, { batch, request, waiting: count });
   }
 
@@ -192,7 +185,7 @@ class PlanSimulation {
   private start({ request: { id, role, work }, slots }: PlannedStart): void {
     const { nowMs } = this;
     const job = this.waiting.get(id)!;
-    const { lengthMs, atMs } = job.batch;
+    const { lengthMs } = job.batch;
     const works = slots.map(({ agent, count }) => {
       return { agent, role, need: work.need, count, endMs: nowMs + work.lengthMs };
     });
@@ -200,9 +193,6 @@ class PlanSimulation {
     for (const { count } of slots) job.waiting -= count;
     if (job.waiting > 0) return;
     this.waiting.delete(id);
-    const waitMs = nowMs - atMs;
-    this.slowdown += Math.max(1, (waitMs + lengthMs) / Math.max(lengthMs, SHORT_MS));
-    this.waitMs += waitMs;
-    this.longestWaitMs = Math.max(this.longestWaitMs, waitMs);
+    this.started = addJobs(this.started, jobResult(job.batch, nowMs));
   }
 }

@@ -65,7 +65,7 @@ export const POLICIES = {
     allocator: BY_SHARE,
     workload: stateDemand,
   },
-  plan: {
+  durations: {
     about: 'as demand, but frameworks also state how long their tasks take, and their starts are planned',
     allocator: BY_SHARE,
     workload: stateDurations,
