@@ -94,7 +94,7 @@ test('writes results as JSON, one per policy', async () => {
     const { results } = JSON.parse(readFileSync(file, 'utf8')) as { results: SimulationResult[] };
     assert.deepEqual(
       results.map(({ policy, ended, open }) => [policy, ended, open]),
-      ['weighted', 'drf', 'hdrf', 'usage', 'random', 'coarse', 'fine', 'demand'].map((policy) => [policy, 50, 0]),
+      ['weighted', 'drf', 'hdrf', 'usage', 'random', 'coarse', 'fine', 'demand', 'durations'].map((policy) => [policy, 50, 0]),
     );
   } finally {
     rmSync(directory, { recursive: true });
@@ -107,6 +107,24 @@ test('accepts weights of parent roles; notes guarantees of roles without framewo
   const { out, code } = await mete('sim', ...work, '--agents', '4*cpus:8;mem:16384', ...shared);
   assert.equal(code, 0);
   assert.match(out, /^No framework is in the role nobody: the resources of its guarantee stay unused$/m);
+});
+
+test('with stated durations, jobs are slowed down less than with stated demand alone', async () => {
+  const cluster = ['--agents', '10', '--roles', '4', '--frameworks', '4', '--load', '1', '--task-length', '20secs'];
+  const jobs = ['--tasks', '600', '--max-job-tasks', '10', '--gangs', '0.5'];
+  const { out, code } = await mete('sim', 'synthetic', ...cluster, ...jobs, '--policy', 'demand,durations');
+  assert.equal(code, 0);
+  const [, table = ''] = out.split(/\npolicy +mean slowdown +mean wait +longest wait +of large jobs\n/);
+  const [demand, durations] = table.split('\n').slice(1, 3).map((row) => Number(row.split(/ +/)[1]));
+  assert.ok(durations! < demand!, out);
+  assert.doesNotMatch(out, /Unfinished/);
+});
+
+test('gangs run under every policy', async () => {
+  const jobs = ['--tasks', '60', '--max-job-tasks', '4', '--near', 'rack', '--racks', '2', '--priorities', '2'];
+  const { out } = await mete('sim', 'synthetic', '--agents', '6', '--task-length', '2secs', ...jobs, '--compare');
+  assert.match(out, /\ncoarse .*\nfine .*\ndemand .*\ndurations /);
+  assert.doesNotMatch(out, /Unfinished/);
 });
 
 test('reports invalid values with a hint', async () => {
