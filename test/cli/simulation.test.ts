@@ -92,9 +92,10 @@ test('writes results as JSON, one per policy', async () => {
     const flags = ['--tasks', '50', '--task-length', '5secs', '--agents', '4*cpus:8;mem:16384', '--json', file];
     assert.equal((await mete('sim', 'synthetic', ...flags, '--compare')).code, 0);
     const { results } = JSON.parse(readFileSync(file, 'utf8')) as { results: SimulationResult[] };
+    const policies = ['weighted', 'drf', 'hdrf', 'usage', 'random', 'coarse', 'fine', 'demand', 'durations'];
     assert.deepEqual(
       results.map(({ policy, ended, open }) => [policy, ended, open]),
-      ['weighted', 'drf', 'hdrf', 'usage', 'random', 'coarse', 'fine', 'demand', 'durations'].map((policy) => [policy, 50, 0]),
+      policies.map((policy) => [policy, 50, 0]),
     );
   } finally {
     rmSync(directory, { recursive: true });
