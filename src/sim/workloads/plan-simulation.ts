@@ -158,7 +158,8 @@ class PlanSimulation {
     const id = this.jobs++;
     const amounts = Float64Array.from(KINDS, (kind) => Math.round((need[kind] ?? 0) * MILLI));
     const role = this.roles.indexOf(this.workload.frameworks[batch.framework]!.role);
-    const work = { need: amounts, lengthMs: statedMs, isGang, excluded: null, places: near === undefined ? null : this.racks };
+    const places = near === undefined ? null : this.racks;
+    const work = { need: amounts, lengthMs: statedMs, isGang, excluded: null, places };
     const request = { id, role, priority, sinceMs: batch.atMs, work, count };
     this.waiting.set(id, { batch, request, waiting: count });
   }
