@@ -95,7 +95,7 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
   const search: Search = {
     state,
     preemption: own,
-    ledger: new Ledger(state, own, settings.fairShare === 0 ? null : demandByRole(waiting)),
+    ledger: new Ledger(state, running.values(), settings.fairShare === 0 ? null : demandByRole(waiting)),
     lowestPriority: (role) => (lowest ??= lowestPriorities(state)).get(role) ?? Infinity,
     work: 0,
   };

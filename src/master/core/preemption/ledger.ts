@@ -8,7 +8,7 @@ import { governed } from '../../../allocator/preemption/loads.js';
 import { ancestors, topLevelRole } from '../../../resources/role-name.js';
 import type { MasterState } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
-import type { PreemptionState } from './model.js';
+import type { Preemption } from './model.js';
 
 type Amounts = Map<string, number>;
 
@@ -42,7 +42,7 @@ export class Ledger {
   /** `waiting`: what the waiting requests of each role need; null if fair shares are not needed. */
   constructor(
     private readonly state: MasterState,
-    { running }: PreemptionState,
+    running: Iterable<Preemption>,
     waiting: ReadonlyMap<string, Quantities> | null,
   ) {
     const calls = state.allocator.preemption;
@@ -51,7 +51,7 @@ export class Ledger {
     this.totals = new Map(totals.filter(([name, milli]) => milli > 0 && !excluded.includes(name)));
     for (const [role, amounts] of calls.consumption()) this.consumption.set(role, new Map(amounts));
     if (waiting !== null) this.countShares(calls.heldByRoles(), waiting);
-    for (const { claim, places, victims } of running.values()) {
+    for (const { claim, places, victims } of running) {
       for (const { room, held } of places) this.change(claim.role, room.minus(held), 1);
       for (const task of victims.flatMap(({ tasks }) => tasks)) {
         if (task.agent !== null && !hasReleasedResources(task.state)) this.change(task.role, task.resources, -1);

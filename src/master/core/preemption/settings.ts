@@ -26,5 +26,5 @@ export const PREEMPTION_DEFAULTS = {
 
 /** The time between two checks of the waiting requests. */
 export function checkIntervalMs({ waitMs }: PreemptionSettings): number {
-  return Math.min(Math.max(Math.round(waitMs / 10), 100), 10_000);
+  return Math.min(Math.max(Math.round(waitMs / 10), 100), 60_000);
 }
