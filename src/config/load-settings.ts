@@ -103,6 +103,7 @@ const TURNOVER_SETTINGS = {
     duration(),
     'kill the master after this time, then restart it or, with --zk, fail over to a standby; 0: never',
   ),
+  preemption: optional(FLAG, 'as --demand, and the started master preempts tasks; the lost work is reported'),
   masterFlag: optional(
     MASTER_FLAGS,
     'flag for the started master, as role-sorter=hdrf; repeatable',

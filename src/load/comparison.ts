@@ -3,6 +3,7 @@ import type { ComparedRow, LineChart, Part, Report } from '../report/report.js';
 import { valueText } from '../report/units.js';
 import { FIGURE_NAMES } from './figures.js';
 import { faultOf, machineText, masterText, pointsOf } from './load-report.js';
+import type { LostWork } from './lost-work.js';
 import { heldRate } from './ramp.js';
 import type { LoadResult } from './result.js';
 
@@ -47,12 +48,17 @@ export function comparedRows(results: readonly LoadResult[]): ComparedRow[] {
   const memory = (name: keyof LoadResult['memory']): ComparedRow => {
     return { name, unit: 'bytes', better: 'less', values: results.map((result) => result.memory[name]) };
   };
+  const lost = (name: string, field: keyof LostWork): ComparedRow => {
+    return { name, unit: '', better: 'less', values: results.map(({ lostWork }) => lostWork?.[field] ?? 0) };
+  };
   const rows: ComparedRow[] = [
     { name: 'heldRate', unit: 'tasks/s', better: 'more', values: results.map(heldRate) },
     ...[...FIGURE_NAMES].map(([name, { unit, better }]) => {
       const values = results.map(({ steady }) => steady[name] ?? null);
       return { name, unit, values, ...(better === undefined ? {} : { better }) };
     }),
+    lost('tasksPreempted', 'tasks'),
+    lost('cpuSecondsLost', 'cpuSeconds'),
     memory('bytesPerAgent'),
     memory('bytesPerTask'),
   ];

@@ -1,4 +1,5 @@
 /** The result of a load test as a report with charts, and its facts as text. */
+import { workText } from '../master/core/preemption/text.js';
 import type { LineChart, Part, Point, Report, Section, Series } from '../report/report.js';
 import { valueText } from '../report/units.js';
 import { type Figure, FIGURE_NAMES } from './figures.js';
@@ -94,6 +95,7 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
   return [
     ...facts,
     ...turnoverFacts(result),
+    ...preemptionFacts(result),
     ...settingFacts(result),
     ['master', `${masterText(master)}, ${master.engine} engine`],
     ['generator', `${processes} ${processes === 1 ? 'process' : 'processes'}, API ${api}`],
@@ -114,6 +116,11 @@ function turnoverFacts({ counts }: LoadResult): [name: string, value: string][] 
     ['replaced', `${agentsLeft} agents, ${frameworksLeft} frameworks`],
     ['lost and relaunched', `${lost} tasks`],
   ];
+}
+
+function preemptionFacts({ lostWork }: LoadResult): [name: string, value: string][] {
+  if (lostWork === undefined) return [];
+  return [['preempted', `${lostWork.tasks} tasks, ${workText('cpu', lostWork.cpuSeconds)} lost`]];
 }
 
 function settingFacts({ setup }: LoadResult): [name: string, value: string][] {

@@ -3,6 +3,7 @@ import { rejectValue } from '../config/setting.js';
 import { readJsonFile } from '../config/text-file.js';
 import type { Row } from './figures.js';
 import type { PackedLatencies } from './histograms.js';
+import type { LostWork } from './lost-work.js';
 import type { Counts } from './measures.js';
 import type { Api } from './worker-context.js';
 import type { Setup } from './scenarios.js';
@@ -38,6 +39,8 @@ export interface Measured {
   readonly makespanMs?: number;
   /** Memory of the master per agent, and per task at the maximum of tasks; null: too few for a meaningful value. */
   readonly memory: { readonly bytesPerAgent: number | null; readonly bytesPerTask: number | null };
+  /** Absent if the master does not preempt. */
+  readonly lostWork?: LostWork;
   readonly counts: Counts;
   /** The test was interrupted. */
   readonly isCut: boolean;

@@ -6,6 +6,7 @@ import { MeteError } from '../base/errors.js';
 import { checkEnd } from './end-check.js';
 import type { Row } from './figures.js';
 import { type LatencySet, packLatencies } from './histograms.js';
+import { lostWorkOf } from './lost-work.js';
 import type { Counts } from './measures.js';
 import type { Objective } from './objective.js';
 import type { Mark, Measured, Step } from './result.js';
@@ -100,6 +101,7 @@ export async function runLoad(options: LoadOptions): Promise<Measured> {
     marks: restart.marks,
     ...(objective === null ? {} : { objective: steps.result(objective) }),
     ...(makespanMs === undefined ? {} : { makespanMs }),
+    ...(isCut ? {} : lostWorkOf(before, await readAll())),
     memory,
     counts: watch.last().counts,
     isCut,

@@ -20,6 +20,8 @@ export interface Turnover {
 export interface ScenarioParameters extends MixParameters, JobTraits, Turnover {
   /** Frameworks state what their waiting tasks need. */
   readonly demand?: boolean | undefined;
+  /** Frameworks state their demand, and the master preempts tasks. */
+  readonly preemption?: boolean | undefined;
   /** Frameworks state their demand, with the durations of tasks. */
   readonly durations?: boolean | undefined;
   /** How long tasks are submitted, including the warm-up; shorter if `tasks` is reached. 0: until all have ended. */
@@ -263,8 +265,9 @@ export function played(workload: Workload, parameters: ScenarioParameters): Work
   return stating({ ...workload, agents: agentGroupsOf(parameters) }, parameters);
 }
 
-function stating(workload: Workload, { demand = false, durations = false }: ScenarioParameters): Workload {
-  return demand || durations ? withBehavior(workload, { statesDemand: true, statesDurations: durations }) : workload;
+function stating(workload: Workload, { demand, durations = false, preemption }: ScenarioParameters): Workload {
+  const isStated = demand === true || durations || preemption === true;
+  return isStated ? withBehavior(workload, { statesDemand: true, statesDurations: durations }) : workload;
 }
 
 /** Number of tasks in a workload that ends with its last task; undefined for other scenarios. */

@@ -91,7 +91,8 @@ function flagsOf(
   const certificates = tls === null ? [] : [`--tls-cert=${tls.cert}`, `--tls-key=${tls.key}`, `--tls-ca=${tls.ca}`];
   const curves = tls?.curves === undefined ? [] : [`--tls-curves=${tls.curves}`];
   const own = (parameters.masterFlag ?? []).map((flag) => `--${flag}`);
-  return ['master', ...common, ...certificates, ...curves, ...offerTimeout, ...own];
+  const preemption = parameters.preemption === true ? ['--preemption'] : [];
+  return ['master', ...common, ...certificates, ...curves, ...offerTimeout, ...preemption, ...own];
 }
 
 async function killed({ child }: ChildService): Promise<void> {

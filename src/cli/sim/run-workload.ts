@@ -5,14 +5,14 @@ import type { ChosenEngine } from '../../engine/create-engine.js';
 import { findScenario, type Turnover, workloadOf } from '../../load/scenarios.js';
 import { reportPage } from '../../report/page.js';
 import { valueText } from '../../report/units.js';
-import { type SimulateOptions, simulateWorkload } from '../../sim/workloads/simulate-workload.js';
+import { type SimulateOptions, simulateWorkload, type SimulationResult } from '../../sim/workloads/simulate-workload.js';
 import { openTrace } from '../../sim/workloads/trace-workload.js';
 import { inRacks } from '../../workload/agent-groups.js';
 import { type JobTraits, withJobTraits } from '../../workload/job-traits.js';
 import { PRESETS } from '../../workload/presets.js';
 import { checkOutputs, writeOutput } from '../../storage/output-file.js';
 import { syntheticWorkload } from '../../workload/synthetic.js';
-import type { Workload } from '../../workload/workload.js';
+import { withBehavior, type Workload } from '../../workload/workload.js';
 import { engineOf, engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import type { TraceFileFlags } from '../trace-flags.js';
@@ -23,6 +23,8 @@ import {
 import { measureForecasts } from './forecasts.js';
 import { notesOn } from './metrics.js';
 import { isPlanned, type PlanFlags, simulatePlans } from './plans.js';
+import { preemptionOfFlags } from './preemption-flags.js';
+import { comparePreemption } from './preemption.js';
 import { reportOf } from './report.js';
 import { printResults } from './output.js';
 import { type CommandContext, ExitCode } from '../context.js';
@@ -171,19 +173,25 @@ function simulatePolicies(
 ): number {
   checkOutputs({ '--json': flags.json, '--html': flags.html });
   const live = createSyncLiveDisplay();
-  const results = policiesOf(flags).map((policy) => {
-    const common = { ...options, engine: factory, policy };
-    if (!live.redraws) return simulateWorkload(workload, common);
+  const preemption = preemptionOfFlags(flags);
+  // Only frameworks that state their demand can preempt.
+  const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
+  const run = (more: Partial<SimulateOptions>): SimulationResult[] => policiesOf(flags).map((policy) => {
+    const common = { ...options, ...more, engine: factory, policy };
+    if (!live.redraws) return simulateWorkload(played, common);
     const onProgress = (elapsedMs: number, ended: number): void => {
       live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
     };
-    return simulateWorkload(workload, { ...common, onProgress });
+    return simulateWorkload(played, { ...common, onProgress });
   });
+  const results = run(preemption === undefined ? {} : { preemption });
+  const noPreemption = preemption === undefined ? undefined : run({ preemption: null });
   live.close();
   const allNotes = [...notes, ...notesOn(results)];
   context.out(printResults(workload, results, allNotes));
+  noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other])}`));
   if (flags.json !== undefined) {
-    writeOutput('--json', flags.json, [`${JSON.stringify({ engine: name, results }, null, 2)}\n`]);
+    writeOutput('--json', flags.json, [`${JSON.stringify({ engine: name, results, noPreemption }, null, 2)}\n`]);
   }
   if (flags.html !== undefined) {
     const facts = { engine: name, seed: options.seed, notes: allNotes };

@@ -5,6 +5,7 @@ import { duration, integer } from '../../config/value-types.js';
 import { withAccessFlags } from '../client-flags.js';
 import { collect, flagReader, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
+import { withPreemptionFlags } from './preemption-flags.js';
 import type { WhatIfFlags } from './what-if.js';
 
 const SEED = integer({ min: 0, max: 0xffffffff });
@@ -32,6 +33,7 @@ export function addWhatIfCommand(sim: Command, context: CommandContext, done: (c
     .addOption(after)
     .option('--seed <n>', 'random seed', (text) => SEED.read(text, '--seed'), 1)
     .option('--json', 'print the result as JSON');
+  withPreemptionFlags(whatIfCommand, 'show which tasks preemption would kill for the stated demand');
   withAccessFlags(whatIfCommand).action(async (flags: WhatIfFlags) => {
     const { whatIf } = await import('./what-if.js');
     done(await whatIf(flags, context));

@@ -1,12 +1,14 @@
 /** `mete sim what-if`: reads the state of a running master and simulates the cluster with and without changes. */
 import { MeteError } from '../../base/errors.js';
 import type { QuotaConfig } from '../../master/core/events.js';
+import type { DemandJson, FrameworkFields } from '../../protocol/master-responses.js';
 import { OPERATOR_RESPONSES } from '../../protocol/messages/operator.js';
 import { fromV1Json } from '../../protocol/v1/read.js';
 import { valueText } from '../../report/units.js';
 import { KINDS } from '../../sim/workloads/usage-ledger.js';
 import type { ClusterSnapshot } from '../../sim/workloads/cluster-snapshot.js';
 import type { PolicyName } from '../../sim/workloads/policies.js';
+import type { Preempted } from '../../sim/workloads/preemption-preview.js';
 import {
   type Changes,
   type Forecast,
@@ -24,6 +26,8 @@ import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weight
 import { ExitCode, type CommandContext } from '../context.js';
 import { formatTable } from '../table.js';
 import { type ImportedSettings, importSettings, describeImportedSettings } from './imported-settings.js';
+import { preemptionOfFlags } from './preemption-flags.js';
+import { describePreempted } from './preemption.js';
 
 export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
   readonly from?: string;
@@ -46,7 +50,13 @@ interface Read {
   readonly own: ImportedSettings;
 }
 
-async function readMaster(request: MasterClient): Promise<Read> {
+/** The stated demand by framework id; the operator API does not have it. */
+async function readDemand(request: MasterClient): Promise<Map<string, readonly DemandJson[]>> {
+  const { frameworks } = (await request('/frameworks')) as { frameworks: readonly FrameworkFields[] };
+  return new Map(frameworks.flatMap(({ id, demand }) => (demand === undefined ? [] : [[id, demand] as const])));
+}
+
+async function readMaster(request: MasterClient, withDemand: boolean): Promise<Read> {
   const read = async (type: string): Promise<unknown> => {
     const response = (await request('/api/v1', { type })) as Readonly<Record<string, unknown>>;
     return response[type.toLowerCase()] ?? {};
@@ -58,8 +68,9 @@ async function readMaster(request: MasterClient): Promise<Read> {
   const responses = [read('GET_STATE'), read('GET_WEIGHTS'), read('GET_QUOTA'), flagsIfAllowed];
   const [state, weights, quota, flags] = await Promise.all(responses);
   const { weightInfos } = fromV1Json(OPERATOR_RESPONSES.GET_WEIGHTS.body, weights);
+  const demand = withDemand ? { demand: await readDemand(request) } : {};
   return {
-    snapshot: { state: fromV1Json(OPERATOR_RESPONSES.GET_STATE.body, state), atMs: Date.now() },
+    snapshot: { state: fromV1Json(OPERATOR_RESPONSES.GET_STATE.body, state), atMs: Date.now(), ...demand },
     weights: Object.fromEntries(weightInfos.map(({ role = '*', weight }) => [role, weight])),
     quotas: fromV1Json(OPERATOR_RESPONSES.GET_QUOTA.body, quota).status.configs,
     own: importSettings(fromV1Json(OPERATOR_RESPONSES.GET_FLAGS.body, flags).flags),
@@ -95,7 +106,9 @@ function changesOf(flags: WhatIfFlags): Changes {
 export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promise<number> {
   const wanted = changesOf(flags);
   const access = { ...flags, ...(flags.from === undefined ? {} : { master: flags.from }) };
-  const { snapshot, weights, quotas, own } = await readMaster(clientOf(access, context, '--from'));
+  const preemption = preemptionOfFlags(flags);
+  const client = clientOf(access, context, '--from');
+  const { snapshot, weights, quotas, own } = await readMaster(client, preemption !== undefined);
   const roles = [...rolesIn(snapshot), ...wanted.frameworks.map(({ role }) => role)];
   checkWeights(wanted.weights, roles);
   const { factory: engine } = engineOfFlags({ ...flags }, context);
@@ -111,9 +124,11 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   };
   const before = outlook('unchanged', { agents: [], frameworks: [], weights, quotas });
   const lists = [wanted.agents, wanted.frameworks, wanted.quotas, Object.keys(wanted.weights)];
-  const isChanged = wanted.policy !== undefined || lists.some(({ length }) => length > 0);
+  const isChanged = (wanted.policy ?? preemption) !== undefined || lists.some(({ length }) => length > 0);
+  const preempted: Preempted[] = [];
   const changed = {
     ...wanted,
+    preemption: preemption && { settings: preemption, preempted },
     weights: { ...weights, ...wanted.weights },
     quotas: replaceGuarantees(quotas, wanted.quotas),
   };
@@ -122,8 +137,9 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   const taken = { settings: own.settings, ...awayOf(snapshot) };
   const notes = notesOnQuotas(wanted.quotas.map(({ role }) => role), roles);
   const printed = [describe(before, after, flags.after), describeTaken(own, taken, wanted.policy), ...notes];
-  const isForPrograms = flags.json === true;
-  context.out(isForPrograms ? json({ takenOver: taken, asItIs: before, changed: after }) : printed.join('\n\n'));
+  if (preemption !== undefined) printed.splice(1, 0, describePreempted(preempted));
+  const result = { takenOver: taken, asItIs: before, changed: after, preempted: preemption && preempted };
+  context.out(flags.json === true ? json(result) : printed.join('\n\n'));
   return ExitCode.OK;
 }
 

@@ -8,6 +8,7 @@ import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { type AddFlag, flagsOf, withTraceFiles } from '../trace-flags.js';
 import type { SimulationFlags, ResultFlags } from './flags.js';
+import { withoutPreemptionFlags, withPreemptionFlags } from './preemption-flags.js';
 import type { SyntheticFlags, TraceFlags } from './run-workload.js';
 
 type Flags = Readonly<Record<string, unknown>>;
@@ -21,7 +22,7 @@ const HALF_LIFE = duration({ min: MIN_HALF_LIFE_MS, max: MAX_HALF_LIFE_MS });
 
 /** Adds the flags for policies and results. */
 function withResults(command: Command): Command {
-  return command
+  return withPreemptionFlags(command, 'simulate with and without preemption; frameworks state their demand')
     .option('--policy <names>', 'comma-separated allocation policies; each is simulated')
     .option('--compare', 'simulate all policies')
     .option('--json <file>', 'write the results to this file, as JSON')
@@ -57,8 +58,8 @@ export function addWorkloadCommands(sim: Command, context: CommandContext, done:
     .argument('[scenario]', 'scenario to run; mete load --list prints them', 'steady')
     .action(async (scenario: string, { policy, compare, json, html, ...flags }: ResultFlags & Flags) => {
       const { simulateLoadScenario } = await import('./run-workload.js');
-      const config = configOf(SIMULATED_LOAD_SETTINGS, flags, context);
-      done(simulateLoadScenario(scenario, config, { policy, compare, json, html }, context));
+      const config = configOf(SIMULATED_LOAD_SETTINGS, withoutPreemptionFlags(flags), context);
+      done(simulateLoadScenario(scenario, config, { ...flags, policy, compare, json, html }, context));
     });
   const synthetic = simulationCommand(
     sim,

@@ -5,6 +5,8 @@
  * finish wants more of the same; other frameworks want nothing. Deactivated agents and disconnected frameworks keep
  * their tasks and get no offers.
  */
+import { groupBy } from '../../base/group-by.js';
+import type { DemandJson } from '../../protocol/master-responses.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { OPERATOR_RESPONSES, OperatorResponseBody } from '../../protocol/messages/operator.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
@@ -19,6 +21,8 @@ import { DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch } from 
 export interface ClusterSnapshot {
   readonly state: OperatorResponseBody<'GET_STATE' & keyof typeof OPERATOR_RESPONSES>;
   readonly atMs: number;
+  /** By framework id. Frameworks that are in it state their demand, and want no more than that. */
+  readonly demand?: ReadonlyMap<string, readonly DemandJson[]>;
 }
 
 export interface SimulatedCluster {
@@ -28,12 +32,14 @@ export interface SimulatedCluster {
   readonly frameworks: SimulatedFramework[];
   /** The backlog of frameworks whose tasks finish. */
   readonly batches: TaskBatch[];
+  /** The tasks of the snapshot, by their ids in the simulation. */
+  readonly origins: ReadonlyMap<TaskId, TaskMessage>;
 }
 
 /** More tasks than any cluster runs in the simulated time. */
 const UNLIMITED_TASKS = 1_000_000;
 
-export function simulateSnapshot({ state, atMs }: ClusterSnapshot, seed: number): SimulatedCluster {
+export function simulateSnapshot({ state, atMs, demand }: ClusterSnapshot, seed: number): SimulatedCluster {
   const agents = new Map<AgentId, SimulatedAgent>();
   const withheld = new Set<SimulatedAgent>();
   for (const { agentInfo, totalResources, active } of state.getAgents.agents ?? []) {
@@ -43,15 +49,18 @@ export function simulateSnapshot({ state, atMs }: ClusterSnapshot, seed: number)
     agents.set(agentInfo.id!, made);
     if (!active) withheld.add(made);
   }
-  const running = byFramework((state.getTasks.tasks ?? []).filter((task) => !isTerminal(task.state)), frameworkOf);
-  const completed = byFramework(state.getTasks.completedTasks ?? [], frameworkOf);
-  const executors = byFramework(state.getExecutors.executors ?? [], ({ executorInfo }) => executorInfo.frameworkId);
+  const running = groupBy((state.getTasks.tasks ?? []).filter((task) => !isTerminal(task.state)), frameworkOf);
+  const completed = groupBy(state.getTasks.completedTasks ?? [], frameworkOf);
+  const executors = groupBy(state.getExecutors.executors ?? [], ({ executorInfo }) => executorInfo.frameworkId);
   const frameworks = new Map<FrameworkId, SimulatedFramework>();
   const batches: TaskBatch[] = [];
+  const origins = new Map<TaskId, TaskMessage>();
   for (const { frameworkInfo, active } of state.getFrameworks.frameworks ?? []) {
     const id = frameworkInfo.id!;
     const [role = frameworkInfo.role ?? '*', ...otherRoles] = frameworkInfo.roles ?? [];
-    const plan: FrameworkPlan = { name: frameworkInfo.name, role, otherRoles, behavior: DEFAULT_BEHAVIOR };
+    const stated = active ? demand?.get(id) : undefined;
+    const behavior = stated === undefined ? DEFAULT_BEHAVIOR : { ...DEFAULT_BEHAVIOR, statesDemand: true };
+    const plan: FrameworkPlan = { name: frameworkInfo.name, role, otherRoles, behavior };
     const framework = createSimulatedFramework(plan, seed);
     framework.id = id;
     // Names of frameworks may not be unique, and may contain slashes, which ids of tasks may not.
@@ -66,7 +75,8 @@ export function simulateSnapshot({ state, atMs }: ClusterSnapshot, seed: number)
       const ranMs = atMs - (runningSinceMs(task) ?? atMs);
       const leftMs = Math.max(1000, lengthMs - ranMs);
       const batch = { ...common, count: 1, need: needOf(task.resources ?? []) };
-      placeTask(framework, agents.get(task.agentId), { task, batch, leftMs: Math.round(leftMs) });
+      const taskId = placeTask(framework, agents.get(task.agentId), { task, batch, leftMs: Math.round(leftMs) });
+      if (taskId !== null) origins.set(taskId, task);
     }
     for (const { executorInfo, agentId } of executors.get(id) ?? []) {
       const { resources = [], executorId } = executorInfo;
@@ -76,28 +86,25 @@ export function simulateSnapshot({ state, atMs }: ClusterSnapshot, seed: number)
       placeTask(framework, agents.get(agentId), { task, batch, leftMs: Infinity });
     }
     const sample = (tasks.length > 0 ? tasks : ended).at(-1);
-    if (active && lengthMs !== Infinity && sample !== undefined) {
+    if (stated !== undefined) batches.push(...stated.flatMap((request) => batchOf(request, role, common)));
+    else if (active && lengthMs !== Infinity && sample !== undefined) {
       batches.push({ ...common, count: UNLIMITED_TASKS, need: needOf(sample.resources ?? []) });
     }
     frameworks.set(id, framework);
   }
-  return { agents: [...agents.values()], withheld, frameworks: [...frameworks.values()], batches };
+  return { agents: [...agents.values()], withheld, frameworks: [...frameworks.values()], batches, origins };
+}
+
+/** The waiting tasks of a request, if it is for this role. Its constraints are left out. */
+function batchOf(request: DemandJson, role: string, common: Omit<TaskBatch, 'count' | 'need'>): TaskBatch[] {
+  const { resources, waiting, count, gang = false, near, priority = 0, durationMs = common.lengthMs } = request;
+  const [cpus = 0, mem = 0, gpus = 0] = ['cpus', 'mem', 'gpus'].map((name) => Number(resources[name] ?? 0));
+  const traits = { isGang: gang, priority, lengthMs: durationMs, ...(near === undefined ? {} : { near }) };
+  if (waiting === 0 || request.role !== role) return [];
+  return [{ ...common, ...traits, count: gang ? count : waiting, need: { cpus, mem, gpus } }];
 }
 
 const frameworkOf = ({ frameworkId }: TaskMessage): FrameworkId => frameworkId;
-
-/** Groups items by framework in one pass: a cluster may have a hundred thousand tasks of a thousand frameworks. */
-function byFramework<T>(items: readonly T[], idOf: (item: T) => FrameworkId | undefined): Map<FrameworkId, T[]> {
-  const groups = new Map<FrameworkId, T[]>();
-  for (const item of items) {
-    const id = idOf(item);
-    if (id === undefined) continue;
-    const group = groups.get(id);
-    if (group === undefined) groups.set(id, [item]);
-    else group.push(item);
-  }
-  return groups;
-}
 
 export function needOf(resources: readonly Resource[]): Need {
   const { cpus = 0, mem = 0, gpus = 0 } = amountsOfMessages(resources);
@@ -111,8 +118,12 @@ interface PlacedTask {
 }
 
 /** Places a running task on its agent, with a new id: simulated agents need one that is unique in the cluster. */
-function placeTask(framework: SimulatedFramework, agent: SimulatedAgent | undefined, placed: PlacedTask): void {
-  if (agent === undefined) return;
+function placeTask(
+  framework: SimulatedFramework,
+  agent: SimulatedAgent | undefined,
+  placed: PlacedTask,
+): TaskId | null {
+  if (agent === undefined) return null;
   const { task, batch, leftMs } = placed;
   const taskId = `${framework.id!}.${++framework.taskNumber}` as TaskId;
   const { resources = [], agentId, name } = task;
@@ -123,6 +134,7 @@ function placeTask(framework: SimulatedFramework, agent: SimulatedAgent | undefi
   const own = { info, frameworkInfo: { ...frameworkInfo, capabilities }, state: 'TASK_RUNNING' as const };
   agent.tasks.set(taskId, { ...own, unacknowledged: [] });
   framework.tasks.set(taskId, { batch, agentId, launchedMs: 0, runningMs: 0 });
+  return taskId;
 }
 
 function runningSinceMs({ statuses }: TaskMessage): number | undefined {

@@ -1,7 +1,9 @@
 /** Simulates a workload with a policy, until all tasks have ended or for a given time, and returns the result. */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
+import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
 import type { Workload } from '../../workload/workload.js';
+import { type LostWork, LostWorkMeasure } from './lost-work.js';
 import { createMeasure, type Measured } from './measure.js';
 import { createSimulation, type OfferCounts } from './simulation.js';
 import { POLICIES, type Policy, type PolicyName } from './policies.js';
@@ -15,6 +17,8 @@ export interface SimulateOptions {
   readonly allocator?: Partial<AllocatorOptions>;
   /** Offer timeout of the master; absent: none. */
   readonly offerTimeoutMs?: number;
+  /** Measures lost work, with these settings of preemption; null: without preemption. */
+  readonly preemption?: PreemptionSettings | null;
   /** Message latency in milliseconds; default 1. */
   readonly latencyMs?: number;
   /** Maximum virtual time; absent: until all submitted tasks have ended. */
@@ -38,6 +42,8 @@ export interface SimulationResult extends Measured {
   /** Time until the last task ended, or until the simulation ended. */
   readonly makespanMs: number;
   readonly offers: OfferCounts;
+  /** Only with the option `preemption`. */
+  readonly lostWork?: LostWork;
 }
 
 /** Initial sampling interval; it doubles over time, so that sampling does not dominate long simulations. */
@@ -48,11 +54,12 @@ const SAMPLES = 500;
 const AGENTS_PER_SAMPLE = 2000;
 
 export function simulateWorkload(given: Workload, options: SimulateOptions): SimulationResult {
-  const { engine, seed, policy, untilMs, warmUpMs = 0, offerTimeoutMs, latencyMs, onProgress } = options;
+  const { engine, seed, policy, untilMs, warmUpMs = 0, offerTimeoutMs, latencyMs, preemption, onProgress } = options;
   const { allocator, workload: adapt, toMaster }: Policy = POLICIES[policy];
   const workload = adapt(given);
   const world = createWorld();
   const measure = createMeasure(workload, world.startMs, warmUpMs);
+  const lostWork = preemption === undefined ? null : new LostWorkMeasure(world.startMs, warmUpMs);
   let steppedMs = world.startMs;
   let ended = 0;
   const simulation = createSimulation({
@@ -60,13 +67,14 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     world,
     seed,
     allocator: { ...allocator, ...options.allocator, engine },
-    ...(offerTimeoutMs === undefined ? {} : { master: { offerTimeoutMs } }),
+    master: { ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }), ...(preemption ? { preemption } : {}) },
     ...(latencyMs === undefined ? {} : { latencyMs }),
     ...(toMaster === undefined ? {} : { toMaster }),
     stepped(step, task, atMs, framework) {
       steppedMs = atMs;
       if (step === 'ended') ended++;
       measure.stepped(step, task, atMs, framework);
+      lostWork?.stepped(step, task, atMs);
     },
   });
   const endMs = world.startMs + Math.min(untilMs ?? Infinity, workload.endMs ?? Infinity);
@@ -95,6 +103,7 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     makespanMs: simulation.openTasks === 0 ? steppedMs - world.startMs : world.nowMs - world.startMs,
     offers: difference(simulation.offers, before),
     ...measure.result(simulation),
+    ...(lostWork === null ? {} : { lostWork: lostWork.result(simulation) }),
   };
 }
 

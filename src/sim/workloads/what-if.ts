@@ -5,6 +5,7 @@
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import type { QuotaConfig } from '../../master/core/events.js';
+import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
 import { amountsOf } from '../../workload/amounts.js';
 import type { SimulatedAgent } from '../../workload/simulated-agent.js';
 import { createSimulatedFramework, type SimulatedFramework } from '../../workload/simulated-framework.js';
@@ -12,9 +13,11 @@ import {
   type AgentGroup, DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch, type Workload,
 } from '../../workload/workload.js';
 import { type Amounts, createUsageLedger, recordTask } from './usage-ledger.js';
-import { type ClusterSnapshot, needOf, simulateSnapshot } from './cluster-snapshot.js';
-import { agentsOf, createSimulation, type SimulationOptions } from './simulation.js';
+import { type ClusterSnapshot, needOf, type SimulatedCluster, simulateSnapshot } from './cluster-snapshot.js';
+import { type Preempted, preemptedBy, withPast } from './preemption-preview.js';
+import { agentsOf, createSimulation, type Simulation, type SimulationOptions } from './simulation.js';
 import { POLICIES, type Policy, type PolicyName } from './policies.js';
+import { createWorld } from '../world.js';
 
 /** An additional framework with long-running tasks. */
 export interface NewFramework {
@@ -30,6 +33,8 @@ export interface Changes {
   readonly quotas: readonly QuotaConfig[];
   /** Another sharing policy; absent: that of the master. */
   readonly policy?: PolicyName | undefined;
+  /** The tasks that it kills are appended to `preempted`. */
+  readonly preemption?: { readonly settings: PreemptionSettings; readonly preempted: Preempted[] } | undefined;
 }
 
 /**
@@ -68,6 +73,7 @@ interface ForecastInput {
   readonly offeredHosts: readonly string[];
   readonly frameworks: readonly SimulatedFramework[];
   readonly workload: Workload;
+  readonly origins: SimulatedCluster['origins'];
 }
 
 /** The agents, frameworks and workload of the simulation, with the behavior and weights of the policy. */
@@ -85,7 +91,8 @@ function forecastInput(
   for (const { role, tasks, need } of changes.frameworks) {
     const position = frameworks.length;
     const name = `new-${position + 1 - cluster.frameworks.length}`;
-    const plan: FrameworkPlan = { name, role, behavior: DEFAULT_BEHAVIOR };
+    const behavior = { ...DEFAULT_BEHAVIOR, statesDemand: snapshot.demand !== undefined };
+    const plan: FrameworkPlan = { name, role, behavior };
     frameworks.push(createSimulatedFramework(plan, seed));
     batches.push({ atMs: 0, framework: position, job: position, count: tasks, need, lengthMs: Infinity });
   }
@@ -94,7 +101,7 @@ function forecastInput(
   const asItIs: Workload = { name: 'what-if', agents: [], frameworks: plans, weights, batches: () => batches };
   const workload = policy?.workload(asItIs) ?? asItIs;
   const playing = frameworks.map((framework, i) => ({ ...framework, plan: workload.frameworks[i]! }));
-  return { agents, offeredHosts, frameworks: playing, workload };
+  return { agents, offeredHosts, frameworks: playing, workload, origins: cluster.origins };
 }
 
 /** The master's settings, overridden by those of the policy. */
@@ -108,19 +115,28 @@ function allocatorUnder(policy: Policy | null, own: ForecastOptions['allocator']
 export function forecast(snapshot: ClusterSnapshot, changes: Changes, options: ForecastOptions): Forecast[] {
   const { engine, seed, afterMs, master, onProgress } = options;
   const policy: Policy | null = changes.policy === undefined ? null : POLICIES[changes.policy];
-  const { agents, offeredHosts, frameworks, workload } = forecastInput(snapshot, changes, policy, seed);
+  const { agents, offeredHosts, frameworks, workload, origins } = forecastInput(snapshot, changes, policy, seed);
   const ledger = createUsageLedger(workload);
   const offered = frameworks.map(() => new Float64Array(ledger.total.length));
   let firstMs = Infinity;
-  const simulation = createSimulation({
+  const { preemption } = changes;
+  const world = createWorld();
+  const simulation: Simulation = createSimulation({
+    world,
     workload,
     agents,
     frameworks,
     quotas: changes.quotas,
     seed,
-    master,
+    master: preemption === undefined ? master : { ...master, preemption: preemption.settings },
     allocator: { ...allocatorUnder(policy, options.allocator), engine },
-    ...(policy?.toMaster === undefined ? {} : { toMaster: policy.toMaster }),
+    toMaster(given) {
+      const message = policy?.toMaster?.(given) ?? given;
+      if (preemption === undefined) return message;
+      if (message.type === 'REREGISTER_AGENT') return withPast(message, snapshot, origins, world.startMs);
+      if (message.type === 'STATUS_UPDATE') preemption.preempted.push(...preemptedBy(message, simulation, origins));
+      return message;
+    },
     stepped(step, task, _atMs, framework) {
       if (step !== 'running') recordTask(ledger, framework, task, step === 'launched' ? 1 : -1);
     },
