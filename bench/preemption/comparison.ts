@@ -14,8 +14,9 @@ export const RULES = ['none', 'textbook', 'mete'] as const;
 
 export interface Setup {
   readonly rule: (typeof RULES)[number];
-  /** As `--preemption-fair-share` and `--preemption-wait`. */
+  /** As `--preemption-fair-share`, `--preemption-max-loss` and `--preemption-wait`. */
   readonly fairShare: number;
+  readonly maxLoss: number;
   readonly waitMs: number;
   readonly engine: EngineFactory;
   readonly seed: number;
@@ -35,8 +36,9 @@ export interface Outcome {
 
 const HOUR_MS = 3_600_000;
 
-export function simulateRule(workload: Workload, { rule, fairShare, waitMs, engine, seed }: Setup): Outcome {
-  const preemption = { ...PREEMPTION_DEFAULTS, fairShare, waitMs };
+export function simulateRule(workload: Workload, setup: Setup): Outcome {
+  const { rule, fairShare, maxLoss, waitMs, engine, seed } = setup;
+  const preemption = { ...PREEMPTION_DEFAULTS, fairShare, maxLoss, waitMs };
   const stepMs = checkIntervalMs(preemption);
   const textbook = new Textbook(fairShare, waitMs);
   const world = createWorld();

@@ -14,6 +14,7 @@ const { values, positionals } = parseArgs({
     loads: { type: 'string', default: '1,1.3' },
     rules: { type: 'string', default: RULES.join() },
     'fair-share': { type: 'string', default: '1' },
+    'max-loss': { type: 'string', default: '1' },
     wait: { type: 'string', default: '10m' },
     seed: { type: 'string', default: '1' },
   },
@@ -32,7 +33,8 @@ const time = (ms: number): string => valueText(ms, 'ms');
 
 function compare(path: string, waitMs: number): void {
   const jobs = readJobs(readFileSync(path, 'utf8'), values.week);
-  const common = { fairShare: Number(values['fair-share']), waitMs, seed: Number(values.seed) };
+  const [fairShare, maxLoss] = [Number(values['fair-share']), Number(values['max-loss'])];
+  const common = { fairShare, maxLoss, waitMs, seed: Number(values.seed) };
   const outcomes = new Map<string, Outcome>();
   process.stdout.write(`${jobs.filter(({ atMs }) => atMs >= WEEK_MS).length} jobs in the week\n\n`);
   printHead(['load, rule', 'GPUs', 'tasks preempted', 'GPU-hours lost', 'GPU-hours below share', 'p50', 'p99', 'max']);
@@ -59,7 +61,7 @@ const [trace] = positionals;
 const waitMs = parseDuration(values.wait);
 if (trace !== undefined && waitMs !== null) compare(trace, waitMs);
 else {
-  const flags = '[--week DAY] [--loads 1,1.3] [--rules none,textbook,mete] [--fair-share 1] [--wait 10m] [--seed 1]';
+  const flags = Object.entries(values).map(([name, value]) => `[--${name} ${value}]`).join(' ');
   process.stderr.write(`usage: philly.ts philly.csv ${flags}\n`);
   process.exitCode = 64;
 }

@@ -11,6 +11,11 @@ export const PREEMPTION_SETTINGS = {
     PREEMPTION_DEFAULTS.fairShare,
     'with --preemption: also for a role below this part of its fair share, such as 0.5; 0: never',
   ),
+  preemptionMaxLoss: setting(
+    number({ min: 0 }),
+    PREEMPTION_DEFAULTS.maxLoss,
+    'with --preemption-fair-share: victims lose at most n times the work that the waiting tasks have missed',
+  ),
   preemptionWaitMs: setting(
     duration(),
     PREEMPTION_DEFAULTS.waitMs,
@@ -47,6 +52,7 @@ export function preemptionOf(config: Config<typeof PREEMPTION_SETTINGS>): Preemp
     gracePeriodMs: config.preemptionGracePeriodMs,
     minRuntimeMs: config.preemptionMinRuntimeMs,
     fairShare: config.preemptionFairShare,
+    maxLoss: config.preemptionMaxLoss,
     ...(protectedRoles === undefined ? {} : { protectedRoles }),
   };
 }

@@ -58,6 +58,7 @@ export function addSimulationCommands(
     .option('--seed <n>', 'random seed of the first run', (text) => SEED.read(text, '--seed'), 1)
     .option('--runs <n>', 'number of runs (default: 100)', (text) => COUNT.read(text, '--runs'))
     .option('--for <duration>', 'start runs until this time has passed', (text) => TIME.read(text, '--for'))
+    .option('--preemption', 'the masters preempt tasks, for frameworks with priorities and gangs')
     .option('--trace', 'print every message of the first run, or of its minimized form if it violates an invariant')
     .action(async (flags: FaultFlags) => {
       const { simulateSeeds, traceSeed } = await import('./simulate.js');

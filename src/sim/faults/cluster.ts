@@ -187,6 +187,7 @@ export class Cluster {
     state.left = before.state.left;
     state.launched = before.state.launched;
     state.launching = before.state.launching;
+    state.rounds = before.state.rounds;
     for (const [id, record] of before.state.tasks) state.tasks.set(id, record);
     const process = this.startFramework(`${name}#${++this.failOvers + 1}`, state, before.host);
     this.frameworks.set(name, process);

@@ -7,6 +7,7 @@ import type { Resource } from '../../protocol/messages/common.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.js';
 import type { ExecutorInfo, TaskInfo } from '../../protocol/messages/task.js';
+import { nextRound, useOffers } from './demanding-policy.js';
 import { accept, call, type FrameworkEffects, type FrameworkModelState, type PolicyName } from './framework-state.js';
 import { ENDINGS, KILL_MANNERS, planLabels, type TaskPlan } from './task-plan.js';
 
@@ -156,6 +157,7 @@ const noAction = (): void => undefined;
 
 const POLICIES: Readonly<Record<PolicyName, Policy>> = {
   manual: { offers: noAction, timer: noAction },
+  demanding: { offers: useOffers, timer: nextRound },
   greedy: { offers: fillAll, timer: noAction },
   picky: {
     offers(state, at, effects) {

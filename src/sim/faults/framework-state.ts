@@ -9,7 +9,7 @@ import { createRandom, type Random } from '../../base/random.js';
 import { recordLaunch, type TaskRecord } from './task-record.js';
 
 /** How it handles offers; see framework-policies.ts. */
-export const POLICY_NAMES = ['manual', 'greedy', 'picky', 'holder', 'churning'] as const;
+export const POLICY_NAMES = ['manual', 'greedy', 'picky', 'holder', 'churning', 'demanding'] as const;
 export type PolicyName = (typeof POLICY_NAMES)[number];
 
 export interface FrameworkModelConfig {
@@ -51,6 +51,8 @@ export interface FrameworkModelState {
   launching: boolean;
   left: number;
   launched: number;
+  /** How often the policy `demanding` has stated its demand. */
+  rounds: number;
   readonly offers: Map<OfferId, OfferMessage>;
   readonly tasks: Map<TaskId, TaskRecord>;
   /** Unacknowledged status updates with a uuid. */
@@ -73,6 +75,7 @@ export function createFrameworkModel(config: FrameworkModelConfig): FrameworkMod
     launching: true,
     left: config.backlog ?? 0,
     launched: 0,
+    rounds: 0,
     offers: new Map(),
     tasks: new Map(),
     unacknowledged: [],

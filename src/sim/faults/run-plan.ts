@@ -3,7 +3,8 @@
  * continuously, and at the end that all work has finished. The first violation ends the run.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
-import type { MasterEvent, OperatorCall } from '../../master/core/events.js';
+import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';
+import type { MasterState } from '../../master/core/state.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import { createDigest, digestOf } from '../../runner/journal-digest.js';
 import type { EventSink } from '../../runner/runner.js';
@@ -14,6 +15,7 @@ import { checkAgents, checkFrameworks, checkMaster, pendingWork } from './invari
 import { Network, type NetworkWatch } from './network.js';
 import { missingOnDisk, operatorCall } from './operator-plan.js';
 import type { Fault, FaultType, Plan } from './plan.js';
+import { PreemptionChecks } from './preemption-invariants.js';
 import type { RegistryDisk } from './registry-disk.js';
 import { checkAdmissions, checkRegistry } from './registry-invariants.js';
 import { snapshotMaster } from '../journals/replay-cores.js';
@@ -34,6 +36,8 @@ export interface RunResult {
   readonly tasks: number;
   /** Number of tasks by final state. */
   readonly ends: Readonly<Partial<Record<TaskState, number>>>;
+  /** Number of tasks that were preempted. */
+  readonly preempted: number;
   readonly virtualMs: number;
   /** Digests of all effects of the first master, and of its final state. */
   readonly masterDigests: { readonly effects: string; readonly state: string };
@@ -60,6 +64,7 @@ class PlanRun {
   private readonly random: Random;
   private readonly log: (line: string) => void;
   private readonly digest = createDigest();
+  private readonly preemptions = new WeakMap<MasterState, PreemptionChecks>();
   private failure: string | null = null;
   private events = 0;
   private isWindingDown = false;
@@ -139,6 +144,7 @@ class PlanRun {
       events: this.events,
       tasks: books.length,
       ends,
+      preempted: books.filter(({ end }) => end?.reason === 'REASON_CONTAINER_PREEMPTED').length,
       virtualMs: world.nowMs - startMs,
       masterDigests,
       digest: digestOf([masterDigests, digestOf(snapshotMaster(cluster.master.state)), this.events, ends]),
@@ -186,7 +192,7 @@ class PlanRun {
     if (node !== undefined) {
       const { process } = node.run;
       if (process === masters.first) for (const effect of effects) this.digest.add(effect);
-      faults.push(...checkMaster(process.state));
+      faults.push(...checkMaster(process.state), ...this.checkPreemption(process.state, effects));
       if (masters.isLeading(owner)) {
         faults.push(...checkRegistry(process.state, masters.disk.view));
         faults.push(...checkAdmissions(effects as readonly { type: string }[], () => masters.disk.view));
@@ -196,6 +202,11 @@ class PlanRun {
     }
     if (this.events % 64 === 0) faults.push(...checkAgents(this.cluster));
     if (faults.length > 0) this.fail(faults.slice(0, 3).join('; '), event, owner);
+  }
+
+  private checkPreemption(state: MasterState, effects: readonly unknown[]): string[] {
+    if (!this.preemptions.has(state)) this.preemptions.set(state, new PreemptionChecks());
+    return this.preemptions.get(state)!.check(state, effects as readonly MasterEffect[]);
   }
 
   private fail(what: string, event?: unknown, owner = ''): void {

@@ -11,6 +11,8 @@ export interface SeedsOptions {
   readonly firstSeed: number;
   readonly runs: number;
   readonly engine: EngineFactory;
+  /** Makes the plan of a seed; default: `createPlan`. */
+  readonly planOf?: (seed: number) => Plan;
   /** Called after each run: whether to continue. */
   readonly goesOn?: () => boolean;
   /** Called after each run. */
@@ -35,7 +37,7 @@ export interface SeedsResult {
 }
 
 export function runSeeds(options: SeedsOptions): SeedsResult {
-  const { firstSeed, runs, engine } = options;
+  const { firstSeed, runs, engine, planOf = createPlan } = options;
   const ends: Record<string, number> = {};
   let events = 0;
   let tasks = 0;
@@ -43,7 +45,7 @@ export function runSeeds(options: SeedsOptions): SeedsResult {
   let run = 0;
   do {
     const seed = firstSeed + run++;
-    const plan = createPlan(seed);
+    const plan = planOf(seed);
     const result = runPlan(plan, { engine });
     options.progress?.(seed, result);
     events += result.events;
@@ -63,9 +65,10 @@ export function runSeeds(options: SeedsOptions): SeedsResult {
 export function describeBreach(breach: Breach): string {
   const { plan } = breach;
   const faults = plan.faults.map(({ type, atMs, forMs, target }) => `${type}@${atMs}ms/${forMs}ms#${target}`);
+  const command = `mete sim${plan.master.preemption === undefined ? '' : ' --preemption'} --seed ${breach.seed}`;
   return [
     `seed ${breach.seed}: ${breach.failure}`,
-    `  reproduce: mete sim --seed ${breach.seed} --runs 1; with all messages: mete sim --seed ${breach.seed} --trace`,
+    `  reproduce: ${command} --runs 1; with all messages: ${command} --trace`,
     `  minimal: ${plan.agents.length} agents, ${plan.frameworks.map((f) => `${f.name} (${f.policy})`).join(', ')},`,
     `  faults: ${faults.length === 0 ? 'none' : faults.join(', ')}`,
     `  its failure: ${breach.shrunkFailure}`,
@@ -83,8 +86,13 @@ const RAW_NAMES: Names = {
  * Runs one seed and prints every message, fault and closed connection; if an invariant is violated, of the minimal
  * plan. Returns the violation, or null.
  */
-export function traceRun(seed: number, engine: EngineFactory, print: (line: string) => void): string | null {
-  const plan = createPlan(seed);
+export function traceRun(
+  seed: number,
+  engine: EngineFactory,
+  print: (line: string) => void,
+  planOf = createPlan,
+): string | null {
+  const plan = planOf(seed);
   const { failure } = runPlan(plan, { engine });
   const traced = failure === null ? plan : shrinkPlan(plan, failure, engine);
   const lines: string[] = [];

@@ -1,5 +1,6 @@
 /** A master with preemption, whose frameworks state demand and whose agents run tasks until they are killed. */
 import assert from 'node:assert/strict';
+import { createEngineFactory } from '../../../src/engine/create-engine.js';
 import type { MasterConfig } from '../../../src/master/core/config.js';
 import { PREEMPTION_DEFAULTS, type PreemptionSettings } from '../../../src/master/core/preemption/settings.js';
 import type { DemandRequestMessage } from '../../../src/protocol/messages/demand.js';
@@ -78,7 +79,9 @@ export class Cluster {
   private readonly tenants = new Map<string, Tenant>();
 
   constructor(settings: Partial<PreemptionSettings> = {}, config: Partial<MasterConfig> = {}) {
-    this.world = new World({ reofferIntervalMs: 0, preemption: { ...PREEMPTION_DEFAULTS, ...settings }, ...config });
+    const allocator = { engine: createEngineFactory('typescript'), allocationIntervalMs: 5000 };
+    const preemption = { ...PREEMPTION_DEFAULTS, ...settings };
+    this.world = new World({ reofferIntervalMs: 0, allocator, preemption, ...config });
   }
 
   agent(text: string, rack?: string): AgentPeer {

@@ -135,7 +135,7 @@ test('preempts nothing if the trial gives the room to no one: a guarantee needs 
 
 test('fair shares preempt only with the setting, and only up to its part of the share', () => {
   for (const [fairShare, victims] of [[0, 0], [0.5, 3], [1, 6]] as const) {
-    const cluster = new Cluster({ fairShare }, { weights: [{ role: 'ads', weight: 3 }] });
+    const cluster = new Cluster({ fairShare, maxLoss: 10 }, { weights: [{ role: 'ads', weight: 3 }] });
     cluster.agent('cpus:8');
     cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 100 }).useOffers(1);
     const ads = cluster.tenant('report').want({ resources: { cpus: 1 }, count: 100 });
@@ -146,7 +146,7 @@ test('fair shares preempt only with the setting, and only up to its part of the 
 });
 
 test('a role below its fair share takes from its siblings if their parent has its share', () => {
-  const cluster = new Cluster({ fairShare: 1 });
+  const cluster = new Cluster({ fairShare: 1, maxLoss: 10 });
   cluster.agent('cpus:8');
   const web = cluster.tenant('web', 'eng/web').want({ resources: { cpus: 1 }, count: 4 }).useOffers(1);
   cluster.world.advance(MINUTE);
@@ -154,6 +154,18 @@ test('a role below its fair share takes from its siblings if their parent has it
   cluster.tenant('ml', 'eng/ml').want({ resources: { cpus: 1 }, count: 4 });
   const victims = cluster.preempted();
   assert.deepEqual([victims.length, victims.every((id) => web.includes(id))], [2, true]);
+});
+
+test('for a fair share, an old task gives way only when the claimant has missed as much work', () => {
+  const cluster = new Cluster({ fairShare: 1, maxLoss: 2 });
+  cluster.agent('cpus:2');
+  cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 2 }).useOffers(1);
+  cluster.world.advance(3 * MINUTE);
+  cluster.tenant('report').want({ resources: { cpus: 1 } });
+  cluster.world.advance(3 * MINUTE);
+  assert.deepEqual(cluster.obey(), []);
+  cluster.world.advance(1.5 * MINUTE);
+  assert.equal(cluster.obey().length, 1);
 });
 
 test('a gang is preempted as a whole, and costs as much as all its tasks', () => {

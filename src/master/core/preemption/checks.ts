@@ -123,9 +123,13 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
 /** Other roles give way before the claimant's own role does. */
 function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] {
   const { requests: _, ...claimant } = waiting;
-  const latestMs = search.state.nowMs - search.preemption.settings.waitMs;
-  const claims = wait.starvedSinceMs !== null && wait.starvedSinceMs <= latestMs ? roleClaims(search, waiting) : [];
-  if (wait.prioritySinceMs > latestMs || wait.priority <= search.lowestPriority(waiting.role)) return claims;
+  const { state: { nowMs }, preemption: { settings }, ledger } = search;
+  const starvedMs = nowMs - (wait.starvedSinceMs ?? Infinity);
+  const claims = (starvedMs >= settings.waitMs ? roleClaims(search, waiting) : []).map((claim) => {
+    if (claim.trigger !== 'share') return claim;
+    return { ...claim, maxCost: settings.maxLoss * starvedMs * ledger.share(claim.request.resources) };
+  });
+  if (nowMs - wait.prioritySinceMs < settings.waitMs || wait.priority <= search.lowestPriority(waiting.role)) return claims;
   return [...claims, ...openRequests(waiting).map((request) => priorityClaim(claimant, request))];
 }
 

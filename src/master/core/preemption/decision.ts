@@ -51,11 +51,11 @@ function decideWith(search: Search, claim: Entitlement, restricted: ReadonlySet<
   let { tasks } = claim;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     let best: Selection | null = null;
-    for (const sites of groups) {
-      const selection = select(ledger, claim, sites, candidates.need, tasks);
+    const selections = groups.map((sites) => select(ledger, claim, sites, candidates.need, tasks));
+    for (const selection of selections) {
       if (selection.tasks >= (isGang ? tasks : 1) && (best === null || isCheaper(selection, best))) best = selection;
     }
-    if (best === null) return 'no victims';
+    if (best === null) return selections.some(({ isLimited }) => isLimited) ? 'too costly' : 'no victims';
     const tried = trySelection(search, claim, view, best, restricted.size > 0);
     if (typeof tried !== 'number') return tried.victims.length + tried.offers.length > 0 ? tried : 'no victims';
     if (tried === 0) break;

@@ -93,7 +93,8 @@ export function observeStatus(
   effects: MasterEffect[],
 ): TaskStatus {
   if (!isTerminal(status.state) || own.endings.has(task)) noteProgress(own, task, status, state.nowMs);
-  const ending = status.state === 'TASK_KILLED' ? own.endings.get(task) : undefined;
+  if (status.state !== 'TASK_KILLED') return status;
+  const ending = own.endings.get(task);
   if (ending === undefined || !isPreempted(task, ending)) return status;
   ending.message ??= countLoss(own, ending.claim, task, ending.killedMs ?? state.nowMs, effects);
   return { ...status, reason: 'REASON_CONTAINER_PREEMPTED', message: ending.message };

@@ -19,6 +19,8 @@ export interface Selection extends Price {
   /** The number of the claimant's tasks on each site that gets some. */
   readonly placed: ReadonlyMap<Site, number>;
   readonly tasks: number;
+  /** Whether victims were left out because they cost more than the claim allows. */
+  readonly isLimited: boolean;
 }
 
 interface Cover extends Price {
@@ -108,6 +110,9 @@ export function select(
   // Prices in the queue are lower bounds: most sites are never searched.
   const queue = new Heap<Price & { readonly site: Site }>(isCheaper);
   queue.reset(sites.map((site) => ({ site, ...lowerBound(site, need) })));
+  // The budget of a gang is for all its tasks together.
+  const maxCost = (claim.maxCost ?? Infinity) * (claim.request.gang === true ? tasks : 1);
+  let isLimited = false;
   let count = 0;
   while (count < tasks && queue.size > 0) {
     const { site } = queue.pop()!;
@@ -115,6 +120,10 @@ export function select(
     if (cover === null) continue;
     if (queue.size > 0 && isCheaper(queue.first()!, cover)) {
       queue.push({ site, tier: cover.tier, cost: cover.cost });
+      continue;
+    }
+    if (cover.cost > maxCost) {
+      isLimited = true;
       continue;
     }
     const changed = new Set([site.agent]);
@@ -136,7 +145,9 @@ export function select(
     if ([...victim.frees.keys()].some((agent) => free.get(agent)?.some((amount) => amount < 0))) release(victim, 1);
     else victims.delete(victim);
   }
-  return { ...coverOf([...victims]), placed, tasks: count };
+  const all = coverOf([...victims]);
+  const isTooCostly = claim.request.gang === true && all.cost > maxCost;
+  return { ...all, placed, tasks: isTooCostly ? 0 : count, isLimited: isLimited || isTooCostly };
 }
 
 function lowerBound({ free, candidates }: Site, need: Vector): Price {

@@ -11,6 +11,8 @@ export interface PreemptionSettings {
   readonly minRuntimeMs: number;
   /** Roles below this part of their fair share preempt tasks of roles above theirs; 0: never. */
   readonly fairShare: number;
+  /** For a fair share, victims lose at most so many times the work that the claimant's tasks missed while waiting. */
+  readonly maxLoss: number;
   /** Only tasks of these roles, and those below them, can protect themselves with labels; absent: all. */
   readonly protectedRoles?: readonly string[];
 }
@@ -22,9 +24,10 @@ export const PREEMPTION_DEFAULTS = {
   gracePeriodMs: 30_000,
   minRuntimeMs: 0,
   fairShare: 0,
+  maxLoss: 1,
 } as const satisfies PreemptionSettings;
 
 /** The time between two checks of the waiting requests. */
 export function checkIntervalMs({ waitMs }: PreemptionSettings): number {
-  return Math.min(Math.max(Math.round(waitMs / 10), 100), 60_000);
+  return Math.min(Math.max(Math.round(waitMs / 10), 1000), 60_000);
 }

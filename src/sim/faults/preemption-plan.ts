@@ -1,0 +1,34 @@
+/** Random fault injection with preemption: a plan whose master preempts, and whose frameworks give it cause. */
+import { createRandom } from '../../base/random.js';
+import { createPlan, type Fault, type Plan } from './plan.js';
+
+/** Numbers for which `operatorCall` guarantees resources to `ads` and `eng`. */
+const QUOTA_CALLS = [8, 1];
+
+export function createPreemptionPlan(seed: number): Plan {
+  const plan = createPlan(seed);
+  const random = createRandom(seed).split('preemption');
+  const preemption = {
+    waitMs: random.pick([4000, 10_000]),
+    noticeMs: random.pick([0, 1000, 5000]),
+    gracePeriodMs: random.pick([0, 3000]),
+    minRuntimeMs: random.pick([0, 0, 2000]),
+    fairShare: random.pick([0, 0.5, 1]),
+    maxLoss: random.pick([1, 100]),
+  };
+  const quotas = QUOTA_CALLS.filter(() => random.chance(0.3)).map((target): Fault => {
+    return { type: 'operate', atMs: random.whole(0, 20_000), forMs: 0, target };
+  });
+  const reoffer = random.chance(0.5) ? { reofferIntervalMs: 5 } : {};
+  return {
+    ...plan,
+    // Small agents are soon full.
+    agents: plan.agents.map((agent) => ({ ...agent, resources: `cpus:${random.whole(2, 3)};mem:1024` })),
+    frameworks: plan.frameworks.map((framework, n) => {
+      if (n > 0 && random.chance(0.2)) return framework;
+      return { ...framework, policy: 'demanding', backlog: random.whole(4, 12) };
+    }),
+    faults: [...plan.faults, ...quotas],
+    master: { ...plan.master, preemption, ...reoffer },
+  };
+}
