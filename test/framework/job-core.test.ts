@@ -283,3 +283,23 @@ test('with random faults each unit is merged once and the job ends', () => {
     { numRuns: 200 },
   );
 });
+
+test('the work of a preempted task is split again, however often, and is no failure', () => {
+  const state = fakeJob({ needs: NEEDS, work: { units: 1000, unit: 'items' } }, 1);
+  const receive = (message: unknown): void => {
+    reduceJob(state, { type: 'MessageReceived', at: 1000, link: 1, message: message as SchedulerEvent }, []);
+  };
+  reduceJob(state, { type: 'Started', at: 1000 }, []);
+  reduceJob(state, { type: 'MasterLinkOpened', at: 1000, link: 1 }, []);
+  receive({ type: 'SUBSCRIBED', frameworkId: 'F' });
+  const resources = [{ name: 'cpus', scalar: 4 }, { name: 'mem', scalar: 4096 }];
+  const preempted = { agentId: 'a', state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' };
+  for (let round = 0; round < 30; round++) {
+    receive({ type: 'OFFERS', offers: [{ id: `O${round}`, agentId: 'a', resources }] });
+    assert.ok(state.attempts.size > 0 && state.splitter.unassignedUnits < 1000);
+    for (const taskId of [...state.attempts.keys()]) receive({ type: 'UPDATE', status: { ...preempted, taskId } });
+    assert.deepEqual([state.splitter.unassigned, state.pieces.size], [[{ from: 0, to: 1000 }], 0]);
+  }
+  const { splitter, ended, failedTasks, lostTasks } = state;
+  assert.deepEqual([splitter.unassignedUnits, ended, failedTasks, lostTasks], [1000, false, 0, 0]);
+});

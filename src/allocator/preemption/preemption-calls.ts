@@ -9,7 +9,8 @@ import { attributeValue } from '../constraint-rows.js';
 import { countTasks, sendDemand, stateOf } from '../demand.js';
 import { refreshGang, stopGang } from '../gangs.js';
 import { recountAvailable, trackUsed } from '../holdings.js';
-import type { Client, DemandState, Used } from '../model.js';
+import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js';
+import { addEnd, plannedAmounts } from '../planning/ends.js';
 import type { Quota } from '../role-tree.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
@@ -130,15 +131,34 @@ export class PreemptionCalls {
     recountAvailable(state, agent);
   }
 
-  /** Counts tasks of a request as offered: the master offers held resources for them. */
-  countOffered(name: ClientName, index: number, tasks: number): void {
+  /** Grants what a trial has offered, as a run would. REQUIRES: the resources are available. */
+  grant(name: ClientName, index: number, result: TrialResult): Offer[] {
     const { state } = this;
     const client = this.clientOf(name);
-    this.returnGathered(name);
-    client.demand![index]!.wanted -= tasks;
+    const request = client.demand![index]!;
+    const { ticket, id, durationMs = 0 } = request;
+    const endMs = state.clockMs + durationMs;
+    const named = id === undefined ? {} : { request: id };
+    const planned = ticket && { serial: ticket.serial, durationMs, endMs, ...named };
+    const offers = result.offers.map(({ tasks: _, ...offer }): Offer => {
+      this.hold(name, offer.agentId, offer.resources);
+      if (planned === undefined) return offer;
+      const amounts = plannedAmounts(offer.resources);
+      addEnd(state.plan, state.agents.get(offer.agentId)!, { client, endMs, isEstimate: false, amounts });
+      return { ...offer, planned };
+    });
+    request.wanted -= result.tasks;
     refreshGang(state, client);
     sendDemand(state, client);
     triggerAll(state);
+    return offers;
+  }
+
+  /** The priority of the request for which the plan has made an offer; undefined if it is no longer stated. */
+  plannedPriority({ frameworkId, role }: ClientName, { serial }: PlannedOffer): number | undefined {
+    const demand = this.state.frameworks.get(frameworkId)?.clients.get(role)?.demand;
+    const request = demand?.find(({ ticket }) => ticket?.serial === serial);
+    return request && (request.priority ?? 0);
   }
 
   private clientOf({ frameworkId, role }: ClientName): Client {

@@ -61,7 +61,7 @@ export function runTrial(state: AllocatorState, client: Client, trial: Trial): T
 
 function copyClient(fork: AllocatorState, { framework, role, demand }: Client, trial: Trial): Client {
   // The tasks start at once, so they need no plan.
-  const { wanted: _, durationMs: _duration, ...request } = stateOf(demand![trial.request]!);
+  const { wanted: _, durationMs: _duration, id: _id, ...request } = stateOf(demand![trial.request]!);
   const minAllocatable = framework.minimums.get(role.name);
   const roles = [...framework.roles];
   addFramework(fork, {

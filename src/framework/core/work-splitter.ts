@@ -82,7 +82,12 @@ export function nextSpan(splitter: WorkSplitter, slots: number): Span | null {
 export function returnSpan(splitter: WorkSplitter, { from, to }: Span): void {
   const { unassigned } = splitter;
   const after = unassigned.findIndex((span) => span.from >= to);
-  unassigned.splice(after < 0 ? unassigned.length : after, 0, { from, to });
+  const at = after < 0 ? unassigned.length : after;
+  // Neighbours are joined, so that pieces can grow again.
+  const first = unassigned[at - 1]?.to === from ? at - 1 : at;
+  const end = unassigned[at]?.from === to ? at + 1 : at;
+  const joined = { from: first < at ? unassigned[first]!.from : from, to: end > at ? unassigned[at]!.to : to };
+  unassigned.splice(first, end - first, joined);
   splitter.unassignedUnits += to - from;
 }
 

@@ -91,3 +91,12 @@ test('a kill while the executor terminates is ignored', () => {
   kill(agent, 't1');
   assert.deepEqual(sentTypes(agent.take()), []);
 });
+
+test('the terminal status of a preempted task has the reason and message of the master', () => {
+  const agent = Harness.registered();
+  agent.run(task('t1'));
+  agent.take();
+  const preemption = 'preempted for ads/report by quota; 0 cpu-seconds lost';
+  agent.fromMaster({ type: 'KILL_TASK', frameworkId: FRAMEWORK, taskId: taskId('t1'), preemption });
+  assert.deepEqual(updates(agent.take()), [['t1', 'TASK_KILLED', 'REASON_CONTAINER_PREEMPTED', preemption]]);
+});

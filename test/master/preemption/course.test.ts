@@ -166,3 +166,17 @@ test('an offer that another framework keeps is rescinded instead of a task', () 
   assert.equal(keeper.take('RESCIND').length, 1);
   assert.deepEqual(report.offeredCpus(), [2]);
 });
+
+test('a request with a duration preempts only if the plan cannot start it soon, and its tasks get their limit', () => {
+  for (const [leftMs, victims] of [[70_000, []], [600_000, ['task']]] as const) {
+    const cluster = new Cluster();
+    const agent = cluster.agent('cpus:2');
+    cluster.tenant('batch').run('task', agent, { cpus: 2 }, { maxCompletionTimeMs: leftMs });
+    const report = cluster.tenant('report').want({ ...URGENT, durationMs: 5000, id: 'daily' });
+    assert.deepEqual(cluster.preempted(), victims);
+    agent.take();
+    report.useOffers(2);
+    const launched = agent.take('RUN_TASK').map(({ task: one }) => [one.maxCompletionTimeMs, one.labels]);
+    assert.deepEqual(launched, victims.map(() => [5000, labels({ priority: '10' }).labels]));
+  }
+});

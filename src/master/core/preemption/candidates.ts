@@ -18,7 +18,7 @@ export type Vector = readonly number[];
 export interface Candidate extends Victim {
   readonly role: string;
   readonly resources: Resources;
-  /** Lower tiers are preempted first: 0 for revocable resources, 1 for the lowest priority of the role, else 2. */
+  /** Lower tiers go first: 0 for lent gaps and revocable resources, 1 for the lowest priority of the role, else 2. */
   readonly tier: number;
   /** What its end frees for the claimant. */
   readonly frees: ReadonlyMap<Agent, Vector>;
@@ -169,7 +169,7 @@ export class Candidates {
   }
 
   private tierOf(task: Task): number {
-    if (task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
+    if (task.inGap === true || task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
     return priorityOf(task) <= this.search.lowestPriority(task.role) ? 1 : 2;
   }
 }

@@ -8,7 +8,7 @@ import { type Entitlement, priorityClaim, quotaClaim, shareClaim } from './claim
 import { startPreemption } from './course.js';
 import { decide } from './decision.js';
 import { Ledger, scaled } from './ledger.js';
-import { type Claimant, claimantKey, type PreemptionState, type Wait } from './model.js';
+import { type Claim, type Claimant, claimantKey, type PreemptionState, type Wait } from './model.js';
 import { checkIntervalMs } from './settings.js';
 import { priorityOf } from './task-facts.js';
 
@@ -133,10 +133,17 @@ function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] 
   return [...claims, ...openRequests(waiting).map((request) => priorityClaim(claimant, request))];
 }
 
+/** Whether the plan has promised a start that is at most one waiting time later than a preemption could be. */
+function startsInTime({ state, preemption: { settings } }: Search, { frameworkId, role, request }: Claim): boolean {
+  if (request.durationMs === undefined) return false;
+  const start = state.allocator.plannedStart(frameworkId, role, request.index);
+  return start?.isPromised === true && start.startMs <= state.nowMs + settings.noticeMs + settings.waitMs;
+}
+
 function preemptFor(search: Search, claims: readonly Entitlement[], wait: Wait, effects: MasterEffect[]): void {
   const { state, preemption: own, ledger } = search;
   for (const claim of claims) {
-    const decision = decide(search, claim);
+    const decision = startsInTime(search, claim) ? 'planned' : decide(search, claim);
     if (typeof decision === 'string') {
       wait.obstacle = decision;
       continue;

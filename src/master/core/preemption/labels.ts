@@ -43,10 +43,10 @@ function inherit(list: Inheritance[], task: TaskInfo, role: string): Inheritance
   return alike;
 }
 
-function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, gang: string | undefined): TaskInfo {
+function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: number, gang?: string): TaskInfo {
   const inherited = inherit(own.inheritances.get(offer.framework) ?? [], task, offer.role);
   const defaults = [
-    [PREEMPTION_LABELS.priority, own.priorities.get(offer)?.toString()],
+    [PREEMPTION_LABELS.priority, priority === 0 ? undefined : String(priority)],
     [PREEMPTION_LABELS.gang, gang],
     [PREEMPTION_LABELS.preemptedFor, inherited?.claimants.join(' ')],
     [PREEMPTION_LABELS.lostSeconds, inherited === undefined ? undefined : String(Math.round(inherited.lostMs / 1000))],
@@ -63,19 +63,23 @@ export function labelTasks(state: MasterState, framework: Framework, call: Messa
   if (own === null || call.operations === undefined) return call;
   const offers = call.offerIds.flatMap((id) => state.offers.get(id) ?? []);
   if (offers.length < call.offerIds.length || offers.some((offer) => offer.framework !== framework)) return call;
-  const priorityOf = (offer: Offer): number => own.priorities.get(offer) ?? 0;
+  const priorityOf = (offer: Offer): number => {
+    const planned = offer.planned && state.allocator.preemption.plannedPriority(offer, offer.planned);
+    return planned ?? own.priorities.get(offer) ?? 0;
+  };
   const [offer] = offers.sort((a, b) => priorityOf(b) - priorityOf(a));
   if (offer === undefined) return call;
   const isUsed = offers.some((one) => own.freed.has(one)) && call.operations.some((one) => tasksOf(one).length > 0);
   if (isUsed) own.unused.delete(framework);
+  const priority = priorityOf(offer);
   const operations = call.operations.map((operation, at): OperationMessage => {
     const { launch, launchGroup } = operation;
     if (launch !== undefined) {
-      const taskInfos = launch.taskInfos.map((task) => labelled(own, offer, task, offer.gang?.id));
+      const taskInfos = launch.taskInfos.map((task) => labelled(own, offer, task, priority, offer.gang?.id));
       return { ...operation, launch: { ...launch, taskInfos } };
     }
     if (launchGroup === undefined) return operation;
-    const tasks = launchGroup.taskGroup.tasks.map((task) => labelled(own, offer, task, `${offer.id}.${at}`));
+    const tasks = launchGroup.taskGroup.tasks.map((task) => labelled(own, offer, task, priority, `${offer.id}.${at}`));
     return { ...operation, launchGroup: { ...launchGroup, taskGroup: { tasks } } };
   });
   return { ...call, operations };

@@ -19,8 +19,8 @@ export interface MasterRecords {
 
 export type Trigger = 'quota' | 'share' | 'priority';
 
-/** Why a search found nothing: no tasks whose end makes room, none within `maxLoss`, or the trial has failed. */
-export type Obstacle = 'no victims' | 'too costly' | 'not offered';
+/** Why nothing is preempted: the plan is fast enough, no tasks make room, none within `maxLoss`, the trial fails. */
+export type Obstacle = 'planned' | 'no victims' | 'too costly' | 'not offered';
 
 export interface Claimant<M extends MasterRecords> extends ClientName {
   readonly framework: M['framework'];

@@ -19,8 +19,8 @@ function common(a: Resources, b: Resources): Resources {
 
 /** The request of a claim in the current demand, which may have been stated again; null if it no longer waits. */
 export function currentRequest({ allocator }: MasterState, claim: Claim): WaitingRequest | null {
-  const shapeOf = ({ gang, near, priority, agentId, constraints, count }: WaitingRequest): string =>
-    JSON.stringify([gang === true ? count : 0, near, priority ?? 0, agentId, constraints]);
+  const shapeOf = ({ id, gang, near, priority, agentId, constraints, count }: WaitingRequest): string =>
+    JSON.stringify([id, gang === true ? count : 0, near, priority ?? 0, agentId, constraints]);
   const shape = shapeOf(claim.request);
   const isSame = (request: WaitingRequest): boolean =>
     equalQuantities(request.resources, claim.request.resources) && shapeOf(request) === shape;
@@ -101,10 +101,8 @@ export function offerRoom(
   const result = calls.trial(claim, { request: index, tasks, usable, released });
   releasePlaces(state, preemption, complete);
   if (result.tasks === 0) return false;
-  for (const { agentId, resources } of result.offers) calls.hold(claim, agentId, resources);
-  calls.countOffered(claim, index, result.tasks);
+  const offers = calls.grant(claim, index, result);
   const before = framework.offers.size;
-  const offers = result.offers.map(({ tasks: _, ...offer }) => offer);
   sendAllocation(state, { offers, inverseOffers: [] }, effects);
   for (const offer of [...framework.offers].slice(before)) {
     own.freed.add(offer);

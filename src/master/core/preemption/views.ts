@@ -7,6 +7,7 @@ import { claimantKey, type Obstacle, type Preemption, type PreemptionState } fro
 import { claimText } from './text.js';
 
 const OBSTACLES: Readonly<Record<Obstacle, string>> = {
+  planned: 'it preempts nothing, because its promised start is soon',
   'no victims': 'preemption would not help: the tasks that it may preempt do not make enough room',
   'too costly': 'preemption would lose more work than it has missed so far',
   'not offered': 'preemption would not help: in a trial, quota or its minimum resources kept the room from it',
