@@ -167,7 +167,7 @@ function shrink({ config }: AgentState, executor: Executor, effects: Effects): v
 
 /** The agent adds the reason, so that it reaches the framework even if the master fails over. */
 function updateOfPreempted(message: string, update: StatusUpdate): StatusUpdate {
-  if (update.status.state !== 'TASK_KILLED') return update;
+  if (update.status.state !== 'TASK_KILLING' && update.status.state !== 'TASK_KILLED') return update;
   return { ...update, status: { ...update.status, reason: 'REASON_CONTAINER_PREEMPTED', message } };
 }
 

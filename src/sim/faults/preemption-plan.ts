@@ -9,8 +9,8 @@ export function createPreemptionPlan(seed: number): Plan {
   const plan = createPlan(seed);
   const random = createRandom(seed).split('preemption');
   const preemption = {
-    waitMs: random.pick([4000, 10_000]),
-    noticeMs: random.pick([0, 1000, 5000]),
+    waitMs: random.pick([0, 4000]),
+    noticeMs: random.pick([0, 1000, 3000]),
     gracePeriodMs: random.pick([0, 3000]),
     minRuntimeMs: random.pick([0, 0, 2000]),
     fairShare: random.pick([0, 0.5, 1]),
@@ -23,10 +23,10 @@ export function createPreemptionPlan(seed: number): Plan {
   return {
     ...plan,
     // Small agents are soon full.
-    agents: plan.agents.map((agent) => ({ ...agent, resources: `cpus:${random.whole(2, 3)};mem:1024` })),
+    agents: plan.agents.map((agent) => ({ ...agent, resources: `cpus:2;mem:1024` })),
     frameworks: plan.frameworks.map((framework, n) => {
       if (n > 0 && random.chance(0.2)) return framework;
-      return { ...framework, policy: 'demanding', backlog: random.whole(4, 12) };
+      return { ...framework, policy: 'demanding', backlog: random.whole(6, 14) };
     }),
     faults: [...plan.faults, ...quotas],
     master: { ...plan.master, preemption, ...reoffer },

@@ -57,8 +57,10 @@ export function simulateSnapshot({ state, atMs, demand }: ClusterSnapshot, seed:
   const origins = new Map<TaskId, TaskMessage>();
   for (const { frameworkInfo, active } of state.getFrameworks.frameworks ?? []) {
     const id = frameworkInfo.id!;
-    const [role = frameworkInfo.role ?? '*', ...otherRoles] = frameworkInfo.roles ?? [];
     const stated = active ? demand?.get(id) : undefined;
+    // A simulated framework launches tasks in its first role.
+    const waitsIn = (stated ?? []).filter(({ waiting }) => waiting > 0).map((request) => request.role);
+    const [role = frameworkInfo.role ?? '*', ...otherRoles] = new Set([...waitsIn, ...(frameworkInfo.roles ?? [])]);
     const behavior = stated === undefined ? DEFAULT_BEHAVIOR : { ...DEFAULT_BEHAVIOR, statesDemand: true };
     const plan: FrameworkPlan = { name: frameworkInfo.name, role, otherRoles, behavior };
     const framework = createSimulatedFramework(plan, seed);
