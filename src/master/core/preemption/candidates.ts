@@ -169,7 +169,7 @@ export class Candidates {
   }
 
   private tierOf(task: Task): number {
-    if (task.inGap === true || task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
+    if (task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
     return priorityOf(task) <= this.search.lowestPriority(task.role) ? 1 : 2;
   }
 }
