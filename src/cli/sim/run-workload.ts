@@ -5,7 +5,9 @@ import type { ChosenEngine } from '../../engine/create-engine.js';
 import { findScenario, type Turnover, workloadOf } from '../../load/scenarios.js';
 import { reportPage } from '../../report/page.js';
 import { valueText } from '../../report/units.js';
-import { type SimulateOptions, simulateWorkload, type SimulationResult } from '../../sim/workloads/simulate-workload.js';
+import {
+  type SimulateOptions, simulateWorkload, type SimulationResult,
+} from '../../sim/workloads/simulate-workload.js';
 import { openTrace } from '../../sim/workloads/trace-workload.js';
 import { inRacks } from '../../workload/agent-groups.js';
 import { type JobTraits, withJobTraits } from '../../workload/job-traits.js';

@@ -129,7 +129,8 @@ function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] 
     if (claim.trigger !== 'share') return claim;
     return { ...claim, maxCost: settings.maxLoss * starvedMs * ledger.share(claim.request.resources) };
   });
-  if (nowMs - wait.prioritySinceMs < settings.waitMs || wait.priority <= search.lowestPriority(waiting.role)) return claims;
+  const isEarly = nowMs - wait.prioritySinceMs < settings.waitMs;
+  if (isEarly || wait.priority <= search.lowestPriority(waiting.role)) return claims;
   return [...claims, ...openRequests(waiting).map((request) => priorityClaim(claimant, request))];
 }
 
