@@ -86,8 +86,6 @@ function addEntryPoints(folder, program) {
     // For a package, types-file.mjs replaces it.
     writeFileSync(join(folder, `${name}.d.ts`), `export * from '../${module}.js';\n`);
   }
-  // The bundlers of users leave out the modules whose exports are not used.
-  writeFileSync(join(folder, 'package.json'), '{ "type": "module", "sideEffects": false }\n');
 }
 
 /** Copies the data files of benchmarks. @param {string} folder */

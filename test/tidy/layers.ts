@@ -35,7 +35,7 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('base/registry-backend.ts', 0, {}, { pure: false }),
   // Names of files as bytes.
   moduleAt('base/file-names.ts', 0, {}, { pure: false }),
-  moduleAt('base/package-folder.ts', 0, {}, { pure: false }),
+  moduleAt('base/package-folder.ts', 1, {}, { pure: false }),
   // Above pure modules, so that only shells use it.
   moduleAt('base/long-timer.ts', 4, {}, { pure: false }),
   moduleAt('protocol', 1, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
