@@ -17,7 +17,8 @@ const MEANT: ReadonlyMap<string, string> = new Map(
 
 function pairsOf(value: unknown, source: string): (readonly [name: string, price: string])[] {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
-    return Object.entries(value).map(([name, price]) => [name, String(price)]);
+    const entries: [unknown, unknown][] = value instanceof Map ? [...value] : Object.entries(value);
+    return entries.map(([name, price]) => [String(name), String(price)]);
   }
   if (typeof value !== 'string') return rejectValue(source, value, 'it is not a list of prices', HINT);
   if (/\d,\d/.test(value)) return rejectValue(source, value, 'a number has a comma', 'write 0.04, not 0,04');

@@ -5,7 +5,7 @@
  *              first start f64, first end f64, last end f64
  *     rows     start f64, end f64, tasks u32, then as u16: owner, agent, amounts, state, reason, message (indices into
  *              the tables), lengths of id and name in UTF-16 units, flags
- *     tables   JSON
+ *     tables   two lines of JSON; the second has the agents
  *     texts    the ids and names of all rows, in UTF-8
  *
  * A block depends on no other, so a corrupted one costs only its own records.
@@ -13,7 +13,7 @@
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { crc32 } from '../../../storage/checksum.js';
-import type { Gap, HistoryRecord, Owner, Place } from './record.js';
+import { type Gap, type HistoryRecord, memoized, type Owner, type Place } from './record.js';
 
 /** Not valid in UTF-8, so no text contains it. */
 const MARK = Buffer.from([0xff, 0x4d, 0x48, 0xfe]);
@@ -29,7 +29,6 @@ const GAPS = 2;
 
 interface Tables {
   readonly owners: readonly Owner[];
-  readonly agents: readonly Place[];
   readonly amounts: readonly (readonly (readonly [name: string, milli: number])[])[];
   readonly texts: readonly string[];
   readonly gaps: readonly Gap[];
@@ -53,6 +52,8 @@ export function joinTimes(a: Times, b: Times): Times {
 }
 
 const viewOf = (bytes: Buffer): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+const agentText = memoized(({ id, hostname, port }: Place) => JSON.stringify({ id, hostname, port }));
 
 /** Numbers distinct values, and estimates their size in JSON. */
 class Table<T> {
@@ -87,7 +88,7 @@ export class BlockWriter {
   private readonly rows = Buffer.allocUnsafe(MAX_RECORDS * ROW_BYTES);
   private readonly view = viewOf(this.rows);
   private readonly owners = new Table<Owner>((owner) => JSON.stringify(owner).length);
-  private readonly agents = new Table<Place>(({ id = '', hostname }) => 40 + id.length + hostname.length);
+  private readonly agents = new Table<Place>((agent) => agentText(agent).length);
   private readonly amounts = new Table<Quantities>(({ size }) => 20 * size);
   private readonly texts = new Table<string>(({ length }) => 3 + length);
   private readonly gaps: Gap[] = [];
@@ -136,12 +137,12 @@ export class BlockWriter {
   seal(): Block {
     const tables: Tables = {
       owners: this.owners.take(),
-      agents: this.agents.take().map(({ id, hostname, port }) => ({ id, hostname, port }) as Place),
       amounts: this.amounts.take().map((amounts) => [...amounts]),
       texts: ['', ...this.texts.take()],
       gaps: this.gaps.splice(0),
     };
-    const json = Buffer.from(JSON.stringify(tables));
+    const agents = this.agents.take().map(agentText).join();
+    const json = Buffer.from(`${JSON.stringify(tables)}\n[${agents}]`);
     const rows = this.rows.subarray(0, this.count * ROW_BYTES);
     const names = Buffer.from(this.names.splice(0).join(''));
     const bytes = Buffer.concat([MARK, Buffer.alloc(HEADER_BYTES - MARK.length), rows, json, names]);
@@ -201,28 +202,36 @@ export class Block implements Times {
 interface Parts {
   readonly rows: DataView;
   readonly tables: Tables;
+  readonly agents: Buffer;
   readonly names: Buffer;
 }
 
 function partsOf(bytes: Buffer): Parts {
   const tablesAt = HEADER_BYTES + bytes.readUInt32LE(12) * ROW_BYTES;
   const namesAt = tablesAt + bytes.readUInt32LE(16);
-  const tables = JSON.parse(bytes.toString('utf8', tablesAt, namesAt)) as Tables;
-  return { rows: viewOf(bytes.subarray(HEADER_BYTES, tablesAt)), tables, names: bytes.subarray(namesAt) };
+  const agentsAt = bytes.indexOf('\n', tablesAt);
+  return {
+    rows: viewOf(bytes.subarray(HEADER_BYTES, tablesAt)),
+    tables: JSON.parse(bytes.toString('utf8', tablesAt, agentsAt)) as Tables,
+    agents: bytes.subarray(agentsAt, namesAt),
+    names: bytes.subarray(namesAt),
+  };
 }
 
-/** Decodes only what is read: most queries need no ids and names. */
+/** Decodes only what is read: most queries need no agents, ids and names. */
 class Cursor implements HistoryRecord {
   private readonly rows: DataView;
   private readonly tables: Tables;
   private readonly quantities: readonly Quantities[];
+  private agents: Place[] | Buffer;
   private names: string | Buffer;
   private at = -ROW_BYTES;
   private idAt = 0;
 
-  constructor({ rows, tables, names }: Parts) {
+  constructor({ rows, tables, agents, names }: Parts) {
     this.rows = rows;
     this.tables = tables;
+    this.agents = agents;
     this.names = names;
     this.quantities = tables.amounts.map((entries) => new Map(entries));
   }
@@ -259,7 +268,8 @@ class Cursor implements HistoryRecord {
   }
 
   get agent(): Place {
-    return this.tables.agents[this.word(22)]!;
+    if (!Array.isArray(this.agents)) this.agents = JSON.parse(this.agents.toString()) as Place[];
+    return this.agents[this.word(22)]!;
   }
 
   get amounts(): Quantities {

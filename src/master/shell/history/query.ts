@@ -3,7 +3,7 @@ import { hostPort } from '../../../base/host-port.js';
 import type { Prices } from '../../../config/prices.js';
 import type { UsedJson } from '../../../protocol/history-responses.js';
 import type { Times } from './block.js';
-import type { HistoryRecord, Owner, Place } from './record.js';
+import { type HistoryRecord, memoized, type Owner, type Place } from './record.js';
 import { HOUR_MS } from './totals.js';
 
 export interface Query {
@@ -32,16 +32,6 @@ export function userOf({ principal, user }: Owner): string {
 /** '' for totals. */
 export function addressOf({ hostname, port }: Place): string {
   return port === undefined ? hostname : hostPort(hostname, port);
-}
-
-/** Computes once for each owner or agent of a block. */
-export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const values = new WeakMap<K, V>();
-  return (key) => {
-    let value = values.get(key);
-    if (value === undefined) values.set(key, (value = compute(key)));
-    return value;
-  };
 }
 
 const isId = (id: string, wanted: string): boolean => id === wanted || id.endsWith(`-${wanted}`);

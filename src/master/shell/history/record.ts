@@ -3,6 +3,7 @@ import { JOBS_FRAMEWORK } from '../../../framework/core/controller/create.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
+import type { Resources } from '../../../resources/resources.js';
 import type { Task } from '../../core/state.js';
 
 /** What many tasks have in common. Records share the object, so that it is stored and examined once for a block. */
@@ -62,40 +63,73 @@ const MAX_JOBS = 10_000;
 /** Commands run in frameworks whose name is that of the job after this prefix. */
 const COMMAND_PREFIX = 'mete execute ';
 
+/** Computes once for each owner or agent. Consecutive records often have the same. */
+export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+  const values = new WeakMap<K, V>();
+  let lastKey: K | undefined;
+  let last: V | undefined;
+  return (key) => {
+    if (key !== lastKey) last = values.get(key);
+    if (last === undefined) values.set(key, (last = compute(key)));
+    lastKey = key;
+    return last;
+  };
+}
+
 function cut(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1).replace(/[\ud800-\udbff]$/, '')}…`;
 }
 
-const owners = new WeakMap<FrameworkInfo, Map<string, Owner>>();
+/** What the next task of a job probably has in common with the latest. */
+interface Common {
+  readonly owner: Owner;
+  resources: Resources;
+}
+
+const commons = new WeakMap<FrameworkInfo, Map<string, Common>>();
 
 /** A framework is one job, except that of the master's jobs, whose tasks have the names `JOB.INDEX`. */
-function ownerOf({ framework: { id: frameworkId, info }, name, role, user = info.user }: Task): Owner {
-  const ownJob = info.name === JOBS_FRAMEWORK ? name.replace(/\.\d+$/, '') : '';
-  let byJob = owners.get(info);
-  if (byJob === undefined || byJob.size > MAX_JOBS) owners.set(info, (byJob = new Map<string, Owner>()));
+function commonOf(task: Task): Common {
+  const { framework: { id: frameworkId, info }, role, resources, user = info.user } = task;
+  const ownJob = info.name === JOBS_FRAMEWORK ? task.name.replace(/\.\d+$/, '') : '';
+  let byJob = commons.get(info);
+  if (byJob === undefined || byJob.size > MAX_JOBS) commons.set(info, (byJob = new Map<string, Common>()));
   const key = ownJob === '' ? role : ownJob;
   const known = byJob.get(key);
-  if (known?.role === role && known.user === user) return known;
+  if (known?.owner.role === role && known.owner.user === user) return known;
   const framework = cut(info.name, NAME_LENGTH);
   const ofFramework = framework.startsWith(COMMAND_PREFIX) ? framework.slice(COMMAND_PREFIX.length) : framework;
   const job = ownJob === '' ? ofFramework : cut(ownJob, NAME_LENGTH);
   const owner = { frameworkId, framework, job, role, principal: info.principal ?? '', user, frameworkUser: info.user };
-  byJob.set(key, owner);
-  return owner;
+  const common = { owner, resources };
+  byJob.set(key, common);
+  return common;
+}
+
+/** Ports may differ. */
+function haveEqualScalars({ lots: a }: Resources, { lots: b }: Resources): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) {
+    if (a[i]!.amountMilli !== b[i]!.amountMilli || a[i]!.descriptor.name !== b[i]!.descriptor.name) return false;
+    if (a[i]!.copies !== b[i]!.copies) return false;
+  }
+  return true;
 }
 
 /** A task that still holds its resources ends at `nowMs`. */
 export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord {
-  const { state, startedMs, endedMs } = task;
+  const { state, resources, startedMs, endedMs } = task;
+  const common = commonOf(task);
+  if (resources !== common.resources && !haveEqualScalars(resources, common.resources)) common.resources = resources;
   const last = task.statuses[task.statuses.length - 1];
   // The agent may have reported the state ahead of its status.
   const status = last?.state === state ? last : undefined;
   return {
     id: task.id,
     name: cut(task.name, NAME_LENGTH),
-    owner: ownerOf(task),
+    owner: common.owner,
     agent,
-    amounts: task.resources.scalarQuantities(),
+    amounts: common.resources.scalarQuantities(),
     startMs: startedMs,
     endMs: Math.max(startedMs, endedMs === 0 ? nowMs : endedMs),
     state,

@@ -6,7 +6,7 @@
  * resources is even during the whole hours, so tasks with the same ones have one total, however many hours these are.
  */
 import type { Quantities } from '../../../resources/quantities.js';
-import { type HistoryRecord, NOWHERE, type Owner } from './record.js';
+import { type HistoryRecord, memoized, NOWHERE, type Owner } from './record.js';
 
 export const HOUR_MS = 3_600_000;
 
@@ -56,7 +56,11 @@ interface OwnerTotals {
 export class Totals {
   private readonly byText = new Map<string, OwnerTotals>();
   /** Each block has objects of its own for equal owners. */
-  private readonly byObject = new WeakMap<Owner, OwnerTotals>();
+  private readonly totalsOf = memoized((owner: Owner): OwnerTotals => {
+    const text = JSON.stringify(owner);
+    if (!this.byText.has(text)) this.byText.set(text, { owner, totals: new Map(), latest: null });
+    return this.byText.get(text)!;
+  });
 
   add(record: HistoryRecord): void {
     const { startMs, endMs, tasks } = record;
@@ -95,15 +99,5 @@ export class Totals {
     total.endMs = Math.max(total.endMs, endMs);
     total.tasks += tasks;
     total.usage.add(amounts, endMs - startMs);
-  }
-
-  private totalsOf(owner: Owner): OwnerTotals {
-    let found = this.byObject.get(owner);
-    if (found !== undefined) return found;
-    const text = JSON.stringify(owner);
-    found = this.byText.get(text) ?? { owner, totals: new Map(), latest: null };
-    this.byText.set(text, found);
-    this.byObject.set(owner, found);
-    return found;
   }
 }

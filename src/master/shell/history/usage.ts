@@ -4,8 +4,8 @@ import type { TaskState } from '../../../protocol/messages/task.js';
 import { hasReleasedResources } from '../../core/usage.js';
 import type { Times } from './block.js';
 import type { Reader } from './history.js';
-import { addressOf, filterOf, memoized, msWithin, overlaps, type Query, usedOf, userOf } from './query.js';
-import type { HistoryRecord, Owner, Place } from './record.js';
+import { addressOf, filterOf, msWithin, overlaps, type Query, usedOf, userOf } from './query.js';
+import { type HistoryRecord, memoized, type Owner, type Place } from './record.js';
 import { Slices } from './scan.js';
 import { UsageSum } from './totals.js';
 
