@@ -3,6 +3,8 @@ import type {
   AgentJson, FrameworkJson, ResourceMap, RoleJson, TaskJson, TaskListJson,
 } from '../protocol/master-responses.js';
 import { Fragment, type JSX } from 'preact';
+import { fateCounts } from '../columns/jobs.js';
+import type { DrainView } from '../protocol/job-responses.js';
 import { ConfirmButton } from './confirm.jsx';
 import { agentName, count, kindName } from './format.js';
 import { requestChange, requestJson } from './http-client.js';
@@ -53,10 +55,11 @@ function KilledTasks({ agentId }: { readonly agentId: string }): JSX.Element {
   const { data } = usePoll<TaskListJson>(`tasks/active?${query}`, requestJson);
   const { tasks, total } = data ?? { tasks: [], total: 0 };
   const more = total - tasks.length;
+  const fates = usePoll<DrainView>(`drains/${encodeURIComponent(agentId)}`, requestJson).data?.tasks ?? [];
   return (
     <>
       <p>
-        Its {total === 0 ? 'tasks are' : `${count(total)} ${total === 1 ? 'task is' : 'tasks are'}`} killed, and it gets
+        Its {total === 0 ? 'tasks are' : `${count(total)} ${total === 1 ? 'task is' : 'tasks are'}`} ended, and it gets
         no new ones until it is reactivated.
       </p>
       {tasks.length === 0 ? null : (
@@ -69,6 +72,7 @@ function KilledTasks({ agentId }: { readonly agentId: string }): JSX.Element {
           {more > 0 ? <li class="soft">and {count(more)} more</li> : null}
         </ul>
       )}
+      {fateCounts(fates).map((line) => <p key={line}>{line}.</p>)}
     </>
   );
 }

@@ -52,7 +52,7 @@ export function Home(): JSX.Element {
   const { cluster, hostname, port, agents, tasks, resources } = overview;
   const states = (Object.keys(tasks) as TaskState[]).filter((state) => MAIN_STATES.has(state) || tasks[state] > 0);
   return (
-    <Page title="Home" hasHeading={false}>
+    <Page title="Cluster" hasHeading={false}>
       <h1 class="unseen">{cluster ?? 'Cluster'}</h1>
       <FactList
         of={[

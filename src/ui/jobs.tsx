@@ -1,62 +1,69 @@
-/** Page of all jobs that the master looks after; page of a job with its instances; the changes that users can make. */
-import type { InstanceView, JobSummary, JobView } from '../protocol/job-responses.js';
+/** Page of all jobs that the master looks after; page of a job with its instances and runs. */
 import type { JSX } from 'preact';
-import { FactList, Id, Page } from './components.jsx';
-import { ConfirmButton } from './confirm.jsx';
+import { inOrder, specFacts } from '../columns/jobs.js';
+import type { InstanceView, JobSummary, JobView, RunView } from '../protocol/job-responses.js';
+import { FactList, Id, Page, Status, Time } from './components.jsx';
+import { usePageContext } from './context.js';
 import { ErrorNotice } from './error-notice.jsx';
-import { count } from './format.js';
-import { requestChange, requestJson } from './http-client.js';
+import { count, duration, exact } from './format.js';
+import { requestJson } from './http-client.js';
+import { JobActions, NewJob } from './job-actions.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { type Column, Table } from './table.jsx';
+import { WhyPanel } from './why.jsx';
+
+/** States of jobs, instances and runs by their color; the others are on their way, or need attention. */
+const TONES: Readonly<Record<string, string>> = {
+  RUNNING: 'busy', SUCCEEDED: 'good', FAILED: 'bad', BACKOFF: 'bad', MISSED: 'bad', STOPPED: '', SCHEDULED: '',
+};
+
+function State({ of: state }: { readonly of: string }): JSX.Element {
+  return <Status tone={TONES[state] ?? 'odd'}>{state.toLowerCase()}</Status>;
+}
 
 /** `3 of 5 running`, or `40 of 100 succeeded, 2 failed`. */
-function progressOf({ service, count: wanted, running, succeeded, failed }: JobSummary): string {
-  if (service) return `${count(running)} of ${count(wanted)} running`;
+function progressOf({ state, service, count: wanted, running, healthy, succeeded, failed }: JobSummary): string {
+  if (state === 'SCHEDULED') return `${count(wanted)} in each run`;
+  const health = healthy < running ? `, ${count(healthy)} healthy` : '';
+  if (service) return `${count(running)} of ${count(wanted)} running${health}`;
   const failures = failed === 0 ? '' : `, ${count(failed)} failed`;
   const others = running === 0 ? '' : `, ${count(running)} running`;
   return `${count(succeeded)} of ${count(wanted)} succeeded${failures}${others}`;
 }
 
-const COLUMNS: readonly Column<JobSummary>[] = [
-  { title: 'Job', value: ({ name }) => name, show: ({ name }) => <a href={link(['jobs', name])}>{name}</a> },
-  { title: 'State', value: ({ state }) => state },
-  { title: 'Instances', value: ({ running }) => running, show: progressOf },
-  { title: 'Role', value: ({ role }) => role, show: ({ role }) => <a href={link(['roles', role])}>{role}</a> },
-];
-
-/** The description in the fields of the dialog. */
-function specIn(fields: FormData): object {
-  return {
-    name: fields.get('name'),
-    command: fields.get('command'),
-    count: Number(fields.get('count')),
-    restart: fields.has('service') ? 'always' : 'never',
-  };
+function messageOf({ message }: { readonly message: string }): string | null {
+  return message === '' ? null : message;
 }
 
-function NewJob(): JSX.Element {
-  return (
-    <p class="actions">
-      <ConfirmButton name="Run" question="Run a job" run={(fields) => requestChange('jobs', specIn(fields))}>
-        <label class="field">
-          Name
-          <input name="name" required autocomplete="off" pattern="[A-Za-z0-9][A-Za-z0-9_\-]*" />
-        </label>
-        <label class="field">
-          Command line
-          <input name="command" required autocomplete="off" />
-        </label>
-        <label class="field">
-          Instances
-          <input name="count" type="number" min="0" max="100000" step="1" defaultValue="1" required />
-        </label>
-        <label>
-          <input name="service" type="checkbox" /> A service: its instances always run.
-        </label>
-      </ConfirmButton>
-    </p>
-  );
+const RUN_TIMES: readonly Column<JobSummary>[] = [
+  {
+    title: 'Last run',
+    value: ({ last_run: run }) => run?.started ?? 0,
+    show: ({ last_run: run }) => (run === null ? '' : <><State of={run.state} /> <Time at={run.started ?? 0} /></>),
+  },
+  {
+    title: 'Next run',
+    value: ({ next_run: next }) => next ?? 0,
+    show: ({ next_run: next }) => (next === null ? '' : <Time at={next} isPlanned />),
+  },
+];
+
+function jobColumns(hasSchedules: boolean): readonly Column<JobSummary>[] {
+  return [
+    { title: 'Job', value: ({ name }) => name, show: ({ name }) => <a href={link(['jobs', name])}>{name}</a> },
+    { title: 'State', value: ({ state }) => state, show: ({ state }) => <State of={state} /> },
+    { title: 'Instances', value: ({ running }) => running, show: progressOf },
+    ...(hasSchedules ? RUN_TIMES : []),
+    {
+      title: 'Role',
+      value: ({ role }) => role,
+      show: ({ role }) => <a href={link(['roles', role])}>{role}</a>,
+      isMinor: true,
+    },
+    { title: 'Changed', value: ({ changed }) => changed, show: ({ changed }) => <Time at={changed} />, isMinor: true },
+    { title: 'Output', value: () => '', show: ({ name }) => <a href={link(['jobs', name, 'logs'])}>logs</a> },
+  ];
 }
 
 export function JobsPage(): JSX.Element {
@@ -66,11 +73,11 @@ export function JobsPage(): JSX.Element {
       {error === null ? null : <ErrorNotice error={error} />}
       <Table
         title="Jobs"
-        rows={data?.jobs ?? null}
+        rows={data === null ? null : inOrder(data.jobs)}
         failure={error?.message}
-        columns={COLUMNS}
+        columns={jobColumns(data?.jobs.some(({ schedule }) => schedule !== null) ?? false)}
         keyOf={({ name }) => name}
-        details={({ message }) => (message === '' ? null : message)}
+        details={messageOf}
         empty="No jobs."
       />
       <NewJob />
@@ -78,68 +85,99 @@ export function JobsPage(): JSX.Element {
   );
 }
 
-function JobActions({ job }: { readonly job: JobView }): JSX.Element {
-  const { name, state, service, failed, previous } = job;
-  const send = (verb: string, body: object = {}): Promise<void> =>
-    requestChange(`jobs/${encodeURIComponent(name)}/${verb}`, body);
-  const hasEnded = ['STOPPED', 'SUCCEEDED', 'FAILED'].includes(state);
-  return (
-    <p class="actions">
-      <ConfirmButton
-        name="Scale"
-        question={`Scale job ${name}?`}
-        run={(fields) => send('scale', { count: Number(fields.get('count')) })}
-      >
-        <label class="field">
-          Instances
-          <input name="count" type="number" min="0" max="100000" step="1" defaultValue={String(job.count)} required />
-        </label>
-      </ConfirmButton>
-      {service || hasEnded ? (
-        <ConfirmButton name="Restart" question={`Restart job ${name}?`} run={() => send('restart')}>
-          <p>{hasEnded ? 'All its instances run again.' : 'Its instances are replaced step by step.'}</p>
-        </ConfirmButton>
-      ) : null}
-      {failed === 0 ? null : (
-        <ConfirmButton name="Retry" question={`Retry job ${name}?`} run={() => send('retry')}>
-          <p>Its {count(failed)} failed instances run again.</p>
-        </ConfirmButton>
-      )}
-      {previous === null || hasEnded ? null : (
-        <ConfirmButton name="Roll back" question={`Roll back job ${name}?`} run={() => send('rollback')}>
-          <p>It returns to its previous version.</p>
-        </ConfirmButton>
-      )}
-      {hasEnded ? null : (
-        <ConfirmButton name="Stop" question={`Stop job ${name}?`} run={() => send('stop')}>
-          <p>All its instances are ended.</p>
-        </ConfirmButton>
-      )}
-    </p>
-  );
-}
-
-function instanceColumns(frameworkId: string | null): readonly Column<InstanceView>[] {
+function instanceColumns({ name, service, spec, framework_id: frameworkId }: JobView): Column<InstanceView>[] {
+  const health: Column<InstanceView> = { title: 'Healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') };
   return [
-    { title: 'Index', value: ({ index }) => index, isNumber: true },
-    { title: 'State', value: ({ state }) => state },
+    { title: 'Instance', value: ({ index }) => index, show: ({ index }) => `${name}.${index}` },
+    {
+      title: 'State',
+      value: ({ state }) => state,
+      show: ({ state, retry }) => <><State of={state} /> {retry === null ? null : <Time at={retry} isPlanned />}</>,
+    },
+    ...(service || spec.health !== undefined ? [health] : []),
     {
       title: 'Task',
       value: ({ task_id: task }) => task ?? '',
       show: ({ task_id: task }) =>
-        task === null || frameworkId === null ? (
-          ''
-        ) : (
-          <a href={link(['frameworks', frameworkId, 'tasks', task])}>{task}</a>
-        ),
+        (task === null ? '' : <a href={link(['frameworks', frameworkId ?? '', 'tasks', task])}>{task}</a>),
     },
     {
       title: 'Agent',
       value: ({ agent_id: agent }) => agent ?? '',
       show: ({ agent_id: agent }) => (agent === null ? '' : <a href={link(['agents', agent])}><Id of={agent} /></a>),
     },
-    { title: 'Failures', value: ({ failures }) => failures, isNumber: true },
+    { title: 'Failures', value: ({ failures }) => failures, isNumber: true, isMinor: true },
+    {
+      title: 'Output',
+      value: () => '',
+      show: ({ index }) => <a href={link(['jobs', name, 'logs'], { index: String(index) })}>logs</a>,
+    },
   ];
+}
+
+function Runs({ runs }: { readonly runs: readonly RunView[] }): JSX.Element {
+  const { now } = usePageContext();
+  const dueOf = ({ scheduled, started }: RunView): number => scheduled ?? started ?? 0;
+  const secondsOf = ({ started, ended }: RunView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
+  const columns: readonly Column<RunView>[] = [
+    { title: 'Run', value: dueOf, show: (run) => exact(dueOf(run)) },
+    {
+      title: 'State',
+      value: ({ state }) => state,
+      show: ({ state, count: times }) => <><State of={state} />{times > 1 ? ` ${count(times)} times` : ''}</>,
+    },
+    { title: 'Duration', value: secondsOf, show: (run) => (run.started === null ? '' : duration(secondsOf(run))) },
+    { title: 'Started by', value: ({ scheduled }) => (scheduled === null ? 'a user' : 'the schedule'), isMinor: true },
+  ];
+  return (
+    <Table
+      name="runs"
+      title="Last runs"
+      rows={runs}
+      columns={columns}
+      keyOf={(run) => `${dueOf(run)} ${run.started}`}
+      details={messageOf}
+      empty="None yet."
+    />
+  );
+}
+
+function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
+  const { name, state, message, next_run: next, framework_id: framework, instances } = job;
+  const waitsForOffers = framework !== null && instances.some((instance) => instance.state === 'WAITING');
+  return (
+    <>
+      <FactList
+        of={[
+          { name: 'State', value: <State of={state} /> },
+          { name: 'Instances', value: progressOf(job) },
+          { name: 'Next run', value: next === null ? '' : <Time at={next} isPlanned /> },
+          ...specFacts(job.spec).map(([title, value]) => ({ name: title, value })),
+          { name: 'Role', value: <a href={link(['roles', job.role])}>{job.role}</a> },
+          { name: 'Principal', value: job.principal },
+          { name: 'Version', value: job.version },
+          { name: 'Changed', value: <Time at={job.changed} /> },
+        ]}
+      />
+      {message === '' ? null : <p class="notice" role="status">{message}</p>}
+      <p class="actions">
+        <JobActions job={job} hasPrevious={job.previous !== null} />
+        <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
+      </p>
+      {waitsForOffers ? <WhyPanel of={{ framework }} title="Why instances wait" /> : null}
+      {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}
+      <Table
+        name="instances"
+        title="Instances"
+        rows={instances}
+        everSeen={job.instances_total}
+        columns={instanceColumns(job)}
+        keyOf={({ index }) => String(index)}
+        details={(instance) => (instance.state === 'SUCCEEDED' ? null : messageOf(instance))}
+        empty="None."
+      />
+    </>
+  );
 }
 
 export function JobPage({ name }: { readonly name: string }): JSX.Element {
@@ -147,33 +185,7 @@ export function JobPage({ name }: { readonly name: string }): JSX.Element {
   return (
     <Page title={name} parents={[['Jobs', link(['jobs'])]]}>
       {error === null ? null : <ErrorNotice error={error} />}
-      {job === null ? null : (
-        <>
-          <FactList
-            of={[
-              { name: 'State', value: job.state },
-              { name: 'Message', value: job.message },
-              { name: 'Instances', value: progressOf(job) },
-              { name: 'Command', value: job.spec.command ?? job.spec.args?.join(' ') ?? '' },
-              { name: 'Image', value: job.spec.image ?? '' },
-              { name: 'Restart', value: job.spec.restart ?? 'never' },
-              { name: 'Role', value: job.role },
-              { name: 'Version', value: job.version },
-            ]}
-          />
-          <JobActions job={job} />
-          <Table
-            name="instances"
-            title="Instances"
-            rows={job.instances}
-            everSeen={job.instances_total}
-            columns={instanceColumns(job.framework_id)}
-            keyOf={({ index }) => String(index)}
-            details={({ message }) => (message === '' ? null : message)}
-            empty="None."
-          />
-        </>
-      )}
+      {job === null ? null : <JobDetails job={job} />}
     </Page>
   );
 }

@@ -24,7 +24,7 @@ export function MasterLogPage(): JSX.Element {
   const onError = (error: RequestError): JSX.Element | null =>
     error.kind === 'notFound' ? <NoLog of="master" /> : <ErrorNotice error={error} />;
   return (
-    <Page title="Log" parents={[['Home', link([])]]}>
+    <Page title="Log" parents={[['Cluster', link([])]]}>
       <Tail files={OF_MASTER} path="/master/log" onError={onError} />
     </Page>
   );

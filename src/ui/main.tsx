@@ -10,6 +10,7 @@ import { BrowsePage, ExecutorPage, TailPage } from './executor.jsx';
 import { FrameworkPage, FrameworksPage } from './frameworks.jsx';
 import { HistoryPage } from './history.jsx';
 import { Home } from './home.jsx';
+import { JobLogsPage } from './job-logs.jsx';
 import { JobPage, JobsPage } from './jobs.jsx';
 import { AgentLogPage, MasterLogPage } from './logs.jsx';
 import { JournalBar } from './journal.jsx';
@@ -23,8 +24,8 @@ import { TaskPage } from './task.jsx';
 
 /** Pages of the navigation bar, in this order. */
 const MAIN_PAGES: readonly (readonly [name: string, path: string, page: () => JSX.Element])[] = [
-  ['Home', '', Home],
   ['Jobs', 'jobs', JobsPage],
+  ['Cluster', '', Home],
   ['Frameworks', 'frameworks', FrameworksPage],
   ['Agents', 'agents', AgentsPage],
   ['Roles', 'roles', RolesPage],
@@ -58,6 +59,7 @@ function pageOf(route: Route): JSX.Element {
     return <TaskPage frameworkId={id} id={third} />;
   }
   if (id !== undefined && first === 'jobs' && second === undefined) return <JobPage name={id} />;
+  if (id !== undefined && first === 'jobs' && second === 'logs') return <JobLogsPage name={id} />;
   if (id !== undefined && first === 'roles' && second === undefined) return <RolePage name={id} />;
   const found = id !== undefined && first === 'agents' ? agentPageOf(route) : null;
   return found ?? <p>Page not found.</p>;
@@ -117,6 +119,18 @@ function useFocus(path: string): { readonly current: HTMLElement | null } {
   return main;
 }
 
+/** An address without a page leads to the jobs, if the cluster has any. Returns whether it is about to. */
+function useFirstPage(overview: OverviewJson | null): boolean {
+  const isDecided = useRef(false);
+  const hasJobs = overview?.journal === undefined && overview?.frameworks.some(({ name }) => name === 'mete jobs');
+  const leads = !isDecided.current && location.hash === '' && hasJobs === true;
+  useEffect(() => {
+    if (leads) location.replace(link(['jobs']));
+    isDecided.current ||= overview !== null;
+  }, [overview]);
+  return leads;
+}
+
 function App(): JSX.Element {
   const route = useRoute();
   const { data: overview, error } = usePoll<OverviewJson>('overview', requestJson);
@@ -125,6 +139,7 @@ function App(): JSX.Element {
     // The browser keeps the hash in a redirect.
     if (error?.kind === 'redirected') location.replace(`redirect${location.hash}`);
   }, [error]);
+  const isLeaving = useFirstPage(overview);
   const top = route.path[0] ?? '';
   const place = route.path.join('/');
   const main = useFocus(place);
@@ -150,7 +165,7 @@ function App(): JSX.Element {
       </header>
       {overview?.journal === undefined ? null : <JournalBar event={overview.journal.event} />}
       {error === null ? null : <Notice error={error} />}
-      {overview === null ? null : (
+      {overview === null || isLeaving ? null : (
         <PageContext.Provider value={{ route, overview, now, masterError: error }}>
           <main key={place} ref={main} tabIndex={-1}>
             {pageOf(route)}

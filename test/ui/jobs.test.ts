@@ -28,13 +28,14 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     await page.getByRole('button', { name: 'Run…' }).click();
     await page.getByRole('textbox', { name: 'Name' }).fill('web');
     await page.getByRole('textbox', { name: 'Command line' }).fill('sleep 600');
-    await page.getByLabel('A service').check();
+    await page.getByLabel('Runs').selectOption('service');
     await confirm('Run');
     const { task, frameworkInfo } = await agent.next('RUN_TASK');
     assert.equal(task.name, 'web.0');
     agent.update(frameworkInfo.id!, task.taskId, 'TASK_RUNNING', { timestamp: Date.now() / 1000 });
     await page.getByText('1 of 1 running').waitFor();
 
+    await page.goto(`http://127.0.0.1:${port}/`);
     await page.getByRole('link', { name: 'web' }).click();
     await page.getByRole('link', { name: task.taskId }).waitFor();
     await page.getByRole('button', { name: 'Scale…' }).click();
@@ -44,7 +45,21 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     await page.getByRole('button', { name: 'Stop…' }).click();
     await confirm('Stop');
     assert.equal((await agent.next('KILL_TASK')).taskId, task.taskId);
-    await page.getByText('STOPPING').first().waitFor();
+    await page.getByText('stopping').first().waitFor();
+
+    await page.getByRole('link', { name: 'Jobs' }).first().click();
+    await page.getByRole('button', { name: 'Run…' }).click();
+    await page.getByRole('textbox', { name: 'Name' }).fill('backup');
+    await page.getByRole('textbox', { name: 'Command line' }).fill('true');
+    await page.getByLabel('Runs').selectOption('schedule');
+    await page.getByRole('textbox', { name: 'Schedule' }).fill('0 0 29 2 *');
+    await confirm('Run');
+    await page.getByRole('columnheader', { name: 'Next run' }).waitFor();
+    await page.getByRole('link', { name: 'backup' }).click();
+    await page.getByRole('button', { name: 'Run now…' }).click();
+    await confirm('Run now');
+    assert.equal((await agent.next('RUN_TASK')).task.name, 'backup.0');
+    await page.getByRole('cell', { name: 'a user' }).waitFor();
     assert.deepEqual(complaints, []);
   });
 });

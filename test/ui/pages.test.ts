@@ -175,7 +175,7 @@ describe('pages of the web UI', { skip: NO_BROWSER }, () => {
       await page.getByLabel('Text of the file').getByText('tick').waitFor();
       writeFileSync(join(ground.directory, 'go'), '');
       await page.getByLabel('Text of the file').getByText('tock').waitFor();
-      await page.getByRole('link', { name: 'Home' }).click();
+      await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await page.getByRole('link', { name: 'follow' }).click();
       await page.getByLabel('Text of the file').getByText('framework subscribed').waitFor();
     }));
