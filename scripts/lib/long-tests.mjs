@@ -15,8 +15,8 @@ export const LONG = [
   'protocol/invalid-messages', 'report/scale', 'scripts/', 'sim/', 'storage/backends', 'storage/lmdb-damage',
   'storage/process-lock', 'tidy/', 'transport/hostile', 'transport/many-clients', 'transport/pipelines', 'ui/masters',
   'allocator/gangs-random', 'allocator/waiting', 'images/programs', 'ui/actions', 'ui/container-', 'vectors/',
-  'e2e/services', 'compat/credentials',
   'e2e/history', 'master/shell/history/plays', 'ui/history',
+  'e2e/services', 'e2e/load-balancer', 'compat/credentials',
   'library/gate-examples',
 ];
 

@@ -42,7 +42,17 @@ export function masterClient(
   const text = given === undefined || given === '' ? DEFAULT_MASTER : given;
   const source = flag === undefined ? 'METE_MASTER' : flagName;
   const place = MASTERS.read(text, source);
-  const tls = tlsFor(place);
+  return clientFor(place, credential, tlsFor(place), flagName, cancel);
+}
+
+/** A client of the leader among these masters, as `masterClient`. */
+export function clientFor(
+  place: MasterLocator,
+  credential: PrincipalSecret | null,
+  tls: TlsIdentity | null,
+  flagName = '--master',
+  cancel?: AbortSignal,
+): MasterClient {
   const call = { credential, flagName, timeoutMs: TIMEOUT_MS, tls, cancel };
   let found: string | null = null;
   return async (path, body, read) => {
@@ -54,8 +64,12 @@ export function masterClient(
         if (!(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
       }
     }
-    if (place.type === 'addresses' && body === undefined) {
-      return firstResponse(place.addresses.map(printServer), (address) => request(address, path, { ...call, read }));
+    if (place.type === 'addresses' && place.addresses.length > 1) {
+      const addresses = place.addresses.map(printServer);
+      if (body === undefined) return firstResponse(addresses, (address) => request(address, path, { ...call, read }));
+      // A change is sent only once, to a master that responds.
+      const responding = (address: string): Promise<string> => request(address, '/health', call).then(() => address);
+      return request(await firstResponse(addresses, responding), path, { ...call, read }, body);
     }
     found = await findMaster(place, tls, cancel);
     return request(found, path, { ...call, read }, body);
@@ -63,10 +77,10 @@ export function masterClient(
 }
 
 /** Tries the masters in order. Only for requests that change nothing. */
-async function firstResponse(
+async function firstResponse<T>(
   [address = '', ...others]: readonly string[],
-  send: (address: string) => Promise<unknown>,
-): Promise<unknown> {
+  send: (address: string) => Promise<T>,
+): Promise<T> {
   try {
     return await send(address);
   } catch (error) {

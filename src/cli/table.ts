@@ -47,6 +47,21 @@ export function formatTable(head: Cells, rows: readonly Cells[]): string {
 
 export { printableCell };
 
+/** Breaks a text at spaces; further lines start with `indent`. Words that are too long are not broken. */
+export function wrapText(text: string, width: number, indent = ''): string {
+  const lines: string[] = [];
+  let line = '';
+  for (const word of text.split(' ')) {
+    if (line !== '' && line.length + 1 + word.length > width) {
+      lines.push(line);
+      line = indent + word;
+    } else {
+      line = line === '' ? word : `${line} ${word}`;
+    }
+  }
+  return [...lines, line].join('\n');
+}
+
 /** Shrinks the widest columns until all fit the terminal; none gets narrower than `NARROWEST`. */
 export function fitWidths(widths: readonly number[], columns: number): number[] {
   const fitted = [...widths];

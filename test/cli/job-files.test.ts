@@ -112,6 +112,7 @@ test("Chronos' jobs become schedules and successors", () => {
     command: './backup.sh',
     schedule: '30 2 * * *',
     timezone: 'Europe/Berlin',
+    retries: 2,
     resources: { cpus: 0.5, mem: 128 },
     env: { CHRONOS_JOB_NAME: 'night.ly', A: 'b' },
     constraints: { rack: 'r1' },

@@ -34,7 +34,7 @@ test('mete stop and restart name the command for tasks and frameworks', async (t
 });
 
 test('after a failover, mete jobs says why a job that runs is STARTING', async (t) => {
-  const job = { name: 'web', role: '*', service: true, count: 1, running: 0, message: '', created: 1 };
+  const job = { name: 'web', role: '*', service: true, count: 1, running: 0, next_run: null, message: '', created: 1 };
   let state = 'STARTING';
   const master = await masterWith(t, (path) =>
     path === '/jobs' ? { jobs: [{ ...job, state }] } : { total: 0, tasks: [], awaited_agents: 1 });

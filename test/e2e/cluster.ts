@@ -169,7 +169,9 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
         const views = await agentViews();
         const isFree = views.every((view) => isNothing(view.used_resources) && isNothing(view.offered_resources));
         const executors = agents.flatMap(executorsOf);
-        return frameworks.length === 0 && active === count && isFree && executors.length === 0;
+        // The framework of the master's jobs stays.
+        const isAlone = frameworks.every(({ name, tasks }) => name === 'mete jobs' && tasks.length === 0);
+        return isAlone && active === count && isFree && executors.length === 0;
       };
       const seen = async (): Promise<unknown> => [await state(), ground.processes().map(({ command }) => command)];
       await waitFor('the cluster to be idle', idle, seen);

@@ -51,7 +51,8 @@ describe('detached jobs', { timeout: 300_000 }, () => {
   const mete = (...args: string[]): Promise<string> => ground.succeed([...args, ...access]);
   const detach = async (command: string, ...args: string[]): Promise<string> => {
     const id = (await ground.succeed([command, '--detach', ...access, ...args])).trim();
-    assert.match(id, /^[\w-]+-\d{4}-driver$/);
+    // The master looks after commands of mete run. A driver would need the credential, which is not stored.
+    assert.match(id, args.includes('--') ? /^run_[0-9a-f]{8}$/ : /^[\w-]+-\d{4}-driver$/);
     return id;
   };
   const stateOf = async (id: string): Promise<string> => {

@@ -90,3 +90,54 @@ test('a job file shows what changes; mistakes name the field', async () => {
   assert.match(await succeeds('jobs'), /api\tRUNNING\t2\/2 running/);
   await succeeds('stop', 'api');
 });
+
+test('commands get files and input; a job in the foreground prints the output of its instances', async () => {
+  writeFileSync(join(ground.directory, 'sort.sh'), '#!/bin/sh\nsort - words | paste -s\n', { mode: 0o755 });
+  writeFileSync(join(ground.directory, 'words'), 'b\n');
+  const piped = async (...flags: readonly string[]): Promise<string> => {
+    const args = ['run', '--master', cluster.master, '--cpus', '0.1', '--file', 'words', ...flags, '--', './sort.sh'];
+    return (await ground.succeed(args, { through: ['sh', '-c', 'printf "c\\na\\n" | "$@"', 'sh'] })).trim();
+  };
+  const { slaves: [agent] } = await cluster.ask<{ slaves: { hostname: string }[] }>('/slaves');
+  assert.equal(await piped('--constraint', `hostname=${agent!.hostname}`, '--duration', '1h'), 'a\tb\tc');
+  assert.equal(await piped('--count', '2'), 'a\tb\tc\na\tb\tc');
+  assert.equal(await succeeds('logs', '-f', await piped('--detach')), 'a\tb\tc');
+});
+
+test('a detached job that waits can be inspected and killed', async () => {
+  const id = await succeeds('run', '--detach', '--name', 'huge', '--cpus', '1000', '--', 'true');
+  assert.match(await succeeds('status', id), /^State +WAITING$/m);
+  assert.equal(await succeeds('kill', 'huge'), `stopped job ${id}`);
+});
+
+test('the driver of a detached module starts again when its agent is lost', async () => {
+  const ready = join(ground.directory, 'may-finish');
+  writeFileSync(join(ground.directory, 'patient.mjs'), `
+    import { existsSync } from 'node:fs';
+    import { setTimeout } from 'node:timers/promises';
+    import { defineJob } from 'mete';
+    export default defineJob({
+      name: 'patient',
+      needs: { cpus: 0.1, memMb: 32 },
+      split: () => ({ units: 1, unit: 'numbers', piece: () => 42 }),
+      run: (piece) => piece,
+      merge: (a, b) => a + b,
+      async finish(result) {
+        console.error('waiting');
+        while (!existsSync(${JSON.stringify(ready)})) await setTimeout(50);
+        return result;
+      },
+    });`);
+  const id = await succeeds('run', '--detach', '--failover-timeout', '1s', './patient.mjs');
+  await waitFor('the driver', async () => (await mete('logs', '--stderr', id)).stdout.includes('waiting'));
+  const [[, agentId] = []] = await tasksOf(id);
+  const { port } = (await cluster.agentViews()).find((view) => view.id === agentId)!;
+  const agent = cluster.agents.find(({ address }) => address.endsWith(`:${port}`))!;
+  const own = ground.processes().filter(({ environment }) => environment.includes(`${agent.workDir}/`));
+  for (const pid of [agent.running.pid, ...own.map((one) => one.pid)]) process.kill(pid, 'SIGKILL');
+  await waitFor('another driver', async () => ![agentId, null].includes((await tasksOf(id))[0]?.[1]));
+  writeFileSync(ready, '');
+  assert.equal(await succeeds('logs', '-f', id), '42');
+  await cluster.restart(agent);
+  await cluster.isIdle();
+});

@@ -1,5 +1,6 @@
 /** Names and ids from the cluster that complete a word. Every request returns a bounded number of objects. */
 import { resourceText } from '../../columns/column.js';
+import type { JobSummary } from '../../protocol/job-responses.js';
 import type { AgentJson, FrameworkJson, RoleJson, TaskJson } from '../../protocol/master-responses.js';
 import type { ObjectKind } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
@@ -61,6 +62,13 @@ async function roles(request: MasterClient, typed: string): Promise<Candidate[]>
   const { roles: all } = (await request('/roles')) as { roles: RoleJson[] };
   const found = all.filter(({ name }) => name.startsWith(typed)).slice(0, MAX_OBJECTS);
   return found.map(({ name, weight }) => ({ value: name, about: `weight ${weight}` }));
+}
+
+/** Throws the errors of the client. */
+export async function jobNames(request: MasterClient, typed: string): Promise<Candidate[]> {
+  const { jobs } = (await request('/jobs')) as { jobs: JobSummary[] };
+  const found = jobs.filter(({ name }) => name.startsWith(typed)).slice(0, MAX_OBJECTS);
+  return found.map(({ name, state }) => ({ value: name, about: state }));
 }
 
 /** Throws the errors of the client. `ended`: whether tasks that have ended are of use. */

@@ -8,7 +8,7 @@ import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { readContexts } from '../contexts/saved-contexts.js';
 import type { ObjectKind } from '../lookup/records.js';
-import { type Candidate, namesInCluster } from './cluster-names.js';
+import { type Candidate, jobNames, namesInCluster } from './cluster-names.js';
 import { optionNamed, readWords, type TypedCommand } from './typed-command.js';
 
 /** `files`: the shell completes the names of files. */
@@ -21,6 +21,11 @@ const KINDS: readonly ObjectKind[] = ['task', 'framework', 'agent', 'role'];
 
 /** Commands for which tasks that have ended are of no use. */
 const FOR_RUNNING: ReadonlySet<string> = new Set(['kill', 'why']);
+
+/** Commands whose argument is a job of the master. */
+const FOR_JOBS: ReadonlySet<string> = new Set([
+  'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services',
+]);
 
 /** The built-in jobs; others are files. */
 const JOBS: readonly Candidate[] = [{ value: 'pi' }, { value: 'wordcount' }];
@@ -44,6 +49,9 @@ async function valuesOf(
   }
   if (words.includes('state')) {
     return Object.keys(TASK_STATES).map((state) => ({ value: state.replace('TASK_', '').toLowerCase() }));
+  }
+  if (words[0] === 'name' && FOR_JOBS.has(typed.command.name())) {
+    return jobNames(clientOf(typed.flags, context), current);
   }
   const kinds = KINDS.filter((kind) => words.includes(kind));
   if (kinds.length > 0) {

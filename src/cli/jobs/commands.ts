@@ -6,13 +6,14 @@ import { UP_SETTINGS } from '../../config/up-settings.js';
 import { CONTEXT_FLAG } from '../client-flags.js';
 import { AS_COMMAND, collect, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
+import { addCommandFlags } from './command-flags.js';
 
 type Flags = Readonly<Record<string, unknown>>;
 
 /** Adds `--detach` and the resources of the driver. */
 function withDetach(command: Command): Command {
   return command
-    .option('-d, --detach', 'run it in the background: start its driver as a task, print the id of that task, and exit')
+    .option('-d, --detach', 'run it in the background: print its id for mete logs, status and kill, and exit')
     .option('--driver-resources <resources>', 'with --detach: resources of the driver', 'cpus:0.1;mem:128');
 }
 
@@ -49,20 +50,22 @@ export function addJobCommands(program: Command, context: CommandContext, done: 
       const { runCommand } = await import('./run.js');
       done(await runCommand(job, rest, flags, context));
     });
-  withDetach(withSettings(program.command('execute'), EXECUTE_SETTINGS))
+  const execute = withDetach(withSettings(program.command('execute'), EXECUTE_SETTINGS))
     .summary('run a shell command and print its task states')
     .description('run a shell command as a task; print its output and task states, exit with its status')
     .option(...CONTEXT_FLAG)
-    .option('--env <NAME=value>', 'environment variable of the command; repeatable', collect)
     .action(async (flags: Flags) => {
       const { runExecute } = await import('./execute.js');
       done(await runExecute(flags, context));
     });
+  addCommandFlags(execute);
   program.command('driver', { hidden: true })
     .description('run the driver of a detached job (started by --detach)')
-    .action(async () => {
-      const { runDriver } = await import('./detached/driver.js');
-      done(await runDriver(context));
+    .argument('[module...]', 'a job module with its options')
+    .allowUnknownOption()
+    .action(async (words: string[]) => {
+      const { runDriver, runModuleDriver } = await import('./detached/driver.js');
+      done(await (words.length === 0 ? runDriver(context) : runModuleDriver(words, context)));
     });
 }
 
@@ -74,6 +77,8 @@ const HELP = `Jobs:
 Examples:
   mete run pi --local
   mete run -- hostname -f
+  mete run --name web --count 3 --restart always --port http -- node server.js
+  mete run --name backup --schedule '0 2 * * *' -- ./backup.sh
   mete run wordcount --input book.txt --copies 50 --out counts.tsv
   mete run wordcount --input book.txt --detach
   mete run ./my-job.js --input 'logs/*.gz' --master 10.0.0.1:5050`;

@@ -10,6 +10,7 @@ import type { JobProgress } from '../../framework/core/job-state.js';
 import { WaitNotice } from '../../framework/shell/wait-notice.js';
 import { clientLog } from '../client-log.js';
 import { inContext } from '../contexts/choose-cluster.js';
+import { splitFlags } from './command-flags.js';
 import { describeJob } from './describe-job.js';
 import { createJobProgress } from './progress.js';
 import { jobArguments } from './arguments.js';
@@ -49,8 +50,8 @@ function wholeNumber(field: string, value: unknown): number {
 }
 
 /** Throws MeteError INVALID_ARGUMENT. */
-function refuseCommandFlags(flags: Flags): void {
-  for (const name of ['env', 'count', 'restart', 'after', 'constraint', 'gpus', 'unreachable']) {
+function refuseCommandFlags(flags: Flags, names: readonly string[]): void {
+  for (const name of names) {
     if (flags[name] === undefined) continue;
     const [reason, hint] = ['it applies to commands, not to jobs', 'write mete run [options] -- COMMAND'];
     throw new MeteError('INVALID_ARGUMENT', { field: `--${name}`, value: flags[name], reason, hint });
@@ -69,8 +70,11 @@ export async function runCommand(
     return 0;
   }
   const { input: _input, copies: _copies, out: _out, agents, resources, ...others } = flags;
-  const { detach, driverResources, ...settings } = others;
-  refuseCommandFlags(settings);
+  refuseCommandFlags(others, ['file', 'stdin', 'constraint', 'gpus', 'timeout', 'duration']);
+  const { fields: asked, command: { env }, others: { detach, driverResources, ...settings } } = splitFlags(others);
+  const hasVariables = Object.keys(env).length > 0;
+  if (hasVariables && Object.keys(asked).length === 0) refuseCommandFlags(others, ['env']);
+  const fields = hasVariables ? { ...asked, env } : asked;
   const given = configOf(RUN_SETTINGS, settings, context);
   const config = given.local ? given : inContext(given, flags, context.environment);
   if (config.image !== undefined) {
@@ -82,9 +86,10 @@ export async function runCommand(
     });
   }
   const request = requestOf(job, rest, flags, context);
-  if (detach === true) {
+  const isDetached = detach === true;
+  if (isDetached || Object.keys(fields).length > 0) {
     const { detachJob } = await import('./detached/detach-job.js');
-    return detachJob({ request, rest, config, driverResources, agents, resources }, context);
+    return detachJob({ request, rest, config, driverResources, isDetached, fields, agents, resources }, context);
   }
   return cancellable((cancel) =>
     config.local

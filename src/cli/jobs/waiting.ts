@@ -4,7 +4,7 @@ import type { OnWaiting } from '../../framework/shell/wait-notice.js';
 import { type Masters, parseMasters } from '../../framework/shell/master-source.js';
 import { findMaster } from '../../ha/master-watch.js';
 import type { TlsIdentity } from '../../tls/tls.js';
-import { clientAt } from '../master-client.js';
+import { clientAt, type MasterClient } from '../master-client.js';
 import { printableCell } from '../table.js';
 
 /** Apache Mesos and masters that do not authorize the request give no reason. */
@@ -19,21 +19,28 @@ interface Explanation {
 /** Reasons of `mete why` for what has got a task meanwhile. */
 const OVER: ReadonlySet<string> = new Set(['running', 'suppressed', 'demand-met', 'completed']);
 
+/** Null if it no longer waits. It never rejects. */
+export async function reasonOfWaiting(request: MasterClient, framework: string, task?: string): Promise<string | null> {
+  try {
+    const query = new URLSearchParams(task === undefined ? { framework } : { framework, task }).toString();
+    const { summary, reasons: [first] } = (await request(`/why?${query}`)) as Explanation;
+    return first !== undefined && OVER.has(first.reason) ? null : printableCell(summary);
+  } catch {
+    return UNKNOWN;
+  }
+}
+
 export function explainsWaiting(
   masters: Masters,
   credential: PrincipalSecret | null,
   tls: TlsIdentity | null,
   print: (line: string) => void,
 ): OnWaiting {
-  const reasonOf = async (framework: string, task?: string): Promise<string | null> => {
-    const request = clientAt(await findMaster(parseMasters(masters), tls), credential, TIMEOUT_MS, tls);
-    const query = new URLSearchParams(task === undefined ? { framework } : { framework, task }).toString();
-    const { summary, reasons: [first] } = (await request(`/why?${query}`)) as Explanation;
-    return first !== undefined && OVER.has(first.reason) ? null : summary;
-  };
+  const request: MasterClient = async (path) =>
+    clientAt(await findMaster(parseMasters(masters), tls), credential, TIMEOUT_MS, tls)(path);
   return (frameworkId, taskId) => {
-    void reasonOf(frameworkId, taskId).catch(() => UNKNOWN).then((reason) => {
-      if (reason !== null) print(`mete: ${printableCell(reason)}`);
+    void reasonOfWaiting(request, frameworkId, taskId).then((reason) => {
+      if (reason !== null) print(`mete: ${reason}`);
     });
   };
 }

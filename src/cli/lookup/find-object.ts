@@ -218,18 +218,23 @@ export async function findTarget<K extends ObjectKind>(
   return (await find({ request, kinds, text, isTarget: true })) as ClusterObject<K>;
 }
 
+/** A client that sends each GET request only once. */
+export function readingOnce(request: MasterClient): MasterClient {
+  const responses = new Map<string, Promise<unknown>>();
+  return (path) => {
+    const response = responses.get(path) ?? request(path);
+    responses.set(path, response);
+    return response;
+  };
+}
+
 /** As `findTarget` for each text. Reads each list of the master once, since clusters have thousands of agents. */
 export async function findTargets<K extends ObjectKind>(
   request: MasterClient,
   kinds: readonly K[],
   texts: readonly string[],
 ): Promise<ClusterObject<K>[]> {
-  const responses = new Map<string, Promise<unknown>>();
-  const readOnce: MasterClient = (path) => {
-    const response = responses.get(path) ?? request(path);
-    responses.set(path, response);
-    return response;
-  };
+  const readOnce = readingOnce(request);
   const found: ClusterObject<K>[] = [];
   for (const text of texts) found.push(await findTarget(readOnce, kinds, text));
   return found;

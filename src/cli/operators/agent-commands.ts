@@ -22,10 +22,10 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       .argument('<agent...>', 'its id, also without the prefix of the master (S12), or its hostname')
       .option('--dry-run', 'print what would be done')
       .option(...JSON_CHANGES);
-  verb('drain', 'kill the tasks of an agent, and launch no new ones on it')
+  verb('drain', 'move the services of an agent, kill its other tasks, and launch no new ones on it')
     .option(
       '--max-grace-period <duration>',
-      'upper bound of the time between SIGTERM and SIGKILL of a task',
+      'upper bound of the time between SIGTERM and SIGKILL of a task, and of the time that services get to move',
       flagReader(duration(), '--max-grace-period', context),
     )
     .option('--mark-gone', 'then mark the agent as gone: it can never reregister')

@@ -12,6 +12,7 @@ import type { MasterClient } from '../master-client.js';
 import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { searchTasks, taskTable } from '../tasks/task-table.js';
+import { planText, progressPrinter, readDrain } from './drain-plan.js';
 
 export interface AgentFlags extends ClientFlags, ChangeFlags {}
 
@@ -36,8 +37,9 @@ function findAgents(request: MasterClient, texts: readonly string[]): Promise<Ag
 }
 
 /** Throws MeteError UNAVAILABLE if the agent becomes unreachable: its tasks may still run. */
-async function untilDrained(request: MasterClient, agent: AgentJson): Promise<void> {
+async function untilDrained(request: MasterClient, agent: AgentJson, context: CommandContext): Promise<void> {
   const { id } = agent;
+  const printProgress = progressPrinter(request, id, context);
   const query = new URLSearchParams({ slave_id: id }).toString();
   const isListed = (list: readonly { readonly id: string }[] = []): boolean => list.some((one) => one.id === id);
   for (;;) {
@@ -50,6 +52,7 @@ async function untilDrained(request: MasterClient, agent: AgentJson): Promise<vo
     const [record] = lists.slaves ?? [];
     // An agent that is gone is in no list; a new leader awaits the others.
     if (record === undefined ? !isListed(lists.recovered_slaves) : record.drain_info?.state === 'DRAINED') return;
+    await printProgress();
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
@@ -74,7 +77,7 @@ async function startDrain(
   return agent.record.connected;
 }
 
-/** Kills the tasks of agents, which get no new ones. */
+/** Moves or kills the tasks of agents, which get no new ones. */
 export async function drainAgents(texts: readonly string[], flags: DrainFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
   const agents = await findAgents(request, texts);
@@ -82,18 +85,21 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
   const start = async (agent: Agent, report: ReportChange): Promise<void> => {
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
     const what = `${nameOfAgent(agent.record)} with ${tasks.total} ${tasks.total === 1 ? 'task' : 'tasks'}`;
-    const change = { ...changeOf('drain', agent), tasks: tasks.total };
+    const plan = await readDrain(request, agent.id);
+    const change = { ...changeOf('drain', agent), tasks: tasks.total, ...(plan === null ? {} : { fates: plan.tasks }) };
+    const fates = plan === null ? null : planText(plan, context);
     if (flags.dryRun === true) {
-      return report(`would drain ${what}${taskTable('Tasks that would be killed', tasks, context)}`, change);
+      return report(`would drain ${what}${fates ?? taskTable('Tasks that would be killed', tasks, context)}`, change);
     }
     const isConnected = await startDrain(agent, request, flags);
-    report(`draining ${what}${isConnected ? '' : '; it is disconnected, and drains when it reregisters'}`, change);
+    const later = isConnected ? '' : '; it is disconnected, and drains when it reregisters';
+    report(`draining ${what}${later}${fates ?? ''}`, change);
     if (isConnected && flags.wait !== false) started.push(agent);
   };
   await reportChanges(flags, context, async (report) => {
     for (const agent of agents) await start(agent, report);
     for (const agent of started) {
-      await untilDrained(request, agent.record);
+      await untilDrained(request, agent.record, context);
       report(`drained ${nameOfAgent(agent.record)}`);
     }
   });

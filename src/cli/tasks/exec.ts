@@ -6,6 +6,7 @@ import type { AgentJson, TaskJson } from '../../protocol/master-responses.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTarget } from '../lookup/find-object.js';
+import { taskTextOf } from '../lookup/job-tasks.js';
 import { printError } from '../report-error.js';
 import { openSession, type Session, type SessionCommand, type WindowSize } from './agent-session.js';
 
@@ -108,7 +109,7 @@ export async function runInTask(
     throw new MeteError('INVALID_ARGUMENT', { field: '--tty', value: true, reason, hint });
   }
   const request = clientOf(flags, context);
-  const { record } = await findTarget(request, ['task'], text);
+  const { record } = await findTarget(request, ['task'], await taskTextOf(request, text, true));
   const parent = containerOf(record);
   const query = new URLSearchParams({ slave_id: record.slave_id }).toString();
   const { slaves: [agent] } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };

@@ -3,6 +3,7 @@ import { MeteError } from '../../base/errors.js';
 import type { FileJson } from '../../protocol/master-responses.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
+import { taskTextOf } from '../lookup/job-tasks.js';
 import { clockText } from '../object-text.js';
 import { printTable } from '../table.js';
 import { findRun } from './find-run.js';
@@ -23,7 +24,7 @@ export async function showFiles(
   context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const { record } = await findRun(request, ['task'], text, context);
+  const { record } = await findRun(request, ['task'], await taskTextOf(request, text), context);
   const { files, findDirectory } = await openSandbox(request, accessOf(flags, context), record);
   const directory = await findDirectory();
   if (directory === null) throw noSandbox(record);

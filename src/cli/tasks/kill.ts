@@ -1,12 +1,15 @@
 /**
- * `mete kill`: kills tasks, and removes frameworks with all their tasks (TEARDOWN). Mesos has no operator call for a
- * single task; the master kills it as if its framework had asked.
+ * `mete kill`: kills tasks, stops jobs, and removes frameworks with all their tasks (TEARDOWN). Mesos has no operator
+ * call for a single task; the master kills it as if its framework had asked.
  */
 import { MeteError } from '../../base/errors.js';
+import { hasEnded } from '../../columns/jobs.js';
 import { type Change, type ChangeFlags, type ReportChange, reportChanges } from '../changes.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
-import { findTargets } from '../lookup/find-object.js';
+import { changeJob, type JobView, watchJob } from '../jobs/managed/requests.js';
+import { findTargets, readingOnce } from '../lookup/find-object.js';
+import { currentTask, isSingleRun, jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { taskAgain } from '../lookup/list-objects.js';
 import type { ClusterObject } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
@@ -82,11 +85,34 @@ async function killTask(
   report(`killed ${nameOf(target)}: ${state}`, { ...changeOf(target), state });
 }
 
+async function killJob(job: JobView, request: MasterClient, flags: KillFlags, report: ReportChange): Promise<void> {
+  const { name } = job;
+  const change = { action: 'kill', kind: 'job', id: name, name };
+  if (hasEnded(job)) return report(`job ${name} has already ended`);
+  if (flags.dryRun === true) return report(`would stop job ${name}`, change);
+  await changeJob(request, name, 'stop');
+  if (flags.wait === false) return report(`stopping job ${name}`, change);
+  await watchJob(request, name, { until: hasEnded });
+  report(`stopped job ${name}`, change);
+}
+
 export async function killObjects(texts: readonly string[], flags: KillFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
+  const jobs: JobView[] = [];
+  const others: string[] = [];
+  const readOnce = readingOnce(request);
+  for (const text of texts) {
+    const job = await jobInsteadOfTask(readOnce, text, true);
+    const task = job !== null && isSingleRun(job) ? await currentTask(request, job) : undefined;
+    // Other jobs would start their tasks again.
+    const isEnough = task !== undefined && (task.state === 'TASK_RUNNING' || hasEnded(job!));
+    if (job === null || isEnough) others.push(task?.id ?? text);
+    else jobs.push(job);
+  }
   // Nothing is killed if one of them is unknown or ambiguous.
-  const targets: Target[] = await findTargets(request, ['task', 'framework'], texts);
+  const targets: Target[] = await findTargets(request, ['task', 'framework'], others);
   await reportChanges(flags, context, async (report) => {
+    for (const job of jobs) await killJob(job, request, flags, report);
     for (const target of targets) {
       if (!target.isActive) report(`${nameOf(target)} has already ended`);
       else if (flags.dryRun === true) report(`would kill ${describe(target)}`, changeOf(target));

@@ -1,19 +1,20 @@
 /** `mete logs TASK…`: prints the output of tasks as it is, and follows it until they end. */
 import { MeteError } from '../../base/errors.js';
+import { latestTasks } from '../../columns/jobs.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { taskAgain } from '../lookup/list-objects.js';
-import { instanceNames } from '../jobs/managed/requests.js';
-import { LogReader } from '../../http/log-reader.js';
-import type { TakeData } from '../../http/read-remote-file.js';
+import { jobInsteadOfTask, noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
 import { readMoment } from '../moment.js';
 import { printableCell } from '../table.js';
 import { isTerminal } from '../../protocol/messages/task.js';
+import type { JobView } from '../../protocol/job-responses.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import { exitCodeOf } from '../task-exit-code.js';
-import type { AgentFiles } from './agent-files.js';
 import { findRun } from './find-run.js';
+import { type FollowedJob, followJob, MAX_INSTANCES } from './job-output.js';
+import { type Output, outputReader } from './output-reader.js';
 import { noSandbox, openSandbox, type Sandbox } from './sandbox.js';
 
 export interface LogFlags extends ClientFlags {
@@ -25,105 +26,10 @@ export interface LogFlags extends ClientFlags {
   readonly since?: string;
 }
 
-const LINE_END = 10;
-const CHUNK_BYTES = 64 * 1024;
 const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 1000;
 /** Most consecutive failures of the agent while following. */
 const MAX_FAILURES = 30;
-
-/** The offset of the last `lines` lines after `start`. Reads backwards from the end. */
-export async function offsetOfTail(
-  files: Pick<AgentFiles, 'size' | 'read'>,
-  path: string,
-  lines: number,
-  start = 0,
-): Promise<number> {
-  const size = (await files.size(path)) ?? 0;
-  if (lines === 0) return size;
-  let found = 0;
-  for (let to = size; to > start; to -= CHUNK_BYTES) {
-    const from = Math.max(start, to - CHUNK_BYTES);
-    const parts: Uint8Array[] = [];
-    await files.read(path, { from, to }, (bytes) => void parts.push(bytes));
-    const bytes = Buffer.concat(parts);
-    for (let at = bytes.lastIndexOf(LINE_END); at >= 0; at = at === 0 ? -1 : bytes.lastIndexOf(LINE_END, at - 1)) {
-      // The end of the last line does not start another one.
-      if (from + at + 1 < size && ++found === lines) return from + at + 1;
-    }
-  }
-  return start;
-}
-
-const NO_DATA = (): void => undefined;
-
-/** The position of the last lines in a log, also if they begin in a rotated file. */
-async function positionOfTail(files: AgentFiles, path: string, lines: number): Promise<number> {
-  const start = (await files.readLog?.(path, { position: 0, length: 0 }, NO_DATA)) ?? null;
-  if (start === null) return offsetOfTail(files, path, lines);
-  const whole: Pick<AgentFiles, 'size' | 'read'> = {
-    size: () => files.readLog!(path, { position: -1 }, NO_DATA),
-    read: async (_path, { from, to }, onData) => {
-      for (let at = from; at < to!; ) {
-        const end = await files.readLog!(path, { position: at, length: to! - at }, onData);
-        if (end === null || end <= at) return;
-        at = end;
-      }
-    },
-  };
-  return offsetOfTail(whole, path, lines, start);
-}
-
-/**
- * The position of the first file of a log that was written to after a time. Lines have no times, so older lines of that
- * file are printed, too.
- */
-export async function positionSince(
-  files: AgentFiles,
-  directory: string,
-  name: string,
-  sinceMs: number,
-): Promise<number> {
-  const path = `${directory}/${name}`;
-  const end = (await files.readLog?.(path, { position: -1 }, NO_DATA)) ?? (await files.size(path)) ?? 0;
-  const parts = ((await files.list(directory)) ?? []).filter((entry) => {
-    const isPart = entry.path.slice(entry.path.lastIndexOf('/') + 1).replace(/\.\d+$/, '') === name;
-    // Times of files are whole seconds.
-    return isPart && (entry.mtime + 1) * 1000 > sinceMs;
-  });
-  return Math.max(0, end - parts.reduce((sum, { size }) => sum + size, 0));
-}
-
-interface Output {
-  readonly sandbox: Sandbox;
-  readonly name: 'stdout' | 'stderr';
-  /** Number of lines to start with; undefined: all. */
-  readonly tail: number | undefined;
-  /** Leaves out files that were last written to before this time. */
-  readonly sinceMs?: number | undefined;
-  readonly write: TakeData;
-}
-
-/** Reads what is new since the last call, and returns whether the file exists. */
-export function outputReader(output: Output): () => Promise<boolean> {
-  const { sandbox: { files, findDirectory }, name, tail, sinceMs, write } = output;
-  let reader: LogReader | null = null;
-  return async () => {
-    let end = Infinity;
-    if (reader === null) {
-      const directory = await findDirectory();
-      const path = `${directory}/${name}`;
-      if (directory === null || (await files.size(path)) === null) return false;
-      const since = sinceMs === undefined ? 0 : await positionSince(files, directory, name, sinceMs);
-      const last = tail === undefined ? 0 : await positionOfTail(files, path, tail);
-      reader = new LogReader(files, path, Math.max(since, last));
-      // A task may write faster than its output is read.
-      end = (await files.readLog?.(path, { position: -1 }, NO_DATA)) ?? Infinity;
-    }
-    await reader.read(write, end);
-    return true;
-  };
-}
 
 /** Prints new output until the task has ended. Returns whether there was a file. */
 async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise<boolean> {
@@ -157,20 +63,24 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
 
 type NamedTask = readonly [text: string, record: TaskJson];
 
-/** The task that a user names, or the tasks of the job with this name. */
-async function tasksNamed(request: MasterClient, text: string, context: CommandContext): Promise<NamedTask[]> {
-  try {
-    const { record } = await findRun(request, ['task'], text, context);
-    const isNamed = [record.id, record.name].includes(text) || /[/-]/.test(text);
-    if (!isNamed) context.err(`mete: no task is called ${printableCell(text)}; this is ${printableCell(record.id)}`);
-    return [[text, record]];
-  } catch (error) {
-    const names = await instanceNames(request, text);
-    if (names.length === 0) throw error;
-    const found: NamedTask[] = [];
-    for (const name of names) found.push([name, (await findRun(request, ['task'], name, context)).record]);
-    return found;
-  }
+async function taskNamed(request: MasterClient, text: string, context: CommandContext): Promise<NamedTask> {
+  const { record } = await findRun(request, ['task'], text, context);
+  const isNamed = [record.id, record.name].includes(text) || /[/-]/.test(text);
+  if (!isNamed) context.err(`mete: no task is called ${printableCell(text)}; this is ${printableCell(record.id)}`);
+  return [text, record];
+}
+
+/** The latest task of each instance. */
+async function instancesOf(request: MasterClient, job: JobView, { err }: CommandContext): Promise<NamedTask[]> {
+  const tasks = latestTasks(await tasksOfJob(request, job));
+  if (tasks.length === 0) throw noTaskError(job);
+  const isCut = tasks.length > MAX_INSTANCES;
+  if (isCut) err(`mete: these are ${MAX_INSTANCES} of the instances; mete logs ${job.name}.INDEX prints another one`);
+  return tasks.slice(0, MAX_INSTANCES).map((task) => [task.name, task]);
+}
+
+function startOf({ tail, since }: LogFlags): Pick<Output, 'tail' | 'sinceMs'> {
+  return { tail, sinceMs: since === undefined ? undefined : readMoment(since, '--since', -1) };
 }
 
 /** Returns the exit code: that of the first failed task if the output was followed to the end. */
@@ -181,23 +91,37 @@ export async function printLogs(
 ): Promise<number> {
   const request = clientOf(flags, context);
   const tasks: NamedTask[] = [];
-  for (const text of texts) tasks.push(...(await tasksNamed(request, text, context)));
+  const jobs: JobView[] = [];
+  for (const text of texts) {
+    const job = await jobInsteadOfTask(request, text);
+    if (job === null) tasks.push(await taskNamed(request, text, context));
+    else if (flags.follow === true) jobs.push(job);
+    else tasks.push(...(await instancesOf(request, job, context)));
+  }
+  const hasMany = tasks.length + jobs.reduce((sum, { count }) => sum + count, 0) > 1;
   let last = '';
   /** As `tail` does, names the task whose output follows. */
   const writeOf = (text: string) => (bytes: Uint8Array): void => {
-    const isNext = tasks.length > 1 && last !== text;
-    if (isNext) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
+    if (hasMany && last !== text) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
     last = text;
     context.write(bytes);
   };
-  const print = ([text, record]: (typeof tasks)[number]): Promise<number> =>
+  const print = ([text, record]: NamedTask): Promise<number> =>
     printTask(text, record, { request, flags, write: writeOf(text) }, context);
-  if (flags.follow === true) {
-    const codes = await Promise.all(tasks.map(print));
-    return codes.find((code) => code !== ExitCode.OK) ?? ExitCode.OK;
+  if (flags.follow !== true) {
+    for (const task of tasks) await print(task);
+    return ExitCode.OK;
   }
-  for (const task of tasks) await print(task);
-  return ExitCode.OK;
+  const write: FollowedJob['write'] = ({ name }, _stream, bytes) => writeOf(name)(bytes);
+  const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;
+  const common = { request, access: accessOf(flags, context), streams, start: startOf(flags), write };
+  const followed = jobs.map((job) => followJob({ ...common, job, since: job.created }, context));
+  const codes = await Promise.all([...tasks.map(print), ...followed]);
+  const code = codes.find((one) => one !== ExitCode.OK) ?? ExitCode.OK;
+  if (code !== ExitCode.OK && last === '' && tasks.length === 0 && flags.stderr !== true) {
+    context.err(`mete: it has failed without output; mete logs --stderr ${printableCell(texts[0]!)} prints stderr`);
+  }
+  return code;
 }
 
 interface Printed {
@@ -217,8 +141,7 @@ async function printTask(
   const output: Output = {
     sandbox,
     name: flags.stderr === true ? 'stderr' : 'stdout',
-    tail: flags.tail,
-    sinceMs: flags.since === undefined ? undefined : readMoment(flags.since, '--since', -1),
+    ...startOf(flags),
     write: (bytes) => {
       isEmpty = false;
       write(bytes);

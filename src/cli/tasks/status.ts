@@ -7,6 +7,8 @@ import { reasonOf } from '../../columns/tasks.js';
 import type { AgentJson, FrameworkJson, TaskJson } from '../../protocol/master-responses.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
+import { showJob } from '../jobs/managed/show.js';
+import { currentTask, isSingleRun, jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { type ClusterObject, networksOf } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
 import { ageText, clockText, factLines, timeText } from '../object-text.js';
@@ -125,7 +127,10 @@ export async function showStatus(
 ): Promise<void> {
   const request = clientOf(flags, context);
   if (text === undefined) return showCluster(request, flags, context);
-  const object = await findRun(request, ['task', 'framework', 'agent'], text, context);
+  const job = await jobInsteadOfTask(request, text);
+  const task = job !== null && isSingleRun(job) ? await currentTask(request, job) : undefined;
+  if (job !== null && task === undefined) return showJob(job.name, flags, context);
+  const object = await findRun(request, ['task', 'framework', 'agent'], task?.id ?? text, context);
   if (flags.json === true) context.out(JSON.stringify({ kind: object.kind, ...object.record }, null, 2));
   else context.out(await statusOf(object, request, context));
 }

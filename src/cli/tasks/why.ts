@@ -4,10 +4,12 @@ import { demandText } from '../../columns/frameworks.js';
 import type { ExplanationJson } from '../../protocol/master-responses.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
+import { jobLine } from '../jobs/managed/describe.js';
 import { findObject } from '../lookup/find-object.js';
+import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import type { ClusterObject } from '../lookup/records.js';
 import { shortId } from '../object-text.js';
-import { printableCell, printTable } from '../table.js';
+import { printableCell, printTable, wrapText } from '../table.js';
 
 export interface WhyFlags extends ClientFlags {
   readonly json?: boolean;
@@ -18,21 +20,6 @@ const MAX_AGENTS = 5;
 
 /** Text lines are not wider, so that they stay readable. */
 const MAX_WIDTH = 80;
-
-/** Breaks a text at spaces; further lines start with `indent`. Words that are too long are not broken. */
-export function wrapText(text: string, width: number, indent = ''): string {
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = indent + word;
-    } else {
-      line = line === '' ? word : `${line} ${word}`;
-    }
-  }
-  return [...lines, line].join('\n');
-}
 
 function queryOf(object: ClusterObject<'framework' | 'task' | 'role'>): URLSearchParams {
   if (object.kind !== 'task') return new URLSearchParams({ [object.kind]: object.id });
@@ -66,7 +53,13 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
 
 export async function explainWaiting(text: string, flags: WhyFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
-  const object = await findObject(request, ['framework', 'task', 'role'], text);
+  const job = await jobInsteadOfTask(request, text);
+  if (job !== null && flags.json !== true && context.terminal.isTsv !== true) {
+    context.out(wrapText(jobLine(job), Math.min(context.terminal.columns, MAX_WIDTH)));
+    if (job.waiting === 0) return;
+    context.out('');
+  }
+  const object = await findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
   const explanation = (await request(`/why?${queryOf(object).toString()}`)) as ExplanationJson;
   context.out(flags.json === true ? JSON.stringify(explanation, null, 2) : printExplanation(explanation, context));
 }

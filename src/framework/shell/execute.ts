@@ -16,6 +16,7 @@ import { quantitiesToRecord } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor, isPlain, takeForTask } from '../../resources/task-resources.js';
 import { DRIVER_FAILOVER_SECONDS, leavingCall, OWN_CAPABILITIES } from '../core/calls.js';
+import { isSuitable, requestOf } from '../core/controller/needs.js';
 import type { Masters } from './master-source.js';
 import { basicAuthorization } from '../../config/credentials.js';
 import { INPUT_VARIABLE } from '../../containers/launch/command-variables.js';
@@ -46,8 +47,12 @@ export interface ExecuteOptions extends Pick<
   readonly networkInfos?: NetworkInfos;
   readonly environment: Readonly<Record<string, string>>;
   /** Files that the agent downloads into its working directory. */
-  readonly uris?: NonNullable<TaskInfo['command']>['uris'];
+  readonly uris?: NonNullable<TaskInfo['command']>['uris'] | undefined;
   readonly resources: Resources;
+  /** Attributes that the agent must have; `hostname` is the name of its host. */
+  readonly constraints?: Readonly<Record<string, string>>;
+  /** The command takes at most so long; the master plans with it. */
+  readonly durationMs?: number | undefined;
   readonly role: string;
   /** Within the role; the highest first. Default 0. */
   readonly priority?: number | undefined;
@@ -270,11 +275,19 @@ function driverOptions(options: ExecuteOptions): SchedulerDriverOptions {
 }
 
 /** One task. Nothing is stated for volumes and revocable resources, because offers would not contain them. */
-export function demandOf(options: Pick<ExecuteOptions, 'role' | 'resources' | 'priority'>): DemandMessage {
-  const { role, resources, priority } = options;
+export function demandOf(
+  options: Pick<ExecuteOptions, 'role' | 'resources' | 'priority' | 'constraints' | 'durationMs'>,
+): DemandMessage {
+  const { role, resources, priority, constraints = {}, durationMs } = options;
   if (resources.isEmpty || !resources.lots.every(isPlain)) return {};
   const task = { resources: quantitiesToRecord(amountsFor(resources)), count: 1 };
-  return { [role]: [{ ...task, ...(priority === undefined ? {} : { priority }) }] };
+  const { constraints: conditions } = requestOf({ name: '', constraints });
+  const more = {
+    ...(conditions === undefined ? {} : { constraints: conditions }),
+    ...(priority === undefined ? {} : { priority }),
+    ...(durationMs === undefined ? {} : { durationMs }),
+  };
+  return { [role]: [{ ...task, ...more }] };
 }
 
 /** Launches the task on the first sufficient offer and returns that offer. */
@@ -285,7 +298,7 @@ function launchOnFirst(
 ): OfferMessage | null {
   for (const offer of offers) {
     const resources = takeForTask(resourcesFromMessages(offer.resources), options.resources);
-    if (resources === null) continue;
+    if (resources === null || !isSuitable({ name: '', constraints: options.constraints ?? {} }, offer)) continue;
     driver.launchTasks([offer.id], [taskOf({ ...options, resources }, offer)]);
     return offer;
   }

@@ -9,19 +9,21 @@ import { checkJob } from '../../framework/core/controller/check-job.js';
 import { JOBS_FRAMEWORK } from '../../framework/core/controller/create.js';
 import type { JobCall } from '../../framework/core/controller/events.js';
 import { isService } from '../../framework/core/controller/policies.js';
-import { summarizeJob, viewJob, withoutSecrets } from '../../framework/core/controller/view.js';
+import { summarizeJob, viewJob, viewService, withoutSecrets } from '../../framework/core/controller/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../http/access.js';
 import { readJson } from '../../http/body.js';
 import { respondJson, respondText } from '../../http/responses.js';
 import type { Route } from '../../http/router.js';
 import type { ListedService } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
 import { registrationRefusal } from '../core/authorization.js';
 import type { MasterState } from '../core/state.js';
 import { validateAdmission } from '../core/validation/index.js';
+import { visibilityOf } from '../core/views/visibility.js';
+import { viewDrain } from './drain-view.js';
 import type { FoundJob, JobService } from './job-service.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
-import { instancesOf } from './service-instances.js';
 import { createServiceStreams } from './service-streams.js';
 
 const MAX_BODY_BYTES = 2 ** 20;
@@ -132,25 +134,43 @@ function hasAddresses({ job: { stored: { spec } } }: FoundJob): boolean {
 
 /** `GET /services` and `/services/NAME`; with `?watch` as streams. */
 function serviceRoutes(options: JobRouteOptions): Route[] {
-  const { access, state } = options;
-  const streams = createServiceStreams((found) =>
-    JSON.stringify({ ...instancesOf(state, found), ports: found.job.stored.spec.ports ?? [] } satisfies ListedService));
+  const { access } = options;
+  const toJson = ({ job }: FoundJob): string =>
+    JSON.stringify({ ...viewService(job), ports: job.stored.spec.ports ?? [] } satisfies ListedService);
+  const streams = createServiceStreams(toJson, (listener) => options.jobs!.onServiceChange(listener));
   return [
     routeOf(options, 'GET', '/services', (exchange, principal, jobs) => {
-      streams.respond(exchange, (toJson) => {
+      streams.respond(exchange, (textOf) => {
         const visible = jobs.list().filter((found) => hasAddresses(found) && mayView(access, principal, found));
         visible.sort((a, b) => a.job.stored.createdMs - b.job.stored.createdMs);
-        return ['{"services":[', ...visible.flatMap((found, i) => [i === 0 ? '' : ',', toJson(found)]), ']}'];
+        return ['{"services":[', ...visible.flatMap((found, i) => [i === 0 ? '' : ',', textOf(found)]), ']}'];
       });
     }),
     routeOf(options, 'GET', '/services/:name', (exchange, principal, jobs, name) => {
-      const isAnswered = streams.respond(exchange, (toJson) => {
+      const isAnswered = streams.respond(exchange, (textOf) => {
         const found = jobs.find(name);
-        return found === undefined || !mayView(access, principal, found) ? null : [toJson(found)];
+        return found === undefined || !mayView(access, principal, found) ? null : [textOf(found)];
       });
       if (!isAnswered) throw notFound(name);
     }),
   ];
+}
+
+/** `GET /drains/AGENT`, also on a master without jobs. */
+function drainRoute({ access, leadershipStatus, state, jobs }: JobRouteOptions): Route {
+  return {
+    method: 'GET',
+    path: '/drains/:agent',
+    handle(exchange, { agent = '' }) {
+      const principal = authenticatePrincipal(access, exchange, 'readonly');
+      if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
+      const visibility = visibilityOf(access.authorizer, principal);
+      const view = viewDrain(state, jobs, agent as AgentId, (task) =>
+        visibility === null || (visibility.framework(task.framework) && visibility.task(task)));
+      if (view === null) respondText(exchange, 404, 'There is no such agent');
+      else respondJson(exchange, view);
+    },
+  };
 }
 
 export function jobRoutes(options: JobRouteOptions): Route[] {
@@ -194,6 +214,7 @@ export function jobRoutes(options: JobRouteOptions): Route[] {
       respondJson(exchange, isOwn ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
     }),
     ...serviceRoutes(options),
+    drainRoute(options),
     route('POST', '/jobs', async (exchange, principal, jobs) => {
       const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
       call(exchange, principal, ownerOf(jobs, principal, spec.name), jobs, { type: 'CREATE', spec });

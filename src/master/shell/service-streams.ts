@@ -6,10 +6,11 @@ import type { Exchange, ExchangeStream } from '../../base/exchange.js';
 import { respondText } from '../../http/responses.js';
 import type { FoundJob } from './job-service.js';
 
-/** Streams look for changes at this interval, or in large clusters after a multiple of the time that a look takes. */
-const LOOK_MS = 200;
-const PAUSE_FACTOR = 50;
-const LONGEST_PAUSE_MS = 1_000;
+/** Changes within this time become one line; in large clusters, within a multiple of the time that a line takes. */
+const GATHER_MS = 50;
+const GATHER_FACTOR = 20;
+const LONGEST_GATHER_MS = 500;
+/** Streams also look for changes then: of permissions, of ports, and jobs that have no healthy instances. */
 const HEARTBEAT_MS = 3_000;
 const MAX_STREAMS = 200;
 
@@ -22,7 +23,6 @@ interface Watcher {
   readonly out: ExchangeStream;
   readonly read: Read;
   sent: readonly string[];
-  sentMs: number;
 }
 
 export interface ServiceStreams {
@@ -36,8 +36,8 @@ function isWatching({ request }: Exchange): boolean {
 }
 
 /** Returns false when the stream has ended. */
-function update(watcher: Watcher, toJson: ToJson, nowMs: number): boolean {
-  const { out, read, sent, sentMs } = watcher;
+function update(watcher: Watcher, toJson: ToJson, beats: boolean): boolean {
+  const { out, read, sent } = watcher;
   if (out.bufferedBytes > 0) return true;
   const pieces = read(toJson);
   if (pieces === null) {
@@ -45,10 +45,9 @@ function update(watcher: Watcher, toJson: ToJson, nowMs: number): boolean {
     return false;
   }
   const isSame = pieces.length === sent.length && pieces.every((piece, i) => piece === sent[i]);
-  if (isSame && nowMs - sentMs < HEARTBEAT_MS) return true;
+  if (isSame && !beats) return true;
   out.write(Buffer.from(`${isSame ? '' : pieces.join('')}\n`));
   watcher.sent = pieces;
-  watcher.sentMs = nowMs;
   return true;
 }
 
@@ -62,15 +61,35 @@ function memoized(toJson: ToJson): ToJson {
   };
 }
 
-export function createServiceStreams(toJson: ToJson): ServiceStreams {
+/** `onChange` calls a listener when healthy instances change, until its result is called. */
+export function createServiceStreams(toJson: ToJson, onChange: (listener: () => void) => () => void): ServiceStreams {
   const watchers = new Set<Watcher>();
-  let timer: NodeJS.Timeout | null = null;
-  const look = (): void => {
+  let stop: (() => void) | null = null;
+  let isGathering = false;
+  let gatherMs = GATHER_MS;
+  const look = (beats: boolean): void => {
     const startMs = performance.now();
     const shared = memoized(toJson);
-    for (const watcher of watchers) if (!update(watcher, shared, startMs)) watchers.delete(watcher);
-    const pauseMs = Math.min(Math.max(LOOK_MS, PAUSE_FACTOR * (performance.now() - startMs)), LONGEST_PAUSE_MS);
-    timer = watchers.size === 0 ? null : setTimeout(look, pauseMs).unref();
+    for (const watcher of watchers) if (!update(watcher, shared, beats)) watchers.delete(watcher);
+    gatherMs = Math.min(Math.max(GATHER_MS, GATHER_FACTOR * (performance.now() - startMs)), LONGEST_GATHER_MS);
+    if (watchers.size === 0) stop?.();
+  };
+  const lookSoon = (): void => {
+    if (isGathering) return;
+    isGathering = true;
+    setTimeout(() => {
+      isGathering = false;
+      look(false);
+    }, gatherMs).unref();
+  };
+  const start = (): (() => void) => {
+    const heartbeat = setInterval(() => look(true), HEARTBEAT_MS).unref();
+    const unsubscribe = onChange(lookSoon);
+    return () => {
+      clearInterval(heartbeat);
+      unsubscribe();
+      stop = null;
+    };
   };
   return {
     respond(exchange, read) {
@@ -81,11 +100,12 @@ export function createServiceStreams(toJson: ToJson): ServiceStreams {
         respondText(exchange, 503, `${MAX_STREAMS} clients already watch services`, { 'retry-after': '1' });
       } else {
         const out = exchange.stream(200, { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' });
-        const watcher: Watcher = { out, read, sent: pieces, sentMs: performance.now() };
+        const watcher: Watcher = { out, read, sent: pieces };
         watchers.add(watcher);
         exchange.onAborted(() => watchers.delete(watcher));
         out.write(Buffer.from(`${pieces.join('')}\n`));
-        timer ??= setTimeout(look, LOOK_MS).unref();
+        out.onDrain(lookSoon);
+        stop ??= start();
       }
       return true;
     },

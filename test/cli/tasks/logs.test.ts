@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { AgentFiles } from '../../../src/cli/tasks/agent-files.js';
-import { offsetOfTail, outputReader, positionSince } from '../../../src/cli/tasks/logs.js';
+import { offsetOfTail, outputReader, positionSince } from '../../../src/cli/tasks/output-reader.js';
 
 function filesWith(text: string): AgentFiles {
   const bytes = Buffer.from(text);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
-import { wrapText } from '../../../src/cli/tasks/why.js';
+import { wrapText } from '../../../src/cli/table.js';
 import { mete } from '../run-mete.js';
 
 const EXPLANATION = {

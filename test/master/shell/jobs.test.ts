@@ -55,7 +55,10 @@ test('a job whose webhook is not on an allowed host is rejected', async (t) => {
 });
 
 test('a master without jobs says so', async (t) => {
-  const { ask } = await serving(t, { jobs: false });
+  const { port, ask } = await serving(t, { jobs: false });
+  const { id } = await TestAgent.join(t, port);
+  const drain: unknown = JSON.parse((await ask(`/drains/${id}`)).text);
+  assert.deepEqual(drain, { agent_id: id, state: null, deadline: null, tasks: [] });
   assert.deepEqual(await ask('/jobs'), { status: 404, text: 'This master was started with --no-jobs' });
 });
 

@@ -1,17 +1,29 @@
-/** `mete run JOB --detach`: validates the job, and packs its code and inputs for the driver. */
-import { statSync } from 'node:fs';
+/**
+ * `mete run MODULE` with `--detach` or flags of jobs: validates the module, packs its code and inputs, and submits it
+ * as a job of the master, which starts its driver again if that is lost. Otherwise it starts a driver itself.
+ */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { tmpdir, userInfo } from 'node:os';
 import { dirname, join, relative, sep } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
+import { RESOURCES } from '../../../config/cluster-types.js';
+import { loadConfig } from '../../../config/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../../config/run-settings.js';
 import { asModule, builtInJobs, bundleJob, type JobBundle } from '../../../framework/shell/bundle.js';
 import { gatherInputs } from '../../../framework/shell/inputs.js';
 import { readOptions } from '../../../jobs/job-module.js';
-import type { CommandContext } from '../../context.js';
+import type { AgentListJson } from '../../../protocol/master-responses.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { amountsFor } from '../../../resources/task-resources.js';
+import { type CommandContext, ExitCode } from '../../context.js';
+import { generatedName } from '../../lookup/job-tasks.js';
+import { connectJobs, type JobClient, offerJob, specOf, submitJob, tooLarge } from '../managed/submit.js';
 import type { JobRequest } from '../run-job.js';
-import { detach, refuseAttached } from './detach.js';
+import { packed } from '../sent-files.js';
+import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
 import type { PackedFile } from './package.js';
+
+type Fields = Readonly<Record<string, unknown>>;
 
 export interface DetachedRequest {
   readonly request: JobRequest;
@@ -19,6 +31,9 @@ export interface DetachedRequest {
   readonly rest: readonly string[];
   readonly config: RunConfiguration;
   readonly driverResources: unknown;
+  readonly isDetached: boolean;
+  /** Fields of a job from its flags. */
+  readonly fields: Fields;
   /** For `--local`. */
   readonly agents: unknown;
   readonly resources: unknown;
@@ -26,11 +41,8 @@ export interface DetachedRequest {
 
 /** A directory in the driver's sandbox. */
 const INPUTS = 'inputs';
-
-function packed(path: string, name: string): PackedFile {
-  const { size, mtimeMs } = statSync(path);
-  return { name, path, bytes: size, mtimeMs };
-}
+/** The limit of a job on its files. */
+const MAX_INPUTS = 100;
 
 /** The deepest directory that contains all files. */
 function commonDirectory(paths: readonly string[]): string {
@@ -52,6 +64,67 @@ async function packCode(bundle: JobBundle, directory: string): Promise<PackedFil
   const path = join(directory, name);
   await writeFile(path, asModule(bundle));
   return packed(path, name);
+}
+
+interface Packed {
+  /** The name of the module. */
+  readonly name: string;
+  /** Null: it is built in. */
+  readonly code: PackedFile | null;
+  readonly inputs: readonly PackedFile[] | null;
+  /** Flags that are not settings. */
+  readonly flags: readonly string[];
+}
+
+/** `inputs`: their paths on the driver's machine. */
+function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
+  const { request, rest, config, driverResources, fields } = given;
+  const { master, role, priority, user = userInfo().username } = config;
+  const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
+  const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
+  // The master names only the leader. The address of an election may have a password.
+  const hasMany = master !== undefined && (master.type === 'election' || master.addresses.length > 1);
+  return {
+    name: (Object.keys(fields).length > 0 ? config.name : undefined) ?? generatedName(config.name ?? name),
+    module: code?.name ?? request.job,
+    args: [...settings, `--user=${user}`, ...flags, ...inputs.map((path) => `--input=${path}`), ...rest],
+    resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
+    role: role === '*' ? undefined : role,
+    priority,
+    user,
+    ...fields,
+    env: { ...(hasMany ? { METE_MASTER: mastersFor(master, undefined) } : {}), ...(fields['env'] as object) },
+  };
+}
+
+/** Agents of older releases cannot start the driver of a job of the master. */
+async function hasOnlyNewAgents({ request }: JobClient): Promise<boolean> {
+  const { slaves } = (await request('/slaves').catch(() => ({}))) as AgentListJson;
+  return slaves?.every(({ release }) => release !== undefined) ?? false;
+}
+
+/** Returns the exit code; null if the job needs a driver of this process. */
+async function submitModule(given: DetachedRequest, module: Packed, context: CommandContext): Promise<number | null> {
+  const { config, fields, isDetached } = given;
+  const [code, inputs] = [module.code === null ? [] : [module.code], module.inputs ?? []];
+  const isAsked = Object.keys(fields).length > 0;
+  // The driver would need the credential, which is never stored.
+  const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
+  if (hasCredential && !isAsked) return null;
+  const client = await connectJobs(config, context);
+  const own = fieldsOf(given, module, inputs.map(({ name }) => name));
+  if (!isAsked) {
+    const isTaken = (await hasOnlyNewAgents(client)) && (await offerJob(own, [...code, ...inputs], client, context));
+    return isTaken ? ExitCode.OK : null;
+  }
+  if (hasCredential && fields['env'] === undefined) {
+    context.err('mete: warning: your credential is not stored, so the driver has none; see docs/jobs.md');
+  }
+  const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
+  const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
+  if (spec === null) throw tooLarge(code);
+  if (whole === null) context.err('mete: the inputs are too large to travel; agents must have them at the same paths');
+  return submitJob(spec, client, isDetached, context);
 }
 
 /** Returns the exit code. Throws MeteError for errors in the module, its options or its inputs. */
@@ -77,7 +150,8 @@ export async function detachJob(given: DetachedRequest, context: CommandContext)
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${out}`]),
     ];
-    return await detach(
+    const submitted = await submitModule(given, { name: job.name, code, inputs, flags }, context);
+    return submitted ?? await detach(
       {
         command: 'run',
         name: config.name ?? `mete ${job.name}`,

@@ -1,6 +1,6 @@
 /**
- * `mete run --detach` and `mete execute --detach`: starts the driver of a job on the cluster and prints the id of its
- * task. Everything that can be checked here is checked before.
+ * A detached job that is not a job of the master: starts its driver on the cluster and prints the id of its task.
+ * Everything that can be checked here is checked before.
  */
 import { userInfo } from 'node:os';
 import { ensembleUrlText, type MasterLocator, printServer } from '../../../base/ensemble-url.js';
@@ -10,18 +10,17 @@ import { RESOURCES } from '../../../config/cluster-types.js';
 import { credentialOfClient } from '../../../config/credentials.js';
 import { tlsOfClient } from '../../../config/tls-settings.js';
 import type { RunConfiguration } from '../../../config/run-settings.js';
-import { isLoopback, listenHostFor, localAddressTowards } from '../../../framework/shell/addresses.js';
+import { isLoopback } from '../../../framework/shell/addresses.js';
 import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../../framework/core/calls.js';
 import { launchDriver } from '../../../framework/shell/launch-driver.js';
 import { parseMasters } from '../../../framework/shell/master-source.js';
 import type { FrameworkInfo, MasterInfo } from '../../../protocol/messages/framework.js';
-import { chooseTransport } from '../../../transport/choose-transport.js';
 import { clientLog } from '../../client-log.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { DEFAULT_MASTER } from '../../master-client.js';
 import { DEFAULT_CONNECT_MS, withReachableMaster } from '../../reach-master.js';
 import { explainsWaiting } from '../waiting.js';
-import { type JobPackage, PACKAGE_FILE, servePackage } from './package.js';
+import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.js';
 
 type Flags = Readonly<Record<string, unknown>>;
 
@@ -55,7 +54,7 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
 ]);
 
 /** The masters as the driver reaches them: `127.0.0.1` is another machine there. */
-function mastersFor(masters: MasterLocator, leader: MasterInfo | undefined): string {
+export function mastersFor(masters: MasterLocator, leader: MasterInfo | undefined): string {
   if (masters.type === 'election') return ensembleUrlText(masters.url);
   const { ip, hostname, port } = leader?.address ?? {};
   const host = ip ?? hostname ?? leader?.hostname;
@@ -64,11 +63,15 @@ function mastersFor(masters: MasterLocator, leader: MasterInfo | undefined): str
   return [...new Set([...known, ...others.map(printServer)])].join(',');
 }
 
-/** The command line for the driver. */
-function argumentsOf({ command, settings, config, args }: DetachedJob, user: string, masters: string): string[] {
+/** The settings that the driver gets, as flags. */
+export function settingFlags({ settings, config }: Pick<DetachedJob, 'settings' | 'config'>): string[] {
   const own = Object.fromEntries(Object.entries(settings).filter(([name]) => !OWN_SETTINGS.has(name)));
-  const flags = Object.entries(configTexts(own, config)).map(([name, text]) => `${flagOf(name)}=${text}`);
-  return [command, `--master=${masters}`, `--user=${user}`, ...flags, ...args];
+  return Object.entries(configTexts(own, config)).map(([name, text]) => `${flagOf(name)}=${text}`);
+}
+
+/** The command line for the driver. */
+function argumentsOf(job: DetachedJob, user: string, masters: string): string[] {
+  return [job.command, `--master=${masters}`, `--user=${user}`, ...settingFlags(job), ...job.args];
 }
 
 function frameworkInfoOf({ name, config }: DetachedJob, user: string, principal: string | undefined): FrameworkInfo {
@@ -91,18 +94,11 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
   const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
   const credential = credentialOfClient(config, (text) => context.err(`mete: ${text}`));
   const user = config.user ?? userInfo().username;
-  const towards = (masters.type === 'election' ? masters.url.servers : masters.addresses)[0]!.host;
-  const advertisedHost = config.advertiseIp ?? (await localAddressTowards(towards));
   const tls = tlsOfClient(config, context.environment, (text) => context.err(`mete: ${text}`));
-  const { transport } = await chooseTransport(config.transport);
   let args: readonly string[] = [];
   const server = await servePackage({
-    transport,
-    isSecure: tls !== null,
+    ...(await placeOf(config, tls)),
     certificate: tls?.material.identity ?? null,
-    host: listenHostFor(advertisedHost),
-    port: config.port ?? 0,
-    advertisedHost,
     credential,
     inputs,
     files,

@@ -2,12 +2,14 @@
  * `mete driver`: the task that carries a detached job on. It runs the command line of `mete run` or `mete execute` in
  * its sandbox, as the scheduler of the framework to which it belongs.
  */
-import { readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
 import { basicAuthorization } from '../../../config/credentials.js';
 import { download } from '../../../containers/sandbox/download.js';
+import { DRIVER_FAILOVER_SECONDS } from '../../../framework/core/calls.js';
+import { builtInJobs } from '../../../framework/shell/bundle.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { CommandContext } from '../../context.js';
 import { fetchWith } from '../../../tls/fetch.js';
@@ -71,11 +73,24 @@ export async function runDriver(context: CommandContext): Promise<number> {
   const received: SentCredential = hasCredential ? await receiveCredential(source) : {};
   const { principal, secret, certificate = null } = received;
   const credential = principal === undefined || secret === undefined ? null : { principal, secret };
-  for (const [i, { name }] of files.entries()) await copy(urlAt(source, `/files/${i}`), name);
+  for (const [i, { name, isExecutable }] of files.entries()) {
+    const path = await copy(urlAt(source, `/files/${i}`), name);
+    if (isExecutable === true) chmodSync(path, 0o755);
+  }
   const paths: string[] = [];
   for (const [i, input] of (inputs ?? []).entries()) {
     paths.push(isHere(input) ? input.path : await copy(urlAt(source, `/inputs/${i}`), input.name));
   }
   const driver = { frameworkId, taskId, credential, certificate, ...(inputs === null ? {} : { inputs: paths }) };
   return context.run!(args, { ...context, driver });
+}
+
+/**
+ * The instance of a job with a `module`. Each start is a framework of its own; the tasks of a lost one end after its
+ * failover timeout. The master sets METE_MASTER and METE_ROLE.
+ */
+export function runModuleDriver([module = '', ...args]: readonly string[], context: CommandContext): Promise<number> {
+  const path = builtInJobs().includes(module) ? module : resolve(module);
+  const environment = { METE_FAILOVER_TIMEOUT: `${DRIVER_FAILOVER_SECONDS}secs`, ...context.environment };
+  return context.run!(['run', path, ...args], { ...context, environment });
 }

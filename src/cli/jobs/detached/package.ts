@@ -10,11 +10,17 @@ import { basicAuthorization, type PrincipalSecret } from '../../../config/creden
 import { respondFile } from '../../../http/files.js';
 import { respondJson, respondText } from '../../../http/responses.js';
 import { createRouter } from '../../../http/router.js';
+import type { RunConfiguration } from '../../../config/run-settings.js';
+import { listenHostFor, localAddressTowards } from '../../../framework/shell/addresses.js';
 import { jobCertificate } from '../../../framework/shell/job-server.js';
+import { parseMasters } from '../../../framework/shell/master-source.js';
+import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { Certificate } from '../../../tls/certificates.js';
 import { pinOf } from '../../../tls/pinned.js';
-import { identityInMemory } from '../../../tls/tls.js';
+import { identityInMemory, type TlsIdentity } from '../../../tls/tls.js';
+import { chooseTransport } from '../../../transport/choose-transport.js';
 import { hostPort, type Transport } from '../../../transport/transport.js';
+import { DEFAULT_MASTER } from '../../master-client.js';
 
 /** Name of the list in the driver's sandbox. */
 export const PACKAGE_FILE = 'job.json';
@@ -27,6 +33,7 @@ export interface PackedFile {
   readonly path: string;
   readonly bytes: number;
   readonly mtimeMs: number;
+  readonly isExecutable?: boolean;
 }
 
 export interface JobPackage {
@@ -144,4 +151,36 @@ export async function servePackage(options: PackageServerOptions): Promise<Packa
     url: urlAt(sourceOf(listener.port), `/${PACKAGE_FILE}`),
     close: () => listener.close('the driver has taken over'),
   };
+}
+
+export type ServerSettings = Pick<RunConfiguration, 'master' | 'transport'>
+  & Partial<Pick<RunConfiguration, 'advertiseIp' | 'port'>>;
+
+/** Where agents reach this process. */
+export async function placeOf(
+  { master = parseMasters([DEFAULT_MASTER]), transport: kind, advertiseIp, port = 0 }: ServerSettings,
+  tls: TlsIdentity | null,
+): Promise<Pick<PackageServerOptions, 'transport' | 'isSecure' | 'host' | 'port' | 'advertisedHost'>> {
+  const towards = (master.type === 'election' ? master.url.servers : master.addresses)[0]!.host;
+  const advertisedHost = advertiseIp ?? (await localAddressTowards(towards));
+  const { transport } = await chooseTransport(kind);
+  return { transport, isSecure: tls !== null, host: listenHostFor(advertisedHost), port, advertisedHost };
+}
+
+export interface ServedFiles {
+  readonly uris: CommandInfo['uris'];
+  close(): Promise<void>;
+}
+
+/** Serves files to the agent that fetches them for a command. */
+export async function serveFiles(
+  files: readonly PackedFile[],
+  settings: ServerSettings,
+  tls: TlsIdentity | null,
+): Promise<ServedFiles> {
+  const content = { credential: null, certificate: null, inputs: null, files, args: () => [] };
+  const server = await servePackage({ ...(await placeOf(settings, tls)), ...content });
+  const uris = files.map(({ name, isExecutable = false }, i) =>
+    ({ value: urlAt(server.url, `/files/${i}`), outputFile: name, executable: isExecutable, extract: false }));
+  return { uris, close: () => server.close() };
 }

@@ -10,7 +10,6 @@ const HOST_NETWORK = 'instances use the network of their agent';
 
 export const JOB_RULES: Rules = {
   owner: ['ignored', 'mete sends no mail; use notify'],
-  retries: ['ignored', 'a failed run is not retried', 0],
   ownerName: ['ignored', 'jobs belong to principals'],
   description: ['ignored', 'jobs have no description'],
   epsilon: ['ignored', 'a late run starts however late it is; use startingDeadline'],
@@ -92,6 +91,7 @@ export function chronosJobs(job: Fields, nowMs: number): object[] {
     image,
     after: unlessEmpty(Object.fromEntries(parents.map((parent) => [jobNameOf(parent), 'succeeded']))),
     ...(parents.length > 0 ? {} : scheduleIn(job, nowMs)),
+    retries: (job.number('retries') ?? 2) || undefined,
     resources: withoutUndefined({ ...amounts, disk: job.number('disk') || undefined }),
     env: { CHRONOS_JOB_NAME: name, ...(Object.fromEntries(variables) as object) },
     files: unlessEmpty([...filesIn(job), ...(script === undefined ? [] : [script])]),

@@ -5,6 +5,7 @@ import { MIB } from '../../../base/size.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import { checkJob } from '../../../framework/core/controller/check-job.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
+import { printableCell } from '../../table.js';
 import { chronosJobs, isChronos } from './chronos.js';
 import { Fields, isObject, type Remark } from './foreign-fields.js';
 import { isMarathon, marathonJobs } from './marathon.js';
@@ -70,7 +71,8 @@ export function readJobFile(path: string): JobFileContent {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    throw invalidFile(path, `it is not JSON: ${(cause as Error).message}`, 'docs/services.md has an example', cause);
+    const reason = `it is not JSON: ${printableCell((cause as Error).message)}`;
+    throw invalidFile(path, reason, 'docs/services.md has an example', cause);
   }
   const content = jobsIn(value, Date.now());
   const names = new Set<string>();

@@ -1,6 +1,7 @@
 /** `mete apply FILE`: shows what changes, asks, and changes the jobs of the file. */
 import { createInterface } from 'node:readline/promises';
 import { MeteError } from '../../../base/errors.js';
+import { hasEnded } from '../../../columns/jobs.js';
 import { changedFields } from '../../../framework/core/controller/changed-fields.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
@@ -41,7 +42,7 @@ interface Plan {
 /** Null if the job is as described. */
 async function planFor(request: MasterClient, spec: JobSpec): Promise<Plan | null> {
   const found = await findJob(request, spec.name);
-  const before = found === null || ['STOPPED', 'SUCCEEDED', 'FAILED'].includes(found.state) ? null : found;
+  const before = found === null || hasEnded(found) ? null : found;
   const fields = changedFields(before?.spec ?? ({} as JobSpec), spec).filter((name) => name !== 'name');
   if (before !== null && fields.length === 0) return null;
   const title = before === null ? `${spec.name}: new` : `${spec.name}: changes`;

@@ -7,7 +7,7 @@ import { cancellable } from '../../interrupts.js';
 import { findTarget } from '../../lookup/find-object.js';
 import type { MasterClient } from '../../master-client.js';
 import { jobLine } from './describe.js';
-import { changeJob, isSettled, type JobSummary, watchJob } from './requests.js';
+import { changeJob, isSettled, type JobSummary, nameOfJob, watchJob } from './requests.js';
 
 export interface JobFlags extends ClientFlags, ChangeFlags {
   /** False: returns when the change is stored. */
@@ -36,7 +36,8 @@ export async function changeJobs(
 ): Promise<void> {
   const request = clientOf(flags, context);
   await reportChanges(flags, context, async (report) => {
-    for (const name of names) {
+    for (const text of names) {
+      const name = await nameOfJob(request, text, true);
       let job = await changeJob(request, name, verb, body).catch(async (error: unknown) => {
         throw await explainMissing(error, request, name);
       });
@@ -54,8 +55,9 @@ export interface WaitFlags extends ClientFlags {
   readonly timeout?: number;
 }
 
-function exitCodeOf({ state, service }: JobSummary): number {
-  return state === 'SUCCEEDED' || (service && state === 'RUNNING') ? ExitCode.OK : ExitCode.FAILED;
+function exitCodeOf({ state, service, last_run: run }: JobSummary): number {
+  const last = state === 'SCHEDULED' ? (run?.state ?? 'SUCCEEDED') : state;
+  return last === 'SUCCEEDED' || (service && state === 'RUNNING') ? ExitCode.OK : ExitCode.FAILED;
 }
 
 /** Waits until jobs have ended, or until all instances of services run. Returns 0 if none has failed. */
@@ -70,7 +72,8 @@ export async function waitForJobs(
     const deadline = timeout === undefined ? null : AbortSignal.timeout(timeout);
     const signal = deadline === null ? cancel.signal : AbortSignal.any([cancel.signal, deadline]);
     try {
-      const ended = await Promise.all(names.map((name) => watchJob(request, name, { until: isSettled, signal })));
+      const ended = await Promise.all(names.map(async (text) =>
+        watchJob(request, await nameOfJob(request, text), { until: isSettled, signal })));
       for (const job of ended) context.out(jobLine(job));
       return ended.map(exitCodeOf).find((code) => code !== ExitCode.OK) ?? ExitCode.OK;
     } catch (error) {

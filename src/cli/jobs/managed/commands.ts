@@ -64,7 +64,7 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
   }
   withClientFlags(program.command('wait'))
     .summary('wait for jobs to end')
-    .description('wait until jobs have ended, or until all instances of services run; exit with 1 if one has failed')
+    .description('wait until jobs have ended, or all instances of services are healthy; exit with 1 on failure')
     .argument('<name...>')
     .option('--timeout <duration>', 'default: none', flagReader(duration({ min: 1 }), '--timeout', context))
     .action(async (names: string[], flags: WaitFlags) => {

@@ -1,4 +1,5 @@
 /** Texts for jobs: their progress, and what a change of a job file changes. */
+import { notifyText } from '../../../columns/jobs.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import { printableCell } from '../../table.js';
 import type { JobSummary } from './requests.js';
@@ -20,19 +21,18 @@ function valueText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Values of variables may be secret: only their names are shown. */
-function namesOnly(value: unknown): unknown {
-  return typeof value === 'object' && value !== null ? Object.keys(value) : value;
+/** Variables and the address of a webhook may be secret, and files long: only names are shown. */
+function shownValue(spec: JobSpec | null, field: string): unknown {
+  if (field === 'env') return spec?.env && Object.keys(spec.env);
+  if (field === 'files') return spec?.files?.map(({ name }) => name);
+  if (field === 'notify') return spec?.notify && notifyText(spec);
+  return spec?.[field as keyof JobSpec];
 }
 
 /** One line for each field that differs. */
 export function changeLines(before: JobSpec | null, after: JobSpec, fields: readonly string[]): string[] {
   return fields.map((name) => {
-    const read = (spec: JobSpec | null): unknown => {
-      const value = spec?.[name as keyof JobSpec];
-      return name === 'env' ? namesOnly(value) : value;
-    };
-    const [old, next] = [valueText(read(before)), valueText(read(after))];
+    const [old, next] = [valueText(shownValue(before, name)), valueText(shownValue(after, name))];
     const change = before === null ? next : old === next ? 'values change' : `${old} → ${next}`;
     return `  ${name}: ${printableCell(change)}`;
   });

@@ -1,7 +1,9 @@
 /** Requests of the commands for jobs that the master looks after. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../base/errors.js';
+import { hasEnded } from '../../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../protocol/job-responses.js';
+import { jobCalled } from '../../lookup/job-tasks.js';
 import type { MasterClient } from '../../master-client.js';
 
 const POLL_MS = 250;
@@ -27,17 +29,9 @@ export async function findJob(request: MasterClient, name: string): Promise<JobV
   }
 }
 
-/** Most instances whose tasks a command reads at once. */
-const MAX_INSTANCES = 100;
-
-/** The names of the tasks of a job; empty if there is no such job. */
-export async function instanceNames(request: MasterClient, name: string): Promise<string[]> {
-  try {
-    const { instances } = await readJob(request, name, MAX_INSTANCES);
-    return instances.map(({ index }) => `${name}.${index}`);
-  } catch {
-    return []; // the caller reports why it looks for a job
-  }
+/** The name of the job that a user means; the text itself if there is none. `isTarget`: as of `jobCalled`. */
+export async function nameOfJob(request: MasterClient, text: string, isTarget = false): Promise<string> {
+  return (await jobCalled(request, text, isTarget))?.name ?? text;
 }
 
 /** `verb`: that of the command, such as `stop`. */
@@ -50,14 +44,14 @@ export async function changeJob(
   return (await request(`${pathOf(name)}/${verb}`, body)) as JobSummary;
 }
 
-/** Whether a job has reached the state that it should have: it has ended, or all instances of a service run. */
-export function isSettled({ state, service }: JobSummary): boolean {
-  return ['SUCCEEDED', 'FAILED', 'STOPPED'].includes(state) || (service && state === 'RUNNING');
+/** Whether a job has reached the state that it should have: it has ended, waits for its next run, or is healthy. */
+export function isSettled(job: JobSummary): boolean {
+  const { state, service, healthy, count } = job;
+  return hasEnded(job) || state === 'SCHEDULED' || (service && state === 'RUNNING' && healthy >= count);
 }
 
 export interface WatchOptions {
   readonly until: (job: JobSummary) => boolean;
-  readonly onChange?: (job: JobSummary) => void;
   readonly signal?: AbortSignal;
 }
 
@@ -65,17 +59,13 @@ export interface WatchOptions {
 export async function watchJob(
   request: MasterClient,
   name: string,
-  { until, onChange, signal }: WatchOptions,
+  { until, signal }: WatchOptions,
 ): Promise<JobSummary> {
-  let before = '';
   let failures = 0;
   for (;;) {
     try {
       const job = await readJob(request, name);
       failures = 0;
-      const text = JSON.stringify([job.state, job.running, job.succeeded, job.failed, job.message]);
-      if (text !== before) onChange?.(job);
-      before = text;
       if (until(job)) return job;
     } catch (error) {
       const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';

@@ -1,146 +1,193 @@
-/** `mete run --count|--restart|… -- COMMAND`: submits a job that the master looks after. */
+/** Submits a command or a module as a job of the master, and follows it. */
 import { userInfo } from 'node:os';
 import { MeteError } from '../../../base/errors.js';
+import { hasEnded } from '../../../columns/jobs.js';
+import { credentialOfClient } from '../../../config/credentials.js';
+import type { RunConfiguration } from '../../../config/run-settings.js';
+import { tlsOfClient } from '../../../config/tls-settings.js';
+import { parseMasters } from '../../../framework/shell/master-source.js';
 import { checkJob } from '../../../framework/core/controller/check-job.js';
 import type { JobSpec } from '../../../protocol/messages/job.js';
-import { type ClientFlags, clientOf } from '../../client-flags.js';
-import { createCancelController } from '../../interrupts.js';
 import { type CommandContext, ExitCode } from '../../context.js';
+import { cancellable } from '../../interrupts.js';
+import { jobCalled } from '../../lookup/job-tasks.js';
+import { clientFor, DEFAULT_MASTER, type MasterClient } from '../../master-client.js';
+import { reachMaster } from '../../reach-master.js';
 import { withShortIds } from '../../short-ids.js';
+import type { AgentAccess } from '../../tasks/agent-files.js';
+import { type FollowedJob, followJob, MAX_INSTANCES } from '../../tasks/job-output.js';
+import { flagOfField, invalidFlag } from '../command-flags.js';
+import type { PackedFile } from '../detached/package.js';
+import { embedded } from '../sent-files.js';
+import { reasonOfWaiting } from '../waiting.js';
 import { jobLine } from './describe.js';
-import { changeJob, isSettled, type JobSummary, watchJob } from './requests.js';
+import { changeJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 
-/** The settings of `mete run` that apply to the job. */
-export interface RunSettings {
-  readonly name?: string | undefined;
-  readonly image?: string | undefined;
-  readonly role: string;
-  readonly user?: string | undefined;
-  readonly cpus?: number | undefined;
-  readonly memBytes?: number | undefined;
-  readonly taskTimeoutMs?: number | undefined;
+type Fields = Readonly<Record<string, unknown>>;
+
+const LINE_END = 10;
+const NOTHING = new Uint8Array();
+/** Longer lines are printed in parts. */
+const MAX_LINE_BYTES = 64 * 1024;
+/** The least time between two lines of progress, and until the reason for waiting is printed. */
+const PROGRESS_MS = 3_000;
+
+/** How long `--detach` waits for the start of a job in these states. */
+const START_MS: Partial<Record<JobSummary['state'], number>> = { WAITING: 1_500, STARTING: 10_000 };
+
+export type ClientSettings = Pick<
+  RunConfiguration,
+  | 'master' | 'connectTimeoutMs' | 'principal' | 'secretFile' | 'credential' | 'tlsCa' | 'tlsCert' | 'tlsKey'
+  | 'tlsVerify'
+>;
+
+export interface JobClient {
+  readonly request: MasterClient;
+  readonly access: AgentAccess;
 }
 
-/** The flags that make a command a job. */
-export interface JobFlags {
-  readonly count?: string;
-  readonly restart?: string;
-  readonly unreachable?: string;
-  readonly after?: readonly string[];
-  readonly constraint?: readonly string[];
-  readonly gpus?: string;
-  /** Names of ports. */
-  readonly ports?: readonly string[];
+/** Waits a little for a master that starts. Throws MeteError. */
+export async function connectJobs(config: ClientSettings, { environment, err }: CommandContext): Promise<JobClient> {
+  const warn = (text: string): void => err(`mete: ${text}`);
+  const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
+  const [credential, tls] = [credentialOfClient(config, warn), tlsOfClient(config, environment, warn)];
+  await reachMaster(masters, config.connectTimeoutMs);
+  return { request: clientFor(masters, credential, tls), access: { credential, tls } };
 }
 
-const MIB = 2 ** 20;
-
-/** Whether the master looks after the command, because of one of these flags. */
-export function isManaged(flags: JobFlags): boolean {
-  return Object.values(flags).some((value) => value !== undefined);
-}
-
-function numberIn(flag: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const value = Number(text);
-  if (text.trim() !== '' && Number.isFinite(value)) return value;
-  const [reason, hint] = ['it is not a number', `write ${flag} 3`];
-  throw new MeteError('INVALID_ARGUMENT', { field: flag, value: text, reason, hint });
-}
-
-function constraintsOf(given: readonly string[] = []): Record<string, string> | undefined {
-  if (given.length === 0) return undefined;
-  return Object.fromEntries(given.map((text) => {
-    const at = text.indexOf('=');
-    if (at > 0) return [text.slice(0, at), text.slice(at + 1)];
-    const [reason, hint] = ['it has no name or no value', 'write --constraint rack=r1'];
-    throw new MeteError('INVALID_ARGUMENT', { field: '--constraint', value: text, reason, hint });
-  }));
-}
-
-/** `--after sweep` and `--after sweep=ended`. */
-function predecessorsOf(given: readonly string[] = []): Record<string, string> | undefined {
-  const entries = given.map((text) => {
-    const [name = '', state = 'succeeded'] = text.split('=', 2);
-    return [name, state];
-  });
-  return entries.length === 0 ? undefined : (Object.fromEntries(entries) as Record<string, string>);
-}
-
-/** Tasks of root run as the user that the agent chooses, as those of `mete run` without these flags. */
-function userOf({ user }: RunSettings): string | undefined {
+/** Tasks of root run as the user that the master chooses. */
+export function userOfJob(user: string | undefined): string | undefined {
   const { username } = userInfo();
   return user ?? (username === 'root' ? undefined : username);
 }
 
-function withoutUndefined<T extends object>(object: T): T {
-  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as T;
+function isAbsent(value: unknown): boolean {
+  return value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
 }
 
-/** Throws MeteError INVALID_ARGUMENT. */
-export function specOf(
-  args: readonly string[],
-  flags: JobFlags,
-  settings: RunSettings,
-  env: Readonly<Record<string, string>>,
-): JobSpec {
-  const { name, image, role, cpus, memBytes, taskTimeoutMs } = settings;
-  if (name === undefined) {
-    const [reason, hint] = ['a job that the master looks after needs a name', 'add --name web'];
-    throw new MeteError('INVALID_ARGUMENT', { field: '--name', value: name, reason, hint });
+/** Null if the files make it too large. Throws MeteError INVALID_ARGUMENT, which names the flag. */
+export function specOf(fields: Fields, sent: readonly PackedFile[]): JobSpec | null {
+  const files = embedded(sent);
+  if (files === null) return null;
+  try {
+    return checkJob(Object.fromEntries(Object.entries({ ...fields, files }).filter(([, value]) => !isAbsent(value))));
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    if (error.field === 'job') return null;
+    const hint = error.hint.replace(/"ports": \["http"\]/, '--port http').replace(/`(\w+)`/g, (text, field: string) =>
+      flagOfField(field) ?? text);
+    throw invalidFlag(flagOfField(error.field) ?? error.field, error.value, error.reason, hint);
   }
-  const mem = memBytes === undefined ? undefined : memBytes / MIB;
-  const resources = withoutUndefined({ cpus, mem, gpus: numberIn('--gpus', flags.gpus) });
-  return checkJob(withoutUndefined({
-    name,
-    args: [...args],
-    image,
-    count: numberIn('--count', flags.count),
-    restart: flags.restart,
-    unreachable: flags.unreachable,
-    after: predecessorsOf(flags.after),
-    resources: Object.keys(resources).length === 0 ? undefined : resources,
-    ports: flags.ports,
-    env: Object.keys(env).length === 0 ? undefined : env,
-    constraints: constraintsOf(flags.constraint),
-    role: role === '*' ? undefined : role,
-    user: userOf(settings),
-    timeout: taskTimeoutMs === undefined ? undefined : `${taskTimeoutMs}ms`,
-  }));
+}
+
+export function tooLarge(files: readonly PackedFile[]): MeteError {
+  const [largest] = [...files].sort((a, b) => b.bytes - a.bytes);
+  const reason = 'the registry stores a job with its files and standard input, at most 256 KiB after compression';
+  const hint = 'put large files on a shared file system, or give their url in a job file';
+  return invalidFlag('job', largest?.name, reason, hint);
+}
+
+/** `--after import` also means a detached job that was given this name. */
+async function withPredecessors(request: MasterClient, spec: JobSpec, context: CommandContext): Promise<JobSpec> {
+  if (spec.after === undefined) return spec;
+  const after: NonNullable<JobSpec['after']> = {};
+  for (const [text, state] of Object.entries(spec.after)) {
+    const job = await jobCalled(request, text, true);
+    if (job === null) context.err(`mete: there is no job ${JSON.stringify(text)} yet; ${spec.name} waits for it`);
+    after[job?.name ?? text] = state;
+  }
+  return { ...spec, after };
+}
+
+/** Passes on whole lines, so that those of different instances do not mix. */
+function lineWriter({ write, writeErr }: CommandContext, isAlone: boolean): Pick<FollowedJob, 'write' | 'onEnd'> {
+  const rests = { stdout: new Map<string, Uint8Array>(), stderr: new Map<string, Uint8Array>() };
+  const pass = (id: string, stream: keyof typeof rests, bytes: Uint8Array, isLast: boolean): void => {
+    const all = Buffer.concat([rests[stream].get(id) ?? NOTHING, bytes]);
+    const end = isAlone || isLast || all.length > MAX_LINE_BYTES ? all.length : all.lastIndexOf(LINE_END) + 1;
+    rests[stream].set(id, all.subarray(end));
+    if (end > 0) (stream === 'stdout' ? write : writeErr)(all.subarray(0, end));
+  };
+  return {
+    write: ({ id }, stream, bytes) => pass(id, stream, bytes, false),
+    onEnd: ({ id }) => (['stdout', 'stderr'] as const).forEach((stream) => pass(id, stream, NOTHING, true)),
+  };
+}
+
+/** Prints the progress of a job now and then, why it waits, and its end. */
+function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
+  let printed = '';
+  let printedMs = performance.now();
+  let hasExplained = false;
+  return (job) => {
+    const line = `mete: ${jobLine(job)}`;
+    if (line === printed || (!hasEnded(job) && performance.now() - printedMs < PROGRESS_MS)) return;
+    err(withShortIds(line, terminal));
+    [printed, printedMs] = [line, performance.now()];
+    if (job.state !== 'WAITING' || job.message !== '' || job.framework_id === null || hasExplained) return;
+    hasExplained = true;
+    void reasonOfWaiting(request, job.framework_id).then((reason) => reason !== null && err(`mete: ${reason}`));
+  };
 }
 
 /**
- * Submits the job. A service and `detach` return at once and print the name; others are followed to their end. Ctrl-C
- * stops the job.
+ * A service, a schedule and `detach` return at once and print the name. Others are followed to their end, with their
+ * output; Ctrl-C stops them. Returns the exit code.
  */
 export async function submitJob(
   spec: JobSpec,
-  flags: ClientFlags,
+  { request, access }: JobClient,
   detach: boolean,
   context: CommandContext,
 ): Promise<number> {
-  const request = clientOf(flags, context);
-  const job = (await request('/jobs', spec)) as JobSummary;
-  if (detach || job.service) {
-    context.out(job.name);
+  const { name, count, service, schedule, changed } =
+    (await request('/jobs', await withPredecessors(request, spec, context))) as JobSummary;
+  if (detach || service || schedule !== null) {
+    context.out(name);
     return ExitCode.OK;
   }
-  const cancel = createCancelController();
-  const onSignal = (): void => cancel.abort();
-  process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
-  const onChange = (changed: JobSummary): void => {
-    context.err(withShortIds(`mete: ${jobLine(changed)}`, context.terminal));
-  };
+  const streams = count > MAX_INSTANCES ? [] : (['stdout', 'stderr'] as const);
+  if (streams.length === 0) context.err(`mete: mete logs ${name}.INDEX prints the output of an instance`);
+  return cancellable(async ({ signal }) => {
+    const job = await readJob(request, name);
+    const printing = { ...lineWriter(context, count === 1), onJob: progressPrinter(request, context) };
+    try {
+      const code = await followJob({ request, access, job, since: changed, streams, signal, ...printing }, context);
+      return count === 1 || code === ExitCode.OK || code === ExitCode.OUTPUT_LOST ? code : ExitCode.FAILED;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      await changeJob(request, name, 'stop');
+      context.err(`mete: ${name} was stopped; mete restart ${name} runs it again`);
+      return ExitCode.CANCELLED;
+    }
+  });
+}
+
+/**
+ * Submits a detached job for which no flag has asked the master, and prints its name. False if the master cannot take
+ * it: the files may be too large, or the master may be an older release or run no jobs.
+ */
+export async function offerJob(
+  fields: Fields,
+  files: readonly PackedFile[],
+  { request }: JobClient,
+  context: CommandContext,
+): Promise<boolean> {
+  // A request that changes nothing comes first: after another one without a response, the master might have the job.
+  if (!(await request('/jobs').then(() => true, () => false))) return false;
+  let job: JobSummary;
   try {
-    const { signal } = cancel;
-    const { state } = await watchJob(request, spec.name, { until: isSettled, onChange, signal });
-    return state === 'SUCCEEDED' ? ExitCode.OK : ExitCode.FAILED;
+    const spec = specOf(fields, files);
+    if (spec === null) return false;
+    job = (await request('/jobs', spec)) as JobSummary;
   } catch (error) {
-    if (!cancel.signal.aborted) throw error;
-    await changeJob(request, spec.name, 'stop');
-    context.err(`mete: ${spec.name} was stopped; mete restart ${spec.name} runs it again`);
-    return ExitCode.CANCELLED;
-  } finally {
-    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    if (error instanceof MeteError && error.code !== 'UNAVAILABLE') return false;
+    throw error;
   }
+  context.out(job.name);
+  // Scripts read its output at once, which exists when it runs. In a full cluster they go on to submit more.
+  const startMs = performance.now();
+  const until = ({ state }: JobSummary): boolean => performance.now() - startMs >= (START_MS[state] ?? 0);
+  if (!until(job)) await watchJob(request, job.name, { until }).catch(() => undefined);
+  return true;
 }
