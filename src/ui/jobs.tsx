@@ -163,6 +163,7 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
       <p class="actions">
         <JobActions job={job} hasPrevious={job.previous !== null} />
         <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
+        <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
       </p>
       {waitsForOffers ? <WhyPanel of={{ framework }} title="Why instances wait" /> : null}
       {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}

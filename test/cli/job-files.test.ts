@@ -32,7 +32,7 @@ const APP = {
   portDefinitions: [{ port: 0, name: 'http', protocol: 'tcp' }, { port: 0 }],
   healthChecks: [{ protocol: 'MESOS_HTTP', path: '/ping', portIndex: 1, intervalSeconds: 5 }],
   upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0.3 },
-  constraints: [['rack', 'CLUSTER', 'r1'], ['hostname', 'LIKE', 'a\\.example']],
+  constraints: [['rack', 'CLUSTER', 'r1'], ['hostname', 'LIKE', 'a\\.example'], ['hostname', 'UNIQUE']],
   env: { MODE: 'fast', TOKEN: { secret: 's' } },
   secrets: { s: { source: 'token' } },
   fetch: [{ uri: 'https://example.com/app.tgz?v=1' }, { uri: 'file:///opt/run', executable: true }],
@@ -63,6 +63,7 @@ test("Marathon's app becomes a service", () => {
       { name: 'run', url: '/opt/run', executable: true },
     ],
     constraints: { rack: 'r1', hostname: 'a.example' },
+    maxPerAgent: 1,
     labels: { team: 'a' },
   });
   assert.deepEqual(remarksOn(APP), []);

@@ -230,6 +230,17 @@ function unreachableIn(app: Fields): string | undefined {
   return undefined;
 }
 
+/** `hostname UNIQUE` and `hostname MAX_PER n` limit the instances of an agent. */
+function placementIn(app: Fields): object {
+  const limits: number[] = [];
+  const constraints = constraintsIn(app, ['CLUSTER', 'IS'], ([name = '', operator, text]) => {
+    const isLimit = /^@?hostname$/.test(name) && (operator === 'UNIQUE' || operator === 'MAX_PER');
+    if (isLimit) limits.push(operator === 'UNIQUE' ? 1 : Number(text));
+    return isLimit;
+  });
+  return { constraints, maxPerAgent: limits.sort((a, b) => a - b)[0] };
+}
+
 /** An id without a leading slash is relative to its group. */
 function idIn(fields: Fields, parent: string): string {
   const id = fields.text('id') ?? '';
@@ -264,7 +275,7 @@ function jobOf(app: Fields, parent: string): object {
     env: { MARATHON_APP_ID: id, ...env },
     secrets: unlessEmpty(secrets),
     files: unlessEmpty(filesIn(app)),
-    constraints: constraintsIn(app, ['CLUSTER', 'IS']),
+    ...placementIn(app),
     role: app.text('role'),
     user: app.text('user'),
     labels: unlessEmpty(app.any('labels') ?? {}),
