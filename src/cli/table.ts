@@ -48,7 +48,7 @@ export function formatTable(head: Cells, rows: readonly Cells[]): string {
 export { printableCell };
 
 /** Breaks a text at spaces; further lines start with `indent`. Words that are too long are not broken. */
-export function wrapText(text: string, width: number, indent = ''): string {
+export function wrapWords(text: string, width: number, indent = ''): string {
   const lines: string[] = [];
   let line = '';
   for (const word of text.split(' ')) {

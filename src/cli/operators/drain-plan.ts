@@ -7,7 +7,7 @@ import type { CommandContext } from '../context.js';
 import { findJob } from '../jobs/managed/requests.js';
 import type { MasterClient } from '../master-client.js';
 import { shortTaskId } from '../object-text.js';
-import { printableCell, printTable, wrapText } from '../table.js';
+import { printableCell, printTable, wrapWords } from '../table.js';
 
 const MAX_TASKS = 20;
 /** The least time between two lines of progress. */
@@ -30,7 +30,7 @@ export function planText({ tasks }: DrainView, { terminal }: CommandContext): st
   const rows = sorted.slice(0, MAX_TASKS).map(({ task_id: id, name, fate }) =>
     [terminal.isTerminal ? shortTaskId(id) : id, name, fate]);
   const more = tasks.length > MAX_TASKS ? [`and ${tasks.length - MAX_TASKS} more`] : [];
-  const counts = fateCounts(tasks).map((line) => wrapText(line, terminal.columns, '  '));
+  const counts = fateCounts(tasks).map((line) => wrapWords(line, terminal.columns, '  '));
   return ['', '', printTable(['ID', 'NAME', 'FATE'], rows, terminal), ...more, '', ...counts].join('\n');
 }
 

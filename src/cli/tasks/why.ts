@@ -9,7 +9,7 @@ import { findObject } from '../lookup/find-object.js';
 import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import type { ClusterObject } from '../lookup/records.js';
 import { shortId } from '../object-text.js';
-import { printableCell, printTable, wrapText } from '../table.js';
+import { printableCell, printTable, wrapWords } from '../table.js';
 
 export interface WhyFlags extends ClientFlags {
   readonly json?: boolean;
@@ -32,12 +32,12 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
     return printTable(['REASON', 'TEXT'], reasons.map(({ reason, text }) => [reason, text]), terminal);
   }
   const width = Math.min(terminal.columns, MAX_WIDTH);
-  const sections = [wrapText(printableCell(summary), width)];
+  const sections = [wrapWords(printableCell(summary), width)];
   const waits = demandText(demand);
-  if (waits !== '') sections.push(wrapText(`It waits for ${printableCell(waits)}.`, width));
-  if (forecast !== undefined) sections.push(wrapText(`Forecast: ${printableCell(forecast.text)}.`, width));
+  if (waits !== '') sections.push(wrapWords(`It waits for ${printableCell(waits)}.`, width));
+  if (forecast !== undefined) sections.push(wrapWords(`Forecast: ${printableCell(forecast.text)}.`, width));
   const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
-  const lines = others.map(({ text }) => wrapText(`- ${printableCell(text)}`, width, '  '));
+  const lines = others.map(({ text }) => wrapWords(`- ${printableCell(text)}`, width, '  '));
   if (lines.length > 0) sections.push(['Also:', ...lines].join('\n'));
   if (agents.length > 0) {
     const hosts = new Set(agents.map(({ hostname }) => hostname));
@@ -55,7 +55,7 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
   const request = clientOf(flags, context);
   const job = await jobInsteadOfTask(request, text);
   if (job !== null && flags.json !== true && context.terminal.isTsv !== true) {
-    context.out(wrapText(jobLine(job), Math.min(context.terminal.columns, MAX_WIDTH)));
+    context.out(wrapWords(jobLine(job), Math.min(context.terminal.columns, MAX_WIDTH)));
     if (job.waiting === 0) return;
     context.out('');
   }

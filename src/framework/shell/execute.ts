@@ -281,7 +281,7 @@ export function demandOf(
   const { role, resources, priority, constraints = {}, durationMs } = options;
   if (resources.isEmpty || !resources.lots.every(isPlain)) return {};
   const task = { resources: quantitiesToRecord(amountsFor(resources)), count: 1 };
-  const { constraints: conditions } = requestOf({ name: '', constraints });
+  const { constraints: conditions } = requestOf({ name: '', constraints }).message;
   const more = {
     ...(conditions === undefined ? {} : { constraints: conditions }),
     ...(priority === undefined ? {} : { priority }),

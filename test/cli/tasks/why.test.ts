@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
-import { wrapText } from '../../../src/cli/table.js';
+import { wrapWords } from '../../../src/cli/table.js';
 import { mete } from '../run-mete.js';
 
 const EXPLANATION = {
@@ -65,6 +65,6 @@ test('JSON is the response of the master; unknown objects are errors with a hint
 });
 
 test('lines break at spaces; long words stay whole', () => {
-  assert.equal(wrapText('- one two three', 8, '  '), '- one\n  two\n  three');
-  assert.equal(wrapText('a-very-long-word', 4), 'a-very-long-word');
+  assert.equal(wrapWords('- one two three', 8, '  '), '- one\n  two\n  three');
+  assert.equal(wrapWords('a-very-long-word', 4), 'a-very-long-word');
 });

@@ -5,7 +5,7 @@ import type { RunView } from '../../../protocol/job-responses.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
-import { printableCell, printTable, type TerminalSize, wrapText } from '../../table.js';
+import { printableCell, printTable, type TerminalSize, wrapWords } from '../../table.js';
 import { missingTasks } from '../../tasks/task-table.js';
 import { progressText } from './describe.js';
 import { type JobSummary, type JobView, nameOfJob, readJob } from './requests.js';
@@ -56,7 +56,7 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
 
 function messageLines(messages: readonly (readonly [of: string, text: string])[], terminal: TerminalSize): string {
   const lines = messages.filter(([, text]) => text !== '').map(([of, text]) => printableCell(`${of}: ${text}`));
-  return lines.length === 0 ? '' : `\n\n${lines.map((line) => wrapText(line, terminal.columns, '  ')).join('\n')}`;
+  return lines.length === 0 ? '' : `\n\n${lines.map((line) => wrapWords(line, terminal.columns, '  ')).join('\n')}`;
 }
 
 export async function showJobs(flags: ShowFlags, context: CommandContext): Promise<void> {
