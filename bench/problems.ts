@@ -26,6 +26,7 @@ import persistentVolumes from './persistent-volumes/scenario.js';
 import pi from './pi/scenario.js';
 import plan from './plan/scenario.js';
 import placeRequests from './place-requests/scenario.js';
+import preemption from './preemption/scenario.js';
 import registry from './registry/scenario.js';
 import resourceLabels from './resource-labels/scenario.js';
 import resources from './resources/scenario.js';
@@ -58,6 +59,7 @@ export const PROBLEMS: readonly Problem[] = [
   oneDirtyAgent,
   statedDemand,
   placeRequests,
+  preemption,
   plan,
   fairGate,
   codec,

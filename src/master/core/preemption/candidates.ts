@@ -1,8 +1,8 @@
 /** The tasks that a claim may preempt, agent by agent, and what their end would cost and free. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
-import type { Quantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
-import { amountsFor } from '../../../resources/task-resources.js';
+import { isSelfOrAncestor } from '../../../resources/role-name.js';
+import { amountOf, isPlain } from '../../../resources/task-resources.js';
 import type { Agent, Framework, MasterState, Offer, Task } from '../state.js';
 import { hasReleasedResources, ResourceSum } from '../usage.js';
 import type { Entitlement } from './claims.js';
@@ -60,7 +60,6 @@ export class Candidates {
   private readonly label: string;
   private readonly gangs = new Map<Framework, Map<string, { tasks: Task[]; made?: Candidate | null }>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
-  private readonly vectors = new Map<Resources, Vector>();
 
   /** `restricted`: resources of which the claimant may use only what victims free. */
   constructor(
@@ -78,7 +77,9 @@ export class Candidates {
   /** Null if the agent has no room for a task, even without all candidates. */
   siteOf(agent: Agent): Site | null {
     const { need, claim, view, restricted } = this;
-    this.search.work += 1 + agent.tasks.size;
+    this.search.work++;
+    if (this.vectorOf(agent.total).some((amount, k) => amount < need[k]!)) return null;
+    this.search.work += agent.tasks.size;
     const found = new Set<Candidate>();
     for (const task of agent.tasks) {
       const candidate = this.candidateOf(task);
@@ -99,11 +100,14 @@ export class Candidates {
     return { agent, spare, free, offers, candidates };
   }
 
-  private vectorOf(resources: Resources): Vector {
-    let vector = this.vectors.get(resources);
-    if (vector !== undefined) return vector;
-    const amounts: Quantities = amountsFor(resources.allocatableTo(this.claim.role));
-    this.vectors.set(resources, (vector = this.names.map((name) => amounts.get(name) ?? 0)));
+  private vectorOf({ lots }: Resources): Vector {
+    const vector = this.need.map(() => 0);
+    for (const lot of lots) {
+      const { name, reservedRole } = lot.descriptor;
+      const k = this.names.indexOf(name);
+      const isUsable = isPlain(lot) && (reservedRole === null || isSelfOrAncestor(reservedRole, this.claim.role));
+      if (k >= 0 && isUsable) vector[k]! += amountOf(lot);
+    }
     return vector;
   }
 

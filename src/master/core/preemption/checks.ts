@@ -6,7 +6,7 @@ import type { MasterState } from '../state.js';
 import { isLive, type Search } from './candidates.js';
 import { type Entitlement, priorityClaim, quotaClaim, shareClaim } from './claims.js';
 import { startPreemption } from './course.js';
-import { decide } from './decision.js';
+import { decide, MAX_WORK } from './decision.js';
 import { Ledger, scaled } from './ledger.js';
 import { type Claim, type Claimant, claimantKey, type PreemptionState, type Wait } from './model.js';
 import { checkIntervalMs } from './settings.js';
@@ -16,8 +16,7 @@ export interface Waiting extends Claimant {
   readonly requests: readonly WaitingRequest[];
 }
 
-/** A check starts no further search once it has examined so many agents and tasks, or has made so many searches. */
-const MAX_WORK = 50_000;
+/** A check starts no further search after so many, or once it has done the work of a full one. */
 const MAX_SEARCHES = 32;
 
 /** The first requests of a claimant that are considered. */
@@ -80,7 +79,7 @@ function updatedWait(search: Search, waiting: Waiting, before: Wait | undefined)
   const isStarved = roleClaims(search, waiting).length > 0;
   const starvedSinceMs = isStarved ? (before?.starvedSinceMs ?? nowMs) : null;
   if (before?.priority === priority) return { ...before, starvedSinceMs };
-  return { priority, prioritySinceMs: nowMs, starvedSinceMs, failures: 0, obstacle: null, retryMs: 0 };
+  return { priority, prioritySinceMs: nowMs, starvedSinceMs, failures: 0, obstacle: null, retryMs: 0, cursor: 0 };
 }
 
 export function checkWaiting(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
@@ -143,8 +142,11 @@ function startsInTime({ state, preemption: { settings } }: Search, { frameworkId
 
 function preemptFor(search: Search, claims: readonly Entitlement[], wait: Wait, effects: MasterEffect[]): void {
   const { state, preemption: own, ledger } = search;
+  let advance = state.agents.size;
   for (const claim of claims) {
-    const decision = startsInTime(search, claim) ? 'planned' : decide(search, claim);
+    const scan = { cursor: wait.cursor };
+    const decision = startsInTime(search, claim) ? 'planned' : decide(search, claim, scan);
+    if (decision !== 'planned') advance = Math.min(advance, scan.cursor - wait.cursor);
     if (typeof decision === 'string') {
       wait.obstacle = decision;
       continue;
@@ -154,8 +156,10 @@ function preemptFor(search: Search, claims: readonly Entitlement[], wait: Wait, 
     for (const { role, resources } of [...decision.offers, ...victims.flatMap(({ tasks }) => tasks)]) {
       ledger.change(role, resources, -1);
     }
-    Object.assign(wait, { failures: 0, obstacle: null, retryMs: state.nowMs });
+    Object.assign(wait, { failures: 0, obstacle: null, retryMs: state.nowMs, cursor: wait.cursor + advance });
     return;
   }
-  wait.retryMs = state.nowMs + checkIntervalMs(own.settings) * Math.min(2 ** wait.failures++, MAX_BACKOFF);
+  wait.retryMs = state.nowMs + checkIntervalMs(own.settings) * Math.min(2 ** Math.floor(wait.failures), MAX_BACKOFF);
+  wait.failures += advance / Math.max(1, state.agents.size);
+  wait.cursor += advance;
 }

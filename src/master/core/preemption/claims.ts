@@ -17,7 +17,7 @@ export interface Entitlement extends Claim {
 }
 
 /** Further tasks wait for the next preemption, unless they are a gang. */
-const MAX_TASKS = 1000;
+const MAX_TASKS = 250;
 
 /** Shares that differ by less count as equal. */
 const EPSILON = 1e-9;

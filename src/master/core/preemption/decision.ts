@@ -1,10 +1,10 @@
 /** Decides on one claim: samples agents, selects victims, and tries the result on a fork of the allocator. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
+import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
 import { hasMaxExecutors } from '../offers/offers.js';
 import type { Agent, Offer } from '../state.js';
-import { Resources } from '../../../resources/resources.js';
 import { Candidates, type Search, type Site, sumOf } from './candidates.js';
 import type { Entitlement } from './claims.js';
 import type { Obstacle, Place, Victim } from './model.js';
@@ -17,18 +17,33 @@ export interface Decision {
   readonly offers: readonly Offer[];
 }
 
+/** The position of a claimant in the list of agents, which its searches go round. */
+export interface Scan {
+  cursor: number;
+}
+
+interface Suited {
+  readonly agent: Agent;
+  /** Of the attribute `near`. */
+  readonly value: string;
+}
+
 /** A search compares so many agents on which a task could start, or two for each task if that is more. */
-const MAX_SITES = 500;
+const MAX_SITES = 250;
+
+/** It ends earlier when it has examined so many agents and tasks. */
+export const MAX_WORK = 10_000;
 
 /** Attempts with fewer tasks, after a trial has offered only some. */
 const MAX_ATTEMPTS = 3;
 
-export function decide(search: Search, claim: Entitlement): Decision | Obstacle {
-  const first = decideWith(search, claim, new Set());
+export function decide(search: Search, claim: Entitlement, scan: Scan): Decision | Obstacle {
+  const { cursor } = scan;
+  const first = decideWith(search, claim, scan, new Set());
   if (typeof first !== 'string') return first;
   // Free resources do not help a role at its limit, or while guarantees need them: victims must free all it needs.
   const restricted = restrictedBy(search, claim);
-  const second = restricted.size === 0 ? first : decideWith(search, claim, restricted);
+  const second = restricted.size === 0 ? first : decideWith(search, claim, { cursor }, restricted);
   return second === 'no victims' ? first : second;
 }
 
@@ -42,11 +57,16 @@ function restrictedBy({ state }: Search, { role, request }: Entitlement): Set<st
   return new Set(names.filter((name) => request.resources.has(name)));
 }
 
-function decideWith(search: Search, claim: Entitlement, restricted: ReadonlySet<string>): Decision | Obstacle {
+function decideWith(
+  search: Search,
+  claim: Entitlement,
+  scan: Scan,
+  restricted: ReadonlySet<string>,
+): Decision | Obstacle {
   const { state, ledger } = search;
   const view = state.allocator.preemption.view(claim, claim.request.index);
   const candidates = new Candidates(search, claim, view, restricted);
-  const groups = sample(search, claim, view, candidates);
+  const groups = sample(search, claim, suitable(search, claim, view, scan), candidates);
   const isGang = claim.request.gang === true;
   let { tasks } = claim;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -64,34 +84,39 @@ function decideWith(search: Search, claim: Entitlement, restricted: ReadonlySet<
   return 'not offered';
 }
 
-/** Sites by the value of the attribute `near`. Each search goes on with the agents that the last one has not seen. */
-function sample(search: Search, claim: Entitlement, view: RequestView, candidates: Candidates): Site[][] {
+/** The agents that suit the request, from the cursor on; with `near`, those with the same value follow each other. */
+function* suitable(search: Search, claim: Entitlement, view: RequestView, scan: Scan): Generator<Suited> {
   const { state, preemption } = search;
   const busy = new Set([...preemption.running.values()].flatMap(({ places }) => places.map(({ agent }) => agent)));
-  const agents = [...state.agents.values()];
-  const start = preemption.cursor % Math.max(1, agents.length);
-  const byValue = new Map<string, Agent[]>();
-  for (const agent of [...agents.slice(start), ...agents.slice(0, start)]) {
+  let agents = [...state.agents.values()];
+  if (claim.request.near !== undefined) agents = [...groupBy(agents, ({ id }) => view.placeOf(id)).values()].flat();
+  const start = scan.cursor;
+  for (let at = 0; at < agents.length; at++) {
+    const agent = agents[(start + at) % agents.length]!;
     const value = busy.has(agent) || hasMaxExecutors(state, agent) ? null : view.placeOf(agent.id);
-    if (value === null) continue;
-    if (byValue.has(value)) byValue.get(value)!.push(agent);
-    else byValue.set(value, [agent]);
+    if (value !== null) yield { agent, value };
+    scan.cursor++;
   }
-  search.work += agents.length;
+}
+
+/** Sites by the value of the attribute `near`. A gang gets all agents of a value, or enough for its tasks. */
+function sample(search: Search, claim: Entitlement, agents: Iterable<Suited>, candidates: Candidates): Site[][] {
+  const { gang = false, near } = claim.request;
   const most = Math.max(MAX_SITES, 2 * claim.tasks);
-  const groups: Site[][] = [];
+  const maxWork = search.work + MAX_WORK;
+  const byValue = new Map<string, Site[]>();
   let found = 0;
-  for (const group of byValue.values()) {
-    const sites: Site[] = [];
-    for (const agent of group) {
-      const site = candidates.siteOf(agent);
-      preemption.cursor++;
-      if (site !== null && sites.push(site) >= most) break;
-    }
-    groups.push(sites);
-    if ((found += sites.length) >= most) break;
+  for (const { agent, value } of agents) {
+    const sites = byValue.get(value) ?? [];
+    const isNeeded = gang && byValue.has(value) && sites.length < (near === undefined ? claim.tasks : most);
+    if (!isNeeded && (found >= most || search.work >= maxWork)) break;
+    byValue.set(value, sites);
+    const site = candidates.siteOf(agent);
+    if (site === null) continue;
+    sites.push(site);
+    found++;
   }
-  return groups;
+  return [...byValue.values()];
 }
 
 /** The decision, if the fork offers room for all tasks; otherwise the number of tasks for which it does. */

@@ -71,7 +71,9 @@ export interface Wait {
   prioritySinceMs: number;
   /** Since when its role is below its guarantee or far below its fair share; null: it is not. */
   starvedSinceMs: number | null;
-  /** Searches in a row that found no victims, why the last one did not, and the earliest time of the next. */
+  /** The agent at which its next search starts. */
+  cursor: number;
+  /** Rounds over all agents that found no victims, why the last search did not, and the earliest time of the next. */
   failures: number;
   obstacle: Obstacle | null;
   retryMs: number;
@@ -124,8 +126,6 @@ export interface PreemptionState<M extends MasterRecords> {
   /** Preemptions in a row whose room a framework has not used, and when it may preempt again. */
   readonly unused: WeakMap<M['framework'], { readonly count: number; readonly untilMs: number }>;
   readonly counters: Map<string, RoleCounters>;
-  /** The agent at which the next search starts. */
-  cursor: number;
   nextCheckMs: number;
   /** Time of the timer `preemption`. */
   timerMs: number;
@@ -143,7 +143,6 @@ export function createPreemptionState<M extends MasterRecords>(settings: Preempt
     freed: new WeakSet(),
     unused: new WeakMap(),
     counters: new Map(),
-    cursor: 0,
     nextCheckMs: 0,
     timerMs: Infinity,
   };

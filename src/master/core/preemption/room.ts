@@ -42,7 +42,8 @@ function takeable({ allocator }: MasterState, { agent, held, allowed }: Place, t
 export function holdRoom(state: MasterState, { claim, places, victims }: Preemption): void {
   const tasksOn = places.some(({ allowed }) => allowed !== null) ? tasksByAgent(victims) : null;
   for (const place of places) {
-    const more = common(place.room.minus(place.held), takeable(state, place, tasksOn?.get(place.agent.id) ?? []));
+    const free = takeable(state, place, tasksOn?.get(place.agent.id) ?? []);
+    const more = free.isEmpty ? free : common(place.room.minus(place.held), free);
     if (more.isEmpty) continue;
     state.allocator.preemption.hold(claim, place.agent.id, more);
     place.held = place.held.plus(more);
