@@ -14,7 +14,7 @@ const { values, positionals } = parseArgs({
     loads: { type: 'string', default: '1,1.3' },
     rules: { type: 'string', default: RULES.join() },
     'fair-share': { type: 'string', default: '1' },
-    'max-loss': { type: 'string', default: '1' },
+    'max-loss': { type: 'string', default: '1,10' },
     wait: { type: 'string', default: '10m' },
     seed: { type: 'string', default: '1' },
   },
@@ -33,17 +33,19 @@ const time = (ms: number): string => valueText(ms, 'ms');
 
 function compare(path: string, waitMs: number): void {
   const jobs = readJobs(readFileSync(path, 'utf8'), values.week);
-  const [fairShare, maxLoss] = [Number(values['fair-share']), Number(values['max-loss'])];
-  const common = { fairShare, maxLoss, waitMs, seed: Number(values.seed) };
+  const common = { fairShare: Number(values['fair-share']), waitMs, seed: Number(values.seed) };
+  const runs = RULES.filter((rule) => values.rules.split(',').includes(rule)).flatMap((rule) => {
+    return (rule === 'mete' ? values['max-loss'] : '0').split(',').map((text) => ({ rule, maxLoss: Number(text) }));
+  });
   const outcomes = new Map<string, Outcome>();
   process.stdout.write(`${jobs.filter(({ atMs }) => atMs >= WEEK_MS).length} jobs in the week\n\n`);
   printHead(['load, rule', 'GPUs', 'tasks preempted', 'GPU-hours lost', 'GPU-hours below share', 'p50', 'p99', 'max']);
   for (const load of values.loads.split(',').map(Number)) {
     const workload = workloadOf(jobs, load);
-    for (const rule of RULES.filter((name) => values.rules.split(',').includes(name))) {
-      const outcome = simulateRule(workload, { ...common, rule, engine: createEngineFactory() });
+    for (const { rule, maxLoss } of runs) {
+      const outcome = simulateRule(workload, { ...common, rule, maxLoss, engine: createEngineFactory() });
       const { preempted, lost, lacking, belowShareMs: { p50, p99, max } } = outcome;
-      const name = `${Math.round(load * 100)} %, ${rule}`;
+      const name = `${Math.round(load * 100)} %, ${rule}${rule === 'mete' ? ` ${maxLoss}` : ''}`;
       outcomes.set(name, outcome);
       const counts = [8 * workload.agents[0]!.count, preempted, Math.round(lost), Math.round(lacking)];
       printRow([name, ...counts, ...[p50, p99, max].map(time)]);

@@ -1,9 +1,11 @@
 /** The course of a preemption: notice, kill, held room, and what users see of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { preemptionMetrics } from '../../../src/master/core/preemption/views.js';
 import { printWhy } from '../../../src/master/core/views/why/index.js';
 import type { ExplanationJson } from '../../../src/protocol/master-responses.js';
+import { nextMaster } from '../failover-fixtures.js';
 import { type AgentPeer, asTask, resources, task, World } from '../harness.js';
 import { Cluster, labels, NOTICE_MS, type Tenant, UNTIL_NOTICE_MS, WAIT_MS } from './fixtures.js';
 
@@ -179,4 +181,25 @@ test('a request with a duration preempts only if the plan cannot start it soon, 
     const launched = agent.take('RUN_TASK').map(({ task: one }) => [one.maxCompletionTimeMs, one.labels]);
     assert.deepEqual(launched, victims.map(() => [5000, labels({ priority: '10' }).labels]));
   }
+});
+
+test('a new leader knows priorities and running times from the agent, and waits anew', () => {
+  const { world, agent, batch } = contended();
+  const next = nextMaster(world, { preemption: PREEMPTION_DEFAULTS });
+  const common = { frameworkId: batch.peer.id, agentId: agent.id, state: 'TASK_RUNNING' as const };
+  const tasks = ([['a', '10', 1], ['b', '0', 600], ['c', '0', 6000]] as const).map(([name, priority, seconds]) => {
+    const statuses = [{ taskId: asTask(name), state: common.state, timestamp: next.nowMs / 1000 - seconds }];
+    const reported = { name, taskId: asTask(name), resources: resources('cpus:0.5'), statuses };
+    return { ...common, ...reported, ...labels({ priority }) };
+  });
+  const { info } = world.state.agents.get(agent.id)!;
+  const frameworks = [world.state.frameworks.get(batch.peer.id)!.info];
+  const link = next.agentLink();
+  link.send({ type: 'REREGISTER_AGENT', agentInfo: info, version: '1.11.0', tasks, frameworks });
+  next.framework({ role: 'ads' }, { demand: { ads: [{ ...URGENT, resources: { cpus: 1 } }] } });
+  next.advance(WAIT_MS + NOTICE_MS - 1);
+  assert.deepEqual(link.take('KILL_TASK'), []);
+  next.advance(10_000);
+  const { taskId, preemption } = link.takeOne('KILL_TASK');
+  assert.deepEqual([taskId, preemption], ['b', 'preempted for ads/test by priority 10; 5 cpu-minutes lost']);
 });

@@ -86,7 +86,8 @@ test('a task is not preempted before its minimum running time', () => {
 test('only protected roles can opt out', () => {
   for (const [role, expected] of [['ads/web', []], ['eng', ['task']]] as const) {
     const cluster = new Cluster({ protectedRoles: ['ads'] });
-    cluster.tenant('batch', role).run('task', cluster.agent('cpus:2'), { cpus: 2 }, labels({ preemptible: 'false' }));
+    const protection = labels({ preemptible: 'false', 'preempted-for': 'a b c d e f g h' });
+    cluster.tenant('batch', role).run('task', cluster.agent('cpus:2'), { cpus: 2 }, protection);
     cluster.tenant('report', role).want(URGENT);
     assert.deepEqual(cluster.preempted(), expected);
   }

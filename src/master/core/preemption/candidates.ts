@@ -54,6 +54,10 @@ export function isLive(task: Task): boolean {
   return task.agent !== null && !hasReleasedResources(task.state);
 }
 
+function isStaying(task: Task): boolean {
+  return isLive(task) && task.kill === null;
+}
+
 export class Candidates {
   readonly need: Vector;
   private readonly names: readonly string[];
@@ -112,7 +116,7 @@ export class Candidates {
   }
 
   private candidateOf(task: Task): Candidate | null {
-    if (!isLive(task) || !this.concerns(task)) return null;
+    if (!isStaying(task) || !this.concerns(task)) return null;
     const name = gangOf(task);
     if (name === undefined) return this.made([task]);
     const gang = this.gangsOf(task.framework).get(name)!;
@@ -135,7 +139,7 @@ export class Candidates {
     this.gangs.set(framework, (gangs = new Map()));
     this.search.work += framework.tasks.size;
     for (const task of framework.tasks.values()) {
-      const name = isLive(task) ? gangOf(task) : undefined;
+      const name = isStaying(task) ? gangOf(task) : undefined;
       if (name === undefined) continue;
       if (gangs.has(name)) gangs.get(name)!.tasks.push(task);
       else gangs.set(name, { tasks: [task] });
@@ -145,7 +149,7 @@ export class Candidates {
 
   private isPreemptible(task: Task): boolean {
     const { preemption, state } = this.search;
-    if (task.kill !== null || preemption.endings.has(task) || !this.concerns(task)) return false;
+    if (preemption.endings.has(task) || !this.concerns(task)) return false;
     const runtimeMs = state.nowMs - progressOf(preemption, task, state.nowMs).startedMs;
     const former = formerClaimants(task);
     if (runtimeMs < minRuntimeMs(preemption, task)) return false;
@@ -156,7 +160,7 @@ export class Candidates {
   private made(tasks: readonly Task[]): Candidate | null {
     const { preemption, state, ledger } = this.search;
     const { role } = tasks[0]!;
-    if (!tasks.every((task) => task.role === role && this.isPreemptible(task))) return null;
+    if (!tasks.every((task) => this.isPreemptible(task))) return null;
     const frees = new Map<Agent, Vector>();
     let cost = 0;
     let tier = 0;

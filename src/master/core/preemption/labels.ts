@@ -15,6 +15,9 @@ import { claimantLabel, formerClaimants, inheritedMs } from './task-facts.js';
 /** Per framework; the oldest is dropped. */
 const MAX_INHERITANCES = 10_000;
 
+/** With these labels any task could protect itself, whatever `protectedRoles` says. */
+const OF_MASTER: ReadonlySet<string> = new Set([PREEMPTION_LABELS.preemptedFor, PREEMPTION_LABELS.lostSeconds]);
+
 /** Keeps what the next run of a preempted task inherits. */
 export function bequeath({ inheritances }: PreemptionState, task: Task, claim: Claim, lostMs: number): void {
   const { framework, name, role, resources } = task;
@@ -51,13 +54,15 @@ function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: 
     [PREEMPTION_LABELS.preemptedFor, inherited?.claimants.join(' ')],
     [PREEMPTION_LABELS.lostSeconds, inherited === undefined ? undefined : String(Math.round(inherited.lostMs / 1000))],
   ] as const;
+  const given = task.labels ?? [];
+  const kept = given.filter(({ key }) => !OF_MASTER.has(key));
   const added = defaults.flatMap(([key, value]): Label[] => {
-    return value === undefined || labelValue(task.labels, key) !== undefined ? [] : [{ key, value }];
+    return value === undefined || labelValue(kept, key) !== undefined ? [] : [{ key, value }];
   });
-  return added.length === 0 ? task : { ...task, labels: [...(task.labels ?? []), ...added] };
+  return added.length === 0 && kept.length === given.length ? task : { ...task, labels: [...kept, ...added] };
 }
 
-/** The call with labels on its tasks. Labels that the framework has set stay. */
+/** The call with labels on its tasks. The framework can set priority and gang itself. */
 export function labelTasks(state: MasterState, framework: Framework, call: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
   const { preemption: own } = state;
   if (own === null || call.operations === undefined) return call;

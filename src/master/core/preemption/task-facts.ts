@@ -21,8 +21,10 @@ export function priorityOf(task: Task): number {
   return numberOf(labelOf(task, 'priority')) ?? 0;
 }
 
+/** A gang has one role. */
 export function gangOf(task: Task): string | undefined {
-  return labelOf(task, 'gang');
+  const name = labelOf(task, 'gang');
+  return name === undefined ? undefined : `${task.role} ${name}`;
 }
 
 /** The running time that earlier runs of the task lost. */
