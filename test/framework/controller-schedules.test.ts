@@ -30,7 +30,7 @@ test('a job runs at the times of its schedule in its time zone', () => {
   assert.equal(on.tasks().size, 0);
   until(on, '22:15:01');
   assert.deepEqual([on.tasks().size, runsOf(on)], [2, ['22:15 RUNNING']]);
-  const variable = on.infos()[0]!.command!.environment!.variables!.find(({ name }) => name === 'METE_SCHEDULED');
+  const variable = on.infos()[0]!.command!.environment!.variables.find(({ name }) => name === 'METE_SCHEDULED');
   assert.equal(variable?.value, String(firstSeconds));
   until(on, '22:18:00');
   assert.deepEqual(runsOf(on), ['22:15 SUCCEEDED', '22:16 SUCCEEDED']);
@@ -68,6 +68,18 @@ test('a new leader repeats no run, starts the latest missed one within its deadl
     until(on, '22:17:59');
     assert.deepEqual([runsOf(on), on.notified.map(({ event }) => event)], [wanted, ['missed']]);
   }
+});
+
+test('a schedule follows the time of day when that is set, and repeats no run', () => {
+  const on = new ControlledCluster(1);
+  on.apply(BACKUP);
+  const set = (offsetMs: number): void => on.cluster.jobs!.push({ type: 'ClockSet', at: on.world.nowMs, offsetMs });
+  set(2 * MINUTE_MS);
+  until(on, '22:14:10');
+  assert.deepEqual(runsOf(on), ['22:14 MISSED', '22:15 SUCCEEDED', '22:16 SUCCEEDED']);
+  set(0);
+  until(on, '22:17:01');
+  assert.deepEqual(runsOf(on).slice(3), ['22:17 RUNNING']);
 });
 
 test('restart runs a job with a schedule now, retry repeats a run, and stop suspends the schedule', () => {

@@ -144,5 +144,7 @@ test('calls are logged without fields that may contain secrets, and not at any l
   assert.deepEqual(auditable({ agentId: 'A', volumes: [volume] }), {
     agentId: 'A', volumes: [{ id: 'v', source: {}, at: '5' }],
   });
+  const spec = { name: 'web', args: ['x'], env: { A: 'b' }, files: [{ text: 'c' }], notify: { url: 'd' } };
+  assert.deepEqual(auditable({ spec }), { spec: { name: 'web' } });
   assert.equal(String(auditable({ text: 'x'.repeat(9000) })).length, 2001);
 });

@@ -21,6 +21,8 @@ export type JobCallback = (status: number, message: string) => void;
 export interface JobServiceOptions {
   readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone'>;
   readonly clock: Clock;
+  /** The time of day, if it can differ from `clock`: after it was set, or the machine was suspended. */
+  readonly timeOfDayMs?: (() => number) | undefined;
   readonly log: LogFunction;
   readonly onDefect: (error: unknown) => void;
   /** Runs the tasks of jobs that name no user. */
@@ -60,6 +62,10 @@ interface WaitingCall {
 type Controller = Runner<ControllerState, ControllerEvent>;
 type Batch = EffectBatch<ControllerEffect, SchedulerCall>;
 
+/** The time of day is read at this interval. Smaller differences than the tolerance are ignored. */
+const CLOCK_CHECK_MS = 10_000;
+const CLOCK_TOLERANCE_MS = 1_000;
+
 /** The registry may have the change already. */
 const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
 
@@ -74,11 +80,14 @@ class Controllers implements JobService {
   private registrar: MasterRegistrar | null = null;
   private requests = 0;
   private hasStopped = false;
+  private clockOffsetMs = 0;
+  private cancelClockCheck: (() => void) | null = null;
 
   constructor(private readonly options: JobServiceOptions) {}
 
   recover(registrar: MasterRegistrar): void {
     this.registrar = registrar;
+    if (this.hasStopped) return;
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
   }
 
@@ -119,6 +128,7 @@ class Controllers implements JobService {
 
   stop(): void {
     this.hasStopped = true;
+    this.cancelClockCheck?.();
     this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
     const calls = [...this.waiting.values()];
@@ -145,8 +155,21 @@ class Controllers implements JobService {
       },
     });
     this.controllers.set(principal, controller);
+    if (this.cancelClockCheck === null) this.checkClock();
+    controller.push({ type: 'ClockSet', at: controller.now(), offsetMs: this.clockOffsetMs });
     controller.push({ type: 'Started', at: controller.now() });
     return controller;
+  }
+
+  private checkClock(): void {
+    const { clock, timeOfDayMs } = this.options;
+    if (timeOfDayMs === undefined) return;
+    const nowMs = clock.nowMs();
+    const offsetMs = timeOfDayMs() - nowMs;
+    this.cancelClockCheck = clock.wakeAt(nowMs + CLOCK_CHECK_MS, () => this.checkClock());
+    if (Math.abs(offsetMs - this.clockOffsetMs) < CLOCK_TOLERANCE_MS) return;
+    this.clockOffsetMs = offsetMs;
+    for (const each of this.controllers.values()) each.push({ type: 'ClockSet', at: each.now(), offsetMs });
   }
 
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {

@@ -199,10 +199,11 @@ function jobUser({ core }: MasterOptions): string {
 function jobOptions(
   options: MasterOptions,
   info: MasterInfo,
-): Pick<JobServiceOptions, 'user' | 'address' | 'webhooks'> {
+): Pick<JobServiceOptions, 'user' | 'address' | 'webhooks' | 'timeOfDayMs'> {
   const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
   const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
-  return { user: jobUser(options), address, webhooks: createWebhooks(notifyHosts) };
+  const timeOfDayMs = options.clock === undefined ? Date.now : undefined;
+  return { user: jobUser(options), address, webhooks: createWebhooks(notifyHosts), timeOfDayMs };
 }
 
 /** The options of the routes that come from the options of the master. */

@@ -73,6 +73,7 @@ export function createController(options: ControllerOptions): ControllerState {
     principal,
     scheduler: schedulerFor(options, registry.frameworks.get(principal ?? '') ?? null, roles),
     nowMs,
+    clockOffsetMs: 0,
     rejection: '',
     jobs: new Map(),
     byTask: new Map(),

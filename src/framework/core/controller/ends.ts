@@ -3,7 +3,7 @@ import type { ControllerEffects } from './events.js';
 import { notify } from './notify.js';
 import { isService } from './policies.js';
 import { changeRun } from './schedule.js';
-import { amend, type ControllerState, isBetweenRuns, isIdle, type Job } from './state.js';
+import { amend, type ControllerState, isBetweenRuns, isIdle, type Job, timeOfDayMs } from './state.js';
 import { matchCount } from './update.js';
 import { failureIn } from './view.js';
 
@@ -26,7 +26,7 @@ function recordEnd(state: ControllerState, job: Job): void {
   const end = stopped === true ? 'stopped' : job.counts.failed > 0 ? 'failed' : 'succeeded';
   const message = failureIn(job);
   if (spec.schedule !== undefined) {
-    const details = { state: RUN_STATES[end], endedMs: state.nowMs, ...(message === '' ? {} : { message }) };
+    const details = { state: RUN_STATES[end], endedMs: timeOfDayMs(state), ...(message === '' ? {} : { message }) };
     changeRun(state, job, (run) => ({ ...run, ...details }));
   } else if (spec.notify === undefined || isEndNotified === true) return;
   else amend(state, job, { isEndNotified: true });

@@ -33,6 +33,8 @@ export type ControllerEvent =
   | SchedulerInput
   | { readonly type: 'JobCalled'; readonly at: number; readonly request: number; readonly call: JobCall }
   | { readonly type: 'JobsStored'; readonly at: number; readonly write: number }
+  /** The time of day is now `offsetMs` ahead of the time of events, which never jumps. */
+  | { readonly type: 'ClockSet'; readonly at: number; readonly offsetMs: number }
   | { readonly type: 'WebhookPosted'; readonly at: number; readonly name: string; readonly result: WebhookResult };
 
 export type ControllerEffect =

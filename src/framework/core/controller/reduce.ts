@@ -30,6 +30,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   state.scheduler.nowMs = state.nowMs;
   if (event.type === 'JobCalled') handleCall(state, event.request, event.call, effects);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
+  else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
   else if (event.type === 'WebhookPosted') webhookPosted(state, state.jobs.get(event.name)!, event.result, effects);
   else {
     if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
@@ -46,10 +47,15 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   state.changedServices.clear();
 }
 
+function clockSet(state: ControllerState, offsetMs: number, effects: ControllerEffects): void {
+  state.clockOffsetMs = offsetMs;
+  for (const job of state.jobs.values()) awaitRun(state, job, effects);
+}
+
 function started(state: ControllerState, effects: ControllerEffects): void {
   awaitRetry(state, effects);
   for (const job of state.jobs.values()) {
-    awaitRun(job, effects);
+    awaitRun(state, job, effects);
     deliver(job, effects);
   }
 }

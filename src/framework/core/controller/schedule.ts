@@ -11,7 +11,8 @@ import { stopTask } from './health.js';
 import { notify } from './notify.js';
 import { msOf } from './policies.js';
 import {
-  amend, type ControllerState, isBetweenRuns, isIdle, type Job, lastRunOf, mayRun, removeInstance, timerOf,
+  amend, type ControllerState, isBetweenRuns, isIdle, type Job, lastRunOf, mayRun, removeInstance, timeOfDayMs,
+  timerOf,
 } from './state.js';
 import { matchCount } from './update.js';
 
@@ -28,27 +29,29 @@ function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterat
 export function reschedule(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec, stopped, runs = [] } = job.stored;
   // The clock of the former leader may have been ahead.
-  const afterMs = Math.max(state.nowMs, ...runs.map(({ scheduledMs = 0 }) => scheduledMs));
+  const afterMs = Math.max(timeOfDayMs(state), ...runs.map(({ scheduledMs = 0 }) => scheduledMs));
   amend(state, job, { dueMs: stopped === true ? undefined : timesOf(state, spec, afterMs)?.next().value });
-  awaitRun(job, effects);
+  awaitRun(state, job, effects);
 }
 
-export function awaitRun({ stored: { spec, dueMs } }: Job, effects: ControllerEffects): void {
-  if (dueMs !== undefined) effects.push({ type: 'SetTimer', timer: timerOf('schedule', spec.name), atMs: dueMs });
+export function awaitRun(state: ControllerState, { stored: { spec, dueMs } }: Job, effects: ControllerEffects): void {
+  if (dueMs === undefined) return;
+  effects.push({ type: 'SetTimer', timer: timerOf('schedule', spec.name), atMs: dueMs - state.clockOffsetMs });
 }
 
 /** Starts, skips or misses the runs that are due. Of several only the latest starts. */
 export function runIfDue(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec, dueMs } = job.stored;
-  if (dueMs === undefined || dueMs > state.nowMs) return;
+  const nowMs = timeOfDayMs(state);
+  if (dueMs === undefined || dueMs > nowMs) return;
   const times = timesOf(state, spec, dueMs);
   if (times === null) return;
   let [missed, missedMs, scheduledMs, nextMs] = [0, 0, dueMs, times.next().value];
-  for (; nextMs <= state.nowMs; missed++) [missedMs, scheduledMs, nextMs] = [scheduledMs, nextMs, times.next().value];
+  for (; nextMs <= nowMs; missed++) [missedMs, scheduledMs, nextMs] = [scheduledMs, nextMs, times.next().value];
   amend(state, job, { dueMs: nextMs });
-  awaitRun(job, effects);
+  awaitRun(state, job, effects);
   const { startingDeadline, concurrencyPolicy = 'forbid' } = spec;
-  const isLate = startingDeadline !== undefined && state.nowMs - scheduledMs > msOf(startingDeadline);
+  const isLate = startingDeadline !== undefined && nowMs - scheduledMs > msOf(startingDeadline);
   if (isLate) omit(state, job, 'MISSED', scheduledMs, missed + 1, effects);
   else if (missed > 0) omit(state, job, 'MISSED', missedMs, missed, effects);
   if (isLate) return;
@@ -98,7 +101,7 @@ export function startRun(
   scheduledMs: number | null,
   effects: ControllerEffects,
 ): void {
-  const { nowMs } = state;
+  const nowMs = timeOfDayMs(state);
   if (!isBetweenRuns(job)) {
     const message = 'it had not ended when the next run was due';
     changeRun(state, job, (run) => ({ ...run, state: 'REPLACED', endedMs: nowMs, message }));

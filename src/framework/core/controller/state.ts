@@ -98,6 +98,8 @@ export interface ControllerState {
   readonly principal: string | null;
   scheduler: SchedulerState;
   nowMs: number;
+  /** The time of day minus `nowMs`. */
+  clockOffsetMs: number;
   /** Why the master rejects the framework; empty if it does not. */
   rejection: string;
   readonly jobs: Map<string, Job>;
@@ -144,6 +146,11 @@ export type OwnTimer = 'warm' | 'kill' | 'progress' | 'schedule' | 'notify';
 
 export function timerOf(kind: OwnTimer, id: string): string {
   return `${kind}:${id}`;
+}
+
+/** The time of schedules and their runs. */
+export function timeOfDayMs({ nowMs, clockOffsetMs }: ControllerState): number {
+  return nowMs + clockOffsetMs;
 }
 
 export function isWanted({ stored, spares }: Job, index: number): boolean {
