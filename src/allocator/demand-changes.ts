@@ -3,9 +3,9 @@ import type { Resources } from '../resources/resources.js';
 import { amountsFor } from '../resources/task-resources.js';
 import type { AgentRecord } from './agent-record.js';
 import { releaseRequestRow } from './constraint-rows.js';
-import { countTasks, sendDemand } from './demand.js';
+import { countTasks, isPlanned, sendDemand } from './demand.js';
 import { refreshGang } from './gangs.js';
-import { type Client, isPlanned, type PlannedOffer, type RequestRecord } from './model.js';
+import type { Client, PlannedOffer, RequestRecord } from './model.js';
 import { issueTickets } from './planning/tickets.js';
 import type { AllocatorState } from './state.js';
 

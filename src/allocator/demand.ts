@@ -5,13 +5,18 @@
  */
 import { releaseRequestRow, rowOfRequest } from './constraint-rows.js';
 import type { Encoding } from './encoding.js';
-import { type Client, type DemandState, isPlanned, type RequestRecord } from './model.js';
+import type { Client, DemandState, RequestRecord } from './model.js';
 import { updatePriority } from './priorities.js';
 import type { ProgramRequest } from './program.js';
 import type { AllocatorState } from './state.js';
 
 /** Stands for a resource that no agent has: no agent has so much of anything. */
 const NEVER: readonly (readonly [kind: number, amount: number])[] = [[0, 2 ** 60]];
+
+/** Whether the plan serves a request, instead of the engine. */
+export function isPlanned({ ticket }: RequestRecord): boolean {
+  return ticket?.isPlanned === true;
+}
 
 /** After a change of a client's demand. */
 export function sendDemand(state: AllocatorState, client: Client): void {

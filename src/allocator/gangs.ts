@@ -7,10 +7,10 @@
  */
 import type { Resources } from '../resources/resources.js';
 import type { AgentRecord } from './agent-record.js';
-import { sendDemand } from './demand.js';
+import { isPlanned, sendDemand } from './demand.js';
 import { findPlaces } from './gang-places.js';
 import { release } from './holdings.js';
-import { type Client, type Gang, isPlanned, type Offer } from './model.js';
+import type { Client, Gang, Offer } from './model.js';
 import { byPriority } from './priorities.js';
 import type { AllocatorState } from './state.js';
 import { triggerAgent, triggerAll } from './triggers.js';

@@ -32,6 +32,7 @@ import type {
 import { checkEnd, checkExpectedEnds, checkHeld } from './planning/checks.js';
 import { expectEnds, moveEnd } from './planning/ends.js';
 import { isPlanning, plannedStartOf, type PlannedStartView } from './planning/view.js';
+import { explainPlan, type PlanExplanation } from './planning/what-if.js';
 import { type Precedence, precedenceOf } from './precedence.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './quota.js';
@@ -303,9 +304,14 @@ export class HierarchicalAllocator {
     return isPlanning(this.state);
   }
 
-  /** The earliest planned start of the tasks that a framework waits for in a role; null if the plan has none. */
-  plannedStart(frameworkId: string, role: string): PlannedStartView | null {
-    return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role));
+  /** The earliest planned start of a framework's requests in a role, or of one of them; null if the plan has none. */
+  plannedStart(frameworkId: string, role: string, index?: number): PlannedStartView | null {
+    return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role), index);
+  }
+
+  /** What the start of the first request with a duration, or the one with `id`, waits for. Yields for pauses. */
+  explainPlan(frameworkId: string, role: string, id?: string): Generator<undefined, PlanExplanation | null> {
+    return explainPlan(this.state, frameworks.clientOf(this.state, frameworkId, role), id);
   }
 
   /** Changes the latest end of held resources, as when a task with a limit starts or ends. Infinity: unknown. */

@@ -182,11 +182,6 @@ export interface Ticket {
   isPlanned: boolean;
 }
 
-/** Whether the plan serves a request, instead of the engine. */
-export function isPlanned({ ticket }: RequestRecord): boolean {
-  return ticket?.isPlanned === true;
-}
-
 /** A request whose tasks are offered together; see gangs.ts. */
 export interface Gang {
   readonly client: Client;

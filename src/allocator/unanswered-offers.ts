@@ -4,8 +4,8 @@
  */
 import type { Resources } from '../resources/resources.js';
 import { amountsFor } from '../resources/task-resources.js';
-import { countTasks } from './demand.js';
-import { isPlanned, type PlannedOffer, type RequestRecord } from './model.js';
+import { countTasks, isPlanned } from './demand.js';
+import type { PlannedOffer, RequestRecord } from './model.js';
 import type { AllocatorState } from './state.js';
 
 /** The resources of an offer. */

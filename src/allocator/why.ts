@@ -12,8 +12,9 @@ import type { Reason, Verdict } from './engine/explaining-visit.js';
 import { AgentBar } from './engine/opcodes.js';
 import { quotaLoadOf, tryFramework, type Waiting } from './framework-engine.js';
 import { findPlaces } from './gang-places.js';
-import type { Client, FrameworkRecord, Gang } from './model.js';
+import type { Client, FrameworkRecord } from './model.js';
 import type { FilteredAgent, FilterRecord } from './offer-filters.js';
+import { heldForPlans } from './planning/view.js';
 import type { Quota } from './role-tree.js';
 import { AGENTS_PER_STEP, barsOf, isOfferable, lacksOf } from './send.js';
 import type { AllocatorState } from './state.js';
@@ -22,6 +23,7 @@ import type { AllocatorState } from './state.js';
  * From the closest to an offer to the farthest.
  * - `next`: its free resources will be offered in the next allocation, to the client with the smallest share.
  * - `gang`: it waits for tasks that are offered together, and they do not all fit.
+ * - `planned`: its free resources are held for a planned start.
  * - `refused`: an offer filter of the framework covers them.
  * - `minimum`: less is free than the minimum of an offer.
  * - `demand`: none of the tasks that it waits for fits.
@@ -37,6 +39,7 @@ import type { AllocatorState } from './state.js';
 export const WAIT_REASONS = [
   'next',
   'gang',
+  'planned',
   'refused',
   'minimum',
   'demand',
@@ -98,18 +101,21 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const found = reasonsOf(state, { ...waiting, agents });
   const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
   const filters = filtersOf(state, waiting);
-  const partly = new Set(waiting.clients.filter(({ gang }) => gang !== null && !fitsTogether(state, gang)));
+  const partly = new Set(waiting.clients.filter((client) => hasPartOfGang(state, client)));
+  const isHeld = heldForPlans(state, waiting.clients);
   return waiting.agents.map((agent) => {
     // Agents with free resources are not considered at all when no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
     const { client, reason } = byAgent.get(agent) ?? { client: waiting.clients[0]!, reason: unseen };
-    const shown = reason === 'next' && partly.has(client) ? 'gang' : reason;
+    const shown = reason !== 'next' ? reason : partly.has(client) ? 'gang' : isHeld(client, agent) ? 'planned' : reason;
     return verdictOf(state, agent, client, isOfferable(state, agent) ? shown : 'inactive', filters);
   });
 }
 
-function fitsTogether(state: AllocatorState, { client, request }: Gang): boolean {
-  return findPlaces(state, client, request, false) !== null;
+/** Whether the client waits for a gang first, and it does not fit now. */
+function hasPartOfGang(state: AllocatorState, client: Client): boolean {
+  const request = client.gang?.request ?? client.demand?.find(({ wanted }) => wanted > 0);
+  return request?.gang === true && findPlaces(state, client, request, false) === null;
 }
 
 interface Found {

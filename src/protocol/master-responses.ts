@@ -124,7 +124,11 @@ export interface DemandJson {
   readonly gang?: boolean;
   readonly near?: string;
   readonly priority?: number;
-  readonly durationMs?: number;
+  readonly duration_secs?: number;
+  readonly id?: string;
+  /** When its next tasks start by the plan, in seconds since 1970, and whether that is promised. */
+  readonly planned_start?: number;
+  readonly promised?: boolean;
 }
 
 /** A framework of `/overview`. */
@@ -344,6 +348,8 @@ export interface ExplanationJson {
   readonly needs?: ResourceMap;
   readonly demand?: readonly DemandJson[];
   /** Absent if it does not wait. */
+  /** Instead of a forecast, if the tasks have a duration. */
+  readonly plan?: PlanJson;
   readonly forecast?: ForecastJson;
   readonly reasons: readonly ReasonJson[];
   /** The agents that are closest to an offer. */
@@ -363,6 +369,23 @@ export interface ForecastJson {
   readonly to?: number;
   readonly needs: readonly ResourceMap[];
   readonly needs_source: string;
+}
+
+/** The planned start of a request with a duration. */
+export interface PlanJson {
+  readonly role: string;
+  /** The id of the request, if it has one. */
+  readonly request?: string;
+  /** `in 11m at the latest (promised)` */
+  readonly text: string;
+  /** Seconds since 1970; absent if the plan has no start. */
+  readonly start?: number;
+  readonly promised: boolean;
+  /** The ids of the first 10 agents. */
+  readonly agents: readonly string[];
+  /** Clauses: what it waits for, and when it would start after a change. */
+  readonly waits_for: readonly string[];
+  readonly earlier: readonly string[];
 }
 
 export interface ReasonJson {

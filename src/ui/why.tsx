@@ -1,5 +1,5 @@
 /** Panel that says why a framework or role gets no offers, as the master explains it. */
-import type { ExplanationJson } from '../protocol/master-responses.js';
+import type { ExplanationJson, PlanJson } from '../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { ErrorNotice } from './error-notice.jsx';
 import { amounts } from './format.js';
@@ -23,6 +23,32 @@ const AGENTS: readonly Column<NearAgent>[] = [
   { title: 'Not offered', value: ({ text }) => text },
 ];
 
+function Clauses({ title, texts }: { title: string | null; texts: readonly string[] }): JSX.Element | null {
+  if (texts.length === 0) return null;
+  return (
+    <>
+      {title === null ? null : <p>{title}</p>}
+      <ul>
+        {texts.map((text, i) => (
+          <li key={i}>{text}</li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Plan({ plan }: { plan: PlanJson }): JSX.Element {
+  return (
+    <>
+      <p>
+        <strong>Planned start: {plan.text}.</strong>
+      </p>
+      <Clauses title="It comes after:" texts={plan.waits_for} />
+      <Clauses title="It would start:" texts={plan.earlier} />
+    </>
+  );
+}
+
 interface Props {
   /** Selects the object, as in the query of `/why`. */
   readonly of: Readonly<Record<string, string>>;
@@ -32,20 +58,15 @@ interface Props {
 export function WhyPanel({ of, title = 'Offers' }: Props): JSX.Element | null {
   const { data, error } = usePoll<ExplanationJson>(`why?${new URLSearchParams(of).toString()}`, requestJson, POLL_MS);
   if (data === null) return error === null ? null : <ErrorNotice error={error} />;
-  const { summary, forecast, reasons, agents } = data;
+  const { summary, plan, forecast, reasons, agents } = data;
   const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
   return (
     <section class="offers" aria-label={title}>
       <h2>{title}</h2>
       <p>{summary}</p>
+      {plan === undefined ? null : <Plan plan={plan} />}
       {forecast === undefined ? null : <p>Forecast: {forecast.text}.</p>}
-      {others.length === 0 ? null : (
-        <ul>
-          {others.map(({ text }, i) => (
-            <li key={i}>{text}</li>
-          ))}
-        </ul>
-      )}
+      <Clauses title={plan === undefined ? null : 'Also:'} texts={others.map(({ text }) => text)} />
       {agents.length === 0 ? null : (
         <Table
           name="nearest"

@@ -103,6 +103,8 @@ function unreservedOf(total: Resources): Resources {
   return parseResources([...total.scalarQuantities()].map(([name, milli]) => `${name}:${milli / 1000}`).join(';'));
 }
 
+type Removal = () => HierarchicalAllocator | void;
+
 /** Removes what a reason names, and nothing else. */
 function remove(allocator: HierarchicalAllocator, id: string, verdict: WaitVerdict): HierarchicalAllocator {
   const { agentId, role } = verdict;
@@ -111,7 +113,7 @@ function remove(allocator: HierarchicalAllocator, id: string, verdict: WaitVerdi
     return snapshot.frameworks.find((one) => one.id === id)!;
   };
   const fork = allocator.fork();
-  const removals: Readonly<Record<Exclude<WaitReason, 'next' | 'gang'>, () => HierarchicalAllocator | void>> = {
+  const removals: Readonly<Record<Exclude<WaitReason, 'next' | 'gang' | 'planned'>, Removal>> = {
     refused: () => changed(fork, (snapshot) => {
       const isCause = (one: AllocatorSnapshot['filters'][0]): boolean => {
         return one.frameworkId === id && one.agentId === agentId && one.role === role;
@@ -148,7 +150,7 @@ function remove(allocator: HierarchicalAllocator, id: string, verdict: WaitVerdi
       fork.updateWhitelist(null);
     },
   };
-  assert.ok(verdict.reason !== 'next' && verdict.reason !== 'gang');
+  assert.ok(verdict.reason !== 'next' && verdict.reason !== 'gang' && verdict.reason !== 'planned');
   return removals[verdict.reason]() ?? fork;
 }
 
@@ -185,6 +187,7 @@ test('each reason is an obstacle: without all that are named the agent is offere
       }
     }
   }
-  const obstacles = WAIT_REASONS.filter((reason) => reason !== 'next' && reason !== 'gang');
+  // No request here states a duration; test/master/plan.test.ts has `planned`.
+  const obstacles = WAIT_REASONS.filter((reason) => !['next', 'gang', 'planned'].includes(reason));
   assert.deepEqual(obstacles.filter((reason) => (seen.get(reason) ?? 0) < 3), []);
 });

@@ -1,6 +1,8 @@
 /** The plan in a master: promised starts, lent gaps, time limits of tasks, and estimates (docs/plan.md). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { printWhy } from '../../src/master/core/views/index.js';
+import type { ExplanationJson } from '../../src/protocol/master-responses.js';
 import type { DemandRequestMessage } from '../../src/protocol/messages/demand.js';
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import type { TaskInfo } from '../../src/protocol/messages/task.js';
@@ -36,6 +38,11 @@ class Planned {
     const status = agent.status(launched.taskId, state, { timestamp: this.world.nowMs / 1000 });
     agent.update(framework.id, status);
     framework.acknowledge(status);
+  }
+
+  why({ id }: FrameworkPeer, request?: string): ExplanationJson {
+    const context = { state: this.world.state, nowMs: this.world.nowMs, visibility: null, request };
+    return JSON.parse([...printWhy({ framework: id, task: null, role: null }, context)].join('')) as ExplanationJson;
   }
 
   /** A task of 2 cpus that has 10 minutes, and a gang that needs the whole cluster. */
@@ -151,4 +158,36 @@ test('behind tasks without a limit, a start is planned by observed lengths, but 
     world.advance(10_000);
   }
   assert.equal(gang.offers().length, 2);
+});
+
+test('/why has the planned start, what it waits for, and what would make it earlier; the plan stays as it is', () => {
+  const cluster = new Planned();
+  const { world, agents } = cluster;
+  const { gang, startMs } = cluster.blockedGang();
+  const long = cluster.framework(
+    'long',
+    { id: 'a', resources: { cpus: 1 }, durationMs: 20 * MINUTE },
+    { id: 'b', resources: { cpus: 4 }, count: 2, gang: true, durationMs: 30 * MINUTE },
+  );
+  const other = cluster.framework('other', { resources: { cpus: 1 } });
+  world.advance(1000);
+  const before = world.state.allocator.snapshot();
+  const { plan, demand, forecast } = cluster.why(gang);
+  assert.deepEqual(plan, {
+    role: 'gang',
+    text: 'in 11m at the latest (promised)',
+    start: startMs / 1000,
+    promised: true,
+    agents: agents.map(({ id }) => id),
+    waits_for: ['tasks of first on its 2 agents, which end in 10m at the latest'],
+    earlier: ['now with 1 more agent of 4 cpus, 4096 mem'],
+  });
+  assert.deepEqual([demand![0]!.planned_start, demand![0]!.duration_secs, forecast], [startMs / 1000, 3600, undefined]);
+  assert.deepEqual(cluster.why(long).plan!.earlier.slice(1), ['now with a duration of 10m']);
+  const second = cluster.why(long, 'b').plan!;
+  assert.match(second.text, /^in \d+m \(estimate\)$/);
+  assert.equal(second.waits_for[0], '1 request of role long before it');
+  assert.match(second.earlier.at(-1)!, /^in \d+m with priority 1$/);
+  assert.match(cluster.why(other).summary, /free resources of all 2 agents are held for planned starts/);
+  assert.deepEqual(world.state.allocator.snapshot(), before);
 });

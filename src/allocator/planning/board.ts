@@ -24,8 +24,8 @@ export function stepStartMs(atMs: number): number {
   return Math.floor(atMs / SHORTEST_STEP_MS) * SHORTEST_STEP_MS;
 }
 
-/** A board with all running work and no request. `more` are agents that it has besides the allocator's. */
-export function newBoard(state: AllocatorState, names: readonly string[], more = 0): Board {
+/** A board with all running work and no request. `spare` agents follow those of the allocator, with nothing free. */
+export function newBoard(state: AllocatorState, names: readonly string[], spare: readonly AgentRecord[]): Board {
   const agents = [...state.agents.values()];
   const fineness = agents.length <= SMALL_CLUSTER ? 8 : 2;
   const line = new TimeLine(stepStartMs(state.clockMs) + 1, { fineness, horizonMs: HORIZON_MS });
@@ -33,10 +33,10 @@ export function newBoard(state: AllocatorState, names: readonly string[], more =
   const quotas = quotasOf(state, names);
   const totals = state.totals.amounts();
   const board: Board = {
-    space: new PlanSpace(line, names.length, agents.length + more, [...quotas.values()]),
+    space: new PlanSpace(line, names.length, agents.length + spare.length, [...quotas.values()]),
     names,
     total: Float64Array.from(names, (name) => totals.get(name) ?? 0),
-    agents,
+    agents: [...agents, ...spare],
     places: new Int32Array(state.agentsByIndex.length),
     quotas: new Map([...quotas.keys()].map((role, number) => [role, number])),
     vectors: new WeakMap(),

@@ -13,13 +13,14 @@ import { quotaOf, vectorOf } from './board.js';
 import { plannedAmounts } from './ends.js';
 import type { Board, Entry } from './table.js';
 
+type Requests = readonly RequestRecord[];
+
 const NO_ENTRIES: readonly Entry[] = [];
 
 /** Replaces the entries of a client by those of the requests that it waits for. */
-export function updateEntries(state: AllocatorState, board: Board, client: Client): void {
-  const requests = state.plan.waiting.get(client);
+export function updateEntries(state: AllocatorState, board: Board, client: Client, requests: Requests): void {
   board.queues.delete(client.role);
-  if (requests === undefined) {
+  if (requests.length === 0) {
     board.entries.delete(client);
     return;
   }

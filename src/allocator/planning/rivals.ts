@@ -2,8 +2,9 @@
  * Rivals: clients that wait for offers of the engine. The plan runs first, so it leaves them their fair share: a start
  * waits for the engine's cycle unless enough stays free for rivals with a lower share to catch up.
  */
+import { isPlanned } from '../demand.js';
 import { NodeState } from '../engine/opcodes.js';
-import { type Client, isPlanned } from '../model.js';
+import type { Client } from '../model.js';
 import type { TreeNode } from '../sorter-tree.js';
 import type { AllocatorState } from '../state.js';
 import { shareReader, weightOf } from './queues.js';

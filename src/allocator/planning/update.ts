@@ -1,8 +1,9 @@
 /** Brings the board up to date before a run: applies what has changed, or makes a new one with the old later starts. */
 import { topLevelRole } from '../../resources/role-name.js';
-import { sendDemand } from '../demand.js';
+import type { AgentRecord } from '../agent-record.js';
+import { isPlanned, sendDemand } from '../demand.js';
 import { refreshGang } from '../gangs.js';
-import { type Client, isPlanned } from '../model.js';
+import type { Client, RequestRecord } from '../model.js';
 import type { PlannedStart } from '../plan/plan-model.js';
 import type { AllocatorState } from '../state.js';
 import { newBoard, stepStartMs, updateAgents } from './board.js';
@@ -22,7 +23,7 @@ export function updateBoard(state: AllocatorState): Board | null {
     return null;
   }
   if (plan.board !== null && !state.settings.incremental) dropBoard(state);
-  if (plan.board === null) plan.board = boardWith(state, plan.saved);
+  if (plan.board === null) plan.board = boardWith(state, plan.waiting, plan.saved);
   else updateAgents(state, plan.board);
   return plan.board;
 }
@@ -58,11 +59,12 @@ function updateClients(state: AllocatorState): void {
   }
   const { board } = plan;
   if (board === null) return;
-  if (!namesOf(state, changed).every((name) => board.names.includes(name))) {
+  const requestsOf = (client: Client): readonly RequestRecord[] => plan.waiting.get(client) ?? [];
+  if (!namesOf(state, changed.flatMap(requestsOf)).every((name) => board.names.includes(name))) {
     dropBoard(state);
     return;
   }
-  for (const client of changed) updateEntries(state, board, client);
+  for (const client of changed) updateEntries(state, board, client, requestsOf(client));
   const clients = new Set(changed);
   board.later = board.later.filter(({ request: { id, client, work }, slots }) => {
     if (!clients.has(client) || board.entries.get(client)?.some((entry) => entry.id === id) === true) return true;
@@ -75,7 +77,7 @@ function updateClients(state: AllocatorState): void {
 /** The plan only knows unreserved resources, so the engine serves requests for what their role has reserved. */
 function updateWaiting(state: AllocatorState, client: Client): void {
   const { plan, roleTree } = state;
-  const { role, framework } = client;
+  const { role } = client;
   const timed = client.demand?.filter(({ ticket }) => ticket !== undefined) ?? [];
   const reserved = [...(roleTree.get(topLevelRole(role.name))?.reserved.keys() ?? [])];
   const moved = timed.filter((request) => isPlanned(request) === reserved.some((name) => request.resources.has(name)));
@@ -84,26 +86,34 @@ function updateWaiting(state: AllocatorState, client: Client): void {
     refreshGang(state, client);
     sendDemand(state, client);
   }
-  const waiting = timed.filter((request) => isPlanned(request) && request.wanted > 0);
-  if (waiting.length > 0 && role.frameworks.isActive(framework.id)) plan.waiting.set(client, waiting);
+  const waiting = waitingRequests(client);
+  if (waiting.length > 0) plan.waiting.set(client, waiting);
   else plan.waiting.delete(client);
   if (timed.length === 0) plan.clients.delete(client);
 }
 
-/** The names of the resources that clients wait for, except those that the cluster has never had. */
-function namesOf({ plan, encoding }: AllocatorState, clients: Iterable<Client>): string[] {
+/** The requests of a client that wait for the plan. */
+export function waitingRequests({ demand, role, framework }: Client): RequestRecord[] {
+  const waiting = demand?.filter((request) => isPlanned(request) && request.wanted > 0) ?? [];
+  return waiting.length > 0 && role.frameworks.isActive(framework.id) ? waiting : [];
+}
+
+/** The names of the resources that requests need, except those that the cluster has never had. */
+function namesOf({ encoding }: AllocatorState, requests: readonly RequestRecord[]): string[] {
   const names = new Set<string>();
-  for (const client of clients) {
-    for (const { resources } of plan.waiting.get(client) ?? []) for (const name of resources.keys()) names.add(name);
-  }
+  for (const { resources } of requests) for (const name of resources.keys()) names.add(name);
   return [...names].filter((name) => encoding.kindIfKnown(name) !== undefined);
 }
 
 /** A new board with all waiting requests, and those of the later starts whose requests still wait. */
-export function boardWith(state: AllocatorState, starts: readonly SavedStart[], more = 0): Board {
-  const { waiting } = state.plan;
-  const board = newBoard(state, namesOf(state, waiting.keys()), more);
-  for (const client of waiting.keys()) updateEntries(state, board, client);
+export function boardWith(
+  state: AllocatorState,
+  waiting: ReadonlyMap<Client, readonly RequestRecord[]>,
+  starts: readonly SavedStart[],
+  spare: readonly AgentRecord[] = [],
+): Board {
+  const board = newBoard(state, namesOf(state, [...waiting.values()].flat()), spare);
+  for (const [client, requests] of waiting) updateEntries(state, board, client, requests);
   const entries = new Map([...board.entries.values()].flat().map((entry) => [entry.id, entry]));
   board.later = starts.flatMap(({ serial, isPromised, slots: saved }): PlannedStart<Entry>[] => {
     const request = entries.get(serial);

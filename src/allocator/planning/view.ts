@@ -1,4 +1,5 @@
 /** What the last plan says about a client; cheap. */
+import type { AgentRecord } from '../agent-record.js';
 import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import type { SavedStart } from './table.js';
@@ -17,15 +18,27 @@ export function isPlanning({ plan }: AllocatorState): boolean {
   return false;
 }
 
-/** The earliest planned start of the client's waiting requests; null if the last plan has none. */
-export function plannedStartOf(state: AllocatorState, client: Client): PlannedStartView | null {
+/** The earliest start of the client's waiting requests, or of the one at `index`; null if the last plan has none. */
+export function plannedStartOf(state: AllocatorState, client: Client, index?: number): PlannedStartView | null {
   if (!state.plan.clients.has(client)) return null;
-  const serials = new Set(client.demand?.map(({ ticket, wanted }) => (wanted > 0 ? ticket?.serial : undefined)));
+  const requests = index === undefined ? client.demand : client.demand?.slice(index, index + 1);
+  const serials = new Set(requests?.map(({ ticket, wanted }) => (wanted > 0 ? ticket?.serial : undefined)));
   let first: SavedStart | null = null;
   for (const start of savedStarts(state, (serial) => serials.has(serial))) {
     if (first === null || start.slots[0]!.startMs < first.slots[0]!.startMs) first = start;
   }
   return first === null ? null : { startMs: first.slots[0]!.startMs, isPromised: isFirm(state, first) };
+}
+
+/** Whether free resources of an agent are kept from a client: for any later start if it is planned itself. */
+export function heldForPlans(
+  state: AllocatorState,
+  clients: readonly Client[],
+): (client: Client, agent: AgentRecord) => boolean {
+  const { waiting, withheld } = state.plan;
+  const starts = clients.some((client) => waiting.has(client)) ? savedStarts(state) : [];
+  const agents = new Set(starts.flatMap(({ slots }) => slots.map(({ agent }) => agent)));
+  return (client, agent) => (waiting.has(client) ? agents.has(agent) : withheld.has(agent.index));
 }
 
 /** A promise that depends on an estimate, or on a task that is late, holds resources but may slip. */

@@ -1,7 +1,7 @@
 /** `mete why`: why a framework, task or role waits for resources, as the master explains it. */
 import { resourceText } from '../../columns/column.js';
 import { demandText } from '../../columns/frameworks.js';
-import type { ExplanationJson } from '../../protocol/master-responses.js';
+import type { ExplanationJson, PlanJson } from '../../protocol/master-responses.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { jobLine } from '../jobs/managed/describe.js';
@@ -26,8 +26,16 @@ function queryOf(object: ClusterObject<'framework' | 'task' | 'role'>): URLSearc
   return new URLSearchParams({ task: object.id, framework: object.record.framework_id });
 }
 
+function printPlan({ text, waits_for: waitsFor, earlier }: PlanJson, width: number): string {
+  const list = (title: string, items: readonly string[]): string[] => {
+    return items.length === 0 ? [] : [title, ...items.map((item) => wrapWords(`- ${printableCell(item)}`, width, '  '))];
+  };
+  const start = wrapWords(`Planned start: ${printableCell(text)}.`, width);
+  return [start, ...list('It comes after:', waitsFor), ...list('It would start:', earlier)].join('\n');
+}
+
 function printExplanation(explanation: ExplanationJson, { terminal }: CommandContext): string {
-  const { summary, demand = [], forecast, reasons, agents } = explanation;
+  const { summary, demand = [], plan, forecast, reasons, agents } = explanation;
   if (terminal.isTsv === true) {
     return printTable(['REASON', 'TEXT'], reasons.map(({ reason, text }) => [reason, text]), terminal);
   }
@@ -35,6 +43,7 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
   const sections = [wrapWords(printableCell(summary), width)];
   const waits = demandText(demand);
   if (waits !== '') sections.push(wrapWords(`It waits for ${printableCell(waits)}.`, width));
+  if (plan !== undefined) sections.push(printPlan(plan, width));
   if (forecast !== undefined) sections.push(wrapWords(`Forecast: ${printableCell(forecast.text)}.`, width));
   const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
   const lines = others.map(({ text }) => wrapWords(`- ${printableCell(text)}`, width, '  '));

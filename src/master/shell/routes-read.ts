@@ -167,8 +167,8 @@ export function readRoutes(options: ReadOptions): Route[] {
   const idIn = (query: URLSearchParams, name: string): string | undefined => query.get(name) ?? undefined;
   const whole = (value: unknown): string[] => [JSON.stringify(value)];
   const why = limitConcurrency(MAX_EXPLANATIONS, (query: URLSearchParams, visibility: views.Visibility) => {
-    const { framework = null, task = null, role = null } = Object.fromEntries(query) as Record<string, string>;
-    return views.printWhy({ framework, task, role }, { state, nowMs: nowMs(), visibility });
+    const { framework = null, task = null, role = null, request } = Object.fromEntries(query) as Record<string, string>;
+    return views.printWhy({ framework, task, role }, { state, nowMs: nowMs(), visibility, request });
   });
   return [
     { method: 'GET', path: '/health', handle: (exchange) => respondText(exchange, 200, '') },

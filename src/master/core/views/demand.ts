@@ -2,7 +2,7 @@
 import type { DemandState } from '../../../allocator/model.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState } from '../state.js';
-import { amountMap } from './json.js';
+import { amountMap, seconds } from './json.js';
 
 /** What a framework waits for, by role; empty if it has not stated it. */
 export function demandOf(
@@ -22,13 +22,17 @@ export function demandFields(state: MasterState, framework: Framework): Pick<Fra
   if (demand.size === 0) return {};
   const requests = [...demand].flatMap(([role, ofRole]) => {
     const isSuppressed = framework.suppressedRoles.has(role);
-    return ofRole.map((request) => requestJson(role, isSuppressed ? { ...request, wanted: 0 } : request));
+    return ofRole.map((request, index): DemandJson => {
+      const json = requestJson(role, isSuppressed ? { ...request, wanted: 0 } : request);
+      const start = request.durationMs === undefined ? null : state.allocator.plannedStart(framework.id, role, index);
+      return start === null ? json : { ...json, planned_start: seconds(start.startMs), promised: start.isPromised };
+    });
   });
   return { demand: requests };
 }
 
 function requestJson(role: string, request: DemandState): DemandJson {
-  const { resources, count, wanted, constraints, gang, near, priority, durationMs } = request;
+  const { resources, count, wanted, constraints, gang, near, priority, durationMs, id } = request;
   return {
     role,
     resources: amountMap(resources),
@@ -38,6 +42,7 @@ function requestJson(role: string, request: DemandState): DemandJson {
     ...(gang === true ? { gang } : {}),
     ...(near === undefined ? {} : { near }),
     ...(priority === undefined ? {} : { priority }),
-    ...(durationMs === undefined ? {} : { durationMs }),
+    ...(durationMs === undefined ? {} : { duration_secs: seconds(durationMs) }),
+    ...(id === undefined ? {} : { id }),
   };
 }

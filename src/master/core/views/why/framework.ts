@@ -13,12 +13,15 @@ import { demandMet, statedNeed } from './demand.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
 import { amountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
 import { decliningText, failingText } from './past.js';
+import { planOf } from './plan.js';
 import { forecastJson } from './when.js';
 
 export interface WhyContext {
   readonly state: MasterState;
   readonly nowMs: number;
   readonly visibility: Visibility;
+  /** The id of the request of which the planned start is explained; absent: the first. */
+  readonly request?: string | undefined;
 }
 
 /** Offers and subscriptions are new for this time. */
@@ -72,7 +75,8 @@ export function* explainFramework(
   const failing = failingText(framework);
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());
-  const forecast = yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt);
+  const plan = (stated?.impossible ?? null) === null ? yield* planOf(context, framework, waiting) : null;
+  const when = plan === null ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : { plan };
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
     reasons.push({ reason: 'suppressed', text: `it has suppressed offers in ${rolesText(suppressed)}` });
@@ -83,7 +87,7 @@ export function* explainFramework(
     ...lastOffer,
     ...(need === null ? {} : { needs: amountMap(need) }),
     ...demandFields(state, framework),
-    ...forecast,
+    ...when,
     reasons,
     agents: count.nearest().map((near) => agentJson(near, need !== null, nowMs)),
   };

@@ -79,6 +79,8 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
       return `less is free on ${agents} than the minimum of an offer`;
     case 'gang':
       return `its tasks are offered together, and only a part of them fits on ${agents}`;
+    case 'planned':
+      return `free resources of ${agents} are held for planned starts`;
     case 'demand':
       return `none of the tasks that it waits for fits into the free resources of ${agents}`;
     case 'met':
@@ -128,6 +130,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     refused: `refused by a filter${until}`,
     minimum: hasNeed ? 'less than it needs' : 'less than the minimum of an offer',
     gang: 'room for a part of its gang',
+    planned: 'held for a planned start',
     demand: 'too small for its tasks',
     met: 'its demand is met',
     limit: `quota limit of role ${cutName(role)}`,

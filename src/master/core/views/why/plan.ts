@@ -1,0 +1,114 @@
+/** The planned start of a framework's tasks: when it is, what it waits for, and what would make it earlier. */
+import type { ExplainedStart, PlanExplanation } from '../../../../allocator/planning/what-if.js';
+import { withPauses } from '../../../../allocator/why.js';
+import type { PlanJson } from '../../../../protocol/master-responses.js';
+import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';
+import type { Framework, MasterState } from '../../state.js';
+import { seconds } from '../json.js';
+import type { Visibility } from '../visibility.js';
+import { amountText, cutName, nameOf } from './text.js';
+
+interface Context {
+  readonly state: MasterState;
+  readonly nowMs: number;
+  readonly visibility: Visibility;
+  /** The id of the request to explain; absent: the first in the plan's order. */
+  readonly request?: string | undefined;
+}
+
+/** Maximum number of frameworks in the text, and of agents in the list. */
+const MAX_FRAMEWORKS = 3;
+const MAX_AGENTS = 10;
+
+/** For the first of these roles in which a request with a duration waits; null if there is none. */
+export function* planOf(
+  context: Context,
+  framework: Framework,
+  roles: readonly string[],
+): Generator<'', PlanJson | null> {
+  const { state } = context;
+  for (const role of roles) {
+    // The framework may have left the role in a pause.
+    if (!state.frameworks.has(framework.id) || !framework.roles.has(role)) continue;
+    const { requests } = state.allocator.demand(framework.id, role);
+    const plan = yield* withPauses(state.allocator.explainPlan(framework.id, role, context.request), '' as const);
+    if (plan === null) continue;
+    const { wanted, id } = requests![plan.index]!;
+    const { start } = plan;
+    return {
+      role,
+      ...(id === undefined ? {} : { request: id }),
+      text: startText(start, wanted, context.nowMs),
+      ...(start === null ? {} : { start: seconds(start.startMs) }),
+      promised: start?.isPromised ?? false,
+      agents: start?.agentIds.slice(0, MAX_AGENTS) ?? [],
+      waits_for: waitTexts(context, role, plan),
+      earlier: earlierTexts(plan, context.nowMs),
+    };
+  }
+  return null;
+}
+
+function inText(nowMs: number, atMs: number): string {
+  return atMs <= nowMs ? 'now' : `in ${lengthText(atMs - nowMs)}`;
+}
+
+/** `40s`, `11m`, `2h 5m`, `3d 4h`: rounded up, and precise enough to tell two starts apart. */
+function lengthText(ms: number): string {
+  if (ms < 120_000) return `${Math.ceil(ms / 1000)}s`;
+  const minutes = Math.ceil(ms / 60_000);
+  if (minutes < 120) return `${minutes}m`;
+  const two = (count: number, size: number, large: string, small: string): string => {
+    return `${Math.floor(count / size)}${large}${count % size === 0 ? '' : ` ${count % size}${small}`}`;
+  };
+  return minutes < 48 * 60 ? two(minutes, 60, 'h', 'm') : two(Math.ceil(minutes / 60), 24, 'd', 'h');
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+function startText(start: ExplainedStart | null, wanted: number, nowMs: number): string {
+  if (start === null) return 'none, because no tasks are known to end that would leave enough room';
+  const { startMs, isPromised, tasks } = start;
+  const part = tasks < wanted ? `, for ${tasks} of ${wanted} tasks` : '';
+  if (startMs <= nowMs) return `now${part}`;
+  return `${inText(nowMs, startMs)} ${isPromised ? 'at the latest (promised)' : '(estimate)'}${part}`;
+}
+
+function waitTexts({ state, nowMs, visibility }: Context, role: string, { start, behind }: PlanExplanation): string[] {
+  const texts = behind === 0 ? [] : [`${counted(behind, 'request')} of role ${cutName(role)} before it`];
+  if (start === null) return texts;
+  const { agentIds, waitsFor, isOverQuota } = start;
+  if (isOverQuota) texts.push(`the quota limit of role ${cutName(role)}, or guarantees of other roles`);
+  const host = state.agents.get(agentIds[0] as AgentId)?.info.hostname ?? agentIds[0]!;
+  const where = agentIds.length === 1 ? cutName(host) : `its ${agentIds.length} agents`;
+  for (const { frameworkId, endMs, isEstimate } of waitsFor.slice(0, MAX_FRAMEWORKS)) {
+    const other = state.frameworks.get(frameworkId as FrameworkId);
+    const name = other !== undefined && (visibility?.framework(other) ?? true) ? nameOf(other) : 'another framework';
+    const due = isEstimate ? `likely end ${inText(nowMs, endMs)}` : `end ${inText(nowMs, endMs)} at the latest`;
+    texts.push(`tasks of ${name} on ${where}, which ${endMs > nowMs ? due : 'are overdue'}`);
+  }
+  if (waitsFor.length > MAX_FRAMEWORKS) {
+    texts.push(`tasks of ${counted(waitsFor.length - MAX_FRAMEWORKS, 'more framework')}`);
+  }
+  if (texts.length === 0 && start.startMs > nowMs) texts.push('planned tasks of other roles');
+  return texts;
+}
+
+function earlierTexts({ withAgents, withDuration, withPriority }: PlanExplanation, nowMs: number): string[] {
+  const texts: string[] = [];
+  if (withAgents !== null) {
+    const { count, total, startMs } = withAgents;
+    const amounts = [...total.scalarQuantities()].filter(([name]) => name !== 'disk');
+    const size = amounts.map(([name, milli]) => amountText(cutName(name), milli)).join(', ');
+    texts.push(`${inText(nowMs, startMs)} with ${counted(count, 'more agent')} of ${size}`);
+  }
+  if (withDuration !== null) {
+    texts.push(`${inText(nowMs, withDuration.startMs)} with a duration of ${lengthText(withDuration.durationMs)}`);
+  }
+  if (withPriority !== null) {
+    texts.push(`${inText(nowMs, withPriority.startMs)} with priority ${withPriority.priority}`);
+  }
+  return texts;
+}
