@@ -1,87 +1,118 @@
-/** The planner on a full cluster: when do all waiting tasks start? There is one contender, since it is TypeScript. */
-import type { PlanInput, PlanRequest, RunningWork } from '../../src/allocator/plan/plan-model.js';
-import { makePlan } from '../../src/allocator/plan/planner.js';
+/** The plan of an allocator with a full cluster: a new one, what follows the end of a task, and an idle cycle. */
+import type { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
+import type { ExpectedEnd, PlainDemandRequest } from '../../src/allocator/model.js';
 import { createRandom, type Random } from '../../src/base/random.js';
-import { ms, problem } from '../harness/problem.js';
+import { Resources } from '../../src/resources/resources.js';
+import { allocatorContenders } from '../harness/contenders.js';
+import { ENGINES, ms, problem, us } from '../harness/problem.js';
 
-/** cpus, mem in MB, gpus. */
-const MACHINES = [[32, 131_072, 0], [64, 262_144, 0], [96, 524_288, 0], [64, 524_288, 8]] as const;
-const KINDS = 3;
-const NOW_MS = 1e9;
+type Size = {
+  agents: number;
+  tasks: number;
+  requests: number;
+  roles: number;
+};
+
+const MACHINES = [[32, 131_072, 0], [64, 262_144, 0], [96, 524_288, 0], [64, 524_288, 8]].map(([cpus, mem, gpus]) => {
+  return Resources.fromScalars({ cpus: cpus!, mem: mem!, gpus: gpus! });
+});
+const NOW_MS = 2 ** 30;
 const HOUR_MS = 3_600_000;
 
-/** Tasks that fit on no agent before the cluster counts as full. */
-const MOST_FAILURES = 1_000_000;
+/** Tasks that do not fit on an agent before it counts as full. */
+const MOST_FAILURES = 30;
 
-const OPTIONS = { order: 'fair', fineness: 2, horizonMs: 2 ** 29, laterStarts: 32 } as const;
+/** The part of the running tasks whose end is timed. */
+const ENDED = 0.02;
 
-function anyNeed(random: Random): Float64Array {
-  const gpus = random.chance(0.1) ? 1 : 0;
-  return Float64Array.from([random.pick([2, 4, 8, 16]), random.pick([4, 8, 16, 32]) * 1024, gpus]);
+function anyNeed(random: Random): Record<string, number> {
+  const gpus = random.chance(0.1) ? { gpus: 1 } : {};
+  return { cpus: random.pick([2, 4, 8, 16]), mem: random.pick([4, 8, 16, 32]) * 1024, ...gpus };
 }
 
 /** From 6 seconds to 100 minutes. */
 function anyLengthMs(random: Random): number {
-  return Math.ceil(HOUR_MS / 600 * 10 ** (3 * random.unit()));
+  return Math.ceil((HOUR_MS / 600) * 10 ** (3 * random.unit()));
 }
 
-/** Random tasks on random agents, until there are enough or hardly any fits. */
-function fill(totals: Float64Array, tasks: number, roles: number, random: Random): RunningWork[] {
-  const free = totals.slice();
-  const running: RunningWork[] = [];
-  for (let failures = 0; running.length < tasks && failures < MOST_FAILURES; ) {
-    const agent = random.whole(0, totals.length / KINDS - 1);
-    const need = anyNeed(random);
-    if (need.some((amount, k) => amount > free[agent * KINDS + k]!)) {
-      failures++;
-      continue;
+function anyRequest(random: Random): PlainDemandRequest {
+  const count = random.chance(0.1) ? random.whole(50, 1000) : random.whole(1, 20);
+  return { resources: anyNeed(random), count, gang: count > 1 && random.chance(0.3), durationMs: anyLengthMs(random) };
+}
+
+/** Adds agents with random tasks, until there are enough or no more fits. Returns the tasks. */
+function addAgents(allocator: HierarchicalAllocator, { agents, tasks, roles }: Size, random: Random): ExpectedEnd[] {
+  const sizes = Array.from({ length: 200 }, () => Resources.fromScalars(anyNeed(random)));
+  const running: ExpectedEnd[] = [];
+  for (let i = 1; i <= agents; i++) {
+    const [agentId, total] = [`s${i}`, random.pick(MACHINES)];
+    const used: ExpectedEnd[] = [];
+    for (let free = total, failures = 0; failures < MOST_FAILURES && running.length + used.length < tasks; ) {
+      const resources = random.pick(sizes);
+      if (!free.contains(resources)) {
+        failures++;
+        continue;
+      }
+      free = free.minus(resources);
+      const role = `r${random.whole(1, roles)}`;
+      const endMs = NOW_MS + Math.ceil(random.unit() * anyLengthMs(random));
+      used.push({ frameworkId: role, role, agentId, resources, endMs });
     }
-    for (const [k, amount] of need.entries()) free[agent * KINDS + k]! -= amount;
-    const endMs = NOW_MS + Math.ceil(random.unit() * anyLengthMs(random));
-    running.push({ agent, role: random.whole(0, roles - 1), need, count: 1, endMs });
+    allocator.addAgent({ id: agentId, total, used });
+    for (const task of used) allocator.moveEnd(task, Infinity, task.endMs);
+    running.push(...used);
   }
   return running;
 }
 
-function anyRequest(id: number, roles: number, random: Random): PlanRequest {
-  const count = random.chance(0.1) ? random.whole(50, 1000) : random.whole(1, 20);
-  const isGang = count > 1 && random.chance(0.3);
-  const work = { need: anyNeed(random), lengthMs: anyLengthMs(random), isGang, excluded: null, places: null };
-  const sinceMs = NOW_MS - random.whole(0, HOUR_MS);
-  return { id, role: random.whole(0, roles - 1), priority: 0, sinceMs, work, count };
-}
-
-export default problem<{ agents: number; tasks: number; requests: number; roles: number }>({
+export default problem<Size>({
   name: 'plan',
-  title: 'A new plan for all waiting tasks',
+  title: 'Plans for all waiting tasks',
   shape:
     'Agents of 32 to 96 cpus are full of tasks that end within 100 minutes. Requests of 1 to 1,000 tasks wait, a ' +
-    'third of them gangs. The planner finds out when they can start.',
+    'third of them gangs. Each step is a whole run of the allocator.',
   parameters: { agents: 'agents', tasks: 'running tasks, if they fit', requests: 'waiting requests', roles: 'roles' },
-  metrics: { plan: ms('a new plan') },
+  metrics: {
+    board: ms('a plan from nothing, as after 16 s or a new agent'),
+    plan: ms('a new plan'),
+    idle: us('a cycle in which nothing has changed'),
+    ended: us('a task ends, and others start in its place'),
+  },
   scales: {
-    tiny: [{ name: 'large', size: { agents: 10, tasks: 100, requests: 20, roles: 3 } }],
-    quick: [{ name: 'large', size: { agents: 1000, tasks: 10_000, requests: 200, roles: 20 } }],
-    default: [{ name: 'large', size: { agents: 10_000, tasks: 100_000, requests: 1000, roles: 50 } }],
+    tiny: [{ name: 'large', size: { agents: 10, tasks: 100, requests: 20, roles: 3 }, contenders: ENGINES }],
+    quick: [{ name: 'large', size: { agents: 1200, tasks: 12_000, requests: 200, roles: 20 }, contenders: ENGINES }],
+    default: [
+      { name: 'large', size: { agents: 10_000, tasks: 120_000, requests: 1000, roles: 50 }, contenders: ENGINES },
+    ],
   },
-  contenders: {
-    typescript: (run, { agents, tasks, requests, roles }) => {
-      const random = createRandom(1);
-      const totals = Float64Array.from(Array.from({ length: agents }, () => random.pick(MACHINES)).flat());
-      const input: PlanInput = {
-        nowMs: NOW_MS,
-        kinds: KINDS,
-        totals,
-        weights: Array.from({ length: roles }, () => 1),
-        running: fill(totals, tasks, roles, random),
-        requests: Array.from({ length: requests }, (_, id) => anyRequest(id, roles, random)),
-        promises: [],
-      };
-      const { due, later } = makePlan(input, OPTIONS);
-      run.report('running tasks', input.running.length);
-      run.report('requests that start now', due.length);
-      run.report('later starts', later.length);
-      run.repeat('plan', () => void makePlan(input, OPTIONS));
-    },
-  },
+  contenders: allocatorContenders((run, size, make) => {
+    const random = createRandom(1);
+    // With this interval, a change is planned after a millisecond, and no task ends in the meantime.
+    const allocator = make({ allocationIntervalMs: 1 });
+    const roles = Array.from({ length: size.roles }, (_, i) => `r${i + 1}`);
+    for (const id of roles) allocator.addFramework({ id, roles: [id], capabilities: ['GPU_RESOURCES'] });
+    const running = addAgents(allocator, size, random);
+    for (const role of roles) allocator.setDemand(role, role, []);
+    allocator.allocate(NOW_MS);
+    for (const role of roles) {
+      allocator.setDemand(role, role, Array.from({ length: size.requests / size.roles }, () => anyRequest(random)));
+    }
+    run.report('running tasks', running.length);
+    run.reportOffers('first plan', allocator.allocate(NOW_MS).offers);
+    const replan = (): unknown => allocator.allocate(allocator.clockMs + 1);
+    for (let i = 0; i < 3; i++) replan();
+    for (let i = 0; i < ENDED * running.length; i++) {
+      const [task] = running.splice(random.whole(0, running.length - 1), 1) as [ExpectedEnd];
+      const startMs = performance.now();
+      allocator.moveEnd(task, task.endMs, Infinity);
+      allocator.recoverResources(task.frameworkId, task.agentId, task.role, task.resources);
+      const { offers } = allocator.allocate(allocator.clockMs);
+      run.addSample('ended', performance.now() - startMs);
+      run.reportOffers('after an end', offers);
+    }
+    run.repeat('board', replan, { before: () => allocator.activateAgent('s1') });
+    run.repeat('plan', replan, { before: () => allocator.updateWeights([{ role: 'r1', weight: 1 }]) });
+    run.repeat('idle', () => allocator.allocate(allocator.clockMs));
+    allocator.close();
+  }),
 });

@@ -15,10 +15,11 @@ import { type RoleTurn, RoleTurns } from './role-turns.js';
 const MAX_CHANGED = 64;
 
 /** What may let tasks start that could not in the last call or plan. */
-export interface Changes<R extends WaitingTasks> {
+export interface Changes {
   /** Agents on which more may be free. `fillGaps` adds those of which it releases slots. */
   readonly agents: Set<number>;
-  readonly isNew: (request: R) => boolean;
+  /** The ids of requests that are new, or may run where they could not. */
+  readonly requests: ReadonlySet<number>;
 }
 
 export interface FilledGaps<R extends WaitingTasks> extends Starts<R> {
@@ -29,11 +30,18 @@ export interface FilledGaps<R extends WaitingTasks> extends Starts<R> {
 /** REQUIRES: the space has the slots of `later`. Afterwards it has those of the result. */
 export function fillGaps<R extends WaitingTasks>(
   space: PlanSpace,
-  waiting: Waiting<R>,
+  waiting: () => Waiting<R>,
   later: readonly PlannedStart<R>[],
-  changes: Changes<R>,
+  changes: Changes,
 ): FilledGaps<R> {
-  return new GapFiller(space, waiting, later, changes).fill();
+  const mayStart = !isOnlyAgents(space, changes) || [...changes.agents].some((one) => space.index.isUseful(0, one));
+  if (!mayStart) return { due: [], later, released: [] };
+  return new GapFiller(space, waiting(), later, changes).fill();
+}
+
+/** Whether tasks can only start on the agents that have changed. */
+function isOnlyAgents({ sums }: PlanSpace, { requests }: Changes): boolean {
+  return requests.size === 0 && !sums.hasQuotas;
 }
 
 class GapFiller<R extends WaitingTasks> {
@@ -43,27 +51,31 @@ class GapFiller<R extends WaitingTasks> {
   /** The ids of requests that had a later start. */
   private readonly planned = new Set<number>();
   private readonly released: number[] = [];
-  /** The changed agents in their order; null: too many. */
+  /** The changed agents on which a task may fit, in their order; null: too many. */
   private changed: readonly number[] | null;
 
   constructor(
     private readonly space: PlanSpace,
     { roles, total }: Waiting<R>,
     later: readonly PlannedStart<R>[],
-    private readonly changes: Changes<R>,
+    private readonly changes: Changes,
   ) {
     this.turns = new RoleTurns(roles, total);
     this.later = [...later];
     for (const { request } of later) this.planned.add(request.id);
-    this.changed = inOrder(changes.agents);
-    for (const turn of this.turns.all) {
-      turn.sinceMs = Infinity;
-      for (const { sinceMs } of turn.role.queue) if (sinceMs < turn.sinceMs) turn.sinceMs = sinceMs;
-    }
+    this.changed = this.useful(changes.agents);
+    for (const turn of this.turns.all) turn.sinceMs = oldestOf(turn.role.queue);
+  }
+
+  private useful(agents: Iterable<number>): readonly number[] | null {
+    const useful = [...agents].filter((agent) => this.space.index.isUseful(0, agent));
+    return useful.length > MAX_CHANGED ? null : useful.sort((a, b) => a - b);
   }
 
   fill(): FilledGaps<R> {
-    for (let turn = this.turns.next(); turn !== null; turn = this.turns.next()) {
+    while (!isOnlyAgents(this.space, this.changes) || this.changed?.length !== 0) {
+      const turn = this.turns.next();
+      if (turn === null) break;
       // A request of which nothing starts does not change whose turn it is.
       while (turn.left > 0 && !this.takeTurn(turn));
     }
@@ -74,6 +86,7 @@ class GapFiller<R extends WaitingTasks> {
   private takeTurn(turn: RoleTurn<R>): boolean {
     const { request } = turn;
     const agents = this.agentsFor(request);
+    if (agents === null) this.space.index.admit(request.work.need);
     if (agents !== null && !this.hasRoom(request.work, agents)) {
       turn.advance(1, 0);
       return false;
@@ -85,6 +98,7 @@ class GapFiller<R extends WaitingTasks> {
     const slots = own === undefined ? this.place(request.work, count, agents) : this.startEarly(request, count, at);
     const placed = countOf(slots);
     if (placed > 0) this.due.push({ request, slots, isPromised: own?.isPromised ?? false });
+    if (placed > 0 && this.changed !== null) this.changed = this.useful(this.changed);
     this.turns.hold(turn, placed);
     turn.advance(count, placed);
     return placed > 0;
@@ -93,7 +107,7 @@ class GapFiller<R extends WaitingTasks> {
   /** The agents of which one must have room if a task is to start; null: any. A change anywhere can free quota. */
   private agentsFor(request: R): readonly number[] | null {
     const isGoverned = request.work.quota !== undefined || this.space.sums.hasGuarantees;
-    return isGoverned || this.changes.isNew(request) ? null : this.changed;
+    return isGoverned || this.changes.requests.has(request.id) ? null : this.changed;
   }
 
   private hasRoom(work: PlannedWork, agents: readonly number[]): boolean {
@@ -127,11 +141,19 @@ class GapFiller<R extends WaitingTasks> {
       this.changes.agents.add(agent);
       this.released.push(agent);
     }
-    this.changed = inOrder(this.changes.agents);
+    this.changed = this.useful(this.changes.agents);
     return slots;
   }
 }
 
-function inOrder(agents: ReadonlySet<number>): readonly number[] | null {
-  return agents.size > MAX_CHANGED ? null : [...agents].sort((a, b) => a - b);
+/** Most queues are the same in the next call. */
+const OLDEST = new WeakMap<readonly WaitingTasks[], number>();
+
+function oldestOf(queue: readonly WaitingTasks[]): number {
+  let oldestMs = OLDEST.get(queue);
+  if (oldestMs === undefined) {
+    oldestMs = queue.reduce((least, { sinceMs }) => Math.min(least, sinceMs), Infinity);
+    OLDEST.set(queue, oldestMs);
+  }
+  return oldestMs;
 }

@@ -5,12 +5,10 @@
  * An amount that is free in a step is free during all of it: resources of running tasks become free with the first step
  * that starts after their latest end.
  */
+import { BLOCK, BlockIndex } from './block-index.js';
 import type { AgentLoad, PlannedWork, PlanQuota, Slot } from './plan-model.js';
 import { PlanSums } from './plan-sums.js';
 import type { TimeLine } from './time-line.js';
-
-/** Agents whose largest free amounts are known together, so that the search can skip them. */
-const BLOCK = 16;
 
 /** More bounds would cost more than they save. */
 const MAX_BOUNDS = 64;
@@ -26,24 +24,28 @@ export class PlanSpace {
   private readonly blocks: number;
   /** By step, agent and kind. */
   private readonly free: Float64Array;
-  /** By step, block of agents and kind: at least the largest free amount on an agent of the block. */
-  private readonly largest: Float64Array;
+  readonly index: BlockIndex;
   private readonly loads: (AgentLoad | undefined)[];
   /** By step and kind: how the free amounts of one agent change from the step before. */
   private readonly changes: Float64Array;
   private bounds: Bound[] = [];
 
-  /** Nothing is free at first. */
+  /** Nothing is free at first. `former` is a space that is no longer used: clearing its memory is faster than new. */
   constructor(
     readonly line: TimeLine,
     private readonly kinds: number,
     private readonly agents: number,
     quotas: readonly PlanQuota[],
+    former: PlanSpace | null = null,
   ) {
     this.blocks = Math.ceil(agents / BLOCK);
     this.sums = new PlanSums(line.count, kinds, quotas);
-    this.free = new Float64Array(line.count * agents * kinds);
-    this.largest = new Float64Array(line.count * this.blocks * kinds);
+    const size = line.count * agents * kinds;
+    const memory = former?.free.buffer;
+    const isEnough = memory !== undefined && memory.byteLength >= size * Float64Array.BYTES_PER_ELEMENT;
+    // The number of steps varies a little, and agents may join.
+    this.free = (isEnough ? new Float64Array(memory).fill(0) : new Float64Array(size + (size >> 2))).subarray(0, size);
+    this.index = new BlockIndex(this.free, line.count, agents, kinds);
     this.loads = new Array<AgentLoad | undefined>(agents).fill(undefined);
     this.changes = new Float64Array(line.count * kinds);
   }
@@ -62,12 +64,8 @@ export class PlanSpace {
     changes.fill(0);
     if (before !== undefined) this.countLoad(before, -1);
     this.countLoad(load, 1);
-    for (let k = 0; k < kinds; k++) {
-      for (let step = 0, amount = 0; step < steps; step++) {
-        amount += changes[step * kinds + k]!;
-        if (amount !== 0) this.add(step, agent, k, amount);
-      }
-    }
+    for (let at = kinds; at < changes.length; at++) changes[at]! += changes[at - kinds]!;
+    for (let step = 0; step < steps; step++) this.add(step, agent, changes, step * kinds, 1);
   }
 
   private countLoad({ free, uses }: AgentLoad, sign: 1 | -1): void {
@@ -81,28 +79,18 @@ export class PlanSpace {
     }
   }
 
-  private add(step: number, agent: number, kind: number, amount: number): void {
-    const { free, largest, kinds } = this;
-    const at = (step * this.agents + agent) * kinds + kind;
-    const before = free[at]!;
-    const after = before + amount;
-    free[at] = after;
-    this.sums.free[step * kinds + kind]! += (after > 0 ? after : 0) - (before > 0 ? before : 0);
-    const top = (step * this.blocks + ((agent / BLOCK) | 0)) * kinds + kind;
-    if (after > largest[top]!) largest[top] = after;
-  }
-
-  private updateLargest(step: number, block: number): void {
-    const { free, largest, kinds, agents } = this;
-    const to = (step * this.blocks + block) * kinds;
-    const end = Math.min(agents, (block + 1) * BLOCK);
-    for (let k = 0; k < kinds; k++) {
-      let most = 0;
-      for (let agent = block * BLOCK; agent < end; agent++) {
-        const amount = free[(step * agents + agent) * kinds + k]!;
-        if (amount > most) most = amount;
-      }
-      largest[to + k] = most;
+  /** Adds the amounts from `from` on, some times. */
+  private add(step: number, agent: number, amounts: Float64Array, from: number, times: number): void {
+    const { free, kinds } = this;
+    const sums = this.sums.free;
+    for (let k = 0, at = (step * this.agents + agent) * kinds; k < kinds; k++, at++) {
+      const amount = amounts[from + k]! * times;
+      if (amount === 0) continue;
+      const before = free[at]!;
+      const after = before + amount;
+      free[at] = after;
+      sums[step * kinds + k]! += before >= 0 && after >= 0 ? amount : Math.max(0, after) - Math.max(0, before);
+      this.index.touch(step, agent);
     }
   }
 
@@ -116,6 +104,7 @@ export class PlanSpace {
     let left = count;
     const end = onlyNow ? 1 : line.count;
     const first = this.earliest(work);
+    this.index.admit(work.need);
     let step = first;
     for (; step < end && left > 0; step++) {
       const last = line.lastStep(line.startsMs[step]!, work.lengthMs);
@@ -158,8 +147,9 @@ export class PlanSpace {
 
   private placeTasks(work: PlannedWork, count: number, step: number, last: number, slots: Slot[]): number {
     let placed = 0;
-    for (let block = 0; block < this.blocks && placed < count; block++) {
-      if (!this.mayFit(work, step, last, block)) continue;
+    for (let block = 0; placed < count; block++) {
+      block = this.index.next(work.need, step, last, block);
+      if (block === this.blocks) break;
       const end = Math.min(this.agents, (block + 1) * BLOCK);
       for (let agent = block * BLOCK; agent < end && placed < count; agent++) {
         const tasks = this.tasksOn(work, agent, step, last, count - placed);
@@ -167,7 +157,6 @@ export class PlanSpace {
         this.take(work, { agent, count: tasks, startMs: this.line.startsMs[step]! }, slots);
         placed += tasks;
       }
-      this.updateLargest(step, block);
     }
     return placed;
   }
@@ -179,8 +168,9 @@ export class PlanSpace {
     const found: number[] = [];
     const roomOf: number[] = [];
     let place = -1;
-    for (let block = 0; block < this.blocks && place < 0; block++) {
-      if (!this.mayFit(work, step, last, block)) continue;
+    for (let block = 0; place < 0; block++) {
+      block = this.index.next(work.need, step, last, block);
+      if (block === this.blocks) break;
       const end = Math.min(this.agents, (block + 1) * BLOCK);
       for (let agent = block * BLOCK; agent < end && place < 0; agent++) {
         const own = places === null ? 0 : places[agent]!;
@@ -204,16 +194,6 @@ export class PlanSpace {
   private take(work: PlannedWork, slot: Slot, slots: Slot[]): void {
     this.change(work, slot, -1);
     slots.push(slot);
-  }
-
-  /** Whether a task may fit on an agent of the block from step `first` to step `last`. */
-  private mayFit({ need }: PlannedWork, first: number, last: number, block: number): boolean {
-    const { largest, kinds, blocks } = this;
-    for (let step = first; step <= last; step++) {
-      const at = (step * blocks + block) * kinds;
-      for (let k = 0; k < kinds; k++) if (largest[at + k]! < need[k]!) return false;
-    }
-    return true;
   }
 
   /** The number of tasks, at most `most`, that fit on an agent from step `first` to step `last`. */
@@ -262,13 +242,11 @@ export class PlanSpace {
   }
 
   private change(work: PlannedWork, { agent, count, startMs }: Slot, sign: 1 | -1): void {
-    const { kinds, line } = this;
+    const { line } = this;
     const first = line.stepAt(startMs);
     const last = line.lastStep(startMs, work.lengthMs);
     this.sums.consume(work, -sign * count, first, last);
-    for (let step = first; step <= last; step++) {
-      for (let k = 0; k < kinds; k++) this.add(step, agent, k, sign * count * work.need[k]!);
-    }
+    for (let step = first; step <= last; step++) this.add(step, agent, work.need, 0, sign * count);
   }
 }
 

@@ -10,6 +10,7 @@ export class PlanSums {
   private readonly required: Float64Array;
   /** For each quota, by step and kind. */
   private readonly consumed: readonly Float64Array[];
+  readonly hasQuotas: boolean;
   readonly hasGuarantees: boolean;
 
   constructor(
@@ -23,6 +24,7 @@ export class PlanSums {
       for (let at = 0; at < this.required.length; at++) this.required[at]! += guarantees[at % kinds]!;
     }
     this.consumed = quotas.map(() => new Float64Array(steps * kinds));
+    this.hasQuotas = quotas.length > 0;
     this.hasGuarantees = this.required.some((amount) => amount > 0);
   }
 

@@ -54,7 +54,8 @@ export class TimeLine {
   /** The first step that starts at this time or later; `count` if none does. */
   firstFrom(ms: number): number {
     const { startsMs } = this;
-    let low = 0;
+    if (ms <= startsMs[1]!) return ms <= startsMs[0]! ? 0 : 1;
+    let low = 2;
     let high = startsMs.length;
     while (low < high) {
       const middle = (low + high) >> 1;

@@ -31,9 +31,11 @@ export function newBoard(state: AllocatorState, names: readonly string[], spare:
   const line = new TimeLine(stepStartMs(state.clockMs) + 1, { fineness, horizonMs: HORIZON_MS });
   line.moveTo(state.clockMs);
   const quotas = quotasOf(state, names);
+  const { former } = state.plan;
+  state.plan.former = null;
   const totals = state.totals.amounts();
   const board: Board = {
-    space: new PlanSpace(line, names.length, agents.length + spare.length, [...quotas.values()]),
+    space: new PlanSpace(line, names.length, agents.length + spare.length, [...quotas.values()], former),
     names,
     total: Float64Array.from(names, (name) => totals.get(name) ?? 0),
     agents: [...agents, ...spare],
@@ -107,19 +109,32 @@ function loadOf({ plan, clockMs }: AllocatorState, board: Board, agent: AgentRec
     const expectedMs = endMs < fromMs ? 2 * fromMs - endMs : endMs;
     return { need: vectorOf(board, amounts), count: 1, endMs: expectedMs, quota: quotaOf(board, client) };
   });
-  if (board.quotas.size > 0) addOpenEnds(board, agent, ends, uses);
-  return { free: vectorOf(board, plannedAmounts(agent.available)), uses };
+  const free = vectorOf(board, plannedAmounts(agent.available));
+  return { free, uses: board.quotas.size === 0 ? uses : withQuotas(board, agent, uses) };
 }
 
-/** Adds what roles with a quota hold beyond their known ends. */
-function addOpenEnds(board: Board, agent: AgentRecord, ends: readonly KnownEnd[], uses: Use[]): void {
+/** Each use counts against its quota in every step, so they are added up by step. The rest of a holding has no end. */
+function withQuotas(board: Board, agent: AgentRecord, uses: readonly Use[]): Use[] {
+  const { line } = board.space;
+  const sums = new Map<number, Use>();
+  const add = (need: Float64Array, sign: 1 | -1, step: number, quota: number | undefined): void => {
+    const key = ((quota ?? -1) + 1) * (line.count + 1) + step;
+    let sum = sums.get(key);
+    if (sum === undefined) {
+      sum = { need: new Float64Array(need.length), count: 1, endMs: line.startsMs[step] ?? Infinity, quota };
+      sums.set(key, sum);
+    }
+    for (let k = 0; k < need.length; k++) sum.need[k]! += sign * need[k]!;
+  };
+  for (const { need, endMs, quota } of uses) {
+    const step = Math.max(1, line.firstFrom(endMs));
+    if (step < line.count) add(need, 1, step, quota);
+  }
+  for (const { need, quota } of [...sums.values()]) if (quota !== undefined) add(need, -1, line.count, quota);
   agent.holders.forEach((client, i) => {
     const quota = quotaOf(board, client);
     if (quota === undefined) return;
-    const need = vectorOf(board, agent.holdings[i]!.unreserved().nonRevocable().scalarQuantities()).slice();
-    ends.forEach((end, at) => {
-      if (end.client === client) for (let k = 0; k < need.length; k++) need[k]! -= uses[at]!.need[k]!;
-    });
-    uses.push({ need, count: 1, endMs: Infinity, quota });
+    add(vectorOf(board, agent.holdings[i]!.unreserved().nonRevocable().scalarQuantities()), 1, line.count, quota);
   });
+  return [...sums.values()];
 }

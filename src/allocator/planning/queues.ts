@@ -19,27 +19,45 @@ const NO_ENTRIES: readonly Entry[] = [];
 
 /** Replaces the entries of a client by those of the requests that it waits for. */
 export function updateEntries(state: AllocatorState, board: Board, client: Client, requests: Requests): void {
+  const before = new Map(board.entries.get(client)?.map((entry) => [entry.id, entry]));
+  const entries = requests.map((record) => {
+    const known = before.get(record.ticket!.serial);
+    const entry = known !== undefined && isCurrent(known, record) ? known : entryOf(state, board, client, record);
+    before.delete(entry.id);
+    if (known === undefined || mayFitBetter(entry, known)) board.fresh.add(entry.id);
+    return entry;
+  });
+  for (const id of before.keys()) board.fresh.delete(id);
   board.queues.delete(client.role);
-  if (requests.length === 0) {
-    board.entries.delete(client);
-    return;
-  }
-  board.fresh.add(client);
-  const quota = quotaOf(board, client);
-  board.entries.set(client, requests.map((record): Entry => {
-    const isKnown = [...record.resources.keys()].every((name) => board.names.includes(name));
-    const work = {
-      need: vectorOf(board, record.resources),
-      lengthMs: record.durationMs!,
-      isGang: record.gang === true,
-      excluded: isKnown ? exclusionsOf(state, board, client, record) : allExcluded(board),
-      places: record.near === undefined ? null : valuesOf(board, record.near),
-      declined: declinedBy(state, board, client, record),
-      quota,
-    };
-    const { serial, sinceMs } = record.ticket!;
-    return { id: serial, priority: record.priority ?? 0, sinceMs, work, count: record.wanted, client, record };
-  }));
+  if (entries.length > 0) board.entries.set(client, entries);
+  else board.entries.delete(client);
+}
+
+function isCurrent({ record, count, work, client, capabilities }: Entry, request: RequestRecord): boolean {
+  if (record !== request || count !== request.wanted || capabilities !== client.framework.capabilities) return false;
+  return work.declined === undefined && client.filters.first < 0;
+}
+
+function mayFitBetter({ work, count }: Entry, known: Entry): boolean {
+  if (work.excluded !== known.work.excluded || known.work.declined !== undefined) return true;
+  return work.isGang && count < known.count;
+}
+
+function entryOf(state: AllocatorState, board: Board, client: Client, record: RequestRecord): Entry {
+  const need = vectorOf(board, record.resources);
+  const isKnown = need.reduce((names, amount) => names + Number(amount > 0), 0) === record.resources.size;
+  const work = {
+    need,
+    lengthMs: record.durationMs!,
+    isGang: record.gang === true,
+    excluded: isKnown ? exclusionsOf(state, board, client, record) : allExcluded(board),
+    places: record.near === undefined ? null : valuesOf(board, record.near),
+    declined: declinedBy(state, board, client, record),
+    quota: quotaOf(board, client),
+  };
+  const { serial, sinceMs } = record.ticket!;
+  const { priority = 0, wanted: count } = record;
+  return { id: serial, priority, sinceMs, work, count, client, record, capabilities: client.framework.capabilities };
 }
 
 function exclusionsOf(state: AllocatorState, board: Board, client: Client, request: RequestRecord): Uint8Array | null {

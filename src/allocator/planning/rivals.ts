@@ -23,6 +23,7 @@ export class Rivals {
     this.shareOf = shareReader(state);
     for (const client of state.clientsByIndex) {
       if (client === undefined || client.node.state !== NodeState.ACTIVE) continue;
+      if (state.plan.onlyPlanned.has(client)) continue;
       if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
       for (const node of this.pathOf(client)) {
         const siblings = this.nodes.get(node.parent!) ?? new Map<TreeNode, Rival>();

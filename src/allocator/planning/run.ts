@@ -32,11 +32,13 @@ export function runPlan(state: AllocatorState, offers: Offer[], isFirst: boolean
   if (!isPlanDue && board.changed.size + board.fresh.size === 0) return false;
   const due = isPlanDue ? replan(state, board) : fill(state, board);
   updatePromised(board);
+  const placed = new Map<Entry, number>();
   for (const { request, slots } of due) {
     board.space.release(request.work, slots);
     for (const { agent } of slots) board.changed.add(agent);
-    // If it is not offered, it may fit on other agents, too.
-    board.fresh.add(request.client);
+    placed.set(request, (placed.get(request) ?? 0) + countOf(slots));
+    // The search has ended with its last task. If one is not offered or comes back, other agents may have room.
+    if (placed.get(request) === request.count) board.fresh.add(request.id);
   }
   const isDeferred = due.length > 0 && offerDue(state, board, due, offers, isFirst);
   updateAgents(state, board);
@@ -71,14 +73,14 @@ function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entr
   board.changed.clear();
   board.fresh.clear();
   for (const { slots } of promises) for (const { agent } of slots) board.changed.add(agent);
-  if (broken > 0) for (const client of board.entries.keys()) board.fresh.add(client);
+  if (broken > 0) for (const { id } of [...board.entries.values()].flat()) board.fresh.add(id);
   return due;
 }
 
 function fill(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
   const { changed, fresh } = board;
-  const changes = { agents: changed, isNew: ({ client }: Entry): boolean => fresh.size > 0 && fresh.has(client) };
-  const { due, later, released } = fillGaps(board.space, waitingRoles(state, board), board.later, changes);
+  const changes = { agents: changed, requests: fresh };
+  const { due, later, released } = fillGaps(board.space, () => waitingRoles(state, board), board.later, changes);
   board.later = later;
   changed.clear();
   fresh.clear();

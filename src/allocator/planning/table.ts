@@ -22,6 +22,8 @@ export interface KnownEnd {
 export interface Entry extends WaitingTasks {
   readonly client: Client;
   readonly record: RequestRecord;
+  /** Those of the framework; each update replaces the set. */
+  readonly capabilities: ReadonlySet<string>;
 }
 
 /** A later start that is independent of a board. */
@@ -63,9 +65,9 @@ export interface Board {
   /** The promised ones, and their slots by agent. */
   promises: readonly PlannedStart<Entry>[];
   readonly promised: Map<number, PromisedSlot[]>;
-  /** Agents and clients that have changed since tasks were last started. */
+  /** Agents, and the ids of requests, that have changed since tasks were last started. */
   readonly changed: Set<number>;
-  readonly fresh: Set<Client>;
+  readonly fresh: Set<number>;
   /** Agents of which the withheld resources must be computed again. */
   readonly unsettled: Set<number>;
 }
@@ -75,6 +77,8 @@ export class PlanTable {
   readonly clients = new Set<Client>();
   /** Those of them that are active and wait for planned tasks, with these requests. */
   readonly waiting = new Map<Client, readonly RequestRecord[]>();
+  /** Those of them that have only planned requests. */
+  readonly onlyPlanned = new Set<Client>();
   /** Those of them that have changed since the last run, or have offer filters, which may end. */
   readonly changedClients = new Set<Client>();
   /** The indexes of agents that have changed since the board was updated. */
@@ -86,6 +90,8 @@ export class PlanTable {
   /** Roles that get no new promise before a time, by name. */
   readonly rests = new Map<string, number>();
   board: Board | null = null;
+  /** The space of the board before, until the next one takes its memory. */
+  former: PlanSpace | null = null;
   /** The later starts while there is no board. */
   saved: readonly SavedStart[] = [];
   /** Whether the board must be made again. */

@@ -20,6 +20,7 @@ export function updateBoard(state: AllocatorState): Board | null {
   if (plan.changedClients.size > 0) updateClients(state);
   if (plan.waiting.size === 0) {
     plan.saved = [];
+    plan.former = null;
     return null;
   }
   if (plan.board !== null && !state.settings.incremental) dropBoard(state);
@@ -31,6 +32,7 @@ export function updateBoard(state: AllocatorState): Board | null {
 function dropBoard(state: AllocatorState): void {
   const { plan } = state;
   plan.saved = savedStarts(state);
+  plan.former = plan.board?.space ?? null;
   plan.board = null;
   plan.isOutdated = false;
   plan.changedAgents.clear();
@@ -89,6 +91,8 @@ function updateWaiting(state: AllocatorState, client: Client): void {
   const waiting = waitingRequests(client);
   if (waiting.length > 0) plan.waiting.set(client, waiting);
   else plan.waiting.delete(client);
+  if (timed.length > 0 && client.demand!.every(isPlanned)) plan.onlyPlanned.add(client);
+  else plan.onlyPlanned.delete(client);
   if (timed.length === 0) plan.clients.delete(client);
 }
 

@@ -15,14 +15,21 @@ export function updatePromised(board: Board): void {
   const { promised, unsettled } = board;
   const promises = board.later.filter(({ isPromised }) => isPromised);
   if (promises.length === board.promises.length && promises.every((one, i) => one === board.promises[i])) return;
+  const [before, now] = [new Set(board.promises), new Set(promises)];
   board.promises = promises;
-  for (const agent of promised.keys()) unsettled.add(agent);
-  promised.clear();
-  for (const { request: { work }, slots } of promises) {
-    for (const slot of slots) {
-      const known = promised.get(slot.agent);
-      if (known === undefined) promised.set(slot.agent, [{ work, slot }]);
-      else known.push({ work, slot });
+  for (const start of before) {
+    if (now.has(start)) continue;
+    for (const slot of start.slots) {
+      const others = promised.get(slot.agent)!.filter((one) => one.slot !== slot);
+      if (others.length > 0) promised.set(slot.agent, others);
+      else promised.delete(slot.agent);
+      unsettled.add(slot.agent);
+    }
+  }
+  for (const start of promises) {
+    if (before.has(start)) continue;
+    for (const slot of start.slots) {
+      promised.set(slot.agent, [...(promised.get(slot.agent) ?? []), { work: start.request.work, slot }]);
       unsettled.add(slot.agent);
     }
   }
@@ -47,7 +54,7 @@ export function withhold(state: AllocatorState, board: Board, isNewBoard: boolea
     setWithheld(state, agents[agent]!, lastOf(agents[agent]!.available, names, amounts));
   };
   for (const agent of unsettled) if (!hasGuarantees || !promised.has(agent)) settle(agent);
-  if (hasGuarantees) for (const agent of promised.keys()) settle(agent);
+  if (hasGuarantees) for (const agent of [...promised.keys()].sort((a, b) => a - b)) settle(agent);
   unsettled.clear();
 }
 

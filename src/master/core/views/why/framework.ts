@@ -76,7 +76,8 @@ export function* explainFramework(
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());
   const plan = (stated?.impossible ?? null) === null ? yield* planOf(context, framework, waiting) : null;
-  const when = plan === null ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : { plan };
+  const when =
+    plan === null ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : { plan };
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
     reasons.push({ reason: 'suppressed', text: `it has suppressed offers in ${rolesText(suppressed)}` });
