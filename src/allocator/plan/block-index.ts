@@ -24,7 +24,7 @@ export class BlockIndex {
   ) {
     this.blocks = Math.ceil(agents / BLOCK);
     this.largest = new Float64Array(steps * this.blocks * kinds);
-    this.hasChanged = new Uint8Array(steps * this.blocks);
+    this.hasChanged = new Uint8Array(steps * this.blocks).fill(1);
     this.least = new Float64Array(kinds).fill(Infinity);
   }
 

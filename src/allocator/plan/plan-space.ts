@@ -54,6 +54,31 @@ export class PlanSpace {
     return this.loads[agent]!;
   }
 
+  /** Sets what runs on the first agents; several times faster than `setLoad` for each. REQUIRES: the space is new. */
+  setLoads(loads: readonly AgentLoad[]): void {
+    const { free, kinds, line } = this;
+    const width = this.agents * kinds;
+    loads.forEach((load, agent) => {
+      this.loads[agent] = load;
+      this.countLoad(load, 1, free, agent * kinds, width);
+    });
+    for (let step = 0; step < line.count; step++) {
+      for (let k = 0; k < kinds; k++) this.sums.free[step * kinds + k] = this.cumulate(step * width + k, width);
+    }
+  }
+
+  /** Turns the changes of a kind in one step into amounts, and returns their sum. */
+  private cumulate(from: number, width: number): number {
+    const { free, kinds } = this;
+    let sum = 0;
+    for (let at = from, end = from + width - (from % kinds); at < end; at += kinds) {
+      const amount = at < width ? free[at]! : free[at]! + free[at - width]!;
+      free[at] = amount;
+      if (amount > 0) sum += amount;
+    }
+    return sum;
+  }
+
   /** Replaces what runs on an agent. Its planned slots stay, even if they no longer fit. */
   setLoad(agent: number, load: AgentLoad): void {
     const { changes, kinds } = this;
@@ -62,20 +87,21 @@ export class PlanSpace {
     this.loads[agent] = load;
     this.bounds.length = 0;
     changes.fill(0);
-    if (before !== undefined) this.countLoad(before, -1);
-    this.countLoad(load, 1);
+    if (before !== undefined) this.countLoad(before, -1, changes, 0, kinds);
+    this.countLoad(load, 1, changes, 0, kinds);
     for (let at = kinds; at < changes.length; at++) changes[at]! += changes[at - kinds]!;
     for (let step = 0; step < steps; step++) this.add(step, agent, changes, step * kinds, 1);
   }
 
-  private countLoad({ free, uses }: AgentLoad, sign: 1 | -1): void {
-    const { changes, kinds, line } = this;
-    for (let k = 0; k < kinds; k++) changes[k]! += sign * free[k]!;
+  /** Adds how the free amounts change from step to step; those of a step are `width` after those before. */
+  private countLoad({ free, uses }: AgentLoad, sign: 1 | -1, changes: Float64Array, at: number, width: number): void {
+    const { kinds, line } = this;
+    for (let k = 0; k < kinds; k++) changes[at + k]! += sign * free[k]!;
     for (const use of uses) {
       const step = Math.max(1, line.firstFrom(use.endMs));
       const count = sign * use.count;
       this.sums.consume(use, count, 0, step - 1);
-      if (step < line.count) for (let k = 0; k < kinds; k++) changes[step * kinds + k]! += count * use.need[k]!;
+      if (step < line.count) for (let k = 0; k < kinds; k++) changes[at + step * width + k]! += count * use.need[k]!;
     }
   }
 

@@ -34,7 +34,7 @@ export function makePlan(input: PlanInput, options: PlanOptions): Plan {
   return planIn(spaceOf(input, options), waitingOf(input, options), input.promises, options);
 }
 
-export function spaceOf({ nowMs, kinds, totals, running, quotas = [] }: PlanInput, options: PlanOptions): PlanSpace {
+function spaceOf({ nowMs, kinds, totals, running, quotas = [] }: PlanInput, options: PlanOptions): PlanSpace {
   const agents = kinds === 0 ? 0 : totals.length / kinds;
   const space = new PlanSpace(new TimeLine(nowMs, options), kinds, agents, quotas);
   const free = totals.slice();
@@ -43,7 +43,7 @@ export function spaceOf({ nowMs, kinds, totals, running, quotas = [] }: PlanInpu
     uses[use.agent]!.push(use);
     for (let k = 0; k < kinds; k++) free[use.agent * kinds + k]! -= use.need[k]! * use.count;
   }
-  uses.forEach((own, agent) => space.setLoad(agent, { free: free.subarray(agent * kinds), uses: own }));
+  space.setLoads(uses.map((own, agent) => ({ free: free.subarray(agent * kinds), uses: own })));
   return space;
 }
 

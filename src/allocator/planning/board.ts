@@ -53,10 +53,8 @@ export function newBoard(state: AllocatorState, names: readonly string[], spare:
     fresh: new Set(),
     unsettled: new Set(),
   };
-  agents.forEach((agent, place) => {
-    board.places[agent.index] = place;
-    board.space.setLoad(place, loadOf(state, board, agent));
-  });
+  agents.forEach(({ index }, place) => (board.places[index] = place));
+  board.space.setLoads(agents.map((agent) => loadOf(state, board, agent)));
   return board;
 }
 

@@ -99,7 +99,8 @@ export function simulateSnapshot({ state, atMs, demand }: ClusterSnapshot, seed:
 
 /** The waiting tasks of a request, if it is for this role. Its constraints are left out. */
 function batchOf(request: DemandJson, role: string, common: Omit<TaskBatch, 'count' | 'need'>): TaskBatch[] {
-  const { resources, waiting, count, gang = false, near, priority = 0, durationMs = common.lengthMs } = request;
+  const { resources, waiting, count, gang = false, near, priority = 0, duration_secs: seconds } = request;
+  const durationMs = seconds === undefined ? common.lengthMs : 1000 * seconds;
   const [cpus = 0, mem = 0, gpus = 0] = ['cpus', 'mem', 'gpus'].map((name) => Number(resources[name] ?? 0));
   const traits = { isGang: gang, priority, lengthMs: durationMs, ...(near === undefined ? {} : { near }) };
   if (waiting === 0 || request.role !== role) return [];
