@@ -28,7 +28,8 @@ function queryOf(object: ClusterObject<'framework' | 'task' | 'role'>): URLSearc
 
 function printPlan({ text, waits_for: waitsFor, earlier }: PlanJson, width: number): string {
   const list = (title: string, items: readonly string[]): string[] => {
-    return items.length === 0 ? [] : [title, ...items.map((item) => wrapWords(`- ${printableCell(item)}`, width, '  '))];
+    const lines = items.map((item) => wrapWords(`- ${printableCell(item)}`, width, '  '));
+    return lines.length === 0 ? [] : [title, ...lines];
   };
   const start = wrapWords(`Planned start: ${printableCell(text)}.`, width);
   return [start, ...list('It comes after:', waitsFor), ...list('It would start:', earlier)].join('\n');
