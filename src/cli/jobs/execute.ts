@@ -9,6 +9,7 @@ import type { CommandContext } from '../context.js';
 import { inContext } from '../contexts/choose-cluster.js';
 import { configOf } from '../settings-flags.js';
 import { invalidFlag, splitFlags } from './command-flags.js';
+import type { Task } from './run-task.js';
 import { startCommand } from './start-command.js';
 
 type Flags = Readonly<Record<string, unknown>>;
@@ -31,7 +32,8 @@ export async function runExecute(flags: Flags, context: CommandContext): Promise
   const ports = publish.map(({ hostPort }) => `${hostPort}-${hostPort}`).join(',');
   const held = ports === '' ? resources : resources.plus(parseResources(`ports:[${ports}]`));
   const networkInfos = networkInfosOf(networks, publish);
-  const task = { ...config, resources: held, networkInfos, command, environment: {}, limitFlag: '--kill-after' };
+  const limitFlag = '--kill-after';
+  const task: Task = { ...config, resources: held, networkInfos, command, environment: {}, limitFlag };
   const own = { command: 'execute', name: `mete execute ${config.name}`, settings: EXECUTE_SETTINGS } as const;
   const driver = detach === true ? { ...own, config, args: [], resources: driverResources } : null;
   const name = settings['name'] === undefined ? undefined : config.name;
@@ -59,14 +61,14 @@ export async function runAsCommand(words: readonly string[], flags: Flags, conte
   if (program === undefined) throw invalidFlag('command', undefined, 'it is missing', 'write mete run -- COMMAND');
   const config = inContext(configOf(RUN_SETTINGS, settings, context), flags, context.environment);
   const { name, cpus = 1, memBytes = 128 * MIB } = config;
-  const task = {
+  const task: Task = {
     ...config,
     name: name ?? 'run',
     resources: parseResources(`cpus:${cpus};mem:${memBytes / MIB}`),
     killAfterMs: config.taskTimeoutMs,
     limitFlag: '--task-timeout',
     quiet: true,
-    command: [program, ...programArguments] as const,
+    command: [program, ...programArguments],
     environment: {},
   };
   const own = { command: 'run', name: `mete execute ${task.name}`, settings: RUN_SETTINGS } as const;
