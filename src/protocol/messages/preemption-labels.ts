@@ -17,6 +17,8 @@ export const PREEMPTION_LABELS = {
   preemptedFor: 'mete.preempted-for',
   /** Set by the master: the running time that these runs lost, in seconds. */
   lostSeconds: 'mete.lost-seconds',
+  /** Set by the master: the task runs in a gap that the plan has lent. */
+  lent: 'mete.lent',
   /** In a status update, with any value: the task has just saved its work. */
   checkpoint: 'mete.checkpoint',
 } as const;

@@ -51,6 +51,18 @@ test('the lowest priority of a role gives way first', () => {
   assert.deepEqual(cluster.preempted(), ['old']);
 });
 
+test('a task in a lent gap gives way first', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:6');
+  const fixed = { maxCompletionTimeMs: 60 * MINUTE, ...labels({ preemptible: 'false' }) };
+  const batch = cluster.tenant('batch').run('long', agent, { cpus: 2 }, fixed);
+  cluster.tenant('large', 'eng').want({ resources: { cpus: 6 }, durationMs: MINUTE });
+  const lent = batch.want({ resources: { cpus: 4 }, durationMs: 30 * MINUTE }).useOffers(4);
+  batch.run('small', cluster.agent('cpus:2'), { cpus: 2 });
+  cluster.tenant('report').want(URGENT);
+  assert.deepEqual([lent.length, cluster.preempted()], [1, lent]);
+});
+
 test('work before a checkpoint does not count as lost', () => {
   const cluster = new Cluster();
   const agent = cluster.agent('cpus:4');

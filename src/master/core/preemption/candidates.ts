@@ -9,7 +9,7 @@ import type { Entitlement } from './claims.js';
 import type { Ledger } from './ledger.js';
 import type { PreemptionState, Victim } from './model.js';
 import {
-  claimantLabel, formerClaimants, gangOf, inheritedMs, lostMs, minRuntimeMs, priorityOf, progressOf,
+  claimantLabel, formerClaimants, gangOf, inheritedMs, isLent, lostMs, minRuntimeMs, priorityOf, progressOf,
 } from './task-facts.js';
 
 /** Amounts in the order of the request's resources. */
@@ -177,7 +177,7 @@ export class Candidates {
   }
 
   private tierOf(task: Task): number {
-    if (task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
+    if (isLent(task) || task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
     return priorityOf(task) <= this.search.lowestPriority(task.role) ? 1 : 2;
   }
 }

@@ -51,6 +51,7 @@ function labelled(own: PreemptionState, offer: Offer, task: TaskInfo, priority: 
   const defaults = [
     [PREEMPTION_LABELS.priority, priority === 0 ? undefined : String(priority)],
     [PREEMPTION_LABELS.gang, gang],
+    [PREEMPTION_LABELS.lent, offer.planned?.untilMs === undefined ? undefined : 'true'],
     [PREEMPTION_LABELS.preemptedFor, inherited?.claimants.join(' ')],
     [PREEMPTION_LABELS.lostSeconds, inherited === undefined ? undefined : String(Math.round(inherited.lostMs / 1000))],
   ] as const;

@@ -27,6 +27,10 @@ export function gangOf(task: Task): string | undefined {
   return name === undefined ? undefined : `${task.role} ${name}`;
 }
 
+export function isLent(task: Task): boolean {
+  return labelOf(task, 'lent') !== undefined;
+}
+
 /** The running time that earlier runs of the task lost. */
 export function inheritedMs(task: Task): number {
   return 1000 * Math.max(0, numberOf(labelOf(task, 'lostSeconds')) ?? 0);
