@@ -119,9 +119,9 @@ async function readAll(
     found.leftOut.set(reason, (found.leftOut.get(reason) ?? 0) + count);
   };
   const roomOf = gangRoomOf(options.agents);
-  const gangOf = ({ isGang = false, isInRack = false }: TraceTasks, count: number, need: Need): number => {
-    if (!isGang || count === 1) return 0;
-    const gang = isInRack ? 2 : 1;
+  const gangOf = (given: TraceTasks, count: number, need: Need): number => {
+    if (given.isGang !== true || count === 1) return 0;
+    const gang = given.isInRack === true ? 2 : 1;
     const fits = count <= roomOf(need, GANGS[gang]!.near);
     found[fits ? 'gangs' : 'splitGangs']++;
     return fits ? gang : 0;
