@@ -11,6 +11,7 @@ import { isGang, type OfferBehavior } from './workload.js';
 
 /** Later tasks are stated when these are launched. */
 const MAX_BATCHES = 1000;
+const GANGS_AHEAD = 8;
 
 /** The tasks of one request that are not launched yet. */
 export interface StatedTasks {
@@ -29,16 +30,20 @@ function hasOwnRequest({ batch }: Waiting, { statesDurations = false }: OfferBeh
   return statesDurations || isGang(batch);
 }
 
+/** Without durations requests are met in their order, so more gangs would only make each demand larger. */
+function statedJobsOf({ statedJobs, statesDurations = false }: OfferBehavior): number {
+  return statedJobs ?? (statesDurations ? MAX_REQUESTS : GANGS_AHEAD);
+}
+
 /** Only sizes are stated that `takeForOffer` considers: offers for others would be declined, and made again. */
 export function demandOfBacklog({ waiting }: Backlog, behavior: OfferBehavior): StatedTasks[] {
-  const { statedJobs = MAX_REQUESTS } = behavior;
   const requests: StatedTasks[] = [];
   const bySize = new Map<string, StatedTasks>();
   for (let i = 0; i < waiting.length && i < MAX_BATCHES; i++) {
     const job = waiting[i]!;
     const { needs, left, priority } = job;
     if (hasOwnRequest(job, behavior)) {
-      if (i >= statedJobs) break;
+      if (i >= statedJobsOf(behavior)) break;
       requests.push({ needs, priority, job, left });
       continue;
     }
@@ -87,7 +92,7 @@ export function isUnstated(
   behavior: OfferBehavior,
 ): boolean {
   const added = waiting[place]!;
-  if (hasOwnRequest(added, behavior)) return place < (behavior.statedJobs ?? MAX_REQUESTS);
+  if (hasOwnRequest(added, behavior)) return place < statedJobsOf(behavior);
   // A few new tasks behind many equal ones are stated later: a demand for each would cost more than the tasks.
   if (2 * countStated(stated) <= Math.min(count, MAX_BATCHES)) return true;
   const isAlike = ({ needs, priority, job, left }: StatedTasks): boolean =>

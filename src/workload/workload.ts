@@ -35,7 +35,7 @@ export interface OfferBehavior {
   readonly statesDemand?: boolean;
   /** With `statesDemand`: also states how long the tasks of each job take, so that their start is planned. */
   readonly statesDurations?: boolean;
-  /** Gangs, and jobs with a duration, are stated while they are among so many first jobs; default and maximum 100. */
+  /** Gangs, and jobs with a duration, are stated while they are among so many first jobs; at most 100. */
   readonly statedJobs?: number;
   /** Accepts only agents with this attribute (`rack:r1`). */
   readonly requiredAttribute?: string;
