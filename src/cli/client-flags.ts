@@ -105,10 +105,13 @@ export function clientOf(
   context: CommandContext,
   flagName = '--master',
   cancel?: AbortSignal,
+  timeoutMs?: number,
 ): MasterClient {
   const chosen = contextOf(flags, context);
   const credential = credentialOf(flags, context);
   const tlsFor = (master: MasterLocator): TlsIdentity | null => tlsOf(flags, context, master);
-  if (chosen === null) return masterClient(flags.master, context.environment, credential, flagName, tlsFor, cancel);
-  return masterClient(chosen.master, {}, credential, `context ${chosen.name}`, tlsFor, cancel);
+  if (chosen !== null) {
+    return masterClient(chosen.master, {}, credential, `context ${chosen.name}`, tlsFor, cancel, timeoutMs);
+  }
+  return masterClient(flags.master, context.environment, credential, flagName, tlsFor, cancel, timeoutMs);
 }

@@ -37,12 +37,13 @@ export function masterClient(
   flagName = '--master',
   tlsFor: (master: MasterLocator) => TlsIdentity | null = () => null,
   cancel?: AbortSignal,
+  timeoutMs = TIMEOUT_MS,
 ): MasterClient {
   const given = flag ?? environment['METE_MASTER'];
   const text = given === undefined || given === '' ? DEFAULT_MASTER : given;
   const source = flag === undefined ? 'METE_MASTER' : flagName;
   const place = MASTERS.read(text, source);
-  return clientFor(place, credential, tlsFor(place), flagName, cancel);
+  return clientFor(place, credential, tlsFor(place), flagName, cancel, timeoutMs);
 }
 
 /** A client of the leader among these masters, as `masterClient`. */
@@ -52,8 +53,9 @@ export function clientFor(
   tls: TlsIdentity | null,
   flagName = '--master',
   cancel?: AbortSignal,
+  timeoutMs = TIMEOUT_MS,
 ): MasterClient {
-  const call = { credential, flagName, timeoutMs: TIMEOUT_MS, tls, cancel };
+  const call = { credential, flagName, timeoutMs, tls, cancel };
   let found: string | null = null;
   return async (path, body, read) => {
     if (found !== null && place.type === 'election') {

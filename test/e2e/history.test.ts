@@ -29,8 +29,10 @@ test('[B57] a killed master forgets no task, and counts none twice', async (t) =
   const masterFlags = ['--work-dir', join(ground.directory, 'master'), '--history-prices', 'cpus:3600'];
   const cluster = await startCluster(ground, PORTABLE, { agents: 1, masterFlags, resources: 'cpus:4;mem:2048' });
   const { master } = cluster;
-  const run = (name: string, ...rest: string[]): Promise<unknown> =>
-    ground.run(['run', '--master', master, '--name', name, '--cpus', '0.5', ...rest]);
+  const run = async (name: string, ...rest: string[]): Promise<void> => {
+    const { code, stderr } = await ground.run(['run', '--master', master, '--name', name, '--cpus', '0.5', ...rest]);
+    assert.equal(code, name === 'broken' ? 3 : 0, stderr);
+  };
   await run('web', '--restart', 'always', '--', 'sleep', '600');
   await run('sweep', '--count', '3', '--', 'true');
   await run('broken', '--', 'sh', '-c', 'exit 3');

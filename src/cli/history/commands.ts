@@ -14,6 +14,9 @@ import { type Format, printTasks, printUsage, SHOWN_ROWS } from './print.js';
 
 const FILTERS = ['role', 'user', 'framework', 'agent'] as const;
 
+/** A busy master takes its time for millions of tasks. */
+const TIMEOUT_MS = 300_000;
+
 interface HistoryFlags extends ClientFlags, PeriodFlags, Partial<Record<(typeof FILTERS)[number], string>> {
   readonly by?: Grouping;
   readonly state?: readonly string[];
@@ -86,7 +89,8 @@ async function showHistory(name: string | undefined, flags: HistoryFlags, contex
   const format = formatOf(flags, context);
   // An export that silently lacks rows would give a wrong bill.
   const limit = flags.all === true ? Infinity : (flags.limit ?? (format === 'table' ? SHOWN_ROWS : Infinity));
-  const job = { request: clientOf(flags, context), parameters, format, limit, context };
+  const request = clientOf(flags, context, '--master', undefined, TIMEOUT_MS);
+  const job = { request, parameters, format, limit, context };
   const notes = await (flags.by === undefined ? printTasks(job) : printUsage(job, flags.by));
   for (const note of notes) context.err(`mete: ${note}`);
 }

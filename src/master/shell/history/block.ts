@@ -23,6 +23,9 @@ const ROW_BYTES = 38;
 /** With three texts for each, indices fit 16 bits. */
 const MAX_RECORDS = 16_384;
 
+/** Records that are read without a pause. */
+const PORTION = 512;
+
 /** Flags of blocks and rows. */
 const LOST = 1;
 const GAPS = 2;
@@ -192,11 +195,27 @@ export class Block implements Times {
     return (this.bytes.readUInt32LE(20) & GAPS) === 0 ? [] : partsOf(this.bytes).tables.gaps;
   }
 
-  /** The record is valid only during the call; see `copyOf`. */
-  forEach(visit: (record: HistoryRecord) => void): void {
+  /** Visits the records, and yields after each portion. A record is valid only during the call; see `copyOf`. */
+  *visit(visitor: Visitor): Generator<void> {
     const cursor = new Cursor(partsOf(this.bytes));
-    while (cursor.advance()) visit(cursor);
+    while (visitPortion(cursor, visitor)) yield;
   }
+
+  /** The same without pauses. */
+  forEach(visitor: Visitor): void {
+    Array.from(this.visit(visitor));
+  }
+}
+
+export type Visitor = (record: HistoryRecord) => void;
+
+/** Returns whether there may be more. */
+function visitPortion(cursor: Cursor, visitor: Visitor): boolean {
+  for (let count = 0; count < PORTION; count++) {
+    if (!cursor.advance()) return false;
+    visitor(cursor);
+  }
+  return true;
 }
 
 interface Parts {

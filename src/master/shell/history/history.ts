@@ -197,7 +197,7 @@ export class TaskHistory {
     }
     await scan(snapshot, {
       wants: (times) => isWanted() && reader.wants(times),
-      visit: (block) => block.forEach((record) => reader.add(record)),
+      visit: (record) => reader.add(record),
     });
     const { beginMs, totalsUntilMs, gaps, failure } = store;
     return [reader, { beginMs, totalsUntilMs, gaps, failure }];

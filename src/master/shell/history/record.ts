@@ -60,17 +60,24 @@ const MESSAGE_LENGTH = 1000;
 /** Maximum number of jobs whose owners are remembered for a framework. */
 const MAX_JOBS = 10_000;
 
+/** More than the records of a block. */
+const MAX_MEMOIZED = 20_000;
+
 /** Commands run in frameworks whose name is that of the job after this prefix. */
 const COMMAND_PREFIX = 'mete execute ';
 
 /** Computes once for each owner or agent. Consecutive records often have the same. */
 export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const values = new WeakMap<K, V>();
+  // A WeakMap would cost more in garbage collections than it saves.
+  const values = new Map<K, V>();
   let lastKey: K | undefined;
   let last: V | undefined;
   return (key) => {
     if (key !== lastKey) last = values.get(key);
-    if (last === undefined) values.set(key, (last = compute(key)));
+    if (last === undefined) {
+      if (values.size === MAX_MEMOIZED) values.clear();
+      values.set(key, (last = compute(key)));
+    }
     lastKey = key;
     return last;
   };

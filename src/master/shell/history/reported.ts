@@ -3,13 +3,12 @@
  * This file decides what is new about them, so that no task and no second counts twice.
  */
 import { evictOldest } from '../../core/history.js';
-import type { Block } from './block.js';
 import { detached, type HistoryRecord, keyOf } from './record.js';
 import { scan, Slices } from './scan.js';
 import type { HistoryStore } from './store.js';
 
 /** How far the times of one event may differ between machines. */
-export const CLOCK_TOLERANCE_MS = 60_000;
+const CLOCK_TOLERANCE_MS = 60_000;
 
 /** Number of lost tasks that are remembered; older ones are evicted in batches. */
 const MAX_LOST = 100_000;
@@ -59,13 +58,13 @@ async function recordedEnds(store: HistoryStore, records: readonly HistoryRecord
     fromMs = Math.min(fromMs, wanted.fromMs);
     if (slices.isOver) await slices.pause();
   }
-  const visit = (block: Block): void =>
-    block.forEach((record) => {
-      const wanted = byAgent.get(record.agent.id);
-      if (wanted === undefined || record.endMs < wanted.fromMs || record.isLost || !wanted.ids.has(record.id)) return;
-      const key = detached(keyOf(record));
-      ends.set(key, Math.max(record.endMs, ends.get(key) ?? 0));
-    });
+  const visit = (record: HistoryRecord): void => {
+    if (record.endMs < fromMs || record.isLost) return;
+    const wanted = byAgent.get(record.agent.id);
+    if (wanted === undefined || record.endMs < wanted.fromMs || !wanted.ids.has(record.id)) return;
+    const key = detached(keyOf(record));
+    ends.set(key, Math.max(record.endMs, ends.get(key) ?? 0));
+  };
   await scan(store.snapshot(), { wants: ({ lastEndMs }) => lastEndMs >= fromMs, visit });
   return ends;
 }

@@ -1,9 +1,9 @@
 /** Reads the blocks of a history, one file at a time and with pauses, so that the master keeps responding. */
 import { pause } from '../../../http/time-slices.js';
-import { type Block, blocksIn, type Times } from './block.js';
+import { type Block, blocksIn, type Times, type Visitor } from './block.js';
 import { type HistoryFile, isMissing, readBody } from './files.js';
 
-/** Maximum time without a pause, apart from the time for one block. */
+/** Time after which work pauses. */
 const SLICE_MS = 2;
 
 /** Measures the time since the last pause: `if (slices.isOver) await slices.pause()`. */
@@ -30,7 +30,7 @@ export interface Snapshot {
 export interface Scan {
   /** Whether a file or block with these times is needed. The answer may change while the scan proceeds. */
   readonly wants: (times: Times) => boolean;
-  readonly visit: (block: Block) => void;
+  readonly visit: Visitor;
 }
 
 /** The blocks of a file; none if an operator has removed it. */
@@ -47,12 +47,12 @@ async function blocksOf(file: HistoryFile, slices: Slices): Promise<Block[]> {
   return blocks;
 }
 
-/** Visits the wanted blocks, newest first. */
+/** Visits the records of the wanted blocks, the newest block first. */
 export async function scan({ files, unwritten }: Snapshot, { wants, visit }: Scan): Promise<void> {
   const slices = new Slices();
   const visitAll = async (blocks: readonly Block[]): Promise<void> => {
     for (const block of blocks.toReversed()) {
-      if (wants(block)) visit(block);
+      for (const _ of wants(block) ? block.visit(visit) : []) if (slices.isOver) await slices.pause();
       if (slices.isOver) await slices.pause();
     }
   };

@@ -271,8 +271,7 @@ export class HistoryStore {
       !this.unreadable.some(({ fromMs }) => fromMs > previous.last && fromMs < tasks.first);
     const sources = isMerged ? [previous, tasks] : [tasks];
     const totals = new Totals();
-    const visit = (block: Block): void => block.forEach((record) => totals.add(record));
-    await scan({ files: sources, unwritten: [] }, { wants: () => true, visit });
+    await scan({ files: sources, unwritten: [] }, { wants: () => true, visit: (record) => totals.add(record) });
     const writer = this.newWriter();
     const blocks: Block[] = [];
     const slices = new Slices();

@@ -12,7 +12,9 @@ export const HOUR_MS = 3_600_000;
 
 /** Sums amounts multiplied by times. Consecutive tasks often share their amounts. */
 export class UsageSum {
-  private readonly sums = new Map<string, number>();
+  /** There are few resources, and numbers in an array need no allocation. */
+  private readonly names: string[] = [];
+  private readonly sums: number[] = [];
   private amounts: Quantities | null = null;
   private ms = 0;
 
@@ -24,14 +26,19 @@ export class UsageSum {
   /** Thousandths multiplied by milliseconds, by resource. */
   total(): ReadonlyMap<string, number> {
     this.begin(null);
-    return this.sums;
+    return new Map(this.names.map((name, i) => [name, this.sums[i]!]));
   }
 
   private begin(next: Quantities | null): void {
-    const { sums, ms } = this;
-    if (ms > 0) this.amounts?.forEach((milli, name) => sums.set(name, (sums.get(name) ?? 0) + milli * ms));
+    const { names, sums, amounts, ms } = this;
     this.amounts = next;
     this.ms = 0;
+    if (amounts === null || ms === 0) return;
+    for (const [name, milli] of amounts) {
+      const at = names.indexOf(name);
+      if (at >= 0) sums[at]! += milli * ms;
+      else sums[names.push(name) - 1] = milli * ms;
+    }
   }
 }
 

@@ -68,7 +68,7 @@ export async function write(store: HistoryStore, ...records: readonly HistoryRec
 export async function recordsOf(store: HistoryStore): Promise<HistoryRecord[]> {
   const records: HistoryRecord[] = [];
   const add = (one: HistoryRecord): void => void records.push(copyOf(one));
-  await scan(store.snapshot(), { wants: () => true, visit: (block) => block.forEach(add) });
+  await scan(store.snapshot(), { wants: () => true, visit: add });
   return records;
 }
 
