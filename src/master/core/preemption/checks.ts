@@ -136,7 +136,7 @@ function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] 
 /** Whether the plan has promised a start that is at most one waiting time later than a preemption could be. */
 function startsInTime({ state, preemption: { settings } }: Search, { frameworkId, role, request }: Claim): boolean {
   if (request.durationMs === undefined) return false;
-  const start = state.allocator.plannedStart(frameworkId, role);
+  const start = state.allocator.plannedStart(frameworkId, role, request.index);
   return start?.isPromised === true && start.startMs <= state.nowMs + settings.noticeMs + settings.waitMs;
 }
 
