@@ -3,10 +3,15 @@
  * program, and FairGate.
  */
 export * from './library/allocator.js';
-export { type DriverEnd, type Scheduler, SchedulerDriver } from './framework/shell/scheduler-driver.js';
-export type { SchedulerDriverOptions } from './framework/shell/scheduler-options.js';
+export { type Driver, type DriverEnd, type Scheduler, SchedulerDriver } from './framework/shell/scheduler-driver.js';
+export type { Demand, ReviveOptions, SchedulerDriverOptions } from './framework/shell/scheduler-options.js';
+export type { LogFields, LogLevel } from './base/core.js';
+export type { TlsFiles } from './tls/tls.js';
+export type { CommandInfo, FiltersMessage, Resource as ResourceMessage } from './protocol/messages/common.js';
+export type { DemandRequestMessage, UnmetRequest } from './protocol/messages/demand.js';
+export type { SchedulerCall } from './protocol/messages/messages.js';
 export type { FrameworkInfo, MasterInfo } from './protocol/messages/framework.js';
-export type { OfferMessage } from './protocol/messages/offer.js';
+export type { InverseOfferMessage, OfferMessage, OperationMessage } from './protocol/messages/offer.js';
 export type { ExecutorInfo, TaskInfo, TaskState, TaskStatus } from './protocol/messages/task.js';
 export type { AgentId, ExecutorId, FrameworkId, OfferId, TaskId } from './protocol/schema/schema.js';
 export { connect } from './library/connect.js';

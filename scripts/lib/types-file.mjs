@@ -209,7 +209,9 @@ class Collector {
         return `${documented}declare const ${this.nameOf(symbol)}: ${type};\n`;
       }
       if (ts.isVariableDeclaration(node)) return `${documented}declare const ${this.textOf(node)};\n`;
-      const text = this.textOf(node).replace(/^export /, '').replace(/^(declare |default )+/, '');
+      let text = this.textOf(node).replace(/^export /, '').replace(/^(declare |default )+/, '');
+      // So a `Driver` is a `SchedulerDriver`, which callbacks got in released versions.
+      if (symbol.name === 'SchedulerDriver') text = text.replace(/^( +\/\*\*.*\*\/\n)? +private .*\n/gm, '');
       const isType = ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node);
       if (!isType && SCHEMAS.test(source.fileName)) throw new Error(`${symbol.name} has no declaration file`);
       return `${documented}${isType ? '' : 'declare '}${text}\n`;

@@ -3,6 +3,7 @@
  * 'auto' (default: native if it can be loaded, else TypeScript), 'native', 'typescript', or a factory of your own.
  */
 import { HierarchicalAllocator as Core } from '../allocator/hierarchical-allocator.js';
+import type * as model from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot-format.js';
 import {
   DRFSorter as DRFCore,
@@ -45,6 +46,22 @@ export type { Quantities } from '../resources/quantities.js';
 export { popReservation, pushReservation, toUnreserved } from '../resources/transform.js';
 export { Resources } from '../resources/resources.js';
 export { validateRole } from '../resources/role-name.js';
+
+// Records of the allocator that released versions exported. No function takes or returns them.
+/** @deprecated Internal. */
+export type Client = model.Client;
+/** @deprecated Internal. */
+export type FrameworkRecord = model.FrameworkRecord;
+/** @deprecated Internal. */
+export type Gang = model.Gang;
+/** @deprecated Internal. */
+export type InverseFilter = model.InverseFilter;
+/** @deprecated Internal. */
+export type Maintenance = model.Maintenance;
+/** @deprecated Internal. */
+export type RequestRecord = model.RequestRecord;
+/** @deprecated Internal. */
+export type RoleClients = model.RoleClients;
 
 /** How an engine is named in options. */
 export type EngineOption = EngineChoice | EngineFactory;

@@ -3,48 +3,26 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { randomBytes } from 'node:crypto';
 import { tmpdir, userInfo } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { parseDuration } from '../base/duration.js';
 import { MeteError } from '../base/errors.js';
 import { exitCodeOf } from '../cli/task-exit-code.js';
 import type { PrincipalSecret } from '../config/credentials.js';
 import { listenHostFor, localAddressTowards } from '../framework/shell/addresses.js';
 import { executeCommand } from '../framework/shell/execute.js';
-import { noMasterError } from '../framework/shell/execute-errors.js';
 import { type JobServer, startJobServer } from '../framework/shell/job-server.js';
 import { createMasterSource, type Masters } from '../framework/shell/master-source.js';
 import type { InputFile } from '../jobs/job.js';
-import { sendable } from '../protocol/codec/sendable.js';
+import { checkTaskResult } from '../jobs/job-task.js';
+import { unpack } from '../protocol/codec/pack.js';
 import { parseResources } from '../resources/parse-text.js';
 import type { Tls } from '../tls/tls.js';
 import { chooseTransport } from '../transport/choose-transport.js';
-import type {
-  CallOptions, Cluster, ConnectOptions, ExecOptions, ExecResult, MapOptions, RemoteCall,
-} from './cluster-types.js';
-import { codeOf, type FunctionCode } from './function-code.js';
-import { mapCalls } from './map-calls.js';
-import { type Call, RoleClient } from './role-client.js';
-import { errorOf, resultOf } from './thrown.js';
+import { CallClient, type CallCode, type CallHost, CONNECT_MS, invalid, limitsOf } from './call-client.js';
+import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from './cluster-types.js';
+import { codeOf } from './function-code.js';
+import { type AnyFunction, siteOf } from './function-place.js';
+import { closed } from './role-client.js';
 
-const CONNECT_MS = 10_000;
-const DEFAULT_MEM_MB = 128;
-/** The calls of a `map` while nothing runs, and how many more there may be for each running one. */
-const SPARE_CALLS = 4;
-const HELD_RESULTS = 4;
-
-function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
-
-function positive(field: string, value: number): number {
-  if (typeof value === 'number' && value > 0 && Number.isFinite(value)) return value;
-  throw invalid(field, value, 'it is not a positive number', `give ${field}, such as 1`);
-}
-
-function timeoutOf({ timeout = 0 }: CallOptions): number {
-  const ms = typeof timeout === 'number' ? timeout : parseDuration(timeout);
-  if (ms !== null && ms >= 0 && Number.isFinite(ms)) return Math.ceil(ms);
-  throw invalid('timeout', timeout, 'it is not a duration', "give milliseconds, or text such as '2m'");
-}
+type Command = Parameters<Cluster['exec']>[0];
 
 export interface ClusterPlace {
   readonly masters: Masters;
@@ -55,27 +33,55 @@ export interface ClusterPlace {
 }
 
 export class ClusterClient implements Cluster {
-  private readonly roles = new Map<string, Promise<RoleClient>>();
-  private readonly codes = new WeakMap<RemoteCall<never, unknown>, Promise<FunctionCode & { readonly url: string }>>();
+  readonly run: Cluster['run'];
+  readonly map: Cluster['map'];
+  private readonly calls: CallClient;
+  private readonly codes = new WeakMap<AnyFunction, Promise<CallCode>>();
+  /** A function in a loop or a handler is a new one each time, with the same code. */
+  private readonly codesBySite = new Map<string, Promise<CallCode>>();
   /** Files of commands, which agents download. */
   private readonly files: InputFile[] = [];
-  private server!: JobServer;
-  private directory = '';
+  /** The running commands. */
+  private readonly commands = new Map<AbortController, Promise<unknown>>();
+  private server: JobServer | undefined;
+  private directory: string | undefined;
   private closing: Promise<void> | null = null;
 
   constructor(
     private readonly place: ClusterPlace,
     private readonly options: ConnectOptions,
-  ) {}
+  ) {
+    const { masters, tls, credential } = place;
+    const host: CallHost = {
+      connection: { masters, ...(tls && { tls }), ...(credential && { credential }) },
+      codeOf: (call) => this.codeFor(call),
+      resultUrl: (_call, taskId) => this.server!.resultUrl(taskId),
+      takeResult: (_call, taskId, data) => this.takeResult(taskId, data),
+      wait: (promise) => promise,
+    };
+    this.calls = new CallClient(host, options);
+    this.run = this.calls.run.bind(this.calls);
+    this.map = this.calls.map.bind(this.calls);
+  }
 
   /** Throws MeteError UNAVAILABLE if no master responds. */
   async open(): Promise<this> {
-    const { masters, tls } = this.place;
-    const source = createMasterSource(masters, undefined, tls);
+    try {
+      await this.startServer();
+      await this.calls.open();
+      return this;
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  private async startServer(): Promise<void> {
+    const source = createMasterSource(this.place.masters, undefined, this.place.tls);
+    await source.close();
     this.directory = await mkdtemp(join(tmpdir(), 'mete-cluster-'));
     const advertisedHost = this.options.advertisedHost ?? (await localAddressTowards(source.towards));
     const { transport } = await chooseTransport();
-    const clients: RoleClient[] = [];
     this.server = await startJobServer({
       transport,
       isSecure: source.tls !== null,
@@ -85,106 +91,60 @@ export class ClusterClient implements Cluster {
       code: { sha256: '', bytes: new Uint8Array() },
       inputs: this.files,
       directory: this.directory,
-      expects: (taskId) => clients.some((client) => client.expects(taskId)),
+      expects: (taskId) => this.calls.expects(taskId),
     });
-    this.onRole = (client) => void clients.push(client);
-    await source.close();
-    try {
-      await this.clientOf(this.options.role ?? '*');
-    } catch (error) {
-      await this.close();
-      throw error;
-    }
-    return this;
   }
 
-  private onRole: (client: RoleClient) => void = () => undefined;
-
-  /** The framework of a role; tenants share no executors. */
-  private clientOf(role: string): Promise<RoleClient> {
-    const known = this.roles.get(role);
+  private codeFor(call: AnyFunction): Promise<CallCode> {
+    const known = this.codes.get(call);
     if (known !== undefined) return known;
-    const { masters, tls, credential } = this.place;
-    const connection = { masters, ...(tls && { tls }), ...(credential && { credential }) };
-    const { onLog = () => undefined, connectTimeoutMs = CONNECT_MS } = this.options;
-    const open = async (): Promise<RoleClient> => {
-      const client = new RoleClient(role, this.server, connection, onLog);
-      this.onRole(client);
-      let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<never>((_done, fail) => {
-        timer = setTimeout(() => fail(noMasterError({ masters, connectTimeoutMs })), connectTimeoutMs);
-      });
-      try {
-        await Promise.race([client.start(), late]);
-        return client;
-      } catch (error) {
-        this.roles.delete(role);
-        await client.close();
-        throw error;
-      } finally {
-        clearTimeout(timer);
-      }
+    const site = siteOf(call);
+    const make = async (): Promise<CallCode> => {
+      const { name, sha256, code, mapStack, isExport } = await codeOf(call);
+      // The exports that one expression creates differ in the variables around them.
+      if (isExport && site !== null) this.codesBySite.delete(site);
+      const url = this.server!.addCode({ sha256, bytes: code });
+      return { job: { name, sha256, bytes: code.length, url }, mapStack };
     };
-    const opened = open();
-    this.roles.set(role, opened);
-    return opened;
-  }
-
-  private codeFor(call: RemoteCall<never, unknown>): Promise<FunctionCode & { readonly url: string }> {
-    const known = typeof call === 'function' ? this.codes.get(call) : undefined;
-    if (known !== undefined) return known;
-    const made = codeOf(call).then((code) => {
-      return { ...code, url: this.server.addCode({ sha256: code.sha256, bytes: code.code }) };
-    });
-    if (typeof call === 'function') this.codes.set(call, made);
+    const shared = site === null ? undefined : this.codesBySite.get(site);
+    const made = shared?.then((code) => (this.codesBySite.get(site!) === shared ? code : make()), make) ?? make();
+    if (site !== null && shared === undefined) this.codesBySite.set(site, made);
+    this.codes.set(call, made);
     return made;
   }
 
-  async run<A, R>(call: RemoteCall<A, R>, argument?: A, options: CallOptions = {}): Promise<Awaited<R>> {
-    const { signal, onProgress = () => undefined, retries = 0 } = options;
-    signal?.throwIfAborted();
-    this.checkOpen();
-    const cpus = positive('cpus', options.cpus ?? 1);
-    const memMb = positive('memMb', options.memMb ?? DEFAULT_MEM_MB);
-    const limits = { memoryMb: memMb, timeoutMs: timeoutOf(options) };
-    const piece = sendable([argument], 'argument');
-    const code = await this.codeFor(call);
-    const client = await this.clientOf(options.role ?? this.options.role ?? '*');
-    const job = { name: code.name, sha256: code.sha256, bytes: code.code.length, url: code.url };
-    const task = { job, options: {}, piece, inputs: [], limits };
-    for (let attempt = 0; ; attempt++) {
-      const common = { name: code.name, cpus, memMb, task, progress: onProgress, losses: 0 };
-      const result = await started(client, common, signal);
-      const thrown = errorOf(result, code.mapStack);
-      if (thrown === null) return resultOf(result) as Awaited<R>;
-      if (attempt >= retries) throw thrown.value;
+  private async takeResult(taskId: string, data: Uint8Array): Promise<unknown> {
+    try {
+      const result = checkTaskResult(unpack(data));
+      return result.type === 'inline' ? result.part : unpack(await this.server!.takeResult(taskId, result.sha256));
+    } finally {
+      this.server!.dropResult(taskId);
     }
   }
 
-  async *map<A, R>(
-    call: RemoteCall<A, R>,
-    items: Iterable<A> | AsyncIterable<A>,
-    options: MapOptions = {},
-  ): AsyncGenerator<Awaited<R>, void, undefined> {
-    const { concurrency, ordered = true, ...each } = options;
-    const limit = concurrency === undefined ? Infinity : positive('concurrency', concurrency);
-    const client = await this.clientOf(options.role ?? this.options.role ?? '*');
-    yield* mapCalls(items, (item, signal) => this.run(call, item, { ...each, signal }), {
-      ordered,
-      signal: options.signal,
-      // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
-      most: () => Math.min(limit, SPARE_CALLS + HELD_RESULTS * client.runningCalls),
-    });
+  async exec(command: Command, options: ExecOptions = {}): Promise<ExecResult> {
+    const { signal } = options;
+    signal?.throwIfAborted();
+    this.calls.checkOpen();
+    const stop = new AbortController();
+    const abort = (): void => stop.abort(signal!.reason);
+    signal?.addEventListener('abort', abort);
+    const ended = this.execute(command, options, stop.signal);
+    this.commands.set(stop, ended);
+    try {
+      return await ended;
+    } finally {
+      this.commands.delete(stop);
+      signal?.removeEventListener('abort', abort);
+    }
   }
 
-  async exec(command: string | readonly [string, ...string[]], options: ExecOptions = {}): Promise<ExecResult> {
-    const { signal, files = [], environment = {}, image, onOutput } = options;
-    signal?.throwIfAborted();
-    this.checkOpen();
+  private async execute(command: Command, options: ExecOptions, signal: AbortSignal): Promise<ExecResult> {
+    const { files = [], environment = {}, image, onOutput } = options;
     const { masters, tls, credential } = this.place;
-    const cpus = positive('cpus', options.cpus ?? 1);
-    const memMb = positive('memMb', options.memMb ?? DEFAULT_MEM_MB);
-    const timeoutMs = timeoutOf(options);
+    const { cpus, memMb, timeoutMs } = limitsOf(options);
+    const uris = await Promise.all(files.map((path) => this.serve(path)));
+    signal.throwIfAborted();
     const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
     let lost: string | null = null;
     const last = await executeCommand({
@@ -195,7 +155,7 @@ export class ClusterClient implements Cluster {
       command,
       image,
       environment,
-      uris: await Promise.all(files.map((path) => this.serve(path))),
+      uris,
       resources: parseResources(`cpus:${cpus};mem:${memMb}`),
       role: options.role ?? this.options.role ?? '*',
       user: options.user ?? userInfo().username,
@@ -208,9 +168,9 @@ export class ClusterClient implements Cluster {
       },
       onOutputLost: (reason) => (lost = reason),
       ...(this.options.onLog && { onLog: this.options.onLog }),
-      ...(signal && { signal }),
+      signal,
     });
-    signal?.throwIfAborted();
+    signal.throwIfAborted();
     const failure = (code: 'TIMED_OUT' | 'UNAVAILABLE', reason: string): MeteError =>
       new MeteError(code, { field: 'command', value: String(command), reason, hint: 'run it again' });
     if (last === null) throw failure('UNAVAILABLE', 'the connection was closed');
@@ -229,15 +189,9 @@ export class ClusterClient implements Cluster {
     if (found?.isFile() !== true) throw invalid('files', path, 'it is not a file', 'give paths of files');
     const index = this.files.length;
     this.files.push({ index, path: full, bytes: found.size, mtimeMs: found.mtimeMs });
-    const value = this.server.inputUrl(index);
+    const value = this.server!.inputUrl(index);
     if (value.startsWith('http://')) return { value, outputFile: basename(full) };
     throw invalid('files', path, 'clusters with TLS cannot download it', 'put the file where the agents have it');
-  }
-
-  private checkOpen(): void {
-    if (this.closing === null) return;
-    const detail = { field: 'cluster', value: 'closed', reason: 'close() was called', hint: 'connect again' };
-    throw new MeteError('UNAVAILABLE', detail);
   }
 
   close(): Promise<void> {
@@ -246,38 +200,10 @@ export class ClusterClient implements Cluster {
   }
 
   private async shut(): Promise<void> {
-    const clients = await Promise.all([...this.roles.values()].map((client) => client.catch(() => null)));
-    await Promise.all(clients.filter((client) => client !== null).map((client) => client.close()));
-    await this.server.close();
-    await rm(this.directory, { recursive: true, force: true });
+    for (const stop of this.commands.keys()) stop.abort(closed());
+    await Promise.allSettled([this.calls.close(), ...this.commands.values()]);
+    await this.server?.close();
+    if (this.directory !== undefined) await rm(this.directory, { recursive: true, force: true });
     await this.place.release();
   }
-}
-
-/** Runs one call; aborting the signal cancels it. */
-function started(
-  client: RoleClient,
-  call: Omit<Call, 'done' | 'failed'>,
-  signal: AbortSignal | undefined,
-): Promise<unknown> {
-  return new Promise((done, fail) => {
-    signal?.throwIfAborted();
-    const settled = (): void => signal?.removeEventListener('abort', abort);
-    const cancel = client.add({
-      ...call,
-      done: (result) => {
-        settled();
-        done(result);
-      },
-      failed: (error) => {
-        settled();
-        fail(error);
-      },
-    });
-    const abort = (): void => {
-      cancel();
-      fail(signal!.reason as Error);
-    };
-    signal?.addEventListener('abort', abort, { once: true });
-  });
 }

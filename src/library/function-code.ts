@@ -2,92 +2,58 @@
  * The code of a function that runs on agents. A function that a module exports is bundled with that module and its
  * imports, as jobs are. Any other function is sent as text: it may use its arguments and globals only.
  */
-import { findSourceMap } from 'node:module';
-import { Session } from 'node:inspector';
+import { createRequire, findSourceMap } from 'node:module';
 import { dirname } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { transform } from 'esbuild';
 import { MeteError } from '../base/errors.js';
 import { modulePath } from '../base/package-folder.js';
 import { bundleText, type JobBundle } from '../framework/shell/bundle.js';
+import { type AnyFunction, type Place, placeOf } from './function-place.js';
+import { nameOfFunction } from './remote-function.js';
 
-export type AnyFunction = (...given: never[]) => unknown;
+export type FunctionCode = Pick<JobBundle, 'code' | 'sha256' | 'mapStack'> & {
+  readonly name: string;
+  /** False: it is sent as text. */
+  readonly isExport: boolean;
+};
 
-export type FunctionCode = Pick<JobBundle, 'code' | 'sha256' | 'mapStack'> & { readonly name: string };
-
-/** Where the text of a function is in the compiled module: line and column from 0. */
-interface Place {
-  readonly url: string;
-  readonly line: number;
-  readonly column: number;
-}
-
-const HANDED_OVER = '__meteFunction';
 const FREE = '__meteFree_';
-
-interface Location {
-  readonly scriptId: string;
-  readonly lineNumber: number;
-  readonly columnNumber: number;
-}
-
-/** Asks V8 through the inspector protocol, which calls back at once within the process. */
-function placeOf(code: AnyFunction): Place | null {
-  const session = new Session();
-  const urls = new Map<string, string>();
-  const scope = globalThis as Record<string, unknown>;
-  let place: Place | null = null;
-  try {
-    session.connect();
-    session.on('Debugger.scriptParsed', ({ params }) => void urls.set(params.scriptId, params.url));
-    session.post('Debugger.enable');
-    scope[HANDED_OVER] = code;
-    session.post('Runtime.evaluate', { expression: HANDED_OVER }, (_error, found) => {
-      const objectId = found?.result.objectId;
-      if (objectId === undefined) return;
-      session.post('Runtime.getProperties', { objectId, ownProperties: true }, (_failed, properties) => {
-        const entry = properties?.internalProperties?.find(({ name }) => name === '[[FunctionLocation]]');
-        const at = entry?.value?.value as Location | undefined;
-        const url = at === undefined ? '' : (urls.get(at.scriptId) ?? '');
-        if (at === undefined || url === '') return;
-        session.post('Debugger.getScriptSource', { scriptId: at.scriptId }, (_missing, source) => {
-          place = { url, ...startOf(String(code), source?.scriptSource ?? '', at) };
-        });
-      });
-    });
-  } catch {
-    return null; // a build of Node without the inspector
-  } finally {
-    delete scope[HANDED_OVER];
-    session.disconnect();
-  }
-  return place;
-}
-
-/** V8 gives the place of the parameters; the text may begin before them. */
-function startOf(text: string, source: string, at: Location): Omit<Place, 'url'> {
-  const lines = source.split('\n');
-  const before = lines.slice(0, at.lineNumber).reduce((sum, line) => sum + line.length + 1, 0);
-  const start = source.lastIndexOf(text, before + at.columnNumber);
-  if (start < 0) return { line: at.lineNumber, column: at.columnNumber };
-  const above = source.slice(0, start).split('\n');
-  return { line: above.length - 1, column: above.at(-1)!.length };
-}
+/** A module with a top-level `await` that is not evaluated in this time is the one that waits for the call. */
+const EVALUATION_MS = 500;
 
 function fileOf({ url }: Place): string | null {
   const path = url.split('?')[0]!;
   return path.startsWith('file:') ? fileURLToPath(path) : path.startsWith('/') ? path : null;
 }
 
-/** The name under which a module exports a function. The module of the program itself is never sent. */
-async function exportOf(code: AnyFunction, place: Place, file: string): Promise<string | null> {
-  if (process.argv[1] !== undefined && file === process.argv[1]) return null;
+/** Whether a file is the program itself, which may have been started through a link or without its extension. */
+function isMain(file: string): boolean {
   try {
-    const module = (await import(place.url)) as Readonly<Record<string, unknown>>;
-    return Object.keys(module).find((name) => module[name] === code) ?? null;
+    return createRequire(file).resolve(process.argv[1] ?? '') === file;
   } catch {
-    return null;
+    return false; // there is no such file, as with --eval
   }
+}
+
+/** The exports of a module that is loaded already; null if it has not finished its evaluation. */
+async function exportsOf({ url, source }: Place, file: string): Promise<unknown> {
+  const load = createRequire(file);
+  if (file in load.cache) return load(file);
+  if (!url.startsWith('file:') || !/\bexport\b/.test(source)) return null;
+  // Only a top-level `await` cannot be translated to CommonJS.
+  const mayWait = await transform(source, { format: 'cjs', logLevel: 'silent' }).then(() => false, () => true);
+  return Promise.race([import(url), ...(mayWait ? [delay(EVALUATION_MS, null)] : [])]);
+}
+
+/** The expression for a function among the exports of `module`. The module of the program itself is never sent. */
+async function exportOf(code: AnyFunction, place: Place, file: string): Promise<string | null> {
+  if (isMain(file)) return null;
+  const module = (await exportsOf(place, file).catch(() => null)) as Readonly<Record<string, unknown>> | null;
+  if ((module as unknown) === code) return 'module.default';
+  const name = Object.keys(module ?? {}).find((key) => module![key] === code);
+  return name === undefined ? null : `module[${JSON.stringify(name)}]`;
 }
 
 function refusal(name: string, reason: string, hint: string): MeteError {
@@ -107,12 +73,13 @@ interface Frame {
 const FRAMES: readonly Frame[] = [{ before: '(', after: ')' }, { before: 'Object.values({', after: '})[0]' }];
 
 /** Throws MeteError if the function uses variables that are not sent. */
-async function expressionOf(code: AnyFunction, name: string): Promise<Frame> {
+async function expressionOf(code: AnyFunction, name: string, hiding: readonly string[]): Promise<Frame> {
   const text = Function.prototype.toString.call(code);
   if (/\{\s*\[native code\]\s*\}$/.test(text)) {
     throw refusal(name, 'its code is not available: it is built in or bound', 'wrap it: (item) => f(item)');
   }
-  const words = [...new Set(text.match(WORDS))].filter((word) => !(word in globalThis) && !HELPERS.has(word));
+  const isKnown = (word: string): boolean => HELPERS.has(word) || (word in globalThis && !hiding.includes(word));
+  const words = [...new Set(text.match(WORDS))].filter((word) => !isKnown(word));
   for (const frame of FRAMES) {
     const marked = await withMarks(`${frame.before}${text}${frame.after}`, words);
     if (marked === null) continue;
@@ -145,10 +112,7 @@ async function withMarks(expression: string, words: readonly string[]): Promise<
 
 /** Finds and bundles the code of a function. Throws MeteError INVALID_ARGUMENT. */
 export async function codeOf(code: AnyFunction): Promise<FunctionCode> {
-  if (typeof code !== 'function') {
-    throw refusal(String(code), 'it is not a function', 'pass a function, not its result');
-  }
-  const name = /^[\w.-]{1,60}$/.test(code.name) ? code.name : 'function';
+  const name = nameOfFunction(code);
   const place = placeOf(code);
   const file = place === null ? null : fileOf(place);
   const exported = file === null ? null : await exportOf(code, place!, file);
@@ -157,10 +121,10 @@ export async function codeOf(code: AnyFunction): Promise<FunctionCode> {
   const resolveDir = file === null ? process.cwd() : dirname(file);
   if (exported !== null) {
     const contents = `${start} import * as module from ${JSON.stringify(file)};
-export default remoteFunction(module[${JSON.stringify(exported)}]);`;
-    return { name, ...(await bundleText(name, { contents, resolveDir, loader: 'js' })) };
+export default remoteFunction(${exported});`;
+    return { name, isExport: true, ...(await bundleText(name, { contents, resolveDir, loader: 'js' })) };
   }
-  const { before, after } = await expressionOf(code, name);
+  const { before, after } = await expressionOf(code, name, place?.hiding ?? []);
   const prefix = `export default remoteFunction(${before}`;
   const bundle = await bundleText(name, {
     contents: `${prefix}${padding(place, prefix.length)}${String(code)}${after});
@@ -171,7 +135,7 @@ ${sourceMapOf(place)}`,
     sourcefile: file ?? '<function>',
     loader: 'js',
   });
-  return { name, ...bundle };
+  return { name, isExport: false, ...bundle };
 }
 
 /** The function keeps its line and column, so that errors name them. `used`: columns before it in the first line. */

@@ -1,4 +1,5 @@
 /** Runs a call for each item of a sequence. Items are read only when there is room for them and for their results. */
+import { setMaxListeners } from 'node:events';
 import { MeteError } from '../base/errors.js';
 
 interface Part<R> {
@@ -33,8 +34,13 @@ export async function* mapCalls<A, R>(
 ): AsyncGenerator<R, void, undefined> {
   const source = iteratorOf(items);
   const stop = new AbortController();
+  // Each call listens.
+  setMaxListeners(0, stop.signal);
   let wake = (): void => undefined;
-  const abort = (): void => stop.abort(signal?.reason);
+  const abort = (): void => {
+    stop.abort(signal?.reason);
+    wake();
+  };
   signal?.addEventListener('abort', abort, { once: true });
   const parts = new Set<Part<R>>();
   const start = (item: A): void => {
@@ -55,17 +61,30 @@ export async function* mapCalls<A, R>(
     return undefined;
   };
   let isEnd = false;
-  try {
-    signal?.throwIfAborted();
-    while (!isEnd || parts.size > 0) {
-      while (!isEnd && parts.size < most()) {
+  /** An item is being read. Results are yielded meanwhile: the source may wait for them. */
+  let isReading = false;
+  const read = async (): Promise<void> => {
+    isReading = true;
+    try {
+      while (!isEnd && !stop.signal.aborted && parts.size < most()) {
         const item = await source.next();
         if (item.done === true) isEnd = true;
-        else start(item.value);
+        else if (!stop.signal.aborted) start(item.value);
       }
+    } catch (error) {
+      isEnd = true;
+      parts.add({ isSettled: true, error });
+    }
+    isReading = false;
+    wake();
+  };
+  try {
+    while (!isEnd || parts.size > 0) {
+      signal?.throwIfAborted();
+      if (!isReading && !isEnd && parts.size < most()) void read();
       const part = next();
       if (part === undefined) {
-        if (parts.size > 0) await new Promise<void>((done) => (wake = done));
+        if (parts.size > 0 || isReading) await new Promise<void>((done) => (wake = done));
         continue;
       }
       parts.delete(part);
@@ -75,6 +94,9 @@ export async function* mapCalls<A, R>(
   } finally {
     signal?.removeEventListener('abort', abort);
     stop.abort();
-    if (!isEnd) await source.return?.();
+    const returned = Promise.resolve(isEnd ? null : source.return?.());
+    // A generator returns only after its next item, which may never come.
+    if (isReading) returned.catch(() => undefined);
+    else await returned;
   }
 }

@@ -43,6 +43,11 @@ function describe(thrown: unknown, depth = 0): ThrownValue {
   return { error: { ...error, cause: describe(cause, depth + 1) } };
 }
 
+/** The name of the tasks of a function. */
+export function nameOfFunction({ name }: { readonly name: string }): string {
+  return /^[\w.-]{1,60}$/.test(name) ? name : 'function';
+}
+
 /** The default export of a bundle. */
 export function remoteFunction(call: RemoteFunction): {
   readonly run: (piece: readonly unknown[], context: RemoteContext) => unknown;

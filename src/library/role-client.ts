@@ -3,14 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { MeteError } from '../base/errors.js';
 import { OWN_CAPABILITIES } from '../framework/core/calls.js';
-import type { JobServer } from '../framework/shell/job-server.js';
 import { executorInfo } from '../framework/shell/run-job.js';
 import { thrownText } from '../framework/shell/stack-mapper.js';
 import { type Scheduler, SchedulerDriver } from '../framework/shell/scheduler-driver.js';
 import type { SchedulerDriverOptions } from '../framework/shell/scheduler-options.js';
-import { asTaskProgress, checkTaskResult, type JobTask } from '../jobs/job-task.js';
+import { asTaskProgress, type JobTask } from '../jobs/job-task.js';
 import { pack, unpack } from '../protocol/codec/pack.js';
-import type { DemandRequestMessage } from '../protocol/messages/demand.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
 import { isTerminal, type Reason, type TaskInfo, type TaskStatus } from '../protocol/messages/task.js';
 import type { AgentId, TaskId } from '../protocol/schema/schema.js';
@@ -18,10 +16,12 @@ import { resourcesFromMessages, resourcesToMessages } from '../resources/message
 import { parseResources } from '../resources/parse-text.js';
 import type { Resources } from '../resources/resources.js';
 import { takeForTask } from '../resources/task-resources.js';
+import type { RemoteCall } from './cluster-types.js';
 
 /** A call that waits for an offer, or runs. */
 export interface Call {
   readonly name: string;
+  readonly code: RemoteCall<never, unknown>;
   readonly cpus: number;
   readonly memMb: number;
   /** The task without the URL for its result. */
@@ -33,7 +33,24 @@ export interface Call {
   losses: number;
 }
 
-type Connection = Pick<SchedulerDriverOptions, 'masters' | 'tls' | 'credential'>;
+/** What differs between a real cluster and a test cluster. */
+export interface RoleHost {
+  readonly connection: Pick<SchedulerDriverOptions, 'masters' | 'tls' | 'credential'>;
+  /** Called when a task is launched; returns where it uploads a large result. */
+  resultUrl(call: Call, taskId: string): string;
+  /** The result of a finished task; `data` is that of its status. */
+  takeResult(call: Call, taskId: string, data: Uint8Array): Promise<unknown>;
+  /** Awaits something that depends on the cluster. */
+  wait<T>(promise: Promise<T>): Promise<T>;
+}
+
+/** The waiting calls that need the same resources, oldest first. */
+interface Queue {
+  readonly cpus: number;
+  readonly memMb: number;
+  readonly need: Resources;
+  readonly calls: Set<Call>;
+}
 
 const EXECUTOR_MEM_MB = 32;
 const MAX_LOSSES = 10;
@@ -47,18 +64,20 @@ const ERRORS: Partial<Record<Reason, 'LIMIT_EXCEEDED' | 'TIMED_OUT'>> = {
   REASON_MAX_COMPLETION_TIME_REACHED: 'TIMED_OUT',
 };
 
-function needOf({ cpus, memMb }: Pick<Call, 'cpus' | 'memMb'>): Resources {
-  return parseResources(`cpus:${cpus};mem:${memMb}`);
+function needOf({ cpus, memMb }: Call): string {
+  return `cpus:${cpus};mem:${memMb}`;
 }
 
 export class RoleClient {
   private readonly driver: SchedulerDriver;
-  private readonly waiting = new Set<Call>();
+  /** No queue is empty. One that was served goes to the end, so that queues take turns. */
+  private readonly waiting = new Map<string, Queue>();
   private readonly running = new Map<string, Call>();
   /** Agents on which the executor of this framework runs. */
   private readonly executors = new Set<AgentId>();
   private readonly prefix = randomBytes(4).toString('hex');
   private readonly executor = executorInfo({ name: 'functions' }, EXECUTOR_MEM_MB);
+  private readonly warned = new Set<string>();
   private count = 0;
   private isAsking = false;
   private refusal: MeteError | null = null;
@@ -66,10 +85,10 @@ export class RoleClient {
 
   constructor(
     role: string,
-    private readonly server: JobServer,
-    connection: Connection,
-    log: NonNullable<Scheduler['log']>,
+    private readonly host: RoleHost,
+    log: Scheduler['log'],
   ) {
+    const { connection } = host;
     const principal = connection.credential?.principal;
     this.driver = new SchedulerDriver(
       {
@@ -80,13 +99,13 @@ export class RoleClient {
         executorLost: (_driver, _executorId, agentId) => void this.executors.delete(agentId),
         agentLost: (_driver, agentId) => void this.executors.delete(agentId),
         demandUnmet: (_driver, requests) => {
-          for (const { message } of requests) log('warn', `no agent can run a call: it ${message}`);
+          for (const { message } of requests) this.warn(`no agent can run a call, so it waits: it ${message}`, log);
         },
         error: (_driver, reason) => {
           const hint = 'check role and credentials';
           this.fail(new MeteError('FORBIDDEN', { field: 'master', value: role, reason, hint }));
         },
-        log,
+        log: log ?? (() => undefined),
       },
       {
         ...connection,
@@ -109,7 +128,7 @@ export class RoleClient {
     const ended = this.driver.join().then(() => {
       throw this.refusal ?? closed();
     });
-    await Promise.race([registered, ended]);
+    await this.host.wait(Promise.race([registered, ended]));
     ended.catch((error: unknown) => {
       this.fail(error instanceof MeteError ? error : closed(error));
     });
@@ -118,16 +137,35 @@ export class RoleClient {
   /** Queues a call. The result cancels it; a running task is killed. */
   add(call: Call): () => void {
     if (this.refusal !== null) throw this.refusal;
-    this.waiting.add(call);
-    this.ask();
+    this.enqueue(call);
     return () => {
-      if (this.waiting.delete(call)) return;
+      const queue = this.waiting.get(needOf(call));
+      if (queue?.calls.delete(call) === true) {
+        if (queue.calls.size === 0) this.waiting.delete(needOf(call));
+        return;
+      }
       for (const [taskId, other] of this.running) {
         if (other !== call) continue;
         this.running.delete(taskId);
         this.driver.killTask(taskId as TaskId);
       }
     };
+  }
+
+  private enqueue(call: Call): void {
+    const { cpus, memMb } = call;
+    const key = needOf(call);
+    const queue = this.waiting.get(key) ?? { cpus, memMb, need: parseResources(key), calls: new Set<Call>() };
+    queue.calls.add(call);
+    this.waiting.set(key, queue);
+    this.ask();
+  }
+
+  /** Without a listener, the process gets each warning once. */
+  private warn(text: string, log: Scheduler['log']): void {
+    if (log !== undefined) log('warn', text);
+    else if (!this.warned.has(text)) process.emitWarning(text, 'MeteWarning');
+    this.warned.add(text);
   }
 
   get runningCalls(): number {
@@ -137,12 +175,12 @@ export class RoleClient {
   async close(): Promise<void> {
     this.fail(closed());
     this.driver.stop();
-    await this.driver.join().catch(() => undefined);
+    await this.host.wait(this.driver.join()).catch(() => undefined);
   }
 
   private fail(error: MeteError): void {
     this.refusal ??= error;
-    const calls = [...this.waiting, ...this.running.values()];
+    const calls = [...[...this.waiting.values()].flatMap((queue) => [...queue.calls]), ...this.running.values()];
     this.waiting.clear();
     this.running.clear();
     for (const call of calls) call.failed(this.refusal);
@@ -154,16 +192,10 @@ export class RoleClient {
     this.isAsking = true;
     queueMicrotask(() => {
       this.isAsking = false;
-      const counts = new Map<string, DemandRequestMessage & { count: number }>();
-      for (const { cpus, memMb } of this.waiting) {
-        const key = `${cpus} ${memMb}`;
-        const known = counts.get(key);
-        // The first task of an agent also needs room for the executor.
-        const resources = { cpus, mem: memMb + EXECUTOR_MEM_MB };
-        if (known === undefined) counts.set(key, { resources, count: 1 });
-        else known.count++;
-      }
-      const demand = [...counts.values()].slice(0, MAX_REQUESTS);
+      // The first task of an agent also needs room for the executor.
+      const demand = [...this.waiting.values()].slice(0, MAX_REQUESTS).map(({ cpus, memMb, calls }) => {
+        return { resources: { cpus, mem: memMb + EXECUTOR_MEM_MB }, count: calls.size };
+      });
       if (this.refusal === null && demand.length > 0) this.driver.reviveOffers({ demand });
     });
   }
@@ -185,12 +217,18 @@ export class RoleClient {
       left = left.minus(own);
     }
     const tasks: TaskInfo[] = [];
-    for (const call of this.waiting) {
-      const used = takeForTask(left, needOf(call));
-      if (used === null) continue;
-      left = left.minus(used);
-      this.waiting.delete(call);
-      tasks.push(this.taskOf(call, agentId, used));
+    for (const [key, queue] of [...this.waiting]) {
+      const before = tasks.length;
+      for (const call of queue.calls) {
+        const used = takeForTask(left, queue.need);
+        if (used === null) break;
+        left = left.minus(used);
+        queue.calls.delete(call);
+        tasks.push(this.taskOf(call, agentId, used));
+      }
+      if (tasks.length === before) continue;
+      this.waiting.delete(key);
+      if (queue.calls.size > 0) this.waiting.set(key, queue);
     }
     if (tasks.length > 0) this.executors.add(agentId);
     return tasks;
@@ -199,7 +237,7 @@ export class RoleClient {
   private taskOf(call: Call, agentId: AgentId, used: Resources): TaskInfo {
     const taskId = `${call.name}-${this.prefix}-${++this.count}` as TaskId;
     this.running.set(taskId, call);
-    const data = pack({ ...call.task, resultUrl: this.server.resultUrl(taskId) } satisfies JobTask);
+    const data = pack({ ...call.task, resultUrl: this.host.resultUrl(call, taskId) } satisfies JobTask);
     const { executor } = this;
     return { name: call.name, taskId, agentId, resources: resourcesToMessages(used), executor, data };
   }
@@ -226,8 +264,7 @@ export class RoleClient {
     const code = reason === undefined ? undefined : ERRORS[reason];
     const isLost = code === undefined && state !== 'TASK_FAILED' && state !== 'TASK_ERROR' && state !== 'TASK_KILLED';
     if (isLost && ++call.losses < MAX_LOSSES) {
-      this.waiting.add(call);
-      this.ask();
+      this.enqueue(call);
       return;
     }
     const hint = code === undefined ? 'see the log of the executor' : 'allow more, or do less in one call';
@@ -236,13 +273,9 @@ export class RoleClient {
 
   private async deliver(call: Call, taskId: TaskId, data: Uint8Array = new Uint8Array()): Promise<void> {
     try {
-      const result = checkTaskResult(unpack(data));
-      const isInline = result.type === 'inline';
-      call.done(isInline ? result.part : unpack(await this.server.takeResult(taskId, result.sha256)));
+      call.done(await this.host.takeResult(call, taskId, data));
     } catch (error) {
       call.failed(error instanceof MeteError ? error : closed(error));
-    } finally {
-      this.server.dropResult(taskId);
     }
   }
 
@@ -252,7 +285,7 @@ export class RoleClient {
   }
 }
 
-function closed(cause?: unknown): MeteError {
+export function closed(cause?: unknown): MeteError {
   const reason = cause === undefined ? 'the connection was closed' : thrownText(cause);
   return new MeteError('UNAVAILABLE', { field: 'cluster', value: 'closed', reason, hint: 'connect again', cause });
 }

@@ -16,6 +16,10 @@ import { Network } from '../sim/faults/network.js';
 import { type Process, startProcess } from '../sim/faults/process.js';
 import { type Ending, planLabels } from '../sim/faults/task-plan.js';
 import { createWorld, type World } from '../sim/world.js';
+import type { Cluster as Client } from './cluster-types.js';
+import { connectInTest, type TestConnectOptions, type VirtualTime } from './test-calls.js';
+
+export type { TestConnectOptions };
 
 /** Milliseconds, or text such as `3s`. */
 export type TestDuration = number | string;
@@ -41,6 +45,11 @@ export interface Later {
   readonly after?: TestDuration;
 }
 
+interface Awaiting {
+  readonly untilMs: number;
+  readonly fail: (error: unknown) => void;
+}
+
 const LATENCY_MS = 1;
 const PARTITION_TIMEOUT_MS = 5000;
 const DEFAULT_LIMIT = '1h';
@@ -62,6 +71,14 @@ export class TestCluster {
   /** Callbacks ran since the last pause. */
   private hasNotified = false;
   private defect: unknown = null;
+  /** Calls of `run` and `until` that have not returned. */
+  private advancing = 0;
+  /** Functions of clients that are being executed; virtual time waits for them. */
+  private readonly executing = new Set<Promise<unknown>>();
+  /** What clients wait for, oldest first. */
+  private readonly awaited = new Set<Awaiting>();
+  private isServing = false;
+  private readonly timeouts = new Map<string, { readonly ms: number; readonly onTimeout: () => void }>();
 
   constructor(private readonly options: TestClusterOptions) {
     const { agents = 1, resources = 'cpus:4;mem:4096' } = options;
@@ -105,6 +122,46 @@ export class TestCluster {
     throw new MeteError('TIMED_OUT', { ...detail, reason: `it did not hold within ${within}` });
   }
 
+  /**
+   * A client as that of `connect`. Its calls are tasks of this cluster, and a function runs in this process when its
+   * task finishes. Time passes by itself while a call waits, unless `run` or `until` is in progress.
+   */
+  connect(options: TestConnectOptions = {}): Promise<Client> {
+    const withinMs = millisecondsOf('within', options.within ?? DEFAULT_LIMIT);
+    const time: VirtualTime = {
+      masters: this.masters,
+      wait: <T>(promise: Promise<T>) => new Promise<T>((done, fail) => {
+        const entry = { untilMs: this.world.nowMs + withinMs, fail };
+        this.awaited.add(entry);
+        promise.finally(() => this.awaited.delete(entry)).then(done, fail);
+        if (!this.isServing) void this.serve();
+      }),
+      hold: (promise) => {
+        this.executing.add(promise);
+        return promise.finally(() => this.executing.delete(promise));
+      },
+      limit: (taskId, ms, onTimeout) => void this.timeouts.set(taskId, { ms, onTimeout }),
+    };
+    return connectInTest(time, options);
+  }
+
+  /** Lets time pass while clients wait. */
+  private async serve(): Promise<void> {
+    this.isServing = true;
+    await pause();
+    for (let [first] = this.awaited; first !== undefined; [first] = this.awaited) {
+      if (this.advancing > 0) await pause();
+      else if (this.defect !== null || this.world.nextMs() > first.untilMs) {
+        const hint = 'add agents, or give connect a longer `within`';
+        const detail = { field: 'call', value: 'waiting', reason: 'it did not end in virtual time', hint };
+        this.awaited.delete(first);
+        first.fail(this.defect ?? new MeteError('TIMED_OUT', detail));
+        await pause();
+      } else if (this.step()) await this.settle();
+    }
+    this.isServing = false;
+  }
+
   /** The machine of an agent, counted from 0, fails with all its tasks. */
   loseAgent(agent: number, { after = 0 }: Later = {}): void {
     const name = this.nameOf(agent);
@@ -142,16 +199,36 @@ export class TestCluster {
 
   /** Returns whether the condition holds. */
   private async advance(untilMs: number, condition: () => boolean): Promise<boolean> {
-    await pause(); // drivers that have just been created start
-    while (!condition()) {
-      if (this.world.nextMs() > untilMs) return false;
-      this.world.step();
-      if (this.defect !== null) throw this.defect as Error;
-      if (!this.hasNotified) continue;
-      this.hasNotified = false;
+    this.advancing++;
+    try {
+      await this.settle(); // drivers that have just been created start
+      while (!condition()) {
+        if (this.world.nextMs() > untilMs) return false;
+        const hasNotified = this.step();
+        if (this.defect !== null) throw this.defect as Error;
+        if (hasNotified) await this.settle();
+      }
+      return true;
+    } finally {
+      this.advancing--;
+    }
+  }
+
+  /** Performs the next event; returns whether callbacks ran. */
+  private step(): boolean {
+    this.world.step();
+    const { hasNotified } = this;
+    this.hasNotified = false;
+    return hasNotified;
+  }
+
+  /** Waits for what callbacks have begun. */
+  private async settle(): Promise<void> {
+    await pause();
+    while (this.executing.size > 0) {
+      await Promise.allSettled(this.executing);
       await pause();
     }
-    return true;
   }
 
   private drive(
@@ -174,7 +251,7 @@ export class TestCluster {
         },
       },
       perform: (effect, self) => {
-        if (effect.type === 'ConnectMaster') return this.connect(self, effect.address);
+        if (effect.type === 'ConnectMaster') return this.connectMaster(self, effect.address);
         this.hasNotified = true;
         perform(effect);
       },
@@ -188,7 +265,7 @@ export class TestCluster {
     return { push, now: () => process.now(), state, stop: () => process.crash() };
   }
 
-  private connect(process: Process<SchedulerState, SchedulerInput>, master: string): void {
+  private connectMaster(process: Process<SchedulerState, SchedulerInput>, master: string): void {
     this.network.connect(process, master, (end) => {
       if (!process.alive) return;
       const at = process.now();
@@ -202,8 +279,15 @@ export class TestCluster {
     if (effect.type !== 'Send' || effect.message.type !== 'ACCEPT') return effect;
     const plan = (task: TaskInfo): TaskInfo => {
       const { runs = 1000, end = 'finish' } = this.options.task?.(task) ?? {};
-      const labels = planLabels({ forMs: millisecondsOf('runs', runs), end, kill: 'obey' });
-      return { ...task, labels: [...(task.labels ?? []), ...labels] };
+      let behavior = { forMs: millisecondsOf('runs', runs), end };
+      const timeout = this.timeouts.get(task.taskId);
+      this.timeouts.delete(task.taskId);
+      if (timeout !== undefined && (end === 'stay' || behavior.forMs > timeout.ms)) {
+        timeout.onTimeout();
+        behavior = { forMs: timeout.ms, end: 'finish' };
+      }
+      // The model reads the first label of a name, and the task may have its own.
+      return { ...task, labels: [...planLabels({ ...behavior, kill: 'obey' }), ...(task.labels ?? [])] };
     };
     const operations = (effect.message.operations ?? []).map((operation) => {
       const { launch, launchGroup } = operation;

@@ -20,24 +20,25 @@ function blockAfter(page: string, marker: string): string {
 }
 
 /** Pages with a program and its output. */
-const PAGES = {
-  'connect.md': 'connect.ts',
-  'fair-gate.md': 'fair-gate.ts',
-  'in-process.md': 'in-process.ts',
-  'library.md': 'library.ts',
-  'testing.md': 'testing.ts',
-};
+const PAGES = [
+  ['connect.md', 'connect.ts'],
+  ['fair-gate.md', 'fair-gate.ts'],
+  ['in-process.md', 'in-process.ts'],
+  ['library.md', 'library.ts'],
+  ['testing.md', 'testing.ts'],
+  ['testing.md', 'testing-calls.ts'],
+];
 
-for (const [name, program] of Object.entries(PAGES)) {
+for (const [name, program] of PAGES) {
   const page = readFileSync(`${ROOT}docs/${name}`, 'utf8');
   const path = `docs/examples/${program}`;
 
-  test(`docs/${name} shows the current example`, () => {
+  test(`docs/${name} shows the current ${program}`, () => {
     const source = readFileSync(`${ROOT}${path}`, 'utf8');
     assert.equal(blockAfter(page, path), source.slice(source.indexOf('\nimport ') + 1).trimEnd());
   });
 
-  test(`the example of docs/${name} prints the documented output, and ends by itself`, () => {
+  test(`${program} prints the output in docs/${name}, and ends by itself`, () => {
     const printed = execFileSync(process.execPath, ['--import', 'tsx', path], { cwd: ROOT, encoding: 'utf8' });
     assert.equal(printed.trimEnd(), blockAfter(page, `output of ${path}`));
   });

@@ -20,6 +20,7 @@ const scheduler: Scheduler = {
     const amount: number | undefined = resources[0]?.scalar;
     driver.declineOffer(id, { refuseSeconds: amount ?? 0 });
   }),
+  registered: (driver): SchedulerDriver => driver,
   statusUpdate: (_driver, { state }) => { if (state === 'TASK_FINISHED') return; },
 };
 const driver = new SchedulerDriver(scheduler, { masters: ['a:1'], frameworkInfo: { user: 'u', name: 'n' } });

@@ -1,9 +1,14 @@
 /** Functions and commands of a program on a cluster. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { connect } from '../../src/library/connect.js';
 import type { Cluster } from '../../src/library/cluster-types.js';
-import { fail, fill, pid, square, wait } from './functions.js';
+import { double, fail, fill, pid, square, triple, wait } from './functions.js';
 
 let cluster: Cluster;
 before(async () => {
@@ -34,7 +39,7 @@ test('errors are those that the function threw, with file and line', async () =>
     cluster.run((text: string) => {
       throw new RangeError(text);
     }, 'inline'),
-    (error) => error instanceof RangeError && /\n {4}at test\/library\/connect\.test\.ts:35$/.test(error.stack ?? ''),
+    (error) => error instanceof RangeError && /\n {4}at test\/library\/connect\.test\.ts:40$/.test(error.stack ?? ''),
   );
 });
 
@@ -94,4 +99,44 @@ test('without a master connect fails in time; a closed client says so', async ()
   await other.close();
   await call;
   await assert.rejects(other.run(square, 2), /closed.*connect again/);
+});
+
+test('a variable that hides a global one is named, too', async () => {
+  const performance = { now: (): number => 5 };
+  await assert.rejects(cluster.run(() => performance.now()), /it uses the variable performance/);
+  assert.equal(await cluster.run(() => new URL('http://a/b').pathname), '/b');
+});
+
+test('a module that awaits a call at its top level does not wait for itself', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-connect-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const module = join(directory, 'top.mjs');
+  writeFileSync(module, 'export const result = await globalThis.testedCluster.run((value) => value + 1, 1);');
+  Object.assign(globalThis, { testedCluster: cluster });
+  assert.equal(((await import(pathToFileURL(module).href)) as { result: number }).result, 2);
+});
+
+test('functions of one expression share their code, unless they are exports', async () => {
+  for (const value of [1, 2]) assert.equal(await cluster.run((given: number) => -given, value), -value);
+  assert.deepEqual(await Promise.all([cluster.run(double, 5), cluster.run(triple, 5)]), [10, 15]);
+});
+
+test('a call that fits on no agent is a warning of the process', async () => {
+  const stop = new AbortController();
+  const warned = once(process, 'warning') as Promise<[Error]>;
+  const call = assert.rejects(cluster.run(square, 1, { cpus: 10_000, signal: stop.signal }), { name: 'AbortError' });
+  assert.match((await warned)[0].message, /no agent can run a call, so it waits: it needs 10,?000 cpus/);
+  assert.equal(await cluster.run(square, 2), 4);
+  stop.abort();
+  await call;
+});
+
+test('close cancels a running command', async () => {
+  const other = await connect({ local: true });
+  let command!: Promise<void>;
+  await new Promise((done) => {
+    command = assert.rejects(other.exec('echo started; sleep 600', { onOutput: done }), /closed.*connect again/);
+  });
+  await other.close();
+  await command;
 });

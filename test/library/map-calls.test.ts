@@ -1,5 +1,6 @@
 /** Calls for the items of a sequence, without a cluster. */
 import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapCalls } from '../../src/library/map-calls.js';
@@ -51,4 +52,26 @@ test('an error, a break and the signal cancel the other calls', async () => {
   setImmediate(() => stop.abort(new Error('enough')));
   await assert.rejects(waiting, /enough/);
   await assert.rejects(mapCalls(5 as never, call, limits).next(), /items 5: it is not iterable/);
+});
+
+test('results are yielded while the source waits for its next item', async () => {
+  const source = new PassThrough({ objectMode: true });
+  source.write(1);
+  const seen: number[] = [];
+  for await (const result of mapCalls(source, (item: number) => Promise.resolve(item), limits)) {
+    seen.push(result);
+    if (result === 3) break;
+    source.write(result + 1);
+  }
+  assert.deepEqual(seen, [1, 2, 3]);
+});
+
+test('an error of the source follows the results before it', async () => {
+  function* items(): Generator<number> {
+    yield 1;
+    throw new Error('unreadable');
+  }
+  const results = mapCalls(items(), (item) => delay(1, item), limits);
+  assert.equal((await results.next()).value, 1);
+  await assert.rejects(results.next(), /unreadable/);
 });

@@ -51,3 +51,12 @@ test('a driver without a log warns that there is no master', async () => {
   driver.stop();
   await ended;
 });
+
+test('calls before the start of a driver are reported', () => {
+  const logged: string[] = [];
+  const log = (_level: string, text: string): void => void logged.push(text);
+  const driver = new SchedulerDriver({ ...scheduler, log }, { masters: '127.0.0.1:9', frameworkInfo });
+  driver.suppressOffers();
+  driver.stop();
+  assert.deepEqual(logged, ['SUPPRESS', 'stop()'].map((call) => `${call} is ignored: the driver is not started`));
+});

@@ -32,27 +32,30 @@ import { type Drive, type SchedulerCore, VIRTUAL_SOURCE, type VirtualMasters } f
 /** What callbacks return: nothing, or a promise if they are async. */
 type Done = unknown;
 
+/** The methods of a `SchedulerDriver`, which callbacks get. A test can implement them. */
+export type Driver = Pick<SchedulerDriver, keyof SchedulerDriver>;
+
 /**
  * Callbacks of a framework. Only `resourceOffers` is required. Callbacks may be async; later ones do not wait for them.
  * An exception in a callback, or the rejection of its promise, ends the driver.
  */
 export interface Scheduler {
-  resourceOffers(driver: SchedulerDriver, offers: readonly OfferMessage[]): void;
-  registered?(driver: SchedulerDriver, frameworkId: FrameworkId, master: MasterInfo | undefined): void;
-  reregistered?(driver: SchedulerDriver, master: MasterInfo | undefined): void;
-  disconnected?(driver: SchedulerDriver, reason: string): void;
-  offerRescinded?(driver: SchedulerDriver, offerId: OfferId): void;
-  inverseOffers?(driver: SchedulerDriver, offers: readonly InverseOfferMessage[]): void;
-  inverseOfferRescinded?(driver: SchedulerDriver, offerId: OfferId): void;
-  statusUpdate?(driver: SchedulerDriver, status: TaskStatus): void;
-  operationStatusUpdate?(driver: SchedulerDriver, status: MessageOf<'UPDATE_OPERATION_STATUS'>['status']): void;
-  frameworkMessage?(driver: SchedulerDriver, executorId: ExecutorId, agentId: AgentId, data: Uint8Array): void;
-  agentLost?(driver: SchedulerDriver, agentId: AgentId): void;
-  executorLost?(driver: SchedulerDriver, executorId: ExecutorId, agentId: AgentId, status: number): void;
+  resourceOffers(driver: Driver, offers: readonly OfferMessage[]): void;
+  registered?(driver: Driver, frameworkId: FrameworkId, master: MasterInfo | undefined): void;
+  reregistered?(driver: Driver, master: MasterInfo | undefined): void;
+  disconnected?(driver: Driver, reason: string): void;
+  offerRescinded?(driver: Driver, offerId: OfferId): void;
+  inverseOffers?(driver: Driver, offers: readonly InverseOfferMessage[]): void;
+  inverseOfferRescinded?(driver: Driver, offerId: OfferId): void;
+  statusUpdate?(driver: Driver, status: TaskStatus): void;
+  operationStatusUpdate?(driver: Driver, status: MessageOf<'UPDATE_OPERATION_STATUS'>['status']): void;
+  frameworkMessage?(driver: Driver, executorId: ExecutorId, agentId: AgentId, data: Uint8Array): void;
+  agentLost?(driver: Driver, agentId: AgentId): void;
+  executorLost?(driver: Driver, executorId: ExecutorId, agentId: AgentId, status: number): void;
   /** No registered agent can meet these requests of the stated demand. Without this callback it is logged. */
-  demandUnmet?(driver: SchedulerDriver, requests: readonly UnmetRequest[]): void;
+  demandUnmet?(driver: Driver, requests: readonly UnmetRequest[]): void;
   /** The master ended the subscription. The driver stops. */
-  error?(driver: SchedulerDriver, message: string): void;
+  error?(driver: Driver, message: string): void;
   /** Without it, warnings and errors are warnings of the process. */
   log?(level: LogLevel, text: string, fields?: LogFields): void;
 }
@@ -153,6 +156,7 @@ export class SchedulerDriver {
     const { core } = this;
     if (core !== null) core.push({ type: 'StopRequested', at: core.now(), failover });
     else if (this.isStarting) this.earlyStop = { failover };
+    else this.log('warn', 'stop() is ignored: the driver is not started');
   }
 
   /** The framework's id; null before the first subscription. */
@@ -228,7 +232,7 @@ export class SchedulerDriver {
       if (type === 'ACCEPT' && isNamed) core?.push({ type: 'CallMade', at: core.now(), call: decline });
       throw error;
     }
-    if (core === null) return;
+    if (core === null) return this.log('warn', `${call.type} is ignored: the driver is not started`);
     if (call.type === 'UPDATE_FRAMEWORK') this.framework = call.frameworkInfo;
     core.push({ type: 'CallMade', at: core.now(), call });
   }

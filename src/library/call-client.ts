@@ -1,0 +1,183 @@
+/** Runs the functions of a program as tasks: what a real cluster and a test cluster have in common. */
+import { parseDuration } from '../base/duration.js';
+import { MeteError } from '../base/errors.js';
+import { noMasterError } from '../framework/shell/execute-errors.js';
+import type { Masters } from '../framework/shell/master-source.js';
+import type { StackMapper } from '../framework/shell/stack-mapper.js';
+import type { JobCode } from '../jobs/job-task.js';
+import { sendable } from '../protocol/codec/sendable.js';
+import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
+import { mapCalls } from './map-calls.js';
+import { type Call, closed, RoleClient, type RoleHost } from './role-client.js';
+import { errorOf, resultOf } from './thrown.js';
+
+export const CONNECT_MS = 10_000;
+const DEFAULT_MEM_MB = 128;
+/** The calls of a `map` while nothing runs, and how many more there may be for each running one. */
+const SPARE_CALLS = 4;
+const HELD_RESULTS = 4;
+
+export interface CallCode {
+  readonly job: JobCode;
+  readonly mapStack: StackMapper;
+}
+
+export interface CallHost extends RoleHost {
+  /** Makes a function available to agents. */
+  codeOf(call: RemoteCall<never, unknown>): Promise<CallCode>;
+}
+
+export function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+}
+
+function positive(field: string, value: number): number {
+  if (typeof value === 'number' && value > 0 && Number.isFinite(value)) return value;
+  throw invalid(field, value, 'it is not a positive number', `give ${field}, such as 1`);
+}
+
+function count(field: string, value: number, least: number): number {
+  if ((Number.isInteger(value) || value === Infinity) && value >= least) return value;
+  throw invalid(field, value, `it is not an integer from ${least} on`, `give ${field}, such as 2`);
+}
+
+/** The checked resources and timeout of a call. */
+export function limitsOf(options: CallOptions): { cpus: number; memMb: number; timeoutMs: number } {
+  const { cpus = 1, memMb = DEFAULT_MEM_MB, timeout = 0 } = options;
+  const ms = typeof timeout === 'number' ? timeout : parseDuration(timeout);
+  if (ms === null || !(ms >= 0) || !Number.isFinite(ms)) {
+    throw invalid('timeout', timeout, 'it is not a duration', "give milliseconds, or text such as '2m'");
+  }
+  return { cpus: positive('cpus', cpus), memMb: positive('memMb', memMb), timeoutMs: Math.ceil(ms) };
+}
+
+export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
+  private readonly roles = new Map<string, Promise<RoleClient>>();
+  private readonly clients = new Set<RoleClient>();
+  private closing: Promise<void> | null = null;
+
+  constructor(
+    private readonly host: CallHost,
+    private readonly options: ConnectOptions,
+  ) {}
+
+  /** Resolves when the master has accepted the default role. Throws MeteError: UNAVAILABLE, FORBIDDEN. */
+  async open(): Promise<void> {
+    await this.clientOf(undefined);
+  }
+
+  /** Whether a call waits for the result of this task. */
+  expects(taskId: string): boolean {
+    return [...this.clients].some((client) => client.expects(taskId));
+  }
+
+  checkOpen(): void {
+    if (this.closing !== null) throw closed();
+  }
+
+  /** The framework of a role; tenants share no executors. */
+  private clientOf(named: string | undefined): Promise<RoleClient> {
+    this.checkOpen();
+    const role = named ?? this.options.role ?? '*';
+    const opened = this.roles.get(role) ?? this.openRole(new RoleClient(role, this.host, this.options.onLog), role);
+    this.roles.set(role, opened);
+    return opened;
+  }
+
+  private async openRole(client: RoleClient, role: string): Promise<RoleClient> {
+    const { connectTimeoutMs = CONNECT_MS } = this.options;
+    const masters = this.host.connection.masters as Masters;
+    this.clients.add(client);
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<never>((_done, fail) => {
+      timer = setTimeout(() => fail(noMasterError({ masters, connectTimeoutMs })), connectTimeoutMs);
+    });
+    try {
+      await Promise.race([client.start(), late]);
+      return client;
+    } catch (error) {
+      this.roles.delete(role);
+      this.clients.delete(client);
+      await client.close();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async run<A, R>(call: RemoteCall<A, R>, argument?: A, options: CallOptions = {}): Promise<Awaited<R>> {
+    const { signal, onProgress = () => undefined } = options;
+    signal?.throwIfAborted();
+    this.checkOpen();
+    const { cpus, memMb, timeoutMs } = limitsOf(options);
+    const retries = count('retries', options.retries ?? 0, 0);
+    const piece = sendable([argument], 'argument');
+    if (typeof call !== 'function') {
+      throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
+    }
+    const { job, mapStack } = await this.host.codeOf(call);
+    const client = await this.clientOf(options.role);
+    const task = { job, options: {}, piece, inputs: [], limits: { memoryMb: memMb, timeoutMs } };
+    for (let attempt = 0; ; attempt++) {
+      const common = { name: job.name, code: call, cpus, memMb, task, progress: onProgress, losses: 0 };
+      const result = await this.host.wait(started(client, common, signal));
+      const thrown = errorOf(result, mapStack);
+      if (thrown === null) return resultOf(result) as Awaited<R>;
+      if (attempt >= retries) throw thrown.value;
+    }
+  }
+
+  async *map<A, R>(
+    call: RemoteCall<A, R>,
+    items: Iterable<A> | AsyncIterable<A>,
+    options: MapOptions = {},
+  ): AsyncGenerator<Awaited<R>, void, undefined> {
+    const { concurrency = Infinity, ordered = true, ...each } = options;
+    const limit = count('concurrency', concurrency, 1);
+    const client = await this.clientOf(options.role);
+    yield* mapCalls(items, (item, signal) => this.run(call, item, { ...each, signal }), {
+      ordered,
+      signal: options.signal,
+      // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
+      most: () => Math.min(limit, SPARE_CALLS + HELD_RESULTS * client.runningCalls),
+    });
+  }
+
+  close(): Promise<void> {
+    this.closing ??= this.shut();
+    return this.closing;
+  }
+
+  private async shut(): Promise<void> {
+    const clients = await Promise.all([...this.roles.values()].map((client) => client.catch(() => null)));
+    await Promise.all(clients.filter((client) => client !== null).map((client) => client.close()));
+  }
+}
+
+/** Runs one call; aborting the signal cancels it. */
+function started(
+  client: RoleClient,
+  call: Omit<Call, 'done' | 'failed'>,
+  signal: AbortSignal | undefined,
+): Promise<unknown> {
+  return new Promise((done, fail) => {
+    signal?.throwIfAborted();
+    const settled = (): void => signal?.removeEventListener('abort', abort);
+    const cancel = client.add({
+      ...call,
+      done: (result) => {
+        settled();
+        done(result);
+      },
+      failed: (error) => {
+        settled();
+        fail(error);
+      },
+    });
+    const abort = (): void => {
+      cancel();
+      fail(signal!.reason as Error);
+    };
+    signal?.addEventListener('abort', abort, { once: true });
+  });
+}

@@ -1,0 +1,95 @@
+/** What V8 knows about a function. Within the process, the inspector protocol calls back at once. */
+import { type Runtime, Session } from 'node:inspector';
+import { runInThisContext } from 'node:vm';
+
+export type AnyFunction = (...given: never[]) => unknown;
+
+/** Where the text of a function is in the compiled module: line and column from 0. */
+export interface Place {
+  readonly url: string;
+  readonly line: number;
+  readonly column: number;
+  /** The text of the module. */
+  readonly source: string;
+  /** Variables around the function that hide a global variable of the same name. */
+  readonly hiding: readonly string[];
+}
+
+interface Location {
+  readonly scriptId: string;
+  readonly lineNumber: number;
+  readonly columnNumber: number;
+}
+
+const HANDED_OVER = '__meteFunction';
+/** Called on `[[Scopes]]`, whose last element is the global scope. */
+const HIDING = `function () {
+  const hides = ([name, value]) => name in globalThis && value !== globalThis[name];
+  const scopes = Array.from(this).slice(0, -1);
+  return scopes.flatMap(({ object }) => Object.entries(object).filter(hides).map(([name]) => name));
+}`;
+
+type Internals = (name: string) => Runtime.RemoteObject | undefined;
+
+/** Null in a build of Node without the inspector. */
+function inspect<T>(code: AnyFunction, use: (session: Session, internal: Internals) => T): T | null {
+  const session = new Session();
+  // In a sandbox, as that of Jest, `globalThis` is not the object that the inspector sees.
+  const scope = runInThisContext('globalThis') as Record<string, unknown>;
+  let internals: readonly Runtime.InternalPropertyDescriptor[] = [];
+  try {
+    session.connect();
+    scope[HANDED_OVER] = code;
+    session.post('Runtime.evaluate', { expression: HANDED_OVER }, (_error, found) => {
+      const objectId = found?.result.objectId;
+      if (objectId === undefined) return;
+      session.post('Runtime.getProperties', { objectId, ownProperties: true }, (_failed, properties) => {
+        internals = properties?.internalProperties ?? [];
+      });
+    });
+    return use(session, (name) => internals.find((entry) => entry.name === name)?.value);
+  } catch {
+    return null;
+  } finally {
+    delete scope[HANDED_OVER];
+    session.disconnect();
+  }
+}
+
+/** The same for all functions that one expression of the program creates; much faster than `placeOf`. */
+export function siteOf(code: AnyFunction): string | null {
+  const at = inspect(code, (_session, internal) => internal('[[FunctionLocation]]')?.value as Location | undefined);
+  return at == null ? null : `${at.scriptId}:${at.lineNumber}:${at.columnNumber}`;
+}
+
+export function placeOf(code: AnyFunction): Place | null {
+  return inspect(code, (session, internal) => {
+    const at = internal('[[FunctionLocation]]')?.value as Location | undefined;
+    if (at === undefined) return null;
+    let [url, source, hiding] = ['', '', [] as string[]];
+    session.on('Debugger.scriptParsed', ({ params }) => {
+      if (params.scriptId === at.scriptId) url = params.url;
+    });
+    session.post('Debugger.enable');
+    session.post('Debugger.getScriptSource', { scriptId: at.scriptId }, (_missing, found) => {
+      source = found?.scriptSource ?? '';
+    });
+    const objectId = internal('[[Scopes]]')?.objectId ?? '';
+    const question = { objectId, functionDeclaration: HIDING, returnByValue: true };
+    session.post('Runtime.callFunctionOn', question, (_failed, answer) => {
+      const { result } = (answer ?? {}) as Partial<Runtime.CallFunctionOnReturnType>;
+      hiding = (result?.value as string[] | undefined) ?? [];
+    });
+    return url === '' ? null : { url, source, hiding, ...startOf(String(code), source, at) };
+  });
+}
+
+/** V8 gives the place of the parameters; the text may begin before them. */
+function startOf(text: string, source: string, at: Location): Pick<Place, 'line' | 'column'> {
+  const lines = source.split('\n');
+  const before = lines.slice(0, at.lineNumber).reduce((sum, line) => sum + line.length + 1, 0);
+  const start = source.lastIndexOf(text, before + at.columnNumber);
+  if (start < 0) return { line: at.lineNumber, column: at.columnNumber };
+  const above = source.slice(0, start).split('\n');
+  return { line: above.length - 1, column: above.at(-1)!.length };
+}
