@@ -12,6 +12,7 @@ import declineOffers from './decline-offers/scenario.js';
 import extremeSuppressOffers from './extreme-suppress-offers/scenario.js';
 import http from './http/scenario.js';
 import fairGate from './fair-gate/scenario.js';
+import calls from './calls/scenario.js';
 import failover from './failover/scenario.js';
 import fullSort from './full-sort/scenario.js';
 import type { Problem } from './harness/problem.js';
@@ -62,6 +63,7 @@ export const PROBLEMS: readonly Problem[] = [
   preemption,
   plan,
   fairGate,
+  calls,
   codec,
   transport,
   security,

@@ -27,6 +27,7 @@ const STEPS = [
   { name: 'types of the web UI', step: () => node('node_modules/typescript/bin/tsc', '-p', 'tsconfig.ui.json') },
   { name: 'protocol', step: () => node('scripts/protocol.mjs', '--check') },
   { name: 'configuration', step: () => node('scripts/configuration.mjs', '--check') },
+  { name: 'api', step: () => node('scripts/api.mjs', '--check') },
   { name: 'features', step: () => node('scripts/features.mjs', '--check') },
 ];
 

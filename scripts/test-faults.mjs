@@ -6,13 +6,14 @@ import { parseArgs } from 'node:util';
 import { ensureDist } from './lib/dist.mjs';
 import { ensureModules } from './lib/modules.mjs';
 import { ensureAddon } from './lib/native.mjs';
-import { run } from './lib/process.mjs';
+import { run, withholdExtraCertificates } from './lib/process.mjs';
 
 const text = /** @type {const} */ ({ type: 'string' });
 const { values } = parseArgs({ options: { rounds: text, seed: text, only: text } });
 await ensureModules();
 await ensureDist();
 ensureAddon();
+withholdExtraCertificates();
 for (const [name, value] of Object.entries(values)) process.env[`METE_FAULT_${name.toUpperCase()}`] = value;
 const options = ['--import', 'tsx', '--test', '--test-reporter=spec'];
 process.exit(await run(process.execPath, [...options, 'test/faults/suite.ts']));

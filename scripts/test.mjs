@@ -13,7 +13,7 @@ import { ensureDist } from './lib/dist.mjs';
 import { isLong } from './lib/long-tests.mjs';
 import { ensureModules } from './lib/modules.mjs';
 import { ensureAddon } from './lib/native.mjs';
-import { ROOT, run, say } from './lib/process.mjs';
+import { ROOT, run, say, withholdExtraCertificates } from './lib/process.mjs';
 import { filesBelow } from './lib/stamp.mjs';
 import { compiledTest, translateTests } from './lib/test-files.mjs';
 
@@ -45,6 +45,7 @@ for (let i = 0; i < args.length; i++) {
 await ensureModules();
 await ensureDist();
 ensureAddon();
+withholdExtraCertificates();
 
 const all = filesBelow('test').filter((path) => path.endsWith('.test.ts'));
 const files = all.filter((path) => {

@@ -1,27 +1,46 @@
-/**
- * The part of two packages that the examples in docs/fair-gate.md use. The test of the examples installs the packages.
- */
+/** The part of two packages that the examples use. scripts/lib/example-project.mjs installs the packages. */
 declare module 'express' {
   interface Request {
     readonly params: Readonly<Record<string, string>>;
+    readonly body: Buffer;
     get(header: string): string | undefined;
   }
   interface Response {
     on(event: 'close', listener: () => void): this;
     status(code: number): this;
-    send(body: string): this;
+    send(body: string | Buffer): this;
   }
+  type Handler = (request: Request, response: Response) => Promise<void>;
   interface Application {
-    get(path: string, handler: (request: Request, response: Response) => Promise<void>): void;
+    get(path: string, handler: Handler): void;
+    post(path: string, ...handlers: Handler[]): void;
+    listen(port: number, host: string, listens: () => void): {
+      address(): { readonly port: number };
+      close(closed: () => void): void;
+    };
   }
-  export default function express(): Application;
+  const express: { (): Application; raw(options: object): Handler };
+  export default express;
 }
 
 declare module 'bullmq' {
   interface Job {
     readonly data: { readonly tenant: string; readonly photo: string };
+    waitUntilFinished(events: QueueEvents): Promise<string>;
+  }
+  export class Queue {
+    constructor(queue: string, options: object);
+    setMaxListeners(most: number): this;
+    add(name: string, data: object, options?: object): Promise<Job>;
+    close(): Promise<void>;
+  }
+  export class QueueEvents {
+    constructor(queue: string, options: object);
+    waitUntilReady(): Promise<unknown>;
+    close(): Promise<void>;
   }
   export class Worker {
     constructor(queue: string, run: (job: Job) => Promise<unknown>, options: object);
+    close(): Promise<void>;
   }
 }

@@ -73,6 +73,21 @@ export function captureLater(command, args) {
   });
 }
 
+/**
+ * Node parses the file of NODE_EXTRA_CA_CERTS at every start, which can take 0.2 s, and tests start hundreds of
+ * processes. After this call only those get it that have the environment `forRegistry()`.
+ */
+export function withholdExtraCertificates() {
+  const file = process.env['NODE_EXTRA_CA_CERTS'];
+  if (file === undefined) return;
+  process.env['REGISTRY_CA_CERTS'] = file;
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+}
+
+export function forRegistry() {
+  return { NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? process.env['REGISTRY_CA_CERTS'] };
+}
+
 /** The command to run npm: the npm that runs this process, if any.
  * @param {readonly string[]} args
  * @returns {[string, string[]]} command and arguments */

@@ -3,7 +3,10 @@
  * 'auto' (default: native if it can be loaded, else TypeScript), 'native', 'typescript', or a factory of your own.
  */
 import { HierarchicalAllocator as Core } from '../allocator/hierarchical-allocator.js';
-import type * as model from '../allocator/model.js';
+import type {
+  Client as OwnClient, FrameworkRecord as OwnFrameworkRecord, Gang as OwnGang, InverseFilter as OwnInverseFilter,
+  Maintenance as OwnMaintenance, RequestRecord as OwnRequestRecord, RoleClients as OwnRoleClients,
+} from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot-format.js';
 import {
   DRFSorter as DRFCore,
@@ -49,19 +52,19 @@ export { validateRole } from '../resources/role-name.js';
 
 // Records of the allocator that released versions exported. No function takes or returns them.
 /** @deprecated Internal. */
-export type Client = model.Client;
+export type Client = OwnClient;
 /** @deprecated Internal. */
-export type FrameworkRecord = model.FrameworkRecord;
+export type FrameworkRecord = OwnFrameworkRecord;
 /** @deprecated Internal. */
-export type Gang = model.Gang;
+export type Gang = OwnGang;
 /** @deprecated Internal. */
-export type InverseFilter = model.InverseFilter;
+export type InverseFilter = OwnInverseFilter;
 /** @deprecated Internal. */
-export type Maintenance = model.Maintenance;
+export type Maintenance = OwnMaintenance;
 /** @deprecated Internal. */
-export type RequestRecord = model.RequestRecord;
+export type RequestRecord = OwnRequestRecord;
 /** @deprecated Internal. */
-export type RoleClients = model.RoleClients;
+export type RoleClients = OwnRoleClients;
 
 /** How an engine is named in options. */
 export type EngineOption = EngineChoice | EngineFactory;

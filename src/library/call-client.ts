@@ -6,23 +6,37 @@ import type { Masters } from '../framework/shell/master-source.js';
 import type { StackMapper } from '../framework/shell/stack-mapper.js';
 import type { JobCode } from '../jobs/job-task.js';
 import { sendable } from '../protocol/codec/sendable.js';
+import { CallBatches } from './call-batches.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
 import { mapCalls } from './map-calls.js';
+import type { RemoteBatch, RemoteResult } from './remote-function.js';
 import { type Call, closed, RoleClient, type RoleHost } from './role-client.js';
-import { errorOf, resultOf } from './thrown.js';
+import { thrownValue } from './thrown.js';
 
 export const CONNECT_MS = 10_000;
 const DEFAULT_MEM_MB = 128;
-/** The calls of a `map` while nothing runs, and how many more there may be for each running one. */
-const SPARE_CALLS = 4;
+/** The tasks of a `map` while nothing runs, and how many more there may be for each running one. */
+const SPARE_TASKS = 4;
 const HELD_RESULTS = 4;
+const MAX_BATCHED_ITEMS = 20_000;
 
 export interface CallCode {
   readonly job: JobCode;
   readonly mapStack: StackMapper;
 }
 
+/** A function with its options. */
+interface Prepared {
+  readonly client: RoleClient;
+  /** Runs it for some arguments in one task. */
+  readonly runTask: (piece: readonly unknown[], signal: AbortSignal | undefined) => Promise<RemoteBatch>;
+  /** The result of the first attempt that succeeds; throws the error of the last one. */
+  readonly resultOf: (attempt: () => Promise<RemoteResult>) => Promise<unknown>;
+}
+
 export interface CallHost extends RoleHost {
+  /** Whether the short calls of a `map` share tasks. */
+  readonly hasBatches: boolean;
   /** Makes a function available to agents. */
   codeOf(call: RemoteCall<never, unknown>): Promise<CallCode>;
 }
@@ -106,25 +120,10 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   }
 
   async run<A, R>(call: RemoteCall<A, R>, argument?: A, options: CallOptions = {}): Promise<Awaited<R>> {
-    const { signal, onProgress = () => undefined } = options;
-    signal?.throwIfAborted();
-    this.checkOpen();
-    const { cpus, memMb, timeoutMs } = limitsOf(options);
-    const retries = count('retries', options.retries ?? 0, 0);
-    const piece = sendable([argument], 'argument');
-    if (typeof call !== 'function') {
-      throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
-    }
-    const { job, mapStack } = await this.host.codeOf(call);
-    const client = await this.clientOf(options.role);
-    const task = { job, options: {}, piece, inputs: [], limits: { memoryMb: memMb, timeoutMs } };
-    for (let attempt = 0; ; attempt++) {
-      const common = { name: job.name, code: call, cpus, memMb, task, progress: onProgress, losses: 0 };
-      const result = await this.host.wait(started(client, common, signal));
-      const thrown = errorOf(result, mapStack);
-      if (thrown === null) return resultOf(result) as Awaited<R>;
-      if (attempt >= retries) throw thrown.value;
-    }
+    options.signal?.throwIfAborted();
+    const piece = [sendable(argument, 'argument')];
+    const { runTask, resultOf } = await this.prepare(call, options);
+    return resultOf(async () => (await runTask(piece, options.signal)).results[0]!) as Promise<Awaited<R>>;
   }
 
   async *map<A, R>(
@@ -132,15 +131,53 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     items: Iterable<A> | AsyncIterable<A>,
     options: MapOptions = {},
   ): AsyncGenerator<Awaited<R>, void, undefined> {
-    const { concurrency = Infinity, ordered = true, ...each } = options;
+    const { concurrency = Infinity, ordered = true, signal } = options;
     const limit = count('concurrency', concurrency, 1);
+    const { client, runTask, resultOf } = await this.prepare(call, options);
+    // These options concern single calls.
+    const isSingle = !this.host.hasBatches || (options.timeout ?? options.onProgress ?? options.concurrency) != null;
+    let batches: CallBatches | undefined;
+    const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> => {
+      const argument = sendable(item, 'argument');
+      const attempt = async (): Promise<RemoteResult> => {
+        if (isSingle) return (await runTask([argument], stop)).results[0]!;
+        return (batches ??= new CallBatches((given) => runTask(given, stop))).run(argument);
+      };
+      return (await resultOf(attempt)) as Awaited<R>;
+    };
+    // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
+    const most = (): number => {
+      const tasks = SPARE_TASKS + HELD_RESULTS * client.runningCalls;
+      return Math.min(limit, Math.max(tasks, Math.min(tasks * (batches?.size ?? 1), MAX_BATCHED_ITEMS)));
+    };
+    yield* mapCalls(items, runItem, { ordered, signal, most });
+  }
+
+  /** Checks the options, and makes the function available to agents. */
+  private async prepare(call: RemoteCall<never, unknown>, options: CallOptions): Promise<Prepared> {
+    this.checkOpen();
+    const { cpus, memMb, timeoutMs } = limitsOf(options);
+    const retries = count('retries', options.retries ?? 0, 0);
+    if (typeof call !== 'function') {
+      throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
+    }
+    const { job, mapStack } = await this.host.codeOf(call);
     const client = await this.clientOf(options.role);
-    yield* mapCalls(items, (item, signal) => this.run(call, item, { ...each, signal }), {
-      ordered,
-      signal: options.signal,
-      // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
-      most: () => Math.min(limit, SPARE_CALLS + HELD_RESULTS * client.runningCalls),
-    });
+    const common = { name: job.name, code: call, cpus, memMb, progress: options.onProgress ?? (() => undefined) };
+    return {
+      client,
+      runTask: (piece, signal) => {
+        const task = { job, options: {}, piece, inputs: [], limits: { memoryMb: memMb, timeoutMs } };
+        return this.host.wait(started(client, { ...common, task, losses: 0 }, signal)) as Promise<RemoteBatch>;
+      },
+      async resultOf(attempt) {
+        for (let failures = 0; ; failures++) {
+          const result = await attempt();
+          if (!('thrown' in result)) return result.value;
+          if (failures >= retries) throw thrownValue(result.thrown, mapStack);
+        }
+      },
+    };
   }
 
   close(): Promise<void> {

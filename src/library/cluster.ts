@@ -54,6 +54,7 @@ export class ClusterClient implements Cluster {
     const { masters, tls, credential } = place;
     const host: CallHost = {
       connection: { masters, ...(tls && { tls }), ...(credential && { credential }) },
+      hasBatches: true,
       codeOf: (call) => this.codeFor(call),
       resultUrl: (_call, taskId) => this.server!.resultUrl(taskId),
       takeResult: (_call, taskId, data) => this.takeResult(taskId, data),

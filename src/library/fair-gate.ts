@@ -63,6 +63,7 @@ export class FairGate {
   private readonly guaranteed: Amounts;
   /** What was free when the last search ended: no job that waited then fits into it. Null: some may. */
   private searched: Amounts | null = null;
+  private latestNeeds: Amounts = [];
   private readonly starting: Waiting[] = [];
   private isStarting = false;
   /** A job that was overtaken too often holds the others back. */
@@ -107,7 +108,7 @@ export class FairGate {
     return new Promise<T>((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.isClosed) throw this.closed();
-      const amounts = this.amountsOf('needs', needs);
+      const amounts = this.shared(this.amountsOf('needs', needs));
       const owner = this.tenants.get(tenant) ?? this.admit(tenant);
       const refusal = this.refusalOf(owner, amounts);
       if (refusal !== null) {
@@ -178,10 +179,18 @@ export class FairGate {
     return new MeteError('UNAVAILABLE', detail);
   }
 
+  /** Jobs with the same needs share their amounts: most of the cost of a waiting job is garbage collection. */
+  private shared(amounts: Amounts): Amounts {
+    for (let kind = 0; kind < amounts.length; kind++) {
+      if (amounts[kind] !== this.latestNeeds[kind]) return (this.latestNeeds = amounts);
+    }
+    return this.latestNeeds;
+  }
+
   private amountsOf(field: string, given: GateResources, absent?: number): Amounts {
     const { names } = this;
-    const amounts: Amounts = [];
-    for (let kind = 0; kind < names.length; kind++) amounts.push(absent ?? 0);
+    const amounts = this.capacity.slice();
+    for (let kind = 0; kind < amounts.length; kind++) amounts[kind] = absent ?? 0;
     let total = 0;
     if (typeof given !== 'object' || given === null) {
       throw invalid(field, given, 'it is not an object', `write { ${names[0]}: 1 }`);
@@ -284,7 +293,7 @@ export class FairGate {
       starting.push(job);
       job = started === 0 && this.isSearched(job.owner) ? null : this.next();
     }
-    this.searched = this.isHeld ? null : [...free];
+    this.searched = this.isHeld ? null : free.slice();
     if (this.isStarting) return;
     this.isStarting = true;
     for (let i = 0; i < starting.length; i++) this.start(starting[i]!);

@@ -16,6 +16,15 @@ export type ThrownValue = { readonly error: ThrownError } | { readonly value: un
 
 export type RemoteResult = { readonly value: unknown } | { readonly thrown: ThrownValue };
 
+/** The results of the first calls of a batch, and how long they took. */
+export interface RemoteBatch {
+  readonly results: readonly RemoteResult[];
+  readonly ms: number;
+}
+
+/** No further call of a batch starts after this time. */
+export const BATCH_MS = 50;
+
 /** What a function can do besides computing its result. */
 export interface RemoteContext {
   /** Reports progress: `onProgress` of the caller gets the number. */
@@ -48,17 +57,24 @@ export function nameOfFunction({ name }: { readonly name: string }): string {
   return /^[\w.-]{1,60}$/.test(name) ? name : 'function';
 }
 
-/** The default export of a bundle. */
+/** The default export of a bundle. Its piece is a batch of arguments, of which it runs at least one. */
 export function remoteFunction(call: RemoteFunction): {
-  readonly run: (piece: readonly unknown[], context: RemoteContext) => unknown;
+  readonly run: (piece: readonly unknown[], context: RemoteContext) => Promise<RemoteBatch>;
 } {
   return {
-    async run([argument], context) {
-      try {
-        return { value: await call(argument, context) };
-      } catch (thrown) {
-        return { thrown: describe(thrown) };
+    async run(piece, context) {
+      const startMs = performance.now();
+      const results: RemoteResult[] = [];
+      for (const argument of piece) {
+        try {
+          results.push({ value: await call(argument, context) });
+        } catch (thrown) {
+          results.push({ thrown: describe(thrown) });
+          break;
+        }
+        if (context.cancelled || performance.now() - startMs >= BATCH_MS) break;
       }
+      return { results, ms: performance.now() - startMs };
     },
   };
 }

@@ -44,6 +44,7 @@ function hostIn(time: VirtualTime): CallHost {
   };
   return {
     connection: { masters: time.masters },
+    hasBatches: false,
     codeOf: (call) => {
       const job = { name: nameOfFunction(call), sha256: '', bytes: 0, url: '' };
       return Promise.resolve({ job, mapStack: (stack) => stack });

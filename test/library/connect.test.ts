@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { connect } from '../../src/library/connect.js';
 import type { Cluster } from '../../src/library/cluster-types.js';
-import { double, fail, fill, pid, square, triple, wait } from './functions.js';
+import { double, fail, failsOnce, fill, pid, square, triple, wait } from './functions.js';
 
 let cluster: Cluster;
 before(async () => {
@@ -79,6 +79,12 @@ test('map yields the results in the order of the items', async () => {
   for await (const result of cluster.map(square, [3, 1, 2], { role: 'acme', cpus: 0.1 })) squares.push(result);
   assert.deepEqual(squares, [9, 1, 4]);
   await assert.rejects(cluster.map(fail, ['a', 'b']).next(), /no a/);
+});
+
+test('map runs many short calls, and retries the one that throws', async () => {
+  let sum = 0;
+  for await (const result of cluster.map(failsOnce, Array(5000).keys(), { retries: 1000, ordered: false })) sum += result;
+  assert.equal(sum, (4999 * 5000) / 2);
 });
 
 test('exec runs commands with files, and returns output and exit code', async () => {

@@ -27,3 +27,12 @@ export function fill(megabytes: number): number {
 const times = (factor: number) => (value: number): number => value * factor;
 export const double = times(2);
 export const triple = times(3);
+
+let hasFailed = false;
+
+/** Throws once in each thread. */
+export function failsOnce(value: number): number {
+  if (value < 1000 || hasFailed) return value;
+  hasFailed = true;
+  throw new Error('once');
+}

@@ -1,118 +1,158 @@
-/** The examples of docs/fair-gate.md, with the real packages, which are installed in a temporary directory. */
+/** The examples that use Express, BullMQ and Piscina, with the real packages and a real Redis. */
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { type EventEmitter, once } from 'node:events';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { createRequire } from 'node:module';
-import { type AddressInfo, connect } from 'node:net';
-import { tmpdir } from 'node:os';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { capture, ROOT } from '../../scripts/lib/process.mjs';
-import { freePorts } from '../ha/server-process.js';
+import { promisify } from 'node:util';
+import type * as BullMq from 'bullmq';
+import { createExampleProject, startRedis } from '../../scripts/lib/example-project.mjs';
+import { ROOT } from '../../scripts/lib/process.mjs';
+import { hasProgram, missing } from '../ha/server-process.js';
 
-const EXAMPLES = ['gate-express.mjs', 'gate-bullmq.mjs', 'gate-piscina.mjs'];
-const page = readFileSync(join(ROOT, 'docs/fair-gate.md'), 'utf8');
-const directory = mkdtempSync(join(tmpdir(), 'mete-gate-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
-for (const name of [...EXAMPLES, 'resize.mjs']) cpSync(join(ROOT, 'docs/examples', name), join(directory, name));
-writeFileSync(join(directory, 'package.json'), '{ "private": true }');
-const packages = ['express@5', 'bullmq@5', 'piscina@5'];
-const npm = ['install', '--no-audit', '--no-fund', '--ignore-scripts', '--prefer-offline', ...packages];
-const installed = spawnSync('npm', npm, { cwd: directory, encoding: 'utf8' });
-const skip = installed.status === 0 ? false : `npm cannot install ${packages.join(', ')}`;
-if (skip === false) symlinkSync(ROOT, join(directory, 'node_modules/mete'), 'dir');
-const noRedis = capture('redis-server', ['--version']).code === 0 ? skip : 'there is no redis-server';
+const PAGES = {
+  'gate-express.mjs': 'fair-gate.md',
+  'gate-bullmq.mjs': 'fair-gate.md',
+  'gate-piscina.mjs': 'fair-gate.md',
+  'with-bullmq.mjs': 'from-bullmq.md',
+  'with-mete.mjs': 'from-bullmq.md',
+};
 
-const load = (name: string): Promise<unknown> => import(pathToFileURL(join(directory, name)).href);
+let directory = '';
+let skip: string | false = false;
+try {
+  directory = createExampleProject();
+} catch (error) {
+  skip = missing((error as Error).message);
+}
+const noRedis = hasProgram('redis-server') ? skip : missing('there is no redis-server');
+const redis = noRedis === false ? await startRedis(directory) : null;
+process.env['REDIS_PORT'] = String(redis?.port);
+after(async () => {
+  await redis?.stop();
+  if (skip === false) rmSync(directory, { recursive: true });
+});
 
-/** Whether the only job of a tenant was done long before the last one of 40 jobs of another tenant. */
-async function assertFair(run: (tenant: string, i: number) => Promise<unknown>): Promise<void> {
-  const done: string[] = [];
-  const one = (tenant: string, i: number): Promise<unknown> => run(tenant, i).then(() => done.push(tenant));
-  const greedy = Array.from({ length: 40 }, (_, i) => one('greedy', i));
-  await Promise.all([...greedy, one('quiet', 0)]);
-  assert.ok(done.indexOf('quiet') < 20, `quiet was job ${done.indexOf('quiet')} of ${done.length}`);
+/** The output of an example, which must end by itself. */
+async function outputOf(...args: string[]): Promise<string> {
+  return (await promisify(execFile)(process.execPath, args, { cwd: directory })).stdout;
 }
 
-for (const name of EXAMPLES) {
-  test(`docs/fair-gate.md shows the current ${name}`, () => {
-    const source = readFileSync(join(ROOT, 'docs/examples', name), 'utf8');
-    assert.ok(page.includes(`\n${source.slice(source.indexOf('*/\n') + 3).trim()}\n`));
+/** An example without its first comment. */
+function codeOf(name: string): string {
+  const source = readFileSync(join(ROOT, 'docs/examples', name), 'utf8');
+  return source.slice(source.indexOf('*/\n') + 3).trim();
+}
+
+/** Stands for resize.mjs: a photo that is named `after-FILE` is done when this file exists. */
+const HELD_RESIZE = `import { existsSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
+export async function resize(photo) {
+  while (photo.startsWith('after-') && !existsSync(new URL(photo.slice(6), import.meta.url))) await setTimeout(5);
+  return 'small ' + photo;
+}
+export default resize;`;
+
+/** Loads an example with that function; `release` creates such a file. */
+async function load<T>(name: string): Promise<T & { readonly release: Release }> {
+  const folder = mkdtempSync(join(directory, 'held-'));
+  cpSync(join(directory, name), join(folder, name));
+  writeFileSync(join(folder, 'resize.mjs'), HELD_RESIZE);
+  const module = (await import(pathToFileURL(join(folder, name)).href)) as T;
+  return { ...module, release: (file) => writeFileSync(join(folder, file), '') };
+}
+
+type Release = (file: string) => void;
+
+/**
+ * The only job of a tenant overtakes those of another one, which end only after it. `arrived` counts the jobs that
+ * have reached the gate.
+ */
+async function assertFair(
+  run: (tenant: string, photo: string) => Promise<string>,
+  arrived: () => number,
+  release: Release,
+): Promise<void> {
+  const all: Promise<string>[] = [];
+  const add = async (tenant: string, photo: string, count: number): Promise<void> => {
+    for (let i = 0; i < count; i++) all.push(run(tenant, photo));
+    do await delay(5);
+    while (arrived() < all.length);
+  };
+  await add('greedy', 'after-first', 2);
+  await add('greedy', 'after-quiet', 6);
+  await add('quiet', 'cat', 1);
+  release('first');
+  assert.equal(await all.at(-1), 'small cat');
+  release('quiet');
+  await Promise.all(all);
+}
+
+for (const [name, page] of Object.entries(PAGES)) {
+  test(`docs/${page} shows the current ${name}`, () => {
+    assert.ok(readFileSync(join(ROOT, 'docs', page), 'utf8').includes(`\n${codeOf(name)}\n`));
   });
 }
 
-test('a gate before Piscina', { skip }, async () => {
-  const { pool, resizeInThread } = (await load('gate-piscina.mjs')) as {
+test('a gate before Piscina', { skip }, async (t) => {
+  const { pool, resizeInThread, release } = await load<{
     pool: { destroy(): Promise<void> };
     resizeInThread: (tenant: string, photo: string) => Promise<string>;
-  };
-  assert.equal(await resizeInThread('a', 'cat'), 'small cat');
-  await assertFair((tenant, i) => resizeInThread(tenant, String(i)));
-  await pool.destroy();
+  }>('gate-piscina.mjs');
+  t.after(() => pool.destroy());
+  await assertFair(resizeInThread, () => Infinity, release);
 });
 
-test('a gate in an Express handler', { skip }, async () => {
-  const { app } = (await load('gate-express.mjs')) as { app: { listen(port: number, host: string): Server } };
-  const server = app.listen(0, '127.0.0.1');
+test('a gate in an Express handler', { skip }, async (t) => {
+  const { app, release } = await load<{ app: { listen(port: number, host: string): Server } }>('gate-express.mjs');
+  let arrived = 0;
+  const server = app.listen(0, '127.0.0.1').on('request', () => arrived++);
+  t.after(() => server.close().closeAllConnections());
   await once(server, 'listening');
-  const get = async (tenant: string, photo: number | string, signal?: AbortSignal): Promise<Response> => {
+  const get = (tenant: string, photo: string): Promise<Response> => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/photos/${photo}`;
-    return fetch(url, { headers: { 'x-api-key': tenant }, signal: signal ?? null });
+    return fetch(url, { headers: { 'x-api-key': tenant } });
   };
-  assert.equal(await (await get('a', 'cat')).text(), 'small cat');
-  await assertFair(async (tenant, i) => assert.equal((await get(tenant, i)).status, 200));
-  // 2 run and 100 wait; the others are rejected.
-  const answers = await Promise.all(Array.from({ length: 400 }, (_, i) => get('crowd', i)));
-  assert.ok(answers.some(({ status }) => status === 429));
-  server.close();
-  server.closeAllConnections();
+  await assertFair(async (tenant, photo) => (await get(tenant, photo)).text(), () => arrived, release);
+  // 2 run and 100 wait.
+  const answers = Array.from({ length: 103 }, () => get('crowd', 'after-crowd'));
+  assert.equal((await Promise.race(answers)).status, 429);
+  release('crowd');
+  assert.equal((await Promise.all(answers)).filter(({ status }) => status === 200).length, 102);
 });
 
-test('a gate in a BullMQ worker', { skip: noRedis }, async () => {
-  const [port = 0] = await freePorts(1);
-  const flags = { port, bind: '127.0.0.1', save: '', dir: directory };
-  const redis = spawn('redis-server', Object.entries(flags).flatMap(([name, value]) => [`--${name}`, String(value)]));
-  try {
-    while (!(await accepts(port))) await delay(20);
-    process.env['REDIS_PORT'] = String(port);
-    const { worker } = (await load('gate-bullmq.mjs')) as { worker: { close(): Promise<void> } };
-    const { Queue, QueueEvents } = createRequire(join(directory, 'package.json'))('bullmq') as {
-      Queue: new (name: string, options: object) => {
-        add(name: string, data: object): Promise<{ waitUntilFinished(events: unknown): Promise<unknown> }>;
-        close(): Promise<void>;
-      };
-      QueueEvents: new (name: string, options: object) => {
-        waitUntilReady(): Promise<unknown>;
-        close(): Promise<void>;
-      };
-    };
-    const connection = { host: '127.0.0.1', port };
-    const queue = new Queue('photos', { connection });
-    const events = new QueueEvents('photos', { connection });
-    await events.waitUntilReady();
-    await assertFair(async (tenant, i) => {
-      const job = await queue.add('resize', { tenant, photo: i });
-      assert.equal(await job.waitUntilFinished(events), `small ${i}`);
-    });
-    await Promise.all([worker.close(), queue.close(), events.close()]);
-  } finally {
-    redis.kill();
-    await once(redis, 'exit');
+test('a gate in a BullMQ worker', { skip: noRedis }, async (t) => {
+  const { worker, release } = await load<{ worker: BullMq.Worker & EventEmitter }>('gate-bullmq.mjs');
+  const { Queue, QueueEvents } = createRequire(join(directory, 'package.json'))('bullmq') as typeof BullMq;
+  const connection = { host: '127.0.0.1', port: redis?.port };
+  const queue = new Queue('photos', { connection });
+  const events = new QueueEvents('photos', { connection, lastEventId: '0' });
+  t.after(() => Promise.all([worker.close(), queue.close(), events.close()]));
+  let arrived = 0;
+  worker.on('active', () => arrived++);
+  const run = async (tenant: string, photo: string): Promise<string> => {
+    return (await queue.add('resize', { tenant, photo })).waitUntilFinished(events);
+  };
+  await assertFair(run, () => arrived, release);
+});
+
+test('the ten lines with BullMQ and those with mete print the same', { skip: noRedis }, async () => {
+  for (const name of ['with-bullmq.mjs', 'with-mete.mjs']) {
+    assert.equal(codeOf(name).split(/\n+/).length, 10);
+    assert.equal(await outputOf(name), 'small cat.jpg\nsmall dog.jpg\n');
   }
 });
 
-async function accepts(port: number): Promise<boolean> {
-  const socket = connect(port, '127.0.0.1');
-  try {
-    await once(socket, 'connect');
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
-  }
-}
+test('the photo service makes the right thumbnails with each backend', { skip: noRedis }, async () => {
+  const printed = await outputOf('photo-service/compare.mjs', '--seconds', '0.5', '--backlog', '10', '--json');
+  const rows = printed.trim().split('\n').map((line) => JSON.parse(line) as { name: string; requests: number });
+  const page = readFileSync(join(ROOT, 'docs/photo-service.md'), 'utf8');
+  assert.deepEqual(rows.map(({ requests }) => requests), [5, 5, 5, 5, 5]);
+  for (const { name } of rows) assert.ok(page.includes(`| ${name} |`), name);
+});
