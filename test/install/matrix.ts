@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import { ROOT } from '../../scripts/lib/process.mjs';
@@ -19,7 +20,11 @@ const NODE = process.execPath;
 const AS_OLD_NODE = ['--no-experimental-require-module'].filter(() => 'require_module' in process.features);
 
 function quick(name: string, run: (t: TestContext) => void): void {
-  if (name.includes(ONLY ?? '')) void test(name, run);
+  if (!name.includes(ONLY ?? '')) return;
+  void test(name, async (t) => {
+    await delay(50); // cases block the event loop, so the reporter gets time to print the previous one
+    run(t);
+  });
 }
 
 function slow(name: string, run: (t: TestContext) => void): void {
