@@ -15,7 +15,8 @@ export function createExampleProject() {
   cpSync(join(ROOT, 'docs/examples'), folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "private": true }');
   const flags = ['--prefix', folder, '--no-audit', '--no-fund', '--ignore-scripts', '--prefer-offline'];
-  const { code, text } = capture(...npmCommand(['install', ...flags, ...PACKAGES]), { cwd: folder, env: forRegistry() });
+  const install = npmCommand(['install', ...flags, ...PACKAGES]);
+  const { code, text } = capture(...install, { cwd: folder, env: forRegistry() });
   if (code !== 0) {
     rmSync(folder, { recursive: true });
     throw new Error(`npm cannot install ${PACKAGES.join(', ')}: ${text.trim()}`);

@@ -83,7 +83,8 @@ test('map yields the results in the order of the items', async () => {
 
 test('map runs many short calls, and retries the one that throws', async () => {
   let sum = 0;
-  for await (const result of cluster.map(failsOnce, Array(5000).keys(), { retries: 1000, ordered: false })) sum += result;
+  const options = { retries: 1000, ordered: false };
+  for await (const result of cluster.map(failsOnce, Array(5000).keys(), options)) sum += result;
   assert.equal(sum, (4999 * 5000) / 2);
 });
 
