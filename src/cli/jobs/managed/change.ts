@@ -26,6 +26,19 @@ async function explainMissing(error: unknown, request: MasterClient, name: strin
   return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
 }
 
+/** How long `stop` waits before it says so. */
+const NOTICE_MS = 15_000;
+
+async function untilStopped(request: MasterClient, name: string, { err }: CommandContext): Promise<JobSummary> {
+  const notice = setTimeout(err, NOTICE_MS, `mete: waiting for instances to end; mete job ${name} lists them`);
+  try {
+    return await cancellable(({ signal }) =>
+      watchJob(request, name, { until: ({ state }) => state !== 'STOPPING', signal }));
+  } finally {
+    clearTimeout(notice);
+  }
+}
+
 /** Changes jobs in order. `stop` waits until their instances have ended. */
 export async function changeJobs(
   verb: string,
@@ -36,17 +49,18 @@ export async function changeJobs(
 ): Promise<void> {
   const request = clientOf(flags, context);
   await reportChanges(flags, context, async (report) => {
+    const print = (job: JobSummary): void =>
+      report(jobLine(job), { action: verb, kind: 'job', id: job.name, version: job.version });
+    const stopping: string[] = [];
     for (const text of names) {
       const name = await nameOfJob(request, text, true);
-      let job = await changeJob(request, name, verb, body).catch(async (error: unknown) => {
+      const job = await changeJob(request, name, verb, body).catch(async (error: unknown) => {
         throw await explainMissing(error, request, name);
       });
-      if (verb === 'stop' && flags.wait !== false) {
-        job = await cancellable(({ signal }) =>
-          watchJob(request, name, { until: ({ state }) => state !== 'STOPPING', signal }));
-      }
-      report(jobLine(job), { action: verb, kind: 'job', id: name, version: job.version });
+      if (job.state === 'STOPPING' && flags.wait !== false) stopping.push(name);
+      else print(job);
     }
+    for (const name of stopping) print(await untilStopped(request, name, context));
   });
 }
 
