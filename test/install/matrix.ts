@@ -171,7 +171,7 @@ slow('Jest', (t) => {
   assert.doesNotMatch(stderr, /did not exit|Warning/);
 });
 
-for (const version of ['20.0.0', '20.18.3', '22.11.0', '24.21.0']) {
+for (const version of ['20.3.0', '20.18.3', '22.11.0', '24.21.0']) {
   slow(`Node ${version}`, (t) => {
     assertTours(installed(t), [tool(`node-${process.platform}-${process.arch}@${version}`, 'bin/node')]);
   });
