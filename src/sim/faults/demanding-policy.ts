@@ -72,7 +72,7 @@ function stateDemand(state: FrameworkModelState, at: number, effects: FrameworkE
   const requests = waitingJobs(state).map(({ cpus, count, priority }): DemandRequestMessage => {
     return { resources: { cpus, mem: MEM }, count, priority, ...(count > 1 ? { gang: true } : {}) };
   });
-  const demand = Object.fromEntries([[role, requests] as const, ...others.map((other) => [other, []] as const)]);
+  const demand = Object.fromEntries([role, ...others].map((name) => [name, name === role ? requests : []]));
   if (state.subscribed) call(state, at, { type: 'REVIVE', demand }, effects);
 }
 

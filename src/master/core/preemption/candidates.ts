@@ -36,6 +36,12 @@ export interface Site {
   readonly candidates: readonly Candidate[];
 }
 
+/** `made` is set on first use; null: the gang is no candidate. */
+interface Gang {
+  readonly tasks: Task[];
+  made?: Candidate | null;
+}
+
 /** What the searches of one check share. */
 export interface Search {
   readonly state: MasterState;
@@ -62,7 +68,7 @@ export class Candidates {
   readonly need: Vector;
   private readonly names: readonly string[];
   private readonly label: string;
-  private readonly gangs = new Map<Framework, Map<string, { tasks: Task[]; made?: Candidate | null }>>();
+  private readonly gangs = new Map<Framework, Map<string, Gang>>();
   private readonly concerned = new Map<string, Map<number, boolean>>();
 
   /** `restricted`: resources of which the claimant may use only what victims free. */
@@ -133,10 +139,10 @@ export class Candidates {
     return isConcerned;
   }
 
-  private gangsOf(framework: Framework): Map<string, { tasks: Task[]; made?: Candidate | null }> {
+  private gangsOf(framework: Framework): Map<string, Gang> {
     let gangs = this.gangs.get(framework);
     if (gangs !== undefined) return gangs;
-    this.gangs.set(framework, (gangs = new Map()));
+    this.gangs.set(framework, (gangs = new Map<string, Gang>()));
     this.search.work += framework.tasks.size;
     for (const task of framework.tasks.values()) {
       const name = isStaying(task) ? gangOf(task) : undefined;

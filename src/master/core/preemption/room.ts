@@ -13,6 +13,12 @@ import { type Claim, countersOf, type Place, type Preemption, type PreemptionSta
 /** A framework that does not use freed room waits twice as long each time, but no longer than this. */
 const MAX_BACKOFF_MS = 3_600_000;
 
+/** What a place lacks, and what its victims will free. */
+interface Room {
+  readonly missing: Resources;
+  coming: Resources;
+}
+
 function common(a: Resources, b: Resources): Resources {
   return a.minus(a.minus(b));
 }
@@ -64,9 +70,9 @@ export function releasePlaces(state: MasterState, preemption: Preemption, places
 /** The victims without whose end a room stays incomplete; others may have ended instead. REQUIRES: `holdRoom`. */
 export function neededVictims({ places, victims }: Preemption): Victim[] {
   const tasksOn = tasksByAgent(victims);
-  const rooms = new Map(places.map(({ agent, room, held }) => {
+  const rooms = new Map<string, Room>(places.map(({ agent, room, held }) => {
     const coming = sumOf((tasksOn.get(agent.id) ?? []).filter(isLive));
-    return [agent.id as string, { missing: room.minus(held), coming }];
+    return [agent.id, { missing: room.minus(held), coming }];
   }));
   return victims.toSorted((a, b) => b.cost - a.cost).filter((victim) => {
     const parts = [...tasksByAgent([victim])].flatMap(([agentId, tasks]) => {
