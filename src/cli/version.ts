@@ -1,13 +1,11 @@
 /** The output of `mete version`. */
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { packageFolder } from '../base/package-folder.js';
+import { requireInPackage } from '../base/package-folder.js';
 import type { ChosenEngine } from '../engine/create-engine.js';
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
 
 /** The version in package.json. */
 export function packageVersion(): string {
-  const manifest = createRequire(import.meta.url)(join(packageFolder(), 'package.json')) as { version: string };
+  const manifest = requireInPackage('./package.json') as { version: string };
   return manifest.version;
 }
 
