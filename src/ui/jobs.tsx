@@ -165,7 +165,9 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
         <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
         <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
       </p>
-      {waitsForOffers ? <WhyPanel of={{ framework }} title="Why instances wait" /> : null}
+      {waitsForOffers ? (
+        <WhyPanel of={{ framework, request: job.request_id ?? '' }} title="Why instances wait" />
+      ) : null}
       {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}
       <Table
         name="instances"

@@ -70,6 +70,9 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
     context.out('');
   }
   const object = await findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
-  const explanation = (await request(`/why?${queryOf(object).toString()}`)) as ExplanationJson;
+  const query = queryOf(object);
+  // Jobs share a framework: the plan of another job is of no interest.
+  if (job !== null) query.set('request', job.request_id ?? '');
+  const explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
   context.out(flags.json === true ? JSON.stringify(explanation, null, 2) : printExplanation(explanation, context));
 }

@@ -5,6 +5,7 @@ import type {
 import type { JobSpec } from '../../../protocol/messages/job.js';
 import type { StoredRun } from '../../../protocol/stored/jobs.js';
 import { obstacleFor } from './after.js';
+import { requestOf } from './needs.js';
 import { countOf, isService } from './policies.js';
 import {
   type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase,
@@ -112,12 +113,14 @@ function viewInstance(instance: Instance): InstanceView {
 /** Instances that need attention come before those that have succeeded. */
 export function viewJob(state: ControllerState, job: Job, limit: number): JobView {
   const { stored, instances } = job;
+  const requestId = requestOf(stored.spec).message.id;
   const sorted = limit === 0 ? [] : [...instances.values()].sort((a, b) => {
     const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
     return isDone !== 0 ? isDone : a.index - b.index;
   });
   return {
     ...summarizeJob(state, job),
+    ...(requestId === undefined ? {} : { request_id: requestId }),
     framework_id: state.scheduler.frameworkId,
     spec: stored.spec,
     previous: stored.previous?.spec ?? null,
