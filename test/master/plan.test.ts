@@ -184,6 +184,7 @@ test('/why has the planned start, what it waits for, and what would make it earl
   });
   assert.deepEqual([demand![0]!.planned_start, demand![0]!.duration_secs, forecast], [startMs / 1000, 3600, undefined]);
   assert.deepEqual(cluster.why(long).plan!.earlier.slice(1), ['now with a duration of 10m']);
+  assert.match(cluster.why(long).plan!.waits_for.at(-1)!, /^other planned tasks on host\d$/);
   const second = cluster.why(long, 'b').plan!;
   assert.match(second.text, /^in \d+m \(estimate\)$/);
   assert.equal(second.waits_for[0], '1 request of role long before it');

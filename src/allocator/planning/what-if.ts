@@ -6,7 +6,7 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agent-record.js';
 import { countTasks } from '../demand.js';
 import type { Client, RequestRecord } from '../model.js';
-import { countOf, type PlannedStart } from '../plan/plan-model.js';
+import { countOf, type PlannedStart, type Slot } from '../plan/plan-model.js';
 import { planIn, type Waiting } from '../plan/planner.js';
 import { ordered } from '../plan/request-order.js';
 import type { AllocatorState } from '../state.js';
@@ -39,6 +39,8 @@ export interface ExplainedStart {
   readonly agentIds: readonly string[];
   /** The frameworks with tasks that end before it on these agents, the last one first. */
   readonly waitsFor: readonly { readonly frameworkId: string; readonly endMs: number; readonly isEstimate: boolean }[];
+  /** Whether other requests are planned on these agents before it. */
+  readonly isAfterOthers: boolean;
   /** Whether the quota of its role, or guarantees of others, would not allow it now. */
   readonly isOverQuota: boolean;
 }
@@ -141,6 +143,8 @@ class Trials {
     const slots = first.map((slot) => ({ ...slot, agent: board.agents[slot.agent]! }));
     const start = { serial: subject.id, isPromised: planned?.isPromised ?? false, slots };
     const tasks = countOf(first);
+    const places = new Set(first.map(({ agent }) => agent));
+    const isBefore = (slot: Slot): boolean => slot.startMs < startMs && places.has(slot.agent);
     const { sums } = board.space;
     const isFree = subject.work.need.every((one, k) => one * tasks <= sums.free[k]!);
     return {
@@ -149,6 +153,7 @@ class Trials {
       tasks,
       agentIds: slots.map(({ agent }) => agent.id),
       waitsFor: endsBefore(state, start),
+      isAfterOthers: board.later.some((other) => other.slots.some(isBefore)),
       isOverQuota: isFree && sums.tasksIn(subject.work, 0, 0, tasks) < tasks,
     };
   }

@@ -42,7 +42,7 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
   }
   const width = Math.min(terminal.columns, MAX_WIDTH);
   const sections = [wrapWords(printableCell(summary), width)];
-  const waits = demandText(demand);
+  const waits = demandText(plan?.request === undefined ? demand : demand.filter(({ id }) => id === plan.request));
   if (waits !== '') sections.push(wrapWords(`It waits for ${printableCell(waits)}.`, width));
   if (plan !== undefined) sections.push(printPlan(plan, width));
   if (forecast !== undefined) sections.push(wrapWords(`Forecast: ${printableCell(forecast.text)}.`, width));

@@ -79,7 +79,7 @@ function startText(start: ExplainedStart | null, wanted: number, nowMs: number):
 function waitTexts({ state, nowMs, visibility }: Context, role: string, { start, behind }: PlanExplanation): string[] {
   const texts = behind === 0 ? [] : [`${counted(behind, 'request')} of role ${cutName(role)} before it`];
   if (start === null) return texts;
-  const { agentIds, waitsFor, isOverQuota } = start;
+  const { agentIds, waitsFor, isAfterOthers, isOverQuota } = start;
   if (isOverQuota) texts.push(`the quota limit of role ${cutName(role)}, or guarantees of other roles`);
   const host = state.agents.get(agentIds[0] as AgentId)?.info.hostname ?? agentIds[0]!;
   const where = agentIds.length === 1 ? cutName(host) : `its ${agentIds.length} agents`;
@@ -92,7 +92,8 @@ function waitTexts({ state, nowMs, visibility }: Context, role: string, { start,
   if (waitsFor.length > MAX_FRAMEWORKS) {
     texts.push(`tasks of ${counted(waitsFor.length - MAX_FRAMEWORKS, 'more framework')}`);
   }
-  if (texts.length === 0 && start.startMs > nowMs) texts.push('planned tasks of other roles');
+  if (isAfterOthers) texts.push(`other planned tasks on ${where}`);
+  else if (texts.length === 0 && start.startMs > nowMs) texts.push('planned tasks of other roles');
   return texts;
 }
 
