@@ -1,6 +1,6 @@
 /** The role sorter `usage`: shares with past use. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { refuses } from '../resources/refuses.js';
 import { type Cluster, countByFirst, onEngines, type Options, res, scenario } from './fixtures.js';

@@ -7,7 +7,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { tarEntries } from '../../src/archive/tar-entries.js';
 import { EMPTY_HEADER, formatTarHeader, parseTarHeader, type TarHeader } from '../../src/archive/tar-header.js';
 import { tarOf, type TarItem } from './make-tar.js';

@@ -1,7 +1,7 @@
 /** The authorizer, checked against Mesos' two matrices, for every action and every kind of invalid ACLs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { type Entity, readAcls, type Rule } from '../../src/authorizer/acls.js';
 import { type Action, ACTIONS, INSTEAD } from '../../src/authorizer/actions.js';
 import { createAuthorizer } from '../../src/authorizer/authorizer.js';

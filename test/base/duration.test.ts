@@ -1,7 +1,7 @@
 /** Parsing and printing of durations. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { DURATION_UNITS, parseDuration, printDuration } from '../../src/base/duration.js';
 
 test('parses durations with the units of Mesos, Go and Kubernetes', () => {

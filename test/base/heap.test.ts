@@ -1,7 +1,7 @@
 /** The binary heap returns items in order after any operations. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { Heap } from '../../src/base/heap.js';
 
 const numbers = fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 60 });

@@ -1,7 +1,7 @@
 /** Decoding of text files in all encodings, whole and in pieces; ambiguous or binary data is rejected with a hint. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { createTextReader, decodeText } from '../../src/base/text-decoder.js';
 import { SAVED_FORMS, WINDOWS_1252 } from './saved-forms.js';
 

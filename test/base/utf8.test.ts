@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { compareUtf8 } from '../../src/base/utf8.js';
 
 const wellFormed = fc.string({

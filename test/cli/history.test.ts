@@ -1,7 +1,7 @@
 /** `mete history` and its routes, with a master that has a history on disk. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { readAcls } from '../../src/authorizer/acls.js';
 import { readPeriod } from '../../src/cli/history/period.js';
 import { csvLine } from '../../src/columns/spreadsheet.js';

@@ -1,7 +1,7 @@
 /** Tables for terminals and scripts: widths, alignment, control characters. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { cutNames, fitWidths, formatTable, printableCell, printTable } from '../../src/cli/table.js';
 
 const HEAD = ['ID', 'NAME', 'CPUS'];

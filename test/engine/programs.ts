@@ -1,5 +1,5 @@
 /** Random programs for engines: valid ones based on a model of the state, corrupted ones, and random numbers. */
-import fc from 'fast-check';
+import fc from '../property.js';
 import { mix32 } from '../../src/base/mix32.js';
 import type { EngineOptions } from '../../src/allocator/engine/engine.js';
 import { NodeState, Op } from '../../src/allocator/engine/opcodes.js';

@@ -1,7 +1,7 @@
 /** Both engines have identical results and error messages for any program. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { TypeScriptEngine } from '../../src/allocator/engine/typescript-engine.js';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { loadAddon } from '../../src/native/load-addon.js';

@@ -1,7 +1,7 @@
 /** The launch policy of jobs on a cluster in virtual time: each unit is merged once despite faults. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { JobEffect, JobInput } from '../../src/framework/core/job-events.js';
 import { reduceJob } from '../../src/framework/core/reduce-job.js';
 import type { SchedulerEvent } from '../../src/protocol/messages/messages.js';

@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { rotateLogs } from '../../src/agent/shell/log-rotation.js';
 import { readLogPart } from '../../src/http/log-parts.js';
 import { LogReader, type LogSource } from '../../src/http/log-reader.js';

@@ -8,7 +8,7 @@ import {
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { MeteError } from '../../src/base/errors.js';
 import { unpackLayer, type UnpackOptions } from '../../src/images/layers/unpack-layer.js';
 import { tarOf, type TarItem } from '../archive/make-tar.js';

@@ -1,7 +1,7 @@
 /** Names of images and manifests for platforms. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { MeteError } from '../../src/base/errors.js';
 import { parseDocument, platformOf, selectManifest } from '../../src/images/manifest.js';
 import { parseReference, printReference } from '../../src/images/reference.js';

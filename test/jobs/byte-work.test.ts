@@ -1,7 +1,7 @@
 /** Files as one range of bytes: the pieces cover each byte once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { byteWork, rangesOf, WHOLE_FILE } from '../../src/jobs/byte-work.js';
 import { linesOf } from '../../src/jobs/lines.js';
 import { contextOver, inputFiles } from './in-memory.js';

@@ -1,7 +1,7 @@
 /** Lines of ranges: each line is read once, however a text is split. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { byteWork, rangesOf } from '../../src/jobs/byte-work.js';
 import { linesOf } from '../../src/jobs/lines.js';
 import { contextOver, inputFiles } from './in-memory.js';

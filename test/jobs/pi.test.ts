@@ -1,7 +1,7 @@
 /** π: reproducible by seed, independent of the split, within its standard error. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import pi, { countInside } from '../../src/jobs/pi.js';
 import { runInMemory } from './in-memory.js';
 

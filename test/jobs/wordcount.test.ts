@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { Printed } from '../../src/jobs/job.js';
 import { addWords, PartWriter } from '../../src/jobs/word-part.js';
 import { MAX_WORD_BYTES, WordScanner } from '../../src/jobs/word-scanner.js';

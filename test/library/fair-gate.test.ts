@@ -1,7 +1,7 @@
 /** FairGate: jobs of tenants in one process. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { FairGate, type FairGateOptions, type GateResources } from '../../src/library/fair-gate.js';
 
 /** A gate whose jobs run until the test ends them. */

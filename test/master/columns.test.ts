@@ -1,7 +1,7 @@
 /** A master that gets statuses and acknowledgements as columns does the same as one that gets their rows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { intoColumns, intoRows } from '../../src/protocol/codec/columns.js';
 import type { AgentCall, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import type { TaskStatus } from '../../src/protocol/messages/task.js';

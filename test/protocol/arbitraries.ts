@@ -1,5 +1,5 @@
 /** Random values of all schemas, generated from the schemas, so tests cover everything that a schema allows. */
-import fc from 'fast-check';
+import fc from '../property.js';
 import { type Message, MESSAGES, type MessageType } from '../../src/protocol/messages/messages.js';
 import { type Node, nodeOf } from '../../src/protocol/schema/shape.js';
 

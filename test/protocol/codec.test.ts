@@ -1,7 +1,7 @@
 /** Frames: round trip of all messages, and MeteError for all invalid data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { Packr } from 'msgpackr';
 import { MeteError } from '../../src/base/errors.js';
 import { decodeFrame, encodeFrame, FRAME_LIMITS } from '../../src/protocol/codec/codec.js';

@@ -1,7 +1,7 @@
 /** Columns: every receiver gets the messages that were sent, and columns that make no sense are rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { Packr } from 'msgpackr';
 import { MeteError } from '../../src/base/errors.js';
 import { decodeEach, decodeFrame, encodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import protobuf from 'protobufjs/minimal.js';
 import { MeteError } from '../../src/base/errors.js';
 import type { MessageOf } from '../../src/protocol/messages/messages.js';

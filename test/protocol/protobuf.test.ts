@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { ExecutorCall, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import { operatorCallFromV1, printResponseV1 } from '../../src/protocol/v1/operator-json.js';
 import {

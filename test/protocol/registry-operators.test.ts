@@ -1,7 +1,7 @@
 /** Operations of operators in the registry, which outlive the master. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { MachineId } from '../../src/protocol/messages/operator-shapes.js';
 import { applyToRegistry, emptyRegistry, type RegistryOperation } from '../../src/protocol/stored/registry.js';
 import { restoreRegistry, snapshotRegistry } from '../../src/protocol/stored/registry-snapshot.js';

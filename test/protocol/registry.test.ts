@@ -1,7 +1,7 @@
 /** The registry: operations, rejected operations, and snapshots. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { AgentInfo } from '../../src/protocol/messages/framework.js';
 import { applyToRegistry, emptyRegistry, type RegistryOperation } from '../../src/protocol/stored/registry.js';
 import { restoreRegistry, snapshotRegistry } from '../../src/protocol/stored/registry-snapshot.js';

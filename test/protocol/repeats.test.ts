@@ -1,7 +1,7 @@
 /** Repeated values in frames: they decode to the same messages, and older peers and general decoders get none. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { Packr } from 'msgpackr';
 import { decodeEach, decodeFrame, encodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { MAX_REPEATED_FRAME_BYTES, REPEAT, withoutRepeats } from '../../src/protocol/codec/repeats.js';

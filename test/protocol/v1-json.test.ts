@@ -1,7 +1,7 @@
 /** The v1 JSON format: round trip of everything that the schemas allow, printing, and lenient parsing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { frameworkInfo } from '../../src/protocol/messages/framework.js';
 import type {
   ExecutorCall, ExecutorEvent, MessageType, SchedulerCall, SchedulerEvent,

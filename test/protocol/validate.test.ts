@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { compileChecks } from '../../src/protocol/schema/check-compiler.js';
 import { MESSAGES } from '../../src/protocol/messages/messages.js';
 import { findFault } from '../../src/protocol/schema/refusal.js';

@@ -13,7 +13,7 @@ import { announcedVersion, commonVersion, limitsAt, nodesAt, PROTOCOL_VERSION } 
 import { versionFinder } from '../../src/protocol/stored/stored-version.js';
 import { withoutUnknownFields } from '../../src/protocol/codec/unknown-fields.js';
 import { Packr } from 'msgpackr';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { anyMessage } from './arbitraries.js';
 import { breaksOf, releases } from './released.js';
 

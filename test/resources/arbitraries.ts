@@ -1,5 +1,5 @@
 /** Random resources of a small pool of kinds, so that equal kinds are frequent. */
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { Label } from '../../src/resources/descriptor.js';
 import { type Extras, type Lot, ranges, scalar, scalarLot, set } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';

@@ -1,7 +1,7 @@
 /** Attributes: text and JSON formats. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import {
   type Attribute,
   attributesFromJson,

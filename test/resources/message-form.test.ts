@@ -1,7 +1,7 @@
 /** Conversion of resources and attributes to messages and back, older formats, and errors. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { ErrorCode } from '../../src/base/errors.js';
 import { type AttributeMessage, type Resource, resourceList } from '../../src/protocol/messages/common.js';
 import { compileChecks } from '../../src/protocol/schema/check-compiler.js';

@@ -1,7 +1,7 @@
 /** Offer operations: their results and errors. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { DiskInfo, DiskSource, Reservation } from '../../src/resources/descriptor.js';
 import { type Extras, scalar } from '../../src/resources/lot.js';
 import { applyConversions, applyOperation, conversionsOf, type Operation } from '../../src/resources/operations.js';

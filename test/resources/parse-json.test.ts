@@ -1,7 +1,7 @@
 /** The JSON format of resources: Mesos v1 Resource objects. Both formats of reservations are read, one is written. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { lotFromJson, parseResourcesJson } from '../../src/resources/parse-json.js';
 import { lotsToJson } from '../../src/resources/print-json.js';
 import { Resources } from '../../src/resources/resources.js';

@@ -1,7 +1,7 @@
 /** The text format of resources: parsing, printing and errors. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { type Extras, ranges, scalarLot, set } from '../../src/resources/lot.js';
 import { describe } from '../../src/resources/descriptor.js';
 import { parseResources } from '../../src/resources/parse-text.js';

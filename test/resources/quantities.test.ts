@@ -1,7 +1,7 @@
 /** Quantities (absent is zero) and limits (absent is unlimited). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import {
   equalLimits,
   limitsContain,

@@ -1,7 +1,7 @@
 /** Compares the arithmetic of Resources with the simple model, and checks algebraic laws for random resources. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { compareLots, isEmptyLot } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';
 import { addQuantities, equalQuantities } from '../../src/resources/quantities.js';

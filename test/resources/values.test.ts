@@ -1,7 +1,7 @@
 /** Amounts, ranges and sets: exact arithmetic, compared with simple models. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { addMilli, fromMilli, MAX_MILLI, toMilli } from '../../src/resources/amount.js';
 import {
   addRanges,

@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { MeteError } from '../../src/base/errors.js';
 import { createJournal, type JournalOptions } from '../../src/runner/journal.js';
 import { digestOf } from '../../src/runner/journal-digest.js';

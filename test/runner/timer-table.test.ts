@@ -1,7 +1,7 @@
 /** Named timers, compared with a simple sorted list. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { TimerTable } from '../../src/runner/timer-table.js';
 
 type Step = { set: string; atMs: number } | { clear: string } | { takeAtMs: number };

@@ -1,7 +1,7 @@
 /** The registrar: batches, results, timeouts, stored data, and registries that it rejects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { RegistryBackend, RegistryWrite } from '../../src/base/registry-backend.js';
 import type { Registry, RegistryOperation } from '../../src/protocol/stored/registry.js';
 import { restoreRegistry, snapshotRegistry } from '../../src/protocol/stored/registry-snapshot.js';

@@ -1,7 +1,7 @@
 /** Jobs in the registry: after random operations the stored registry equals the current one, and backups keep them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import type { FrameworkId } from '../../src/protocol/schema/schema.js';
 import type { JobOperation, StoredInstance, StoredJob } from '../../src/protocol/stored/jobs.js';
 import { applyToRegistry, emptyRegistry } from '../../src/protocol/stored/registry.js';

@@ -1,7 +1,7 @@
 /** Metrics in Prometheus format and as a snapshot; metrics of the process. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { watchProcess } from '../../src/telemetry/process-metrics.js';
 import { type Metrics, prometheusPieces, snapshotPieces } from '../../src/telemetry/prometheus.js';
 

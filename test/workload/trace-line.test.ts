@@ -1,7 +1,7 @@
 /** Lines of traces: quoted cells, and values that mean unknown. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { TRACE_FORMATS } from '../../src/workload/trace-formats.js';
 import { cellsOf, hasOpenQuote, publishedHeader } from '../../src/workload/trace-line.js';
 import type { TraceTasks } from '../../src/workload/trace-reader.js';

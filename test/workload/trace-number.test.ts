@@ -1,7 +1,7 @@
 /** Numbers in the formats of all locales, and ambiguous ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../property.js';
 import { type DecimalSign, type NumberError, readNumber } from '../../src/workload/trace-number.js';
 
 const read = (text: string, decimal: DecimalSign | null = null): number | NumberError =>

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../property.js';
 import type { LinkId } from '../../../src/base/core.js';
 import type { AgentEffect, AgentEvent } from '../../../src/agent/core/events.js';
 import type { MessageOf } from '../../../src/protocol/messages/messages.js';

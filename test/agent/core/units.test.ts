@@ -1,7 +1,7 @@
 /** Unit tests of small parts of the agent. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../property.js';
 import { createDeadlines, takeDue } from '../../../src/agent/core/deadlines.js';
 import { createRandom, makeUuid, nextRandom, uuidText } from '../../../src/agent/core/random.js';
 import { durationText } from '../../../src/agent/core/durations.js';

@@ -4,7 +4,7 @@
  * METE_PROPERTY_RUNS is the number of sequences for the largest property (others in proportion), METE_PROPERTY_SEED the
  * seed. By default all properties together take well below a minute.
  */
-import fc from 'fast-check';
+import fc from '../../property.js';
 import { anyOptions, type PlainOptions } from './options.js';
 import { type Step, steps } from './steps.js';
 

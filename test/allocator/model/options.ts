@@ -1,7 +1,7 @@
 /**
  * Random options of allocators.
  */
-import fc from 'fast-check';
+import fc from '../../property.js';
 import type { AllocatorOptions } from '../../../src/allocator/state.js';
 import { Decisions } from './decisions.js';
 import { DOMAINS, MINIMUMS } from './pools.js';

@@ -2,7 +2,7 @@
  * Random sequences of calls: the frequency of each call, and steps as pairs of small integers. The arguments of a step
  * are chosen from the current state when it is executed.
  */
-import fc from 'fast-check';
+import fc from '../../property.js';
 import * as agents from './agent-calls.js';
 import * as cluster from './cluster-calls.js';
 import { Decisions } from './decisions.js';

@@ -1,7 +1,7 @@
 /** `mete logs`: where the last lines of a file begin, and files that are rotated. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../property.js';
 import type { AgentFiles } from '../../../src/cli/tasks/agent-files.js';
 import { offsetOfTail, outputReader, positionSince } from '../../../src/cli/tasks/output-reader.js';
 

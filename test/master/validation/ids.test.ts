@@ -1,7 +1,7 @@
 /** Validation of ids and uuids. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../property.js';
 import { validateId, validateUuid } from '../../../src/master/core/validation/index.js';
 import { expectTexts } from './fixtures.js';
 

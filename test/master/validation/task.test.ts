@@ -1,7 +1,7 @@
 /** Validation of tasks and their executors: the text of each error, and the order of the checks. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../property.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 import type { CheckInfo, HealthCheck } from '../../../src/protocol/messages/container.js';
 import type { AgentId, FrameworkId } from '../../../src/protocol/schema/schema.js';

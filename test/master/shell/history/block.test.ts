@@ -1,7 +1,7 @@
 /** The format of blocks: any record is read as it was written, and damage costs only its own block. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../property.js';
 import { blocksIn, BlockWriter } from '../../../../src/master/shell/history/block.js';
 import { copyOf, type HistoryRecord } from '../../../../src/master/shell/history/record.js';
 import { owner, record } from './fixtures.js';

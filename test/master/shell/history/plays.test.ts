@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../property.js';
 import { TaskHistory } from '../../../../src/master/shell/history/history.js';
 import { copyOf, type HistoryRecord } from '../../../../src/master/shell/history/record.js';
 import type { ReportedTask } from '../../../../src/protocol/messages/agent.js';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../property.js';
 import type { HistoryRecord } from '../../../../src/master/shell/history/record.js';
 import type { HistoryStore } from '../../../../src/master/shell/history/store.js';
 import { UsageReader } from '../../../../src/master/shell/history/usage.js';
