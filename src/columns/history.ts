@@ -93,8 +93,12 @@ function shortAddress(address: string): string {
 const secondsOf = ({ start, end }: HistoryTaskJson, now: number): number =>
   Math.max(0, Math.round(((end ?? now) - start) * 1000) / 1000);
 
+export type HistoryColumn =
+  | 'id' | 'name' | 'job' | 'framework' | 'role' | 'user' | 'agent' | 'state' | 'started' | 'ended' | 'time' | 'seconds'
+  | 'cpus' | 'mem' | 'gpus' | 'reason' | 'message';
+
 /** `now` is the end of running tasks. */
-export function taskColumnsAt(now: number) {
+export function taskColumnsAt(now: number): Readonly<Record<HistoryColumn, SharedColumn<HistoryTaskJson>>> {
   const amount = (kind: string) => ({ resources }: HistoryTaskJson): number => resources[kind] ?? 0;
   return {
     id: { title: 'ID', value: ({ id }) => id },
@@ -122,10 +126,8 @@ export function taskColumnsAt(now: number) {
     gpus: { title: 'GPUs', value: amount('gpus'), format: 'gpus' },
     reason: { title: 'Reason', value: ({ reason = '' }) => reason },
     message: { title: 'Message', value: ({ message = '' }) => message },
-  } satisfies Readonly<Record<string, SharedColumn<HistoryTaskJson>>>;
+  };
 }
-
-export type HistoryColumn = keyof ReturnType<typeof taskColumnsAt>;
 
 /** The columns of `usedColumns` follow. */
 export const HISTORY_LISTS = {

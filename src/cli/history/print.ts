@@ -69,7 +69,7 @@ function notesOf(period: PeriodJson, needsTasks: boolean, { parameters }: Printi
 export async function printUsage(printing: Printing, by: Grouping): Promise<string[]> {
   const { request, parameters, format, limit, context } = printing;
   const query = new URLSearchParams({ ...parameters, by, limit: String(Math.min(limit, MAX_GROUPS)) });
-  const usage = await requestHistory<HistoryUsageJson>(request, `usage?${query}`);
+  const usage = await requestHistory<HistoryUsageJson>(request, `usage?${query.toString()}`);
   const rows = usageRows(usage);
   if (format === 'json') context.out(JSON.stringify(usage, null, 2));
   else if (format !== 'table') context.out(linesOf(usageColumns(usage, false), rows, printing).join('\n'));
@@ -118,7 +118,7 @@ export async function printTasks(printing: Printing): Promise<string[]> {
     const size = Math.min(limit - count, format === 'table' ? TABLE_TASKS : PAGE_TASKS);
     const after = page?.next === undefined ? {} : { after: page.next };
     const query = new URLSearchParams({ ...parameters, limit: String(size), ...after });
-    page = await requestHistory<HistoryTasksJson>(request, `tasks?${query}`);
+    page = await requestHistory<HistoryTasksJson>(request, `tasks?${query.toString()}`);
     printPage(page, count === 0, printing);
     count += page.tasks.length;
     await context.drained?.();
