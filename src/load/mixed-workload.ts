@@ -14,7 +14,7 @@ import { parseMix, type Profile, PROFILES } from './profiles.js';
 export interface MixParameters {
   /** Number of agents, or groups with their own resources: `20*cpus:16;mem:65536`. */
   readonly agents: number | readonly string[];
-  /** Resources of agents without a group, as in `--resources`. */
+  /** Resources of each agent for which `agents` gives only a count; the syntax is that of `--resources`. */
   readonly agentResources: string;
   /** Number of racks that the agents are spread over; default 10. */
   readonly racks?: number | undefined;

@@ -59,7 +59,7 @@ function linkTo({ period, by, filters }: Selection): string {
   return link(['history'], { period, by, ...filters });
 }
 
-/** A job or framework is shown by agent, everything else by job. */
+/** A link that adds this filter. Its page groups by agent if the filter is a job or framework, else by job. */
 function narrowed({ period, filters }: Selection, name: Grouping, value: string): string {
   const by = name === 'job' || name === 'framework' ? 'agent' : 'job';
   return linkTo({ period, by, filters: { ...filters, [name]: value } });

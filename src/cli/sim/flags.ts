@@ -22,7 +22,7 @@ export interface SimulationFlags extends ResultFlags {
   readonly weight?: readonly string[];
   readonly quota?: readonly string[];
   readonly until?: number;
-  /** Measures forecasts at this interval instead. */
+  /** If set, the command reports how accurate the forecasts of `mete why` are, made at this interval. */
   readonly forecasts?: number;
   readonly usageHalfLife?: number;
   readonly seed: number;

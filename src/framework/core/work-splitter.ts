@@ -32,7 +32,7 @@ const DECAY = 0.7;
 
 export interface WorkSplitter {
   readonly shape: WorkShape;
-  /** Spans without a piece, ascending. */
+  /** Ranges of the work that are not assigned to a task, in ascending order. */
   readonly unassigned: Span[];
   unassignedUnits: number;
   /** Units and milliseconds of completed pieces, with exponential decay. */

@@ -123,7 +123,7 @@ async function submitModule(given: DetachedRequest, module: Packed, context: Com
   const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
   const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
   if (spec === null) throw tooLarge(code);
-  if (whole === null) context.err('mete: the inputs are too large to travel; agents must have them at the same paths');
+  if (whole === null) context.err('mete: the inputs are too large or too many; agents need them at the same paths');
   return submitJob(spec, client, isDetached, context);
 }
 
