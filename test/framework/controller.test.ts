@@ -240,6 +240,16 @@ test('invalid descriptions name the field and a similar one', () => {
   refuses('INVALID_ARGUMENT', () => checkJob({ ...valid, resources: { cpus: -1 } }), 'resources.cpus');
 });
 
+test('a job whose demand the master would reject is not accepted, since it would block the others', () => {
+  const names = Object.fromEntries(Array.from({ length: 63 }, (_, i) => [`r${i}`, 1]));
+  for (const [resources, wanted] of [
+    [{ cpus: 0, mem: 0 }, 'all amounts are 0'],
+    [{ cpus: 0.0001 }, 'at least 0.001'],
+    [names, 'more than 64 names'],
+  ] as const) refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', resources }), wanted);
+  assert.doesNotThrow(() => checkJob({ name: 'web', command: 'x', resources: { cpus: 0 } }));
+});
+
 test('fields that contradict each other or leave the sandbox are rejected with a fix', () => {
   const service = { restart: 'always', ports: ['http'] };
   const file = { name: 'a', text: '' };

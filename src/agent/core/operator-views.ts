@@ -22,8 +22,8 @@ function* allFrameworks(state: AgentState): Generator<Framework> {
 
 export function describeExecutors(state: AgentState): AgentExecutors {
   const infos = (executors: Iterable<Executor>) =>
-    [...executors].map(({ info, framework: { id: frameworkId } }) => {
-      return { executorInfo: { ...redactExecutor(info), frameworkId } };
+    [...executors].map(({ info, framework }) => {
+      return { executorInfo: { ...redactExecutor(info, framework.info.name), frameworkId: framework.id } };
     });
   const frameworks = [...allFrameworks(state)];
   return {

@@ -148,13 +148,14 @@ export function viewContainers(state: AgentState): (JsonObject & { readonly cont
 }
 
 function viewQueuedTask({ id, info, executor }: Task): object {
+  const command = info.command && redactCommand(info.command, executor.framework.info.name);
   return {
     id,
     name: info.name,
     slave_id: info.agentId,
     resources: resourceModel(valueOf(info.resources)),
     role: info.resources?.[0]?.allocationInfo?.role ?? '*',
-    ...(info.command === undefined ? {} : { command: toV1Json(commandInfo, redactCommand(info.command)) }),
+    ...(command === undefined ? {} : { command: toV1Json(commandInfo, command) }),
     ...(executor.generated ? {} : { executor_id: executor.id }),
     ...(info.discovery === undefined ? {} : { discovery: toV1Json(discoveryInfo, info.discovery) }),
   };

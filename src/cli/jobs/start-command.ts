@@ -101,6 +101,9 @@ async function submit(
   const waits = isAsked && fields['restart'] !== 'always' && fields['schedule'] === undefined;
   const maxBytes = isAsked ? MAX_EMBEDDED_BYTES : Infinity;
   const input = await saveInput({ given: task.stdin, waits, maxBytes, directory }, context);
+  if (input !== null && !isAsked && task.stdin === undefined) {
+    context.err('mete: standard input is sent to the command; < /dev/null sends none');
+  }
   const files = [...(task.files ?? []), ...(input === null ? [] : [input])];
   const own = { name: generatedName(name ?? task.name), ...fieldsOf(task, input !== null) };
   if (isAsked || driver === null) {

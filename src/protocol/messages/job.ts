@@ -5,6 +5,9 @@
 import type { Type } from 'typebox';
 import { flag, integer, list, map, number, object, oneOf, optional, text } from '../schema/schema.js';
 
+/** The name of the frameworks that run jobs. */
+export const JOBS_FRAMEWORK = 'mete jobs';
+
 export const RESTART_POLICIES = ['never', 'on-failure', 'always'] as const;
 export const UNREACHABLE_POLICIES = ['replace', 'wait'] as const;
 export const AFTER_STATES = ['succeeded', 'failed', 'ended'] as const;

@@ -1,17 +1,25 @@
-/** Hides the passwords and contents in the URIs of commands and executors, before they are displayed. */
+/**
+ * Hides parts of commands and executors before they are displayed: the passwords and contents in URIs, and the
+ * environment of the master's jobs, which only those who may change a job can see.
+ */
 import { displayUri } from '../../base/url-passwords.js';
 import type { CommandInfo } from './common.js';
+import { JOBS_FRAMEWORK } from './job.js';
 import type { ExecutorInfo } from './task.js';
 
-export function redactCommand(command: CommandInfo): CommandInfo {
+export function redactCommand(command: CommandInfo, frameworkName?: string): CommandInfo {
+  if (frameworkName === JOBS_FRAMEWORK) {
+    const { environment: _environment, ...shown } = command;
+    return redactCommand(shown);
+  }
   const { uris } = command;
   if (uris === undefined || !uris.some(({ value }) => value.includes('@') || value.startsWith('data:'))) return command;
   return { ...command, uris: uris.map((uri) => ({ ...uri, value: displayUri(uri.value) })) };
 }
 
-export function redactExecutor(info: ExecutorInfo): ExecutorInfo {
+export function redactExecutor(info: ExecutorInfo, frameworkName?: string): ExecutorInfo {
   const { command } = info;
   if (command === undefined) return info;
-  const shown = redactCommand(command);
+  const shown = redactCommand(command, frameworkName);
   return shown === command ? info : { ...info, command: shown };
 }

@@ -1,5 +1,5 @@
 /** Validates the description of a job. The errors name the field, and the similar one for a misspelled field. */
-import { MAX_DURATION_MS, MAX_PRIORITY } from '../../../allocator/demand-checks.js';
+import { MAX_DURATION_MS, MAX_NAMES, MAX_PRIORITY } from '../../../allocator/demand-checks.js';
 import { closestName } from '../../../base/closest-name.js';
 import { parseCron } from '../../../base/cron.js';
 import { parseDuration } from '../../../base/duration.js';
@@ -7,6 +7,7 @@ import { type ErrorDetail, MeteError } from '../../../base/errors.js';
 import { type JobSpec, jobSpec } from '../../../protocol/messages/job.js';
 import { findFault } from '../../../protocol/schema/refusal.js';
 import { type Node, nodeOf } from '../../../protocol/schema/shape.js';
+import type { Quantities } from '../../../resources/quantities.js';
 import { checkFiles } from './check-files.js';
 import { needsOf } from './needs.js';
 import { isService } from './policies.js';
@@ -166,12 +167,20 @@ function checkAmounts(spec: JobSpec): ErrorDetail | null {
     return fault('resources.ports', resources['ports'], 'ports have names', 'write "ports": ["http"]');
   }
   try {
-    needsOf(spec);
-    return null;
+    return checkRequested(spec, needsOf(spec).scalarQuantities());
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     return fault(`resources.${error.field}`, error.value, error.reason, error.hint);
   }
+}
+
+/** The jobs of a principal state their demand together, so the master must not reject the request of one. */
+function checkRequested({ resources = {}, ports = [] }: JobSpec, needs: Quantities): ErrorDetail | null {
+  const tiny = Object.entries(resources).find(([name, amount]) => amount !== 0 && !needs.has(name));
+  if (tiny !== undefined) return fault(`resources.${tiny[0]}`, tiny[1], 'it is rounded to 0', 'give at least 0.001');
+  const names = needs.size + Math.sign(ports.length);
+  if (names === 0) return fault('resources', resources, 'all amounts are 0', 'give what an instance needs');
+  return names > MAX_NAMES ? fault('resources', names, `it has more than ${MAX_NAMES} names`, 'name fewer') : null;
 }
 
 function checkPorts({ ports = [] }: JobSpec): ErrorDetail | null {

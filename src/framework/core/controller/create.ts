@@ -2,6 +2,7 @@
 import type { TimeZones } from '../../../base/cron.js';
 import type { JobRegistry, StoredInstance } from '../../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
+import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../calls.js';
 import { createScheduler, type SchedulerState } from '../scheduler-state.js';
@@ -27,9 +28,6 @@ export interface ControllerOptions {
 
 /** Tasks run on for this time if no master runs the jobs. */
 const FAILOVER_SECONDS = 365 * 86_400;
-
-/** The name of the frameworks that run jobs. */
-export const JOBS_FRAMEWORK = 'mete jobs';
 
 type Identity = Pick<ControllerOptions, 'principal' | 'user' | 'master' | 'seed'>;
 

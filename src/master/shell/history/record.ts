@@ -1,6 +1,6 @@
 /** A record of the history, and how a task of the master becomes one. */
-import { JOBS_FRAMEWORK } from '../../../framework/core/controller/create.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
+import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
