@@ -47,7 +47,9 @@ export class PreemptionCalls {
     if (client?.role.frameworks.isActive(frameworkId) !== true) return [];
     return (client.demand ?? []).flatMap((request, index) => {
       if (request.wanted === 0) return [];
-      return [{ ...stateOf(request), index, wanted: request.gang === true ? request.count : request.wanted }];
+      // What a gang has gathered goes back before it gets room. A gang that was launched in part wants only the rest.
+      const pieces = client.gang?.request === request ? [...client.gang.pieces.values()] : [];
+      return [{ ...stateOf(request), index, wanted: pieces.reduce((sum, { tasks }) => sum + tasks, request.wanted) }];
     });
   }
 

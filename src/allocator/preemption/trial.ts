@@ -37,8 +37,8 @@ export interface TrialResult {
   readonly offers: readonly (Offer & { readonly tasks: number })[];
 }
 
-/** Ids of the master's agents and frameworks have no spaces. */
-const OTHERS = 'all others';
+/** Ids of the master's agents and frameworks have no slashes. */
+const OTHERS = 'all/others';
 
 export function runTrial(state: AllocatorState, client: Client, trial: Trial): TrialResult {
   const { stopwatch: _, ...settings } = state.settings;

@@ -1,6 +1,7 @@
 /** Which tasks are preempted, and for whom. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { task } from '../harness.js';
 import { Cluster, labels } from './fixtures.js';
 
 const MINUTE = 60_000;
@@ -206,6 +207,18 @@ test('a gang gets room for all its tasks in one rack, or for none', () => {
   cluster.world.advance(MINUTE);
   assert.deepEqual(cluster.obey().map(({ taskId }) => taskId), ['b1', 'b2']);
   assert.equal(report.useOffers(2).length, 3);
+});
+
+test('a gang that was launched in part preempts only for the rest', () => {
+  const cluster = new Cluster();
+  const batch = cluster.tenant('batch');
+  for (const id of ['b1', 'b2']) batch.run(id, cluster.agent('cpus:2'), { cpus: 2 });
+  for (let i = 0; i < 2; i++) cluster.agent('cpus:2');
+  const report = cluster.tenant('report').want({ ...URGENT, count: 2, gang: true });
+  const offers = report.peer.offers();
+  report.peer.accept(offers, [{ type: 'LAUNCH', launch: { taskInfos: [task('one', offers[0]!, 'cpus:2')] } }], 3600);
+  const [waiting] = cluster.world.state.allocator.preemption.waiting({ frameworkId: report.peer.id, role: 'ads' });
+  assert.equal(waiting?.wanted, 1);
 });
 
 test('work is not preempted twice for one claimant, and has gained age against others', () => {

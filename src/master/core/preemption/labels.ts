@@ -80,7 +80,7 @@ export function labelTasks(state: MasterState, framework: Framework, call: Messa
   const priority = priorityOf(offer);
   const operations = call.operations.map((operation, at): OperationMessage => {
     const { launch, launchGroup } = operation;
-    if (launch !== undefined) {
+    if (operation.type === 'LAUNCH' && launch !== undefined) {
       const taskInfos = launch.taskInfos.map((task) => labelled(own, offer, task, priority, offer.gang?.id));
       return { ...operation, launch: { ...launch, taskInfos } };
     }

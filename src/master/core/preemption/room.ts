@@ -25,8 +25,8 @@ function common(a: Resources, b: Resources): Resources {
 
 /** The request of a claim in the current demand, which may have been stated again; null if it no longer waits. */
 export function currentRequest({ allocator }: MasterState, claim: Claim): WaitingRequest | null {
-  const shapeOf = ({ id, gang, near, priority, agentId, constraints, count }: WaitingRequest): string =>
-    JSON.stringify([id, gang === true ? count : 0, near, priority ?? 0, agentId, constraints]);
+  const shapeOf = ({ id, gang, near, priority, agentId, constraints, count, durationMs }: WaitingRequest): string =>
+    JSON.stringify([id, gang === true ? count : 0, near, priority ?? 0, agentId, constraints, durationMs]);
   const shape = shapeOf(claim.request);
   const isSame = (request: WaitingRequest): boolean =>
     equalQuantities(request.resources, claim.request.resources) && shapeOf(request) === shape;
