@@ -22,7 +22,7 @@ const WITH_VALUE = ['--test-name-pattern', '--test-reporter', '--test-reporter-d
 
 /** Folders with a process per file: these tests run long, or start programs that exit with the process. */
 const SEPARATE =
-  /^test\/(agent\/shell|allocator|bench|clients|containers|e2e|examples|faults|jobs|scripts|ui|vectors)$/;
+  /^test\/(agent\/shell|allocator|bench|clients|containers|e2e|examples|faults|jobs|scripts|sim|ui|vectors)$/;
 /** The tests as JavaScript. */
 const TREE = `build-tests-${process.pid}`;
 
