@@ -1,17 +1,17 @@
 /** The part of two packages that the examples use. scripts/lib/example-project.mjs installs the packages. */
 declare module 'express' {
-  interface Request {
+  export interface Request {
     readonly params: Readonly<Record<string, string>>;
     readonly body: Buffer;
     get(header: string): string | undefined;
   }
-  interface Response {
+  export interface Response {
     on(event: 'close', listener: () => void): this;
     status(code: number): this;
     send(body: string | Buffer): this;
   }
-  type Handler = (request: Request, response: Response) => Promise<void>;
-  interface Application {
+  export type Handler = (request: Request, response: Response) => Promise<void>;
+  export interface Application {
     get(path: string, handler: Handler): void;
     post(path: string, ...handlers: Handler[]): void;
     listen(port: number, host: string, listens: () => void): {
