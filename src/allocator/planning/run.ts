@@ -37,7 +37,7 @@ export function runPlan(state: AllocatorState, offers: Offer[], isFirst: boolean
     board.space.release(request.work, slots);
     for (const { agent } of slots) board.changed.add(agent);
     placed.set(request, (placed.get(request) ?? 0) + countOf(slots));
-    // The search has ended with its last task. If one is not offered or comes back, other agents may have room.
+    // The search has ended with its last task. If one is not offered or is declined, other agents may have room.
     if (placed.get(request) === request.count) board.fresh.add(request.id);
   }
   const isDeferred = due.length > 0 && offerDue(state, board, due, offers, isFirst);

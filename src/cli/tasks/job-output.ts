@@ -118,7 +118,7 @@ class JobFollower {
   }
 }
 
-/** Returns the exit code of the job. It goes on while no master responds: another one may take over. */
+/** Returns the exit code of the job. It retries while no master responds: a standby may take over. */
 export async function followJob(options: FollowedJob, context: CommandContext): Promise<number> {
   const { request, job: { name }, onJob, signal } = options;
   const follower = new JobFollower(options, context);
