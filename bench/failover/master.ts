@@ -12,7 +12,8 @@ import { groupEffects } from '../../src/runner/runner.js';
 import type { MasterEffect, MasterEvent } from '../../src/master/core/events.js';
 import type { MasterConfig } from '../../src/master/core/config.js';
 import { reduceMaster } from '../../src/master/core/reduce.js';
-import { createMaster, type MasterState } from '../../src/master/core/state.js';
+import { createMaster } from '../../src/master/core/create-master.js';
+import type { MasterState } from '../../src/master/core/state.js';
 
 const START_MS = 1_700_000_000_000;
 const EVENTS_PER_TURN = 512;

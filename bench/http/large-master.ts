@@ -5,7 +5,8 @@
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import type { MasterEffect, MasterEvent } from '../../src/master/core/events.js';
 import { reduceMaster } from '../../src/master/core/reduce.js';
-import { createMaster, type MasterState } from '../../src/master/core/state.js';
+import { createMaster } from '../../src/master/core/create-master.js';
+import type { MasterState } from '../../src/master/core/state.js';
 import type { AgentId, FrameworkId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { TaskMessage } from '../../src/protocol/messages/task.js';
 import { resourcesToMessages } from '../../src/resources/message-form.js';

@@ -9,7 +9,8 @@ import type { MasterEffect, MasterEvent, OperatorCall } from '../../src/master/c
 import { reduceMaster } from '../../src/master/core/reduce.js';
 import { checkRegisteredAgents } from '../../src/sim/faults/registry-invariants.js';
 import { checkInvariants } from './invariants.js';
-import { createMaster, type MasterState } from '../../src/master/core/state.js';
+import { createMaster } from '../../src/master/core/create-master.js';
+import type { MasterState } from '../../src/master/core/state.js';
 import { applyToRegistry, emptyRegistry } from '../../src/protocol/stored/registry.js';
 import { snapshotRegistry } from '../../src/protocol/stored/registry-snapshot.js';
 import { printState } from '../../src/master/core/views/index.js';

@@ -11,7 +11,8 @@ import { scheduleRegistryGc } from './agents/registry-gc.js';
 import { isChanging } from './agents/transitions.js';
 import { scheduleUnreachable } from './agents/unreachable.js';
 import { info, warn } from './send.js';
-import { loadRegistry, type MasterState } from './state.js';
+import { loadRegistry } from './create-master.js';
+import type { MasterState } from './state.js';
 import { storeInRegistry } from './registry-writes.js';
 
 /** Mesos' text for requests before recovery. */

@@ -5,31 +5,28 @@
  * Frameworks and agents are connected while they have a link, and active while they can get offers or be offered. A
  * task is in `framework.tasks` and `agent.tasks` until its terminal status is acknowledged.
  */
-import { checkWeight } from '../../allocator/checks.js';
-import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
+import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { PlannedOffer } from '../../allocator/model.js';
-import { type Authorizer, createAuthorizer } from '../../authorizer/authorizer.js';
+import type { Authorizer } from '../../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo, OfferConstraintsMessage } from '../../protocol/messages/framework.js';
-import { type Maintenance, noMaintenance } from '../../protocol/messages/maintenance.js';
+import type { Maintenance } from '../../protocol/messages/maintenance.js';
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import type { DrainInfo } from '../../protocol/messages/operator-shapes.js';
-import { emptyRegistry, type QuotaEntry, type Registry } from '../../protocol/stored/registry.js';
+import type { QuotaEntry } from '../../protocol/stored/registry.js';
 import type { OfferMessage, OperationMessage, OperationStatus } from '../../protocol/messages/offer.js';
 import type { AgentId, ExecutorId, FrameworkId, OfferId, OperationId, TaskId } from '../../protocol/schema/schema.js';
 import type { ExecutorInfo, KillPolicy, TaskInfo, TaskState, TaskStatus } from '../../protocol/messages/task.js';
 import type { Resources } from '../../resources/resources.js';
-import { allocatorQuota, recoverQuotas } from './allocator-quota.js';
-import { type MasterConfig, type MasterSettings, settingsOf } from './config.js';
-import { type Counters, type FrameworkCounters, createCounters } from './counters.js';
+import type { MasterSettings } from './config.js';
+import type { Counters, FrameworkCounters } from './counters.js';
 import type { Continuation } from './continuation.js';
-import { type DemandChecks, noDemandChecks } from './demand-checks.js';
+import type { DemandChecks } from './demand-checks.js';
 import type { History } from './history.js';
 import type { RecordOfLink } from './link-record.js';
-import { createPreemptionState, type PreemptionState } from './preemption/records.js';
-import { Releases } from './releases.js';
-import { fill } from './valid-entries.js';
+import type { PreemptionState } from './preemption/records.js';
+import type { Releases } from './releases.js';
 
 /** The framework or agent of a connection. */
 export type LinkOwner =
@@ -348,102 +345,4 @@ export interface MasterState {
   offersAtMs: number;
   /** When the first offer of a lent gap may end, and when the plan may get new estimates of the ends of tasks. */
   readonly plan: { gapsEndMs: number; expectEndsAtMs: number };
-}
-
-/** Creates the state of a master. Throws MeteError (INVALID_ARGUMENT) for an invalid configuration. */
-export function createMaster(config: MasterConfig): MasterState {
-  const settings = settingsOf(config);
-  const allocator = new HierarchicalAllocator(settings.allocator);
-  allocator.run(settings.startMs);
-  const releases = new Releases(allocator);
-  const state: MasterState = {
-    settings,
-    get allocator() {
-      return releases.released();
-    },
-    releases,
-    authorizer: settings.acls === undefined ? null : createAuthorizer(settings.acls),
-    nowMs: settings.startMs,
-    electedMs: null,
-    isRecovered: false,
-    hasExited: false,
-    links: new Map(),
-    frameworks: new Map(),
-    completedFrameworks: new Map(),
-    removedFrameworkIds: new Set(),
-    agents: new Map(),
-    agentsByAddress: new Map(),
-    recoveredAgents: new Map(),
-    agentPrincipals: new Map(),
-    recoveredCount: 0,
-    unreachableAgents: new Map(),
-    unreachableHosts: new Map(),
-    unreachableOwners: new Map(),
-    goneAgents: new Map(),
-    deactivatedAgents: new Set(),
-    draining: new Map(),
-    drainCandidates: new Set(),
-    weights: new Map(),
-    quotas: new Map(),
-    maintenance: noMaintenance(),
-    changes: null,
-    endedTasks: null,
-    reports: { unrequested: new Set(), requested: new Set(), received: new Map(), isTimerSet: false },
-    registering: new Set(),
-    transitions: new Map(),
-    stores: new Map(),
-    offers: new Map(),
-    inverseOffers: new Map(),
-    awaitedSince: new Map(),
-    counters: createCounters(),
-    demandChecks: noDemandChecks(),
-    preemption: settings.preemption === undefined ? null : createPreemptionState(settings.preemption),
-    nextStore: 1,
-    nextFramework: 0,
-    nextAgent: 0,
-    nextOffer: 0,
-    nextOperation: 1,
-    removals: { waiting: new Map(), nextAtMs: 0, timerSet: false },
-    isRegistryGcScheduled: false,
-    allocateAtMs: Infinity,
-    usagesStoredMs: -Infinity,
-    reofferAtMs: Infinity,
-    allocatedMs: -Infinity,
-    offersAtMs: Infinity,
-    plan: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity },
-  };
-  if (!settings.awaitsRegistry) loadRegistry(state, emptyRegistry());
-  return state;
-}
-
-/**
- * Loads the registry after the election. Earlier versions stored weights and quotas that the allocator rejects: these
- * are left out. Returns the reasons.
- */
-export function loadRegistry(state: MasterState, registry: Registry): string[] {
-  const { allocator, settings } = state;
-  state.electedMs = state.nowMs;
-  state.isRecovered = true;
-  fill(state.recoveredAgents, registry.agents);
-  fill(state.agentPrincipals, registry.principals);
-  state.recoveredCount = registry.agents.size;
-  fill(state.unreachableAgents, registry.unreachable);
-  fill(state.goneAgents, registry.gone);
-  for (const id of registry.deactivated) state.deactivatedAgents.add(id);
-  for (const [id, info] of registry.draining) state.draining.set(id, { info, startedMs: null, storing: false });
-  const rejected: string[] = [];
-  fill(state.quotas, registry.quotas, rejected, (quota) => {
-    allocator.checks.quotas(new Map([[quota.role, allocatorQuota(quota)]]));
-  });
-  fill(state.weights, registry.weights, rejected, (weight, role) => checkWeight(role, weight));
-  // Weights in the registry take precedence over configured weights.
-  if (registry.weights.size === 0) for (const { role, weight } of settings.weights) state.weights.set(role, weight);
-  state.maintenance = registry.maintenance;
-  allocator.run(state.nowMs);
-  allocator.updateWeights([...state.weights].map(([role, weight]) => ({ role, weight })));
-  if (registry.roleUsages !== null) {
-    allocator.recoverRoleUsages(registry.roleUsages.atMs, registry.roleUsages.roles);
-  }
-  recoverQuotas(allocator, state.quotas, registry.agents.size);
-  return rejected;
 }

@@ -23,7 +23,7 @@ import {
 } from '../../transport/transport.js';
 import type { MasterConfig } from '../core/config.js';
 import { MASTER_CAPABILITIES } from '../core/recovery.js';
-import { createMaster } from '../core/state.js';
+import { createMaster } from '../core/create-master.js';
 import type { AccessOptions } from '../../http/access.js';
 import type { Election } from '../../ha/election.js';
 import { createStandaloneElection } from '../../ha/standalone-election.js';

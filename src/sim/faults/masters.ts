@@ -7,7 +7,8 @@
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEffect, MasterEvent } from '../../master/core/events.js';
 import { reduceMaster } from '../../master/core/reduce.js';
-import { createMaster, type MasterState } from '../../master/core/state.js';
+import { createMaster } from '../../master/core/create-master.js';
+import type { MasterState } from '../../master/core/state.js';
 import { type Candidate, Election } from './election.js';
 import { type Process, type ProcessOptions, startProcess } from './process.js';
 import { DiskRegistrar, type RegistryDisk, type WriteFate } from './registry-disk.js';

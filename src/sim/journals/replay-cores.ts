@@ -3,7 +3,8 @@ import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEffect, MasterEvent } from '../../master/core/events.js';
 import { reduceMaster } from '../../master/core/reduce.js';
-import { createMaster, type MasterState, type Task } from '../../master/core/state.js';
+import { createMaster } from '../../master/core/create-master.js';
+import type { MasterState, Task } from '../../master/core/state.js';
 import type { ReplayTarget } from '../../runner/replay.js';
 
 /** The state of a master as plain values: the whole allocator, other objects by id. */

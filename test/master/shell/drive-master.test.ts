@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { createEngineFactory } from '../../../src/engine/create-engine.js';
 import type { MasterConfig } from '../../../src/master/core/config.js';
-import { createMaster } from '../../../src/master/core/state.js';
+import { createMaster } from '../../../src/master/core/create-master.js';
 import { driveMaster, type MasterDriver } from '../../../src/master/shell/drive-master.js';
 import { decodeFrame, encodeFrame } from '../../../src/protocol/codec/codec.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';

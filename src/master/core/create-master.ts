@@ -1,0 +1,112 @@
+/** The initial state of a master: empty at its start, and filled from the registry after its election. */
+import { checkWeight } from '../../allocator/checks.js';
+import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
+import { createAuthorizer } from '../../authorizer/authorizer.js';
+import { noMaintenance } from '../../protocol/messages/maintenance.js';
+import { emptyRegistry, type Registry } from '../../protocol/stored/registry.js';
+import { allocatorQuota, recoverQuotas } from './allocator-quota.js';
+import { type MasterConfig, settingsOf } from './config.js';
+import { createCounters } from './counters.js';
+import { noDemandChecks } from './demand-checks.js';
+import { createPreemptionState } from './preemption/records.js';
+import { Releases } from './releases.js';
+import type { MasterState } from './state.js';
+import { fill } from './valid-entries.js';
+
+/** Creates the state of a master. Throws MeteError (INVALID_ARGUMENT) for an invalid configuration. */
+export function createMaster(config: MasterConfig): MasterState {
+  const settings = settingsOf(config);
+  const allocator = new HierarchicalAllocator(settings.allocator);
+  allocator.run(settings.startMs);
+  const releases = new Releases(allocator);
+  const state: MasterState = {
+    settings,
+    get allocator() {
+      return releases.released();
+    },
+    releases,
+    authorizer: settings.acls === undefined ? null : createAuthorizer(settings.acls),
+    nowMs: settings.startMs,
+    electedMs: null,
+    isRecovered: false,
+    hasExited: false,
+    links: new Map(),
+    frameworks: new Map(),
+    completedFrameworks: new Map(),
+    removedFrameworkIds: new Set(),
+    agents: new Map(),
+    agentsByAddress: new Map(),
+    recoveredAgents: new Map(),
+    agentPrincipals: new Map(),
+    recoveredCount: 0,
+    unreachableAgents: new Map(),
+    unreachableHosts: new Map(),
+    unreachableOwners: new Map(),
+    goneAgents: new Map(),
+    deactivatedAgents: new Set(),
+    draining: new Map(),
+    drainCandidates: new Set(),
+    weights: new Map(),
+    quotas: new Map(),
+    maintenance: noMaintenance(),
+    changes: null,
+    endedTasks: null,
+    reports: { unrequested: new Set(), requested: new Set(), received: new Map(), isTimerSet: false },
+    registering: new Set(),
+    transitions: new Map(),
+    stores: new Map(),
+    offers: new Map(),
+    inverseOffers: new Map(),
+    awaitedSince: new Map(),
+    counters: createCounters(),
+    demandChecks: noDemandChecks(),
+    preemption: settings.preemption === undefined ? null : createPreemptionState(settings.preemption),
+    nextStore: 1,
+    nextFramework: 0,
+    nextAgent: 0,
+    nextOffer: 0,
+    nextOperation: 1,
+    removals: { waiting: new Map(), nextAtMs: 0, timerSet: false },
+    isRegistryGcScheduled: false,
+    allocateAtMs: Infinity,
+    usagesStoredMs: -Infinity,
+    reofferAtMs: Infinity,
+    allocatedMs: -Infinity,
+    offersAtMs: Infinity,
+    plan: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity },
+  };
+  if (!settings.awaitsRegistry) loadRegistry(state, emptyRegistry());
+  return state;
+}
+
+/**
+ * Loads the registry after the election. Earlier versions stored weights and quotas that the allocator rejects: these
+ * are left out. Returns the reasons.
+ */
+export function loadRegistry(state: MasterState, registry: Registry): string[] {
+  const { allocator, settings } = state;
+  state.electedMs = state.nowMs;
+  state.isRecovered = true;
+  fill(state.recoveredAgents, registry.agents);
+  fill(state.agentPrincipals, registry.principals);
+  state.recoveredCount = registry.agents.size;
+  fill(state.unreachableAgents, registry.unreachable);
+  fill(state.goneAgents, registry.gone);
+  for (const id of registry.deactivated) state.deactivatedAgents.add(id);
+  for (const [id, info] of registry.draining) state.draining.set(id, { info, startedMs: null, storing: false });
+  const rejected: string[] = [];
+  fill(state.quotas, registry.quotas, rejected, (quota) => {
+    allocator.checks.quotas(new Map([[quota.role, allocatorQuota(quota)]]));
+  });
+  fill(state.weights, registry.weights, rejected, (weight, role) => checkWeight(role, weight));
+  // Weights in the registry take precedence over configured weights.
+  if (registry.weights.size === 0) for (const { role, weight } of settings.weights) state.weights.set(role, weight);
+  state.maintenance = registry.maintenance;
+  allocator.run(state.nowMs);
+  allocator.updateWeights([...state.weights].map(([role, weight]) => ({ role, weight })));
+  if (registry.roleUsages !== null) {
+    allocator.recoverRoleUsages(registry.roleUsages.atMs, registry.roleUsages.roles);
+  }
+  recoverQuotas(allocator, state.quotas, registry.agents.size);
+  return rejected;
+}
