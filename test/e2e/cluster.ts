@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { availableEngines } from '../allocator/engines.js';
 import { whyNoUws } from '../transport/uws-here.js';
-import { type Ground, type Running, type SpawnOptions, waitFor } from './ground.js';
+import { type Ground, type LivingProcess, type Running, type SpawnOptions, waitFor } from './ground.js';
 
 /** The engine and network driver of a cluster; `missing` is the reason if one is unavailable. */
 export interface Kind {
@@ -75,9 +75,9 @@ export interface Cluster {
   ask<T>(path: string): Promise<T>;
   state(): Promise<StateView>;
   agentViews(): Promise<readonly AgentView[]>;
-  /** Waits until so many agents are active, and no frameworks, allocations or executors are left. */
+  /** Waits until so many agents are active, and no frameworks, allocations, executors or commands are left. */
   isIdle(agents?: number): Promise<void>;
-  /** Running executors, which have the agent's work directory in their environment. */
+  /** Running executors. A command has none: it is a child of the command host. */
   executorsOf(agent: AgentProcess): number[];
 }
 
@@ -123,11 +123,10 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
   const state = (): Promise<StateView> => ask<StateView>('/state');
   const agentViews = async (): Promise<readonly AgentView[]> =>
     (await ask<{ slaves: readonly AgentView[] }>('/slaves')).slaves;
-  const executorsOf = ({ workDir }: AgentProcess): number[] => {
-    const isOfAgent = (text: string): boolean => text.includes(`MESOS_DIRECTORY=${workDir}/`);
-    const all = ground.processes().filter(({ environment }) => isOfAgent(environment));
-    return all.filter(({ command }) => / executor( --jobs)?$/.test(command)).map(({ pid }) => pid);
-  };
+  const inSandboxesOf = ({ workDir }: AgentProcess): LivingProcess[] =>
+    ground.processes().filter(({ environment }) => environment.includes(`MESOS_DIRECTORY=${workDir}/`));
+  const executorsOf = (agent: AgentProcess): number[] =>
+    inSandboxesOf(agent).filter(({ command }) => / executor( --jobs)?$/.test(command)).map(({ pid }) => pid);
   const startAgent = async (
     workDir: string,
     flags: readonly string[],
@@ -168,10 +167,9 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
         const { frameworks, activated_slaves: active } = await state();
         const views = await agentViews();
         const isFree = views.every((view) => isNothing(view.used_resources) && isNothing(view.offered_resources));
-        const executors = agents.flatMap(executorsOf);
         // The framework of the master's jobs stays.
         const isAlone = frameworks.every(({ name, tasks }) => name === 'mete jobs' && tasks.length === 0);
-        return isAlone && active === count && isFree && executors.length === 0;
+        return isAlone && active === count && isFree && agents.flatMap(inSandboxesOf).length === 0;
       };
       const seen = async (): Promise<unknown> => [await state(), ground.processes().map(({ command }) => command)];
       await waitFor('the cluster to be idle', idle, seen);

@@ -148,14 +148,26 @@ export async function endOf(running: Running, what: string, timeoutMs: number = 
   return assert.fail(`${what} did not end within ${timeoutMs} ms; it printed\n${stdout}\n${stderr}`);
 }
 
+/**
+ * SIGTERM would leave the tasks of checkpointing frameworks to the next start of their agent, also those whose kill is
+ * still on its way. SIGUSR1 ends them; only an agent that serves handles it.
+ */
+function stop({ child, output }: Running, isAgent: boolean): void {
+  child.kill('SIGCONT');
+  child.kill(isAgent && /^mete agent on /m.test(output.stdout) ? 'SIGUSR1' : 'SIGTERM');
+}
+
 /** Creates an environment with the program built from the current sources. */
 export async function openGround(): Promise<Ground> {
   await ensureDist();
   const directory = mkdtempSync(join(tmpdir(), 'mete-e2e-'));
   const started: Running[] = [];
+  const agents = new Set<Running>();
   const start: Ground['start'] = (args, options = {}) => {
     const running = launch(directory, args, options);
     started.push(running);
+    // A program that starts the agent may not pass SIGUSR1 on.
+    if (args[0] === 'agent' && options.through === undefined) agents.add(running);
     return running;
   };
   const run: Ground['run'] = (args, options) => endOf(start(args, options), `mete ${args.join(' ')}`);
@@ -178,11 +190,7 @@ export async function openGround(): Promise<Ground> {
     processes: () => processesOf(directory),
     nothingButLives,
     close: async () => {
-      // Agents first, since they stop their executors.
-      for (const { child } of started.reverse()) {
-        child.kill('SIGCONT');
-        child.kill('SIGTERM');
-      }
+      for (const running of started.reverse()) stop(running, agents.has(running));
       try {
         await nothingButLives([]);
       } finally {

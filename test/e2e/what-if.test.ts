@@ -69,8 +69,4 @@ test('simulates additional agents, frameworks and quotas for a running cluster',
   const smaller = await whatIf(...newcomer);
   assert.equal(smaller.takenOver.agentsNotOffered, 1);
   assert.ok(smaller.changed![1]!.later.cpus <= 2, 'an agent that is deactivated gets nothing new');
-  // Its task would wait for the agents, which stop at the end, too.
-  running.child.kill('SIGTERM');
-  await running.ended;
-  await waitFor('the task to end', () => cluster.agents.every((one) => cluster.executorsOf(one).length === 0));
 });
