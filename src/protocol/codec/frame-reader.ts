@@ -44,8 +44,8 @@ interface Kind {
 export interface ReadSchema {
   readonly required: readonly string[];
   readonly optional: readonly string[];
-  /** Decodes the fields of all objects. */
-  readonly read: Read;
+  /** Returns the decoder for the fields of all objects. */
+  readonly read: () => Read;
   /** Creates a decoder for objects with exactly these optional fields. */
   readonly readWith: (mask: number) => Read;
 }
@@ -82,7 +82,7 @@ export class FrameReader {
   private readonly schemas = new Int32Array(IDS);
   readonly masks = new Int32Array(IDS);
   private readonly reads: Read[] = new Array<Read>(IDS);
-  private readonly kinds: Kind[][];
+  private readonly kinds: (Kind[] | undefined)[] = [];
   private readonly double = new DataView(new ArrayBuffer(8));
   private readonly texts = new Array<string>(SLOTS).fill('');
   private readonly textLengths = new Uint8Array(SLOTS);
@@ -90,13 +90,11 @@ export class FrameReader {
   /** The current text as 32-bit words. */
   private readonly now = new Int32Array(SLOT_WORDS);
 
-  /** `words`: interned texts of enumerations, returned as the same string objects. */
+  /** `words`: interned texts of enumerations, returned as the same string objects. Both arguments may grow. */
   constructor(
     private readonly known: readonly ReadSchema[],
     private readonly words: ReadonlyMap<string, string>,
-  ) {
-    this.kinds = known.map(() => []);
-  }
+  ) {}
 
   begin(bytes: Uint8Array): void {
     this.bytes = bytes;
@@ -179,7 +177,7 @@ export class FrameReader {
 
   private definition(schema: number): Kind {
     const { bytes, at } = this;
-    const kinds = this.kinds[schema]!;
+    const kinds = (this.kinds[schema] ??= []);
     for (let i = 0; i < kinds.length; i++) {
       const kind = kinds[i]!;
       const { definition } = kind;
@@ -192,7 +190,7 @@ export class FrameReader {
       return kind;
     }
     const mask = this.readDefinition(this.known[schema]!);
-    const kind = { definition: bytes.slice(at, this.at), mask, read: this.known[schema]!.read, frames: 1 };
+    const kind = { definition: bytes.slice(at, this.at), mask, read: this.known[schema]!.read(), frames: 1 };
     if (kinds.length < KINDS) kinds.push(kind);
     return kind;
   }

@@ -3,8 +3,8 @@
  * own code. Frequent combinations of optional fields get code of their own, too, which creates an object with all its
  * fields at once: fields that are added later take more time and memory.
  */
-import { FrameReader, type Read } from './frame-reader.js';
-import { makeFunctions } from '../schema/make-functions.js';
+import { FrameReader, type Read, type ReadSchema } from './frame-reader.js';
+import { LazyFunctions } from '../schema/lazy-functions.js';
 import type { Field, Node } from '../schema/shape.js';
 
 /** An object schema; `first` has the type of a message. */
@@ -15,12 +15,14 @@ interface Schema {
 }
 
 interface Parts {
-  readonly functions: string[];
+  readonly functions: LazyFunctions<Read>;
   readonly names: Map<Node, string>;
-  readonly schemas: Schema[];
+  readonly schemas: ReadSchema[];
   readonly sets: ReadonlySet<string>[];
   /** The positions of the words of each node in `sets`. */
   readonly setOf: Map<Node, number>;
+  /** The words of all sets. */
+  readonly words: Map<string, string>;
 }
 
 /** Returns one decoder for each body, in order, and the reader that they use. The type null: it is not a message. */
@@ -28,41 +30,26 @@ export function compileReads(bodies: readonly { readonly type: string | null; re
   readonly reader: FrameReader;
   readonly reads: Read[];
 } {
-  const parts: Parts = { functions: [], names: new Map(), schemas: [], sets: [], setOf: new Map() };
-  const names = bodies.map(({ type, node }) => functionFor(node, parts, type === null ? '' : `type: '${type}', `));
-  const { schemas, sets } = parts;
-  const all = [...parts.names.values()];
-  const general = schemas.map((_schema, i) => `s${i}`);
-  const source = `${parts.functions.join('\n')}\nreturn [${[...all, ...general].join(', ')}];`;
-  const functions = makeFunctions<Read>(source, { sets });
-  const byName = Object.fromEntries(all.map((name, i) => [name, functions[i]!]));
-  const readsOfSchemas = schemas.map(({ required, optional }, i) => ({
-    required: required.map(({ name }) => name),
-    optional: optional.map(({ name }) => name),
-    read: functions[all.length + i]!,
-    readWith: (mask: number) => readerFor(schemas[i]!, mask, parts, byName),
-  }));
-  const words = new Map(sets.flatMap((set) => [...set].map((word) => [word, word] as const)));
-  return { reader: new FrameReader(readsOfSchemas, words), reads: names.map((name) => byName[name]!) };
+  const sets: Parts['sets'] = [];
+  const functions = new LazyFunctions<Read>({ sets });
+  const parts: Parts = { functions, names: new Map(), schemas: [], sets, setOf: new Map(), words: new Map() };
+  const reads = bodies.map(({ type, node }) =>
+    functions.onDemand(() => functionFor(node, parts, type === null ? '' : `type: '${type}', `)));
+  return { reader: new FrameReader(parts.schemas, parts.words), reads };
 }
 
 /** A decoder for objects with exactly these optional fields. */
-function readerFor(schema: Schema, mask: number, parts: Parts, functions: Readonly<Record<string, Read>>): Read {
+function readerFor(schema: Schema, mask: number, parts: Parts): Read {
   const { first, required, optional } = schema;
   const present = [...required, ...optional.filter((_field, bit) => (mask & (1 << bit)) !== 0)];
   const values = present.map((field) => `${field.name}: ${fieldExpression(field, positionIn(schema, field), parts)}`);
-  const code = `(r) => {
+  parts.functions.define('exact', 'r', `
   const k = r.slot, p = r.lasts[k], s = r.sizes[k]; let z, x;
   const v = { ${first}${values.join(', ')} };
   r.lasts[k] = v;
   return v;
-}`;
-  const names = Object.keys(functions).filter((name) => code.includes(`${name}(`));
-  const [read] = makeFunctions<Read>(`const { ${names.join(', ')} } = functions;\nreturn [${code}];`, {
-    functions,
-    sets: parts.sets,
-  });
-  return read!;
+`);
+  return parts.functions.get('exact');
 }
 
 function positionIn({ required, optional }: Schema, field: Field): number {
@@ -74,7 +61,7 @@ function functionFor(node: Node, parts: Parts, first = ''): string {
   if (before !== undefined) return before;
   const name = `r${parts.names.size}`;
   parts.names.set(node, name);
-  parts.functions.push(`function ${name}(r) {${body(node, parts, first)}}`);
+  parts.functions.define(name, 'r', body(node, parts, first));
   return name;
 }
 
@@ -101,7 +88,13 @@ function objectBody(fields: readonly Field[], parts: Parts, first: string): stri
     required: fields.filter((field) => !field.optional),
     optional: fields.filter((field) => field.optional),
   };
-  const number = parts.schemas.push(schema) - 1;
+  const number = parts.schemas.length;
+  parts.schemas.push({
+    required: schema.required.map(({ name }) => name),
+    optional: schema.optional.map(({ name }) => name),
+    read: () => parts.functions.get(`s${number}`),
+    readWith: (mask) => readerFor(schema, mask, parts),
+  });
   const read = (field: Field): string => fieldExpression(field, positionIn(schema, field), parts);
   const musts = schema.required.map((field) => `${field.name}: ${read(field)}`);
   const mays = schema.optional.map((field, i) => `if (m & ${1 << i}) v.${field.name} = ${read(field)};`);
@@ -112,7 +105,7 @@ function objectBody(fields: readonly Field[], parts: Parts, first: string): stri
     'r.lasts[k] = v;',
     'return v;',
   ];
-  parts.functions.push(`function s${number}(r) {${['', ...lines, ''].join('\n  ')}}`);
+  parts.functions.define(`s${number}`, 'r', ['', ...lines, ''].join('\n  '));
   return ` return r.object(${number})(r); `;
 }
 
@@ -153,6 +146,7 @@ function expression(node: Node, parts: Parts): string {
     case 'word': {
       const known = parts.setOf.get(node) ?? parts.sets.push(new Set(node.words)) - 1;
       parts.setOf.set(node, known);
+      for (const word of node.words) parts.words.set(word, word);
       return `r.word(sets[${known}])`;
     }
     default:

@@ -4,7 +4,7 @@
  * match the schema.
  */
 import { FrameWriter } from './frame-writer.js';
-import { makeFunctions } from '../schema/make-functions.js';
+import { LazyFunctions } from '../schema/lazy-functions.js';
 import type { Field, Node } from '../schema/shape.js';
 
 export type Write = (writer: FrameWriter, value: unknown) => void;
@@ -13,7 +13,7 @@ export type Write = (writer: FrameWriter, value: unknown) => void;
 const MAX_OPTIONAL = 31;
 
 interface Parts {
-  readonly functions: string[];
+  readonly functions: LazyFunctions<Write>;
   readonly names: Map<Node, string>;
   /** The fields of each schema, by its number. */
   readonly schemas: { readonly required: readonly Field[]; readonly optional: readonly Field[] }[];
@@ -21,9 +21,8 @@ interface Parts {
 
 /** Returns one encoder for each node, in order, and the writer that they use. */
 export function compileWrites(nodes: readonly Node[]): { readonly writer: FrameWriter; readonly writes: Write[] } {
-  const parts: Parts = { functions: [], names: new Map(), schemas: [] };
-  const names = nodes.map((node) => functionFor(node, parts));
-  const writes = makeFunctions<Write>(`${parts.functions.join('\n')}\nreturn [${names.join(', ')}];`, {});
+  const parts: Parts = { functions: new LazyFunctions({}), names: new Map(), schemas: [] };
+  const writes = nodes.map((node) => parts.functions.onDemand(() => functionFor(node, parts)));
   const writer = new FrameWriter((schema, mask) => {
     const { required, optional } = parts.schemas[schema]!;
     return [...required, ...optional.filter((_field, bit) => (mask & (1 << bit)) !== 0)].map((field) => field.name);
@@ -36,7 +35,7 @@ function functionFor(node: Node, parts: Parts): string {
   if (before !== undefined) return before;
   const name = `w${parts.names.size}`;
   parts.names.set(node, name);
-  parts.functions.push(`function ${name}(w, v) {${body(node, parts)}}`);
+  parts.functions.define(name, 'w, v', body(node, parts));
   return name;
 }
 

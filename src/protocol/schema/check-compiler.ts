@@ -4,7 +4,7 @@
  *
  * Optional fields may be present with the value undefined.
  */
-import { makeFunctions } from './make-functions.js';
+import { LazyFunctions } from './lazy-functions.js';
 import { FORBIDDEN_KEYS, type Node } from './shape.js';
 
 export type Check = (value: unknown) => boolean;
@@ -14,7 +14,7 @@ const COMPARED_WORDS = 4;
 
 /** Functions and data of the compiled code. */
 interface Parts {
-  readonly functions: string[];
+  readonly functions: LazyFunctions<Check>;
   readonly names: Map<Node, string>;
   readonly sets: ReadonlySet<string>[];
   readonly open: boolean;
@@ -22,10 +22,10 @@ interface Parts {
 
 /** Returns one validator for each node, in order. `open`: unknown fields are ignored. */
 export function compileChecks(nodes: readonly Node[], { open = false } = {}): Check[] {
-  const parts: Parts = { functions: [], names: new Map(), sets: [], open };
-  const names = nodes.map((node) => functionFor(node, parts));
-  const source = `${HELPERS}\n${parts.functions.join('\n')}\nreturn [${names.join(', ')}];`;
-  return makeFunctions<Check>(source, { sets: parts.sets, forbidden: FORBIDDEN_KEYS });
+  const sets: Parts['sets'] = [];
+  const functions = new LazyFunctions<Check>({ sets, forbidden: FORBIDDEN_KEYS }, HELPERS);
+  const parts: Parts = { functions, names: new Map(), sets, open };
+  return nodes.map((node) => functions.onDemand(() => functionFor(node, parts)));
 }
 
 /** `only` is the slow path for objects with undefined optional fields: it looks for unknown fields. */
@@ -39,7 +39,7 @@ function functionFor(node: Node, parts: Parts): string {
   if (before !== undefined) return before;
   const name = `f${parts.names.size}`;
   parts.names.set(node, name);
-  parts.functions.push(`function ${name}(v) {${body(node, parts)}}`);
+  parts.functions.define(name, 'v', body(node, parts));
   return name;
 }
 

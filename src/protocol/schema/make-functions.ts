@@ -1,7 +1,6 @@
 /**
- * Compiles generated source code to functions, once at startup. This is several times faster than closures over
- * schemas, because each field has its own code. The source has only field names and words of schemas, no external
- * input.
+ * Compiles generated source code to functions. They are several times faster than closures over schemas, because each
+ * field has its own code. The source has only field names and words of schemas, no external input.
  */
 
 /** Runs `source`, which returns a list of functions; `given` has the values that it can use, by name. */
