@@ -29,6 +29,9 @@ const DAY_MS = 24 * HOUR_MS;
 /** Minimum age of removed job code. Executors mark code as used once an hour, and may have tasks that wait long. */
 const MIN_CODE_MS = DAY_MS;
 
+/** While no sandbox can have expired, the pause after a scan is at least so many times its duration. */
+const SCAN_PAUSE = 100;
+
 export interface SandboxGcOptions extends SandboxGcSettings {
   readonly workDir: string;
   /** Whether a sandbox belongs to an active executor. */
@@ -126,6 +129,9 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   const counts = { pending: 0, succeeded: 0, failed: 0 };
   let timer: NodeJS.Timeout | undefined;
   let closed = false;
+  /** No sandbox has ended before this time. */
+  let oldestMs = -Infinity;
+  let nextScanMs = -Infinity;
 
   const remove = async (path: string): Promise<void> => {
     try {
@@ -141,20 +147,28 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
     return nowMs() - (await lstat(path).then((stat) => stat.mtimeMs, () => Infinity));
   };
 
+  const delayMs = (): number => gcDelayMs * Math.max(0, 1 - gcDiskHeadroom - usage());
+
   const sweep = async (): Promise<void> => {
-    const allowedMs = gcDelayMs * Math.max(0, 1 - gcDiskHeadroom - usage());
+    const allowedMs = delayMs();
+    const startMs = nowMs();
     let pending = 0;
+    let mostMs = 0;
     for (const directory of await findSandboxes(root)) {
       if (closed) return;
       if (isInUse(directory)) continue;
-      if ((await ageMs(directory)) < allowedMs) {
+      const age = await ageMs(directory);
+      if (age < allowedMs) {
         pending++;
+        mostMs = Math.max(mostMs, age);
         continue;
       }
       await remove(directory);
       removeEmpty(directory, root);
     }
     counts.pending = pending;
+    oldestMs = startMs - mostMs;
+    nextScanMs = nowMs() + SCAN_PAUSE * (nowMs() - startMs);
     for (const path of await findCode(join(workDir, CODE_DIRECTORY))) {
       if (closed) return;
       if ((await ageMs(path)) >= Math.max(gcDelayMs, MIN_CODE_MS)) await remove(path);
@@ -163,7 +177,7 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
 
   const poll = async (): Promise<void> => {
     try {
-      await sweep();
+      if (nowMs() >= Math.min(nextScanMs, oldestMs + delayMs())) await sweep();
       if (!closed) await keepReserve(workDir);
     } catch (error) {
       log('warn', 'failed to check the disk usage', { directory: workDir, error: (error as Error).message });
