@@ -17,7 +17,9 @@ export const LONG = [
   'allocator/gangs-random', 'allocator/waiting', 'images/programs', 'ui/actions', 'ui/container-', 'vectors/',
   'e2e/history', 'master/shell/history/plays', 'ui/history',
   'e2e/services', 'e2e/load-balancer', 'compat/credentials',
-  'library/gate-examples',
+  'library/gate-examples', 'ui/pages', 'ui/tls', 'ui/certs-cluster', 'e2e/strangers', 'e2e/documented-passwords',
+  'engine/twins', 'executor/jobs/heap-probe', 'allocator/planning-random', 'allocator/plan-random', 'compat/names',
+  'agent/shell/command-hosts', 'master/forecast', 'cli/forecasts', 'transport/exchanges', 'allocator/precedence',
 ];
 
 /** @param {string} path of a test file, as `test/e2e/load.test.ts` @returns {boolean} */
