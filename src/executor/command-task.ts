@@ -18,7 +18,7 @@ export interface CommandContext {
   /** The container of the task; absent: that of its executor. */
   readonly containerId?: string;
   /** Prepares the launch. Rejects with MeteError on failure; `signal` is aborted if the task is killed. */
-  readonly prepare: (info: TaskInfo, signal: AbortSignal) => Promise<Launch>;
+  readonly prepare: (info: TaskInfo, kill: Pick<AbortController, 'signal'>) => Promise<Launch>;
   /** The process could not be started after `prepare`. */
   readonly failed?: () => void;
   /** The process was started. */
@@ -72,7 +72,8 @@ class CommandTask implements TaskHandle {
 
   async run(info: TaskInfo): Promise<void> {
     const { context, events } = this;
-    const launch = await context.prepare(info, this.giveUp.signal);
+    // Node creates a signal when it is first read, which is slow.
+    const launch = await context.prepare(info, this.giveUp);
     const process = await context.launcher.start(launch).catch((error: unknown) => {
       context.failed?.();
       throw error;

@@ -92,7 +92,7 @@ export function sandboxCommands(options: SandboxOptions, alone: boolean): Comman
   const { launcher, sessions } = options;
   return {
     launcher,
-    prepare: (info, signal) => prepare(info, alone, options, signal),
+    prepare: (info, { signal }) => prepare(info, alone, options, signal),
     started: ({ pid }) => sessions.add(pid),
     ended: (process) => {
       sessions.remove(process.pid);

@@ -37,20 +37,22 @@ export interface Updates {
 
 const COUNTER_AT = 10;
 
+/** Of all executors in this process. */
+const prefix = randomBytes(COUNTER_AT);
+let counter = 0;
+
 /** The counter in a UUID of this process; -1 for others. */
-function counterOf(uuid: Uint8Array, prefix: Uint8Array): number {
+function counterOf(uuid: Uint8Array): number {
   if (uuid.length !== UUID_BYTES) return -1;
   for (let i = 0; i < COUNTER_AT; i++) if (uuid[i] !== prefix[i]) return -1;
-  let counter = 0;
-  for (let i = COUNTER_AT; i < UUID_BYTES; i++) counter = counter * 256 + uuid[i]!;
-  return counter;
+  let number = 0;
+  for (let i = COUNTER_AT; i < UUID_BYTES; i++) number = number * 256 + uuid[i]!;
+  return number;
 }
 
 export function createUpdates(executorId: ExecutorId): Updates {
   const tasks = new Map<string, TaskInfo>();
   const pending = new Map<number, TaskStatus>();
-  const prefix = randomBytes(COUNTER_AT);
-  let counter = 0;
   const nextUuid = (): Uint8Array => {
     // Every byte is written below.
     const uuid = Buffer.allocUnsafe(UUID_BYTES);
@@ -81,7 +83,7 @@ export function createUpdates(executorId: ExecutorId): Updates {
       return status;
     },
     acknowledged: (taskId, uuid) => {
-      const key = counterOf(uuid, prefix);
+      const key = counterOf(uuid);
       const status = pending.get(key);
       if (status?.taskId !== taskId) return null;
       pending.delete(key);

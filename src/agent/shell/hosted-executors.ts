@@ -45,9 +45,8 @@ export class HostedExecutor implements Container {
   startTicks = 0;
   readonly ended: Promise<number>;
   private exit!: (status: number) => void;
-  private readonly ending = new AbortController();
-  /** Aborted when it has exited. */
-  readonly exitSignal: AbortSignal = this.ending.signal;
+  private hasExited = false;
+  private ending: AbortController | undefined;
 
   constructor(
     private readonly hosts: CommandHosts,
@@ -59,13 +58,19 @@ export class HostedExecutor implements Container {
     this.ended = group === undefined ? exited : exited.then((status) => group.close().then(() => status));
   }
 
+  /** Aborted when it has exited. Only task groups need it. */
+  get exitSignal(): AbortSignal {
+    return this.hasExited ? AbortSignal.abort() : (this.ending ??= new AbortController()).signal;
+  }
+
   started({ pid, startTicks }: HostedProcess): void {
     this.pid = pid;
     this.startTicks = startTicks;
   }
 
   exited(status: number): void {
-    this.ending.abort();
+    this.hasExited = true;
+    this.ending?.abort();
     this.exit(status);
   }
 

@@ -1,20 +1,32 @@
 /** Spreads the launches of many containers over turns of the event loop. */
 
+/** After this time a turn starts no further launch. */
+const TURN_MS = 10;
+
 /**
- * Gives each launch a turn of the event loop, so that requests and messages are handled in between. Creating
- * directories and control groups takes milliseconds on a busy machine.
+ * Creating directories and control groups takes milliseconds on a busy machine, so requests and messages are handled
+ * between launches. Quick launches share a turn, and so the writes to sockets, which cost more than a launch.
  */
 export class LaunchTurns {
   private readonly waiting: (() => void)[] = [];
+  private isRunning = false;
 
   next(): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.waiting.push(resolve) === 1) setImmediate(this.run);
-    });
+    if (!this.isRunning) void this.run();
+    return new Promise((resolve) => this.waiting.push(resolve));
   }
 
-  private readonly run = (): void => {
-    this.waiting.shift()?.();
-    if (this.waiting.length > 0) setImmediate(this.run);
-  };
+  private async run(): Promise<void> {
+    this.isRunning = true;
+    do {
+      await new Promise(setImmediate);
+      const endMs = performance.now() + TURN_MS;
+      do {
+        this.waiting.shift()?.();
+        // A tick comes after all microtasks: the launch has run until it waits for input or output.
+        await new Promise((resolve) => process.nextTick(resolve));
+      } while (this.waiting.length > 0 && performance.now() < endMs);
+    } while (this.waiting.length > 0);
+    this.isRunning = false;
+  }
 }

@@ -10,6 +10,9 @@ const INHERITED = ['LANG', 'TZ'] as const;
 
 type Account = Pick<User, 'name' | 'home'>;
 
+/** Kept, since a lookup reads /etc/passwd or asks a directory service. */
+let own: Account | undefined;
+
 function ownAccount(): Account {
   try {
     const { username, homedir } = userInfo();
@@ -21,7 +24,7 @@ function ownAccount(): Account {
 
 /** The variables for a process of a user outside of images; null: of the current user. */
 export function loginVariables(user: Account | null): Record<string, string> {
-  const { name, home } = user ?? ownAccount();
+  const { name, home } = user ?? (own ??= ownAccount());
   const variables: Record<string, string> = name === '' ? {} : { USER: name, LOGNAME: name };
   // That of users in a directory service is not known; programs then look it up.
   if (home !== '/') variables['HOME'] = home;

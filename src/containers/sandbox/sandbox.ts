@@ -54,7 +54,10 @@ function makeTraversable(path: string): void {
  */
 export function makeParents(root: string, directory: string): void {
   const names = relative(root, directory).split(sep);
-  const make = (): void => names.forEach((_name, i) => makeTraversable(join(root, ...names.slice(0, i + 1))));
+  const make = (): void => {
+    let path = root;
+    for (const name of names) makeTraversable((path += sep + name));
+  };
   try {
     make();
   } catch (error) {

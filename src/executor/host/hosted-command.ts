@@ -143,7 +143,7 @@ export class HostedCommand {
   private start(info: TaskInfo, events: TaskEvents): TaskHandle {
     let task: TaskHandle = { kill: () => undefined };
     // The host that received the input has crashed, so the command has seen an early end.
-    const isCut = CommandInput.isCut(this.options.inputPath);
+    const isCut = hasInput(info) && CommandInput.isCut(this.options.inputPath);
     const ended: TaskEvents['ended'] = (given) => {
       const report: TaskReport = isCut ? { state: 'TASK_FAILED', message: INPUT_LOST } : given;
       if (isCut) rmSync(this.options.inputPath, { force: true });

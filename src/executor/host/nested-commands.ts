@@ -53,7 +53,7 @@ export function nestedCommand({ container, nested, number, started, ...options }
     get launcher() {
       return launcher;
     },
-    prepare: async (info, signal) => {
+    prepare: async (info, { signal }) => {
       const directory = join(container.directory, 'tasks', info.taskId);
       const user = userToRunAs(info.command?.user, canSwitchUser()) ?? container.user;
       makeParents(container.directory, dirname(directory));
