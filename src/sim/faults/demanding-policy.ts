@@ -10,7 +10,9 @@ import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { PREEMPTION_LABELS } from '../../protocol/messages/preemption-labels.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
-import { accept, call, type FrameworkEffects, type FrameworkModelState } from './framework-state.js';
+import {
+  accept, call, type FrameworkEffects, type FrameworkModelConfig, type FrameworkModelState,
+} from './framework-state.js';
 import { KILL_MANNERS, planLabels } from './task-plan.js';
 
 interface Job {
@@ -24,7 +26,7 @@ interface Job {
 }
 
 const MEM = 32;
-const ROUND_MS = 4000;
+const ROUND_MS = 3000;
 
 const PROTECTIONS: readonly Label[] = [
   { key: PREEMPTION_LABELS.preemptible, value: 'false' },
@@ -32,21 +34,30 @@ const PROTECTIONS: readonly Label[] = [
 ];
 
 /** A function of the framework's seed, so that a successor after a failover has the same jobs. */
-function jobsOf({ config: { name, seed, backlog = 0 } }: FrameworkModelState): Job[] {
+function createJobs({ name, seed, backlog = 0 }: FrameworkModelConfig): Job[] {
   const random = createRandom(seed).split('jobs');
   const jobs = Array.from({ length: backlog }, (_, n): Job => {
     const kill = random.chance(0.8) ? 'obey' : random.pick(KILL_MANNERS);
-    const plan = planLabels({ forMs: random.whole(1, 60_000), end: 'finish', kill });
+    const round = random.whole(0, 4);
+    // Early jobs are long and fill the agents; later ones are mostly more urgent.
+    const plan = planLabels({ forMs: random.whole(1, 10_000) + (4 - round) * 6000, end: 'finish', kill });
     return {
       name: `${name}-j${n}`,
-      round: random.whole(0, 6),
-      cpus: random.whole(1, 4) / 2,
+      round,
+      cpus: random.pick([0.5, 1, 1, 1.5, 2, 2]),
       count: random.chance(0.2) ? random.whole(2, 3) : 1,
-      priority: random.whole(-1, 2),
+      priority: round + random.whole(-1, 0),
       labels: [...plan, ...(random.chance(0.2) ? [random.pick(PROTECTIONS)] : [])],
     };
   });
   return jobs.sort((a, b) => b.priority - a.priority);
+}
+
+const JOBS = new WeakMap<FrameworkModelConfig, readonly Job[]>();
+
+function jobsOf({ config }: FrameworkModelState): readonly Job[] {
+  if (!JOBS.has(config)) JOBS.set(config, createJobs(config));
+  return JOBS.get(config)!;
 }
 
 function taskIdOf({ name }: Job, run: number, member: number): TaskId {
