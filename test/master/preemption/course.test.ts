@@ -183,6 +183,21 @@ test('a request with a duration preempts only if the plan cannot start it soon, 
   }
 });
 
+test('a later drain does not change the end of a killed task, nor the reason of a preempted one', () => {
+  for (const more of [{}, { reason: 'REASON_CONTAINER_PREEMPTED' }] as const) {
+    const cluster = new Cluster();
+    const agent = cluster.agent('cpus:2');
+    const { peer } = cluster.tenant('batch').run('task', agent, { cpus: 2 });
+    const status = agent.status('task', 'TASK_KILLED', more);
+    agent.update(peer.id, status);
+    cluster.world.operator({ type: 'DRAIN_AGENT', agentId: agent.id, markGone: true });
+    agent.update(peer.id, status);
+    const statuses = peer.statuses();
+    assert.deepEqual(statuses.map(({ state }) => state), ['TASK_KILLED', 'TASK_KILLED']);
+    assert.equal(statuses[1]!.reason, more.reason ?? 'REASON_AGENT_DRAINING');
+  }
+});
+
 test('a new leader knows priorities and running times from the agent, and waits anew', () => {
   const { world, agent, batch } = contended();
   const next = nextMaster(world, { preemption: PREEMPTION_DEFAULTS });

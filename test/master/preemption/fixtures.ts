@@ -12,6 +12,8 @@ export const { waitMs: WAIT_MS, noticeMs: NOTICE_MS } = PREEMPTION_DEFAULTS;
 /** The wait, and two intervals of the check. */
 export const UNTIL_NOTICE_MS = WAIT_MS + 6000;
 
+const CAPABILITIES = ['MULTI_ROLE', 'GPU_RESOURCES', 'REVOCABLE_RESOURCES', 'PARTITION_AWARE'];
+
 export function labels(values: Readonly<Record<string, string>>): Pick<TaskInfo, 'labels'> {
   return { labels: Object.entries(values).map(([key, value]) => ({ key: `mete.${key}`, value })) };
 }
@@ -92,9 +94,10 @@ export class Cluster {
     return agent;
   }
 
-  tenant(name: string, role = 'ads'): Tenant {
-    const capabilities = [{ type: 'MULTI_ROLE' }, { type: 'GPU_RESOURCES' }];
-    const peer = this.world.framework({ name, roles: [role], capabilities }, { demand: { [role]: [] } });
+  tenant(name: string, role = 'ads', statesDemand = true): Tenant {
+    const capabilities = CAPABILITIES.map((type) => ({ type }));
+    const demand = statesDemand ? { demand: { [role]: [] } } : {};
+    const peer = this.world.framework({ name, roles: [role], capabilities }, demand);
     const tenant = new Tenant(this, peer, role);
     this.tenants.set(peer.id, tenant);
     return tenant;

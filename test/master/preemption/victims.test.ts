@@ -1,7 +1,7 @@
 /** Which tasks are preempted, and for whom. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { task } from '../harness.js';
+import { resources, task } from '../harness.js';
 import { Cluster, labels } from './fixtures.js';
 
 const MINUTE = 60_000;
@@ -62,6 +62,24 @@ test('a task in a lent gap gives way first', () => {
   batch.run('small', cluster.agent('cpus:2'), { cpus: 2 });
   cluster.tenant('report').want(URGENT);
   assert.deepEqual([lent.length, cluster.preempted()], [1, lent]);
+});
+
+test('a task with revocable resources gives way first, if its other resources help', () => {
+  for (const [wanted, victim] of [[{ mem: 64 }, 'revocable'], [{ cpus: 1, mem: 64 }, 'plain']] as const) {
+    const cluster = new Cluster();
+    const agent = cluster.agent('cpus:1;mem:128');
+    const revocable = resources('cpus:1').map((resource) => ({ ...resource, revocable: true }));
+    agent.send({ type: 'UPDATE_AGENT', agentId: agent.id, oversubscribedResources: revocable });
+    const spot = cluster.tenant('spot', 'ads', false);
+    cluster.world.advance(MINUTE);
+    const [offer] = spot.peer.offers();
+    spot.peer.launch(offer!, task('revocable', offer!, '', { resources: [...revocable, ...resources('mem:64')] }));
+    spot.want().report(agent, 'revocable', 'TASK_RUNNING');
+    cluster.world.advance(60 * MINUTE);
+    cluster.tenant('batch').run('plain', agent, { cpus: 1, mem: 64 });
+    cluster.tenant('report').want({ resources: wanted, priority: 10 });
+    assert.deepEqual(cluster.preempted(), [victim]);
+  }
 });
 
 test('work before a checkpoint does not count as lost', () => {

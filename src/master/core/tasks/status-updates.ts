@@ -15,6 +15,7 @@ import { isRemovedFramework } from '../frameworks/removed.js';
 import { observeStatus } from '../preemption/endings.js';
 import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
+import { forwardedState } from './master-statuses.js';
 import { recordedStatus, removeTask, updateTask } from './tasks.js';
 
 type Words = readonly [number, number, number, number];
@@ -192,6 +193,9 @@ function takeAcknowledgement(
 function drainedStatus(state: MasterState, agent: Agent, task: Task, status: TaskStatus): TaskStatus {
   const draining = state.draining.get(agent.id);
   if (draining === undefined || status.state !== 'TASK_KILLED') return status;
-  const isGone = draining.info.config.markGone === true && task.framework.capabilities.has('PARTITION_AWARE');
+  if (status.reason === 'REASON_CONTAINER_PREEMPTED') return status;
+  // The framework may know the end already, from before the drain or from the agent's reregistration.
+  const mayChange = draining.info.config.markGone === true && forwardedState(task) !== 'TASK_KILLED';
+  const isGone = mayChange && task.framework.capabilities.has('PARTITION_AWARE');
   return { ...status, ...(isGone ? { state: 'TASK_GONE_BY_OPERATOR' } : {}), reason: 'REASON_AGENT_DRAINING' };
 }
