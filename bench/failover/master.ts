@@ -40,6 +40,7 @@ export class BenchMaster {
       allocator: { engine, seed: 1 },
       ...settings,
     });
+    this.state.sendsColumns = true;
   }
 
   recover(registry: RegistrySnapshot): void {

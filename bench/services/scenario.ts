@@ -76,7 +76,7 @@ async function sumOf(master: string, field: 'running' | 'healthy'): Promise<numb
 }
 
 function acknowledgedOn({ tasks }: SimulatedAgent): number {
-  return [...tasks.values()].filter(({ unacknowledged }) => unacknowledged.length === 0).length;
+  return [...tasks.values()].filter(({ first }) => first === null).length;
 }
 
 const benchmark: Benchmark<ServicesSize> = async (run, size) => {

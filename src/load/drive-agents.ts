@@ -1,6 +1,7 @@
 /** The simulated agents of one process, each with its own native connection. */
 import type { Link } from '../base/link.js';
-import { decodeFrame } from '../protocol/codec/codec.js';
+import { decodeColumns } from '../protocol/codec/codec.js';
+import { countRows } from '../protocol/codec/columns.js';
 import type { AgentEvent } from '../protocol/messages/messages.js';
 import type { TaskId } from '../protocol/schema/schema.js';
 import { parseAttributes } from '../resources/attributes.js';
@@ -108,12 +109,12 @@ function driveAgent(
   let isLeaving = false;
   const timerHandler = { due: (atMs: number, key: string) => onTaskTimer(agent, atMs, key as TaskId, outlet) };
   const setTimer = (atMs: number, taskId: TaskId): void => timers.add(atMs, timerHandler, taskId);
-  const outlet = { send: outbox.send, setTimer };
+  const outlet = { send: outbox.send, sendStatus: outbox.sendStatus, setTimer };
   /** Rejection by the master on this connection. */
   let refusal: string | null = null;
   const frame = (link: Link, bytes: Uint8Array): void => {
-    const messages = decodeFrame(bytes) as AgentEvent[];
-    countReceived(context, messages.length, bytes.length);
+    const messages = decodeColumns(bytes) as AgentEvent[];
+    countReceived(context, countRows(messages), bytes.length);
     const atMs = nowMs();
     const wasRegistered = agent.isRegistered;
     for (const message of messages) {

@@ -1,6 +1,4 @@
 /** The simulated frameworks of one process, and the tasks submitted to them. */
-import type { SchedulerEvent } from '../protocol/messages/messages.js';
-import { isTerminal } from '../protocol/messages/task.js';
 import { createBacklog } from '../workload/backlog.js';
 import {
   createSimulatedFramework, type FrameworkOutlet, frameworkReceives, type LaunchedTask, onFrameworkTimer,
@@ -8,6 +6,7 @@ import {
 } from '../workload/simulated-framework.js';
 import { recordDuration } from '../workload/duration-histogram.js';
 import type { FrameworkPlan, TaskBatch, Workload } from '../workload/workload.js';
+import { Admission } from './admission.js';
 import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';
 import { openHttpConnection } from './http-connection.js';
 import type { Measures } from './measures.js';
@@ -62,8 +61,9 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
   const driven = new Map<number, Driven>();
   const all = new Set<Driven>();
   const clock = { startMs: 0 };
+  const admission = new Admission();
   const join = (position: number, generation: number): void => {
-    const one = driveFramework(workload.frameworks[position]!, generation, context, clock);
+    const one = driveFramework(workload.frameworks[position]!, generation, context, clock, admission);
     driven.set(position, one);
     all.add(one);
   };
@@ -79,7 +79,7 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
   };
   return {
     subscribed: () => [...driven.values()].filter(({ framework }) => framework.subscribedMs !== null).length,
-    waiting: () => [...all].reduce((sum, { framework }) => sum + framework.backlog.count, 0),
+    waiting: () => [...all].reduce((sum, { framework }) => sum + framework.backlog.count, admission.waiting),
     begin(startMs) {
       clock.startMs = startMs;
       source = workload.batches()[Symbol.iterator]();
@@ -88,10 +88,13 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
     advance(nowMs) {
       for (; next !== null && clock.startMs + next.atMs <= nowMs; nextBatch()) {
         last = next;
-        const target = driven.get(next.framework);
-        if (target === undefined) continue;
+        if (!driven.has(next.framework)) continue;
         counts.submitted += next.count;
-        submit(target.framework, next, nowMs, target.outlet);
+        admission.add(next);
+      }
+      for (const batch of admission.take()) {
+        const { framework, outlet } = driven.get(batch.framework)!;
+        submit(framework, batch, nowMs, outlet);
       }
       for (const one of all) {
         one.kill?.(nowMs);
@@ -116,7 +119,9 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
       source = null;
       next = null;
       for (const one of all) one.kill ??= createKiller(one);
-      if (withdraw) for (const { framework } of all) counts.withdrawn += clearBacklog(framework);
+      if (!withdraw) return;
+      counts.withdrawn += admission.withdraw();
+      for (const { framework } of all) counts.withdrawn += clearBacklog(framework);
     },
     close(leave) {
       for (const { connection } of all) {
@@ -157,6 +162,7 @@ function driveFramework(
   generation: number,
   context: WorkerContext,
   clock: { readonly startMs: number },
+  admission: Admission,
 ): Driven {
   const { timers, measures, nowMs, api } = context;
   const plan = generation === 1 ? given : { ...given, name: `${given.name}-${generation}` };
@@ -170,7 +176,6 @@ function driveFramework(
     received(events) {
       const atMs = nowMs();
       for (const event of events) {
-        if (isDuplicate(framework, event)) measures.counts.endedAgain++;
         frameworkReceives(framework, event, atMs, outlet);
         if (event.type === 'ERROR') context.onFault(new Error(`framework ${plan.name} failed: ${event.message}`));
       }
@@ -185,17 +190,20 @@ function driveFramework(
   const outlet: FrameworkOutlet = {
     call: (message) => connection.call(message),
     setTimer: (atMs, key) => timers.add(atMs, timerHandler, key),
-    stepped: (step, task, atMs) => recordStep(measures, clock.startMs, isProbe, step, task, atMs),
+    stepped(step, task, atMs) {
+      admission.starting += startingAfter(step, task);
+      recordStep(measures, clock.startMs, isProbe, step, task, atMs);
+    },
+    endedAgain: () => void measures.counts.endedAgain++,
   };
   const driven: Driven = { framework, outlet, connection, generation, phase: 'stays', kill: null };
   return driven;
 }
 
-/** A terminal update, to be acknowledged, of a task that has already ended. */
-function isDuplicate(framework: SimulatedFramework, event: SchedulerEvent): boolean {
-  if (event.type !== 'UPDATE') return false;
-  const { taskId, state, uuid } = event.status;
-  return uuid !== undefined && isTerminal(state) && !framework.tasks.has(taskId);
+/** How a step changes the number of tasks that were launched and do not run yet. */
+function startingAfter(step: TaskStep, { runningMs }: LaunchedTask): number {
+  if (step === 'launched') return 1;
+  return step === 'running' || runningMs === null ? -1 : 0;
 }
 
 function recordStep(

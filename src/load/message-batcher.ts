@@ -4,8 +4,11 @@
  */
 import type { Link } from '../base/link.js';
 import { encodeFrames } from '../protocol/codec/codec.js';
+import { countRows } from '../protocol/codec/columns.js';
 import type { Message } from '../protocol/messages/messages.js';
+import type { StatusRow } from '../workload/simulated-agent.js';
 import type { Measures } from './measures.js';
+import { StatusColumns } from './status-columns.js';
 
 export interface MessageBatcher {
   /** The send queue of one connection; messages are dropped while it is disconnected. */
@@ -17,6 +20,7 @@ export interface MessageBatcher {
 export interface Outbox {
   link: Link | null;
   readonly send: (message: Message) => void;
+  readonly sendStatus: (row: StatusRow) => void;
 }
 
 export function createMessageBatcher({ counts }: Measures): MessageBatcher {
@@ -30,12 +34,12 @@ export function createMessageBatcher({ counts }: Measures): MessageBatcher {
     if (flushes.push(flush) === 1) setImmediate(flushAll);
   };
   const open = (): Outbox => {
-    let messages: Message[] = [];
+    let messages: (Message | StatusColumns)[] = [];
     const flush = (): void => {
-      const waiting = messages;
+      const waiting = messages.map((one) => (one instanceof StatusColumns ? one.message() : one));
       messages = [];
       if (box.link === null) return;
-      counts.messagesOut += waiting.length;
+      counts.messagesOut += countRows(waiting);
       for (const frame of encodeFrames(waiting, { protocolVersion: box.link.protocolVersion })) {
         counts.bytesOut += frame.length;
         box.link.send(frame);
@@ -45,6 +49,11 @@ export function createMessageBatcher({ counts }: Measures): MessageBatcher {
       link: null,
       send(message) {
         if (messages.push(message) === 1) defer(flush);
+      },
+      sendStatus(row) {
+        const last = messages.at(-1);
+        if (last instanceof StatusColumns && last.add(row)) return;
+        if (messages.push(new StatusColumns(row)) === 1) defer(flush);
       },
     };
     return box;

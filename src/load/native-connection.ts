@@ -1,6 +1,7 @@
 /** Connects a simulated framework over mete's native protocol. */
 import type { Link } from '../base/link.js';
-import { decodeFrame } from '../protocol/codec/codec.js';
+import { decodeColumns } from '../protocol/codec/codec.js';
+import { countRows } from '../protocol/codec/columns.js';
 import type { SchedulerEvent } from '../protocol/messages/messages.js';
 import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';
 import { countReceived, type WorkerContext } from './worker-context.js';
@@ -14,8 +15,8 @@ export function openNativeConnection(context: WorkerContext, handlers: Connectio
   /** Rejection by the master on this connection. */
   let refusal: string | null = null;
   const frame = (_link: Link, bytes: Uint8Array): void => {
-    const events = decodeFrame(bytes) as SchedulerEvent[];
-    countReceived(context, events.length, bytes.length);
+    const events = decodeColumns(bytes) as SchedulerEvent[];
+    countReceived(context, countRows(events), bytes.length);
     for (const event of events) {
       if (event.type === 'ERROR') refusal = event.message;
       else if (event.type === 'SUBSCRIBED') {

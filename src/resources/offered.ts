@@ -22,14 +22,22 @@ interface Lot {
   leftMilli: number;
 }
 
-export type Offered = Readonly<Record<Kind, Lot[]>>;
+export interface Offered extends Readonly<Record<Kind, Lot[]>> {
+  /** What the latest task took, and from which lots. */
+  latest: { readonly needs: MilliNeeds; readonly resources: Resource[]; readonly parts: readonly Part[] } | null;
+}
+
+interface Part {
+  readonly lot: Lot;
+  readonly milli: number;
+}
 
 export function milliNeeds(cpus: number, memMb: number, gpus = 0): MilliNeeds {
   return { cpus: Math.round(cpus * 1000), mem: Math.round(memMb * 1000), gpus: Math.round(gpus * 1000) };
 }
 
 export function offeredBy(offer: OfferMessage): Offered {
-  const offered: Offered = { cpus: [], mem: [], gpus: [] };
+  const offered: Offered = { cpus: [], mem: [], gpus: [], latest: null };
   for (const resource of offer.resources) {
     if (!isKind(resource.name) || resource.scalar === undefined) continue;
     if (resource.revocable === true || resource.shared === true || resource.disk !== undefined) continue;
@@ -74,14 +82,21 @@ export function takeExecutor(offered: Offered, needs: MilliNeeds): boolean {
   return true;
 }
 
-/** Subtracts the needs of one task, which must fit, and returns them as resources. */
+/** Subtracts the needs of one task, which must fit, and returns them as resources. Equal tasks share the list. */
 export function takeTask(offered: Offered, needs: MilliNeeds): Resource[] {
-  const taken: Resource[] = [];
-  for (const kind of KINDS) take(offered[kind], needs[kind], taken);
-  return taken;
+  const { latest } = offered;
+  if (latest?.needs === needs && latest.parts.every(({ lot, milli }) => lot.leftMilli >= milli)) {
+    for (const { lot, milli } of latest.parts) lot.leftMilli -= milli;
+    return latest.resources;
+  }
+  const resources: Resource[] = [];
+  const parts: Part[] = [];
+  for (const kind of KINDS) take(offered[kind], needs[kind], resources, parts);
+  offered.latest = { needs, resources, parts };
+  return resources;
 }
 
-function take(lots: readonly Lot[], amountMilli: number, taken: Resource[]): void {
+function take(lots: readonly Lot[], amountMilli: number, taken: Resource[], parts: Part[]): void {
   let missing = amountMilli;
   for (const lot of lots) {
     if (missing === 0) return;
@@ -89,6 +104,7 @@ function take(lots: readonly Lot[], amountMilli: number, taken: Resource[]): voi
     if (milli === 0) continue;
     lot.leftMilli -= milli;
     missing -= milli;
+    parts.push({ lot, milli });
     const { name, type, role, reservations } = lot.resource;
     taken.push({
       name,

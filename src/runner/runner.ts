@@ -51,8 +51,10 @@ export interface RunnerOptions<State, Event, Effect, M> {
   readonly observe?: (event: Event, effects: readonly Effect[], from: number) => void;
   /** Maximum length of the queue. Further messages are refused; other events are few and always accepted. */
   readonly queueLimit?: number;
-  /** Queue length from which the sources should pause; default: half of `queueLimit`. */
+  /** Load of the queue from which the sources should pause; default: half of `queueLimit`. */
   readonly overloadedAt?: number;
+  /** The load of an event, the same whenever it is asked for; default: 1. */
+  readonly weightOf?: (event: Event) => number;
   /** Maximum number of events in a turn. */
   readonly turnLimit?: number;
   /** The queue is short again after it was `overloaded`. */
@@ -73,6 +75,8 @@ export interface Runner<State, Event> {
   push(event: Event): PushResult;
   /** Number of queued events. */
   readonly waiting: number;
+  /** Sum of their weights. */
+  readonly load: number;
   /** True from the push that returned `overloaded` until `onDrain`. */
   readonly isOverloaded: boolean;
   readonly counters: Readonly<RunnerCounters>;
@@ -119,6 +123,7 @@ export function createRunner<State, Event extends Typed, Effect extends Typed, M
 class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements Runner<State, Event> {
   readonly state: State;
   readonly counters: RunnerCounters = { events: 0, turns: 0, effects: 0, refused: 0, longestQueue: 0 };
+  load = 0;
   private readonly options: RunnerOptions<State, Event, Effect, M>;
   private readonly timers = new TimerTable();
   private readonly queueLimit: number;
@@ -168,7 +173,9 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     this.queue.push(event);
     if (waiting >= this.counters.longestQueue) this.counters.longestQueue = waiting + 1;
     if (!this.scheduled) this.schedule();
-    if (waiting < this.overloadedAt) return 'accepted';
+    const { load } = this;
+    this.load += this.weightOf(event);
+    if (load < this.overloadedAt) return 'accepted';
     this.overloaded = true;
     return 'overloaded';
   }
@@ -179,8 +186,13 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     this.options.journal?.commit(true);
   }
 
+  private weightOf(event: Event): number {
+    return this.options.weightOf?.(event) ?? 1;
+  }
+
   private halt(): void {
     this.stopped = true;
+    this.load = 0;
     this.queue = [];
     this.head = 0;
     this.timers.clearAll();
@@ -215,7 +227,9 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     const end = Math.min(this.queue.length, this.head + this.turnLimit);
     const endMs = this.now() + TURN_MS;
     while (this.head < end) {
-      this.reduce(this.queue[this.head++]!);
+      const event = this.queue[this.head++]!;
+      this.load -= this.weightOf(event);
+      this.reduce(event);
       if (this.now() >= endMs) break;
     }
     if (this.head === this.queue.length) {
@@ -272,7 +286,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
   private afterTurn(): void {
     if (this.stopped) return;
     const { waiting } = this;
-    if (this.overloaded && waiting * 2 < this.overloadedAt) {
+    if (this.overloaded && this.load * 2 < this.overloadedAt) {
       this.overloaded = false;
       this.options.onDrain?.();
     }

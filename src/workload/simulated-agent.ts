@@ -5,35 +5,55 @@
  *
  * The driver passes messages and times, sends the outgoing messages, and calls `onTaskTimer` at the requested times.
  */
+import type { WithColumns } from '../protocol/codec/columns.js';
 import type { AttributeMessage, Resource } from '../protocol/messages/common.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
 import type { AgentCall, AgentEvent, MessageOf } from '../protocol/messages/messages.js';
 import type { AgentId, FrameworkId, TaskId } from '../protocol/schema/schema.js';
-import { isTerminal, type TaskInfo, type TaskMessage, type TaskState } from '../protocol/messages/task.js';
+import { isTerminal, type TaskInfo, type TaskMessage, type TaskState, UUID_BYTES } from '../protocol/messages/task.js';
 import { sleepMs } from './sleep-task.js';
 
 /** Callbacks of a simulated agent to its driver. */
 export interface AgentOutlet {
   send(message: AgentCall): void;
+  /** Sends a status update, in order with other messages; absent: `send` gets its message. */
+  sendStatus?(row: StatusRow): void;
   /** Requests a call of `onTaskTimer` with this task at this time. */
   setTimer(atMs: number, taskId: TaskId): void;
 }
 
+/** A status update, of which `statusMessage` makes the message. Its uuid consists of `ordinal` and `serial`. */
+export interface StatusRow {
+  readonly frameworkId: FrameworkId;
+  readonly agentId: AgentId;
+  readonly taskId: TaskId;
+  readonly state: TaskState;
+  readonly latestState: TaskState;
+  readonly atMs: number;
+  readonly ordinal: number;
+  readonly serial: number;
+}
+
 interface SimulatedTask {
+  readonly id: TaskId;
+  /** Equal tasks share it, so its id may be that of another task. */
   readonly info: TaskInfo;
   readonly frameworkInfo: FrameworkInfo;
   state: TaskState;
-  /** Unacknowledged updates, oldest first; only the first has been sent. */
-  readonly unacknowledged: PendingUpdate[];
+  /** The oldest unacknowledged update; only this one has been sent. */
+  first: PendingUpdate | null;
 }
 
 interface PendingUpdate {
   readonly state: TaskState;
-  readonly uuid: Uint8Array;
+  /** Number of the update on its agent. */
+  readonly serial: number;
   readonly atMs: number;
   /** When it was last sent, and the retry interval. */
   sentMs: number;
   retryAfterMs: number;
+  /** A task has at most two: that it runs, and its end. */
+  next: PendingUpdate | null;
 }
 
 /** First retry interval of an unacknowledged update; each retry doubles it. */
@@ -97,22 +117,22 @@ export function registration(agent: SimulatedAgent): AgentCall {
   for (const task of agent.tasks.values()) {
     if (task.state === 'TASK_DROPPED') continue; // it never ran here
     frameworks.set(task.frameworkInfo.id!, task.frameworkInfo);
-    tasks.push(taskMessage(task, id));
+    tasks.push(taskMessage(task, id, agent.ordinal));
   }
   const running = { tasks, frameworks: [...frameworks.values()] };
   return { type: 'REREGISTER_AGENT', agentInfo: { ...agentInfo, id }, ...common, ...running };
 }
 
-function taskMessage({ info, frameworkInfo, state, unacknowledged }: SimulatedTask, agentId: AgentId): TaskMessage {
-  const [first] = unacknowledged;
+function taskMessage(task: SimulatedTask, agentId: AgentId, ordinal: number): TaskMessage {
+  const { id, info, frameworkInfo, state, first } = task;
   return {
     name: info.name,
-    taskId: info.taskId,
+    taskId: id,
     frameworkId: frameworkInfo.id!,
     agentId,
     state,
     resources: info.resources ?? [],
-    ...(first === undefined ? {} : { statusUpdateState: first.state, statusUpdateUuid: first.uuid }),
+    ...(first === null ? {} : { statusUpdateState: first.state, statusUpdateUuid: uuidOf(ordinal, first.serial) }),
   };
 }
 
@@ -120,7 +140,7 @@ function taskMessage({ info, frameworkInfo, state, unacknowledged }: SimulatedTa
 export function agentReceives(
   agent: SimulatedAgent,
   atMs: number,
-  message: AgentEvent,
+  message: WithColumns<AgentEvent>,
   outlet: AgentOutlet,
 ): boolean {
   switch (message.type) {
@@ -128,7 +148,7 @@ export function agentReceives(
       outlet.send({ type: 'PONG' });
       return true;
     case 'RUN_TASK':
-      runTask(agent, atMs, message, outlet);
+      runTasks(agent, atMs, message, outlet);
       return true;
     case 'STATUS_UPDATE_ACKNOWLEDGEMENT':
       acknowledged(agent, atMs, message, outlet);
@@ -160,7 +180,7 @@ function registered(
 ): void {
   agent.id = message.agentId;
   agent.isRegistered = true;
-  for (const task of agent.tasks.values()) if (task.unacknowledged.length > 0) sendFirst(agent, task, atMs, outlet);
+  for (const task of agent.tasks.values()) if (task.first !== null) sendFirst(agent, task, atMs, outlet);
   if (message.type === 'AGENT_REGISTERED') return;
   for (const { frameworkId, tasks } of message.reconciliations ?? []) {
     for (const { taskId } of tasks) {
@@ -173,8 +193,8 @@ function registered(
 export function retryUpdates(agent: SimulatedAgent, atMs: number, outlet: AgentOutlet): number {
   let count = 0;
   for (const task of agent.tasks.values()) {
-    const [first] = task.unacknowledged;
-    if (first === undefined || atMs - first.sentMs < first.retryAfterMs) continue;
+    const { first } = task;
+    if (first === null || atMs - first.sentMs < first.retryAfterMs) continue;
     first.retryAfterMs *= 2;
     sendFirst(agent, task, atMs, outlet);
     count++;
@@ -182,20 +202,22 @@ export function retryUpdates(agent: SimulatedAgent, atMs: number, outlet: AgentO
   return count;
 }
 
-function runTask(
+function runTasks(
   agent: SimulatedAgent,
   atMs: number,
-  { task: info, frameworkInfo }: MessageOf<'RUN_TASK'>,
+  { task: info, frameworkInfo, more }: WithColumns<MessageOf<'RUN_TASK'>>,
   outlet: AgentOutlet,
 ): void {
-  if (agent.tasks.has(info.taskId)) return;
-  const task: SimulatedTask = { info, frameworkInfo, state: 'TASK_STAGING', unacknowledged: [] };
-  agent.tasks.set(info.taskId, task);
   const lengthMs = sleepMs(info.command);
-  if (lengthMs === null) return advance(agent, atMs, task, 'TASK_FAILED', outlet);
-  advance(agent, atMs, task, 'TASK_RUNNING', outlet);
-  if (lengthMs === 0) advance(agent, atMs, task, 'TASK_FINISHED', outlet);
-  else if (lengthMs !== Infinity) outlet.setTimer(atMs + lengthMs, info.taskId);
+  for (let i = -1; i < (more?.taskIds.length ?? 0); i++) {
+    const id = i < 0 ? info.taskId : more!.taskIds[i]!;
+    if (agent.tasks.has(id)) continue;
+    const task: SimulatedTask = { id, info, frameworkInfo, state: 'TASK_STAGING', first: null };
+    agent.tasks.set(id, task);
+    advance(agent, atMs, task, lengthMs === null ? 'TASK_FAILED' : 'TASK_RUNNING', outlet);
+    if (lengthMs === 0) advance(agent, atMs, task, 'TASK_FINISHED', outlet);
+    else if (lengthMs !== null && lengthMs !== Infinity) outlet.setTimer(atMs + lengthMs, id);
+  }
 }
 
 /** A timer of `setTimer` has fired. */
@@ -218,24 +240,34 @@ function advance(
   outlet: AgentOutlet,
 ): void {
   task.state = state;
-  task.unacknowledged.push({ state, uuid: nextUuid(agent), atMs, sentMs: atMs, retryAfterMs: UPDATE_RETRY_MS });
-  if (task.unacknowledged.length === 1) sendFirst(agent, task, atMs, outlet);
+  const update = { state, serial: ++agent.uuids, atMs, sentMs: atMs, retryAfterMs: UPDATE_RETRY_MS, next: null };
+  if (task.first !== null) task.first.next = update;
+  else {
+    task.first = update;
+    sendFirst(agent, task, atMs, outlet);
+  }
 }
 
 function sendFirst(agent: SimulatedAgent, task: SimulatedTask, nowMs: number, outlet: AgentOutlet): void {
-  const { id } = agent;
-  if (id === null || !agent.isRegistered) return;
-  const first = task.unacknowledged[0]!;
+  const { id: agentId, ordinal } = agent;
+  if (agentId === null || !agent.isRegistered) return;
+  const first = task.first!;
   first.sentMs = nowMs;
-  const { state, uuid, atMs } = first;
-  const { taskId } = task.info;
-  const timestamp = atMs / 1000;
-  const source = state === 'TASK_DROPPED' ? 'SOURCE_AGENT' : 'SOURCE_EXECUTOR';
-  const common = { taskId, state, source, agentId: id, uuid, timestamp } as const;
-  const status = state === 'TASK_FAILED' ? { ...common, message: FAILURE_MESSAGE } : common;
+  const { state, serial, atMs } = first;
   const frameworkId = task.frameworkInfo.id!;
-  const update = { frameworkId, agentId: id, status, timestamp, uuid, latestState: task.state };
-  outlet.send({ type: 'STATUS_UPDATE', update });
+  const row = { frameworkId, agentId, taskId: task.id, state, latestState: task.state, atMs, ordinal, serial };
+  if (outlet.sendStatus === undefined) outlet.send(statusMessage(row));
+  else outlet.sendStatus(row);
+}
+
+export function statusMessage(row: StatusRow): MessageOf<'STATUS_UPDATE'> {
+  const { frameworkId, agentId, taskId, state, latestState } = row;
+  const uuid = uuidOf(row.ordinal, row.serial);
+  const timestamp = row.atMs / 1000;
+  const source = state === 'TASK_DROPPED' ? 'SOURCE_AGENT' : 'SOURCE_EXECUTOR';
+  const common = { taskId, state, source, agentId, uuid, timestamp } as const;
+  const status = state === 'TASK_FAILED' ? { ...common, message: FAILURE_MESSAGE } : common;
+  return { type: 'STATUS_UPDATE', update: { frameworkId, agentId, status, timestamp, uuid, latestState } };
 }
 
 /** The master refers to a task that does not exist here: this is reported as TASK_DROPPED until it is acknowledged. */
@@ -248,7 +280,7 @@ function dropUnknownTask(
 ): void {
   const info = { name: '', taskId, agentId: agent.id! };
   const frameworkInfo = { id: frameworkId, user: '', name: '' };
-  const task: SimulatedTask = { info, frameworkInfo, state: 'TASK_STAGING', unacknowledged: [] };
+  const task: SimulatedTask = { id: taskId, info, frameworkInfo, state: 'TASK_STAGING', first: null };
   agent.tasks.set(taskId, task);
   advance(agent, atMs, task, 'TASK_DROPPED', outlet);
 }
@@ -256,30 +288,43 @@ function dropUnknownTask(
 function acknowledged(
   agent: SimulatedAgent,
   atMs: number,
-  { taskId, uuid }: MessageOf<'STATUS_UPDATE_ACKNOWLEDGEMENT'>,
+  { taskId, uuid, more }: WithColumns<MessageOf<'STATUS_UPDATE_ACKNOWLEDGEMENT'>>,
   outlet: AgentOutlet,
 ): void {
-  const task = agent.tasks.get(taskId);
-  const first = task?.unacknowledged[0];
-  if (task === undefined || first === undefined || !equalBytes(first.uuid, uuid)) return;
-  task.unacknowledged.shift();
-  if (task.unacknowledged.length > 0) sendFirst(agent, task, atMs, outlet);
-  else if (isTerminal(task.state)) agent.tasks.delete(taskId);
+  for (let i = -1; i < (more?.taskIds.length ?? 0); i++) {
+    const task = agent.tasks.get(i < 0 ? taskId : more!.taskIds[i]!);
+    if (task === undefined || task.first === null) continue;
+    const { serial, next } = task.first;
+    if (!isUuid(i < 0 ? uuid : more!.uuids!, Math.max(0, i) * UUID_BYTES, agent.ordinal, serial)) continue;
+    task.first = next;
+    if (next !== null) sendFirst(agent, task, atMs, outlet);
+    else if (isTerminal(task.state)) agent.tasks.delete(task.id);
+  }
 }
 
-/** A uuid that is unique in the workload: agent number, then update number. */
-function nextUuid(agent: SimulatedAgent): Uint8Array {
-  const uuid = new Uint8Array(16);
-  writeNumber(uuid, 0, agent.ordinal);
-  writeNumber(uuid, 12, ++agent.uuids);
+function uuidOf(ordinal: number, serial: number): Uint8Array {
+  const uuid = new Uint8Array(UUID_BYTES);
+  writeUuid(uuid, 0, ordinal, serial);
   return uuid;
 }
 
-function writeNumber(bytes: Uint8Array, offset: number, value: number): void {
-  for (let i = 0; i < 4; i++) bytes[offset + i] = value >>> (24 - 8 * i);
+/** Writes into zeros a uuid that is unique in the workload: agent number, then update number. */
+export function writeUuid(bytes: Uint8Array, at: number, ordinal: number, serial: number): void {
+  for (let i = 0; i < 4; i++) {
+    bytes[at + i] = ordinal >>> (24 - 8 * i);
+    bytes[at + 12 + i] = serial >>> (24 - 8 * i);
+  }
 }
 
-function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return a.length === b.length;
+function isUuid(bytes: Uint8Array, at: number, ordinal: number, serial: number): boolean {
+  return (
+    bytes.length >= at + UUID_BYTES &&
+    wordAt(bytes, at) === (ordinal | 0) &&
+    (wordAt(bytes, at + 4) | wordAt(bytes, at + 8)) === 0 &&
+    wordAt(bytes, at + 12) === (serial | 0)
+  );
+}
+
+function wordAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
 }

@@ -4,6 +4,8 @@
  * calls, and is notified of every step of a task.
  */
 import { createRandom, type Random } from '../base/random.js';
+import { addColumns, type Columns, type WithColumns } from '../protocol/codec/columns.js';
+import type { CommandInfo } from '../protocol/messages/common.js';
 import type { DemandMessage } from '../protocol/messages/demand.js';
 import type { FrameworkInfo, OfferConstraintsMessage } from '../protocol/messages/framework.js';
 import type { MessageOf, SchedulerCall, SchedulerEvent } from '../protocol/messages/messages.js';
@@ -46,6 +48,8 @@ export interface FrameworkOutlet {
   setTimer(atMs: number, key: string): void;
   /** A task has changed its state; `lost`: it will be launched again. */
   stepped(step: TaskStep, task: LaunchedTask, atMs: number): void;
+  /** A task that has already ended got a terminal update again. */
+  endedAgain?(): void;
 }
 
 export interface SimulatedFramework {
@@ -175,7 +179,7 @@ function revive(framework: SimulatedFramework, outlet: FrameworkOutlet): void {
 
 export function frameworkReceives(
   framework: SimulatedFramework,
-  event: SchedulerEvent,
+  event: WithColumns<SchedulerEvent>,
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {
@@ -190,7 +194,7 @@ export function frameworkReceives(
       framework.offers.delete(event.offerId);
       break;
     case 'UPDATE':
-      updated(framework, event.status, atMs, outlet);
+      updated(framework, event.status, event.more, atMs, outlet);
       break;
     default:
   }
@@ -318,6 +322,8 @@ function launch(
   const prefix = framework.taskPrefix ?? framework.plan.name;
   const taskInfos: TaskInfo[] = [];
   const gang = offers[0]!.gang === undefined ? undefined : { tasks: new Set<TaskId>(), lost: 0 };
+  /** Tasks of a job share their description, so that it is sent once. */
+  let job: { batch: TaskBatch; name: string; command: CommandInfo } | undefined;
   for (const [i, { id, agentId }] of offers.entries()) {
     framework.offers.delete(id);
     for (const { batch, resources } of taken[i]!) {
@@ -327,7 +333,8 @@ function launch(
       gang?.tasks.add(taskId);
       framework.tasks.set(taskId, task);
       outlet.stepped('launched', task, atMs);
-      taskInfos.push({ name: `job ${batch.job}`, taskId, agentId, resources, command: sleepCommand(batch.lengthMs) });
+      if (job?.batch !== batch) job = { batch, name: `job ${batch.job}`, command: sleepCommand(batch.lengthMs) };
+      taskInfos.push({ name: job.name, taskId, agentId, resources, command: job.command });
     }
   }
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos } }];
@@ -336,13 +343,28 @@ function launch(
   outlet.call({ type: 'ACCEPT', offerIds: offers.map(({ id }) => id), operations, filters });
 }
 
-function updated(framework: SimulatedFramework, status: TaskStatus, atMs: number, outlet: FrameworkOutlet): void {
-  const { taskId, agentId, uuid, state } = status;
-  if (uuid !== undefined && agentId !== undefined) outlet.call({ type: 'ACKNOWLEDGE', agentId, taskId, uuid });
-  const task = framework.tasks.get(taskId);
-  if (task === undefined) return;
-  if (isTerminal(state)) ended(framework, task, status, atMs, outlet);
-  else if (state === 'TASK_RUNNING' && task.runningMs === null) running(framework, taskId, task, atMs, outlet);
+/** `more`: further tasks with the same status. */
+function updated(
+  framework: SimulatedFramework,
+  status: TaskStatus,
+  more: Columns | undefined,
+  atMs: number,
+  outlet: FrameworkOutlet,
+): void {
+  const { agentId, uuid, state } = status;
+  if (uuid !== undefined && agentId !== undefined) {
+    const rows = more && { taskIds: more.taskIds, uuids: more.uuids! };
+    outlet.call(addColumns({ type: 'ACKNOWLEDGE', agentId, taskId: status.taskId, uuid }, rows));
+  }
+  const isEnd = isTerminal(state);
+  for (let i = -1; i < (more?.taskIds.length ?? 0); i++) {
+    const taskId = i < 0 ? status.taskId : more!.taskIds[i]!;
+    const task = framework.tasks.get(taskId);
+    if (task === undefined) {
+      if (isEnd && uuid !== undefined) outlet.endedAgain?.();
+    } else if (isEnd) ended(framework, task, taskId, status, atMs, outlet);
+    else if (state === 'TASK_RUNNING' && task.runningMs === null) running(framework, taskId, task, atMs, outlet);
+  }
 }
 
 function running(
@@ -363,7 +385,8 @@ function running(
 function ended(
   framework: SimulatedFramework,
   task: LaunchedTask,
-  { taskId, state, reason }: TaskStatus,
+  taskId: TaskId,
+  { state, reason }: TaskStatus,
   atMs: number,
   outlet: FrameworkOutlet,
 ): void {

@@ -1,6 +1,7 @@
 /** Simulated frameworks of a load test: latencies of their tasks, and replacement. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MAX_PER_TICK, MAX_STARTING } from '../../src/load/admission.js';
 import { driveFrameworks } from '../../src/load/drive-frameworks.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { TaskState } from '../../src/protocol/messages/task.js';
@@ -29,8 +30,8 @@ function welcome(accept: () => WrittenLink[]): WrittenLink {
   return link!;
 }
 
-function offer({ says }: WrittenLink, id: string): void {
-  const resources = resourcesToMessages(parseResources('cpus:2;mem:64'));
+function offer({ says }: WrittenLink, id: string, amounts = 'cpus:2;mem:64'): void {
+  const resources = resourcesToMessages(parseResources(amounts));
   says({ type: 'OFFERS', offers: [{ id: id as OfferId, frameworkId, agentId, hostname: 'agent', resources }] });
 }
 
@@ -122,4 +123,27 @@ test('at the end only tasks that would run for long are killed', () => {
   driven.stop(false);
   driven.advance(1);
   assert.deepEqual(link.sent(), [{ type: 'KILL', taskId: 'churn-1.2', agentId }]);
+});
+
+test('new tasks wait while many launched ones have yet to run, and their latency includes that', () => {
+  const batches = Array.from({ length: 10 }, (_, job) => ({ ...BATCH, job, count: MAX_PER_TICK }));
+  const { driven, accept, clock, measures } = drive(...batches);
+  const link = welcome(accept);
+  const tick = (): void => {
+    driven.advance(clock.nowMs);
+    for (let i = 0; i < 20; i++) offer(link, `O${clock.nowMs++}`, 'cpus:100;mem:3200');
+  };
+  for (let i = 0; i < 10; i++) tick();
+  assert.equal(measures.counts.submitted, 10 * MAX_PER_TICK);
+  assert.equal(measures.counts.launched, MAX_STARTING);
+  assert.equal(driven.waiting(), 10 * MAX_PER_TICK - MAX_STARTING);
+  clock.nowMs = 5000;
+  sendStatus(link, 'churn-1.1', 'TASK_RUNNING');
+  tick();
+  tick();
+  assert.equal(measures.counts.launched, MAX_STARTING + MAX_PER_TICK);
+  assert.ok(measures.latencies.offerLatencyMs.maxValue >= 5_000_000);
+  driven.stop(true);
+  assert.equal(driven.waiting(), 0);
+  assert.equal(measures.counts.withdrawn, 9 * MAX_PER_TICK - MAX_STARTING);
 });

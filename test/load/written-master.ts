@@ -8,6 +8,7 @@ import type { WorkerContext } from '../../src/load/worker-context.js';
 import { encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { Message } from '../../src/protocol/messages/messages.js';
 import { openLink } from '../builders.js';
+import { statusMessage } from '../../src/workload/simulated-agent.js';
 
 export interface WrittenLink {
   /** Messages since the last call. */
@@ -30,7 +31,8 @@ export function writtenMaster(): WrittenMaster {
   const sent = new Map<Link, Message[]>();
   const dialed: { handlers: LinkHandlers; opened: (link: Link) => void }[] = [];
   const openBox = (): Outbox => {
-    const box: Outbox = { link: null, send: (message) => void sent.get(box.link!)?.push(message) };
+    const send = (message: Message): void => void sent.get(box.link!)?.push(message);
+    const box: Outbox = { link: null, send, sendStatus: (row) => send(statusMessage(row)) };
     return box;
   };
   const accept = (): WrittenLink[] =>

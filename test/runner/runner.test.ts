@@ -17,6 +17,8 @@ interface Bench {
 interface BenchOptions {
   queueLimit?: number;
   turnLimit?: number;
+  overloadedAt?: number;
+  weightOf?: (event: ToyEvent) => number;
   onDrain?: () => void;
   onDefect?: (error: unknown, event: ToyEvent | null) => void;
   log?: string[];
@@ -187,6 +189,15 @@ test('backpressure: a long queue reports overload, a full one refuses only messa
   assert.equal(drained, 1);
   assert.equal(runner.counters.refused, 2);
   assert.equal(runner.counters.longestQueue, 11);
+});
+
+test('few events overload the queue if they are heavy', () => {
+  let drained = 0;
+  const { clock, runner } = start({ overloadedAt: 100, weightOf: () => 60, onDrain: () => drained++ });
+  const results = [1, 2, 3].map(() => runner.push(received(runner.now(), [])));
+  assert.deepEqual([results, runner.load], [['accepted', 'accepted', 'overloaded'], 180]);
+  clock.settle();
+  assert.deepEqual([runner.load, runner.isOverloaded, drained], [0, false, 1]);
 });
 
 test('if reduce throws, the journal has the event, no effect of the turn is performed, and the runner stops', () => {

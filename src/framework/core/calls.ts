@@ -8,6 +8,7 @@ import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf, SchedulerCall } from '../../protocol/messages/messages.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
+import { shareEqualTasks } from './equal-tasks.js';
 import type { Effects, Notice } from './events.js';
 import { noteLaunched } from './reconciliation.js';
 import { rolesOf, type SchedulerState } from './scheduler-state.js';
@@ -26,7 +27,7 @@ export function call(state: SchedulerState, made: SchedulerCall, effects: Effect
   }
   if (made.type === 'ACCEPT' || made.type === 'DECLINE') for (const id of made.offerIds) state.offers.delete(id);
   if (made.type === 'ACCEPT') noteLaunched(state, launchedBy(made));
-  effects.push({ type: 'Send', link, message: made });
+  effects.push({ type: 'Send', link, message: made.type === 'ACCEPT' ? withSharedTasks(made) : made });
   return true;
 }
 
@@ -36,6 +37,10 @@ function note(state: SchedulerState, made: SchedulerCall): boolean {
   else if (made.type === 'SUPPRESS' || made.type === 'REVIVE') noteSuppression(state, made);
   else return false;
   return true;
+}
+
+function withSharedTasks(made: MessageOf<'ACCEPT'>): MessageOf<'ACCEPT'> {
+  return made.operations === undefined ? made : { ...made, operations: made.operations.map(shareEqualTasks) };
 }
 
 function launchedBy({ operations = [] }: MessageOf<'ACCEPT'>): readonly TaskInfo[] {

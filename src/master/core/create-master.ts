@@ -49,6 +49,7 @@ export function createMaster(config: MasterConfig): MasterState {
     weights: new Map(),
     quotas: new Map(),
     maintenance: noMaintenance(),
+    sendsColumns: false,
     changes: null,
     endedTasks: null,
     reports: { unrequested: new Set(), requested: new Set(), received: new Map(), isTimerSet: false },

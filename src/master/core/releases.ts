@@ -4,8 +4,8 @@
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
-import { scalarLot } from '../../resources/lot.js';
-import { Resources } from '../../resources/resources.js';
+import type { Resources } from '../../resources/resources.js';
+import { multiplied } from './resource-sums.js';
 
 interface Release {
   readonly frameworkId: FrameworkId;
@@ -52,10 +52,4 @@ export class Releases {
       else for (let i = 0; i < count; i++) allocator.recoverResources(frameworkId, agentId, role, resources);
     }
   }
-}
-
-/** Null if the resources are not only plain amounts. */
-function multiplied({ lots }: Resources, count: number): Resources | null {
-  if (!lots.every(({ descriptor }) => descriptor.plain)) return null;
-  return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
 }

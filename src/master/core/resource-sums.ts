@@ -1,5 +1,6 @@
 /** Running sums of resources, so that metrics do not iterate over the whole cluster. */
-import type { Resources } from '../../resources/resources.js';
+import { scalarLot } from '../../resources/lot.js';
+import { Resources } from '../../resources/resources.js';
 
 /** Amounts in thousandths by resource name, non-revocable and revocable. */
 export interface Sums {
@@ -13,12 +14,12 @@ export function emptySums(): Sums {
   return { nonRevocable: new Map(), revocable: new Map(), shared: 0 };
 }
 
-/** Adds resources, or subtracts them with -1. */
-export function addSums(sums: Sums, { lots }: Resources, sign: 1 | -1): void {
+/** Adds resources this many times; a negative number subtracts them. */
+export function addSums(sums: Sums, { lots }: Resources, times: number): void {
   for (const { descriptor, amountMilli, copies } of lots) {
     const { type, name, revocable, shared } = descriptor;
-    const milli = sign * amountMilli * copies;
-    if (shared) sums.shared += sign;
+    const milli = times * amountMilli * copies;
+    if (shared) sums.shared += times;
     else if (type === 'SCALAR') addAmount(revocable ? sums.revocable : sums.nonRevocable, name, milli);
   }
 }
@@ -35,4 +36,10 @@ export function withShared(sums: Sums, all: () => Resources): Sums {
     if (descriptor.type === 'SCALAR') addAmount(whole.nonRevocable, descriptor.name, amountMilli);
   }
   return whole;
+}
+
+/** Null if the resources are not only plain amounts. */
+export function multiplied({ lots }: Resources, count: number): Resources | null {
+  if (!lots.every(({ descriptor }) => descriptor.plain)) return null;
+  return Resources.ofNormal(lots.map(({ descriptor, amountMilli }) => scalarLot(descriptor, amountMilli * count)));
 }

@@ -303,6 +303,8 @@ export interface MasterState {
   readonly weights: Map<string, number>;
   readonly quotas: Map<string, QuotaEntry>;
   maintenance: Maintenance;
+  /** Whether its driver takes equal launches as columns (src/protocol/codec/columns.ts); the meaning is the same. */
+  sendsColumns: boolean;
   /** Operator events of the current core event; null without subscribers. */
   changes: OperatorEvent[] | null;
   /** Ended tasks that the shell has yet to take for the history; null without a history. */

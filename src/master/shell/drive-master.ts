@@ -11,6 +11,7 @@ import type { Audit } from '../../base/audit.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { FailureLimit } from '../../base/failure-limit.js';
 import type { LinkId, LogFields, LogLevel } from '../../base/core.js';
+import { countRows } from '../../protocol/codec/columns.js';
 import { AGENT_CALLS } from '../../protocol/messages/agent.js';
 import { hideSecrets, mapSecrets, revealed } from '../../protocol/messages/hidden-secrets.js';
 import {
@@ -34,6 +35,7 @@ import type { Registrar } from '../../storage/registrar.js';
 import type { Credentials } from '../../tls/password-hash.js';
 import type { MasterConfig } from '../core/config.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../core/events.js';
+import { tasksOf } from '../core/offers/accept.js';
 import { reduceMaster } from '../core/reduce.js';
 import type { MasterState } from '../core/state.js';
 import { AgentKeys } from './agent-keys.js';
@@ -110,9 +112,18 @@ const ACCEPTED_TYPES: ReadonlySet<MessageType> = new Set(
   [...Object.keys(SCHEDULER_CALLS), ...Object.keys(AGENT_CALLS)] as MessageType[],
 );
 
-/** Queue lengths at which frameworks, then also agents, are throttled; the first is about 10 ms of work. */
+/** Loads of the queue at which frameworks, then also agents, are throttled; the first is about 10 ms of work. */
 const BACKPRESSURE_EVENTS = 4096;
 const FULL_BACKPRESSURE_EVENTS = 32_768;
+
+/** A message for many tasks is as much load as a quarter of as many messages. */
+function weightOf(event: MasterEvent): number {
+  if (event.type !== 'MessageReceived') return 1;
+  const { message } = event;
+  let tasks = countRows([message]);
+  if (message.type === 'ACCEPT') for (const operation of message.operations ?? []) tasks += tasksOf(operation).length;
+  return Math.ceil(tasks / 4);
+}
 
 /** Send buffer limit of an agent: it may receive many tasks with large data in a row. */
 const AGENT_SEND_BUFFER_BYTES = 2 ** 30;
@@ -127,6 +138,8 @@ export function driveMaster(options: MasterDriverOptions): MasterDriver {
   const calls = { next: 1, answers: new Map<number, OperatorCallback>() };
   const listeners: ((event: OperatorEvent) => void)[] = [];
   let registrar: MasterRegistrar | null = null;
+  // A replay must have the same effects.
+  state.sendsColumns = options.journal === undefined;
   const deferred = backpressureQueue(() => runner.isOverloaded);
   const perform = (batch: EffectBatch<MasterEffect, Out>): void => {
     if (!options.mayAct()) return;
@@ -153,6 +166,7 @@ export function driveMaster(options: MasterDriverOptions): MasterDriver {
     clock,
     perform,
     overloadedAt: BACKPRESSURE_EVENTS,
+    weightOf,
     onDrain: () => {
       deferred.open();
       links.release();
@@ -222,9 +236,9 @@ function takeSlowFrames(
   return runner.counters.events + runner.waiting;
 }
 
-function backpressureOf({ isOverloaded, waiting }: Runner<MasterState, MasterEvent>): Pressure {
+function backpressureOf({ isOverloaded, load }: Runner<MasterState, MasterEvent>): Pressure {
   if (!isOverloaded) return 'none';
-  return waiting < FULL_BACKPRESSURE_EVENTS ? 'some' : 'all';
+  return load < FULL_BACKPRESSURE_EVENTS ? 'some' : 'all';
 }
 
 type Incoming = LinkEvent<SchedulerCall | AgentCall>;

@@ -198,9 +198,16 @@ function frameFault(frame: Uint8Array, mostBytes: number): string | null {
  * UNKNOWN_MESSAGE for an unknown opcode, LIMIT_EXCEEDED for too many values or definitions.
  */
 export function decodeFrame(bytes: Uint8Array): Message[] {
-  return readCanonical(bytes, false) ?? readGeneral(bytes, (invalid) => {
-    throw invalid.error;
-  });
+  return readCanonical(bytes, false) ?? readGeneral(bytes, reject);
+}
+
+/** As `decodeFrame`, but messages may have columns in place of the messages that follow them. */
+export function decodeColumns(bytes: Uint8Array): WithColumns<Message>[] {
+  return readCanonical(bytes, true) ?? readGeneral(bytes, reject);
+}
+
+function reject({ error }: InvalidMessage): never {
+  throw error;
 }
 
 /** A message that does not match its schema; the other messages of its frame are still valid. */
@@ -215,7 +222,7 @@ export interface InvalidMessage {
 
 /**
  * As `decodeFrame`, but returns an `InvalidMessage` in place of a message that does not match its schema.
- * `keepsColumns`: STATUS_UPDATE and ACKNOWLEDGE may have columns in place of the messages that follow them.
+ * `keepsColumns`: as `decodeColumns`.
  */
 export function decodeEach(bytes: Uint8Array, keepsColumns = false): (WithColumns<Message> | InvalidMessage)[] {
   return readCanonical(bytes, keepsColumns) ?? readGeneral(bytes, (invalid) => invalid);
@@ -246,8 +253,7 @@ function readCanonical(bytes: Uint8Array, keepsColumns: boolean): WithColumns<Me
       if (!canFollow(first, more)) return null;
       reader.countRepeated(size * more.taskIds.length);
       size = 0;
-      const isKept = keepsColumns && (first.type === 'STATUS_UPDATE' || first.type === 'ACKNOWLEDGE');
-      if (isKept) addColumns(first, more);
+      if (keepsColumns) addColumns(first, more);
       else appendRows(messages, first, more);
     }
     reader.end();

@@ -14,6 +14,7 @@ import { containerOf, defaultUserOf, groupRefusal, launchRefusal } from '../auth
 import { taskAdded } from '../changes.js';
 import { loseTask } from '../agents/loss.js';
 import type { MasterEffect, MasterEvent } from '../events.js';
+import { type Launched, launchEqual } from './equal-launches.js';
 import { addExecutor, executorOf, removeExecutor } from './executors.js';
 import { toAgent } from '../send.js';
 import type { Agent, Executor, Framework, MasterState } from '../state.js';
@@ -37,7 +38,8 @@ export function launch(
 ): void {
   const { framework, agent } = acceptance;
   const context = contextOf(acceptance);
-  for (const given of tasks) {
+  for (let next = 0; next < tasks.length; ) {
+    const given = tasks[next++]!;
     const forbidden = launchRefusal(state, framework, agent, given);
     if (forbidden !== null) {
       const { taskId, agentId } = given;
@@ -48,7 +50,8 @@ export function launch(
     const task = completed(framework, agent, given);
     const refusal = validateTask(task, context, availableIn(acceptance));
     if (refusal === null) {
-      launchOne(state, acceptance, task, given, effects);
+      const launched = launchOne(state, acceptance, task, given, effects);
+      if (launched !== null) next = launchEqual(state, acceptance, launched, tasks, next, effects);
       continue;
     }
     const { taskId, agentId } = task;
@@ -77,13 +80,14 @@ export function launchRefusalOf(state: MasterState, acceptance: Acceptance, task
   return null;
 }
 
+/** Returns null if the task starts an executor: the next one is then not launched like it. */
 function launchOne(
   state: MasterState,
   acceptance: Acceptance,
   task: TaskInfo,
   given: TaskInfo,
   effects: MasterEffect[],
-): void {
+): Launched | null {
   const { framework, agent, role } = acceptance;
   const resources = resourcesOf(framework, task);
   let consumed = resources;
@@ -97,11 +101,14 @@ function launchOne(
   }
   const executorId = executor?.info.executorId ?? null;
   const placement = { framework, agent, executorId, role, resources, user: userOf(framework, task) };
-  taskAdded(state, addTask(state, task, placement, 'TASK_STAGING'));
+  const record = addTask(state, task, placement, 'TASK_STAGING');
+  taskAdded(state, record);
   consume(acceptance, consumed);
   framework.counters.operations.LAUNCH++;
-  const message = runTask(acceptance, task, executor, resources, isNew || task.executor === undefined);
-  toAgent(agent, withDefaultUser(state, acceptance, message, containerOf(task)), effects);
+  const run = runTask(acceptance, task, executor, resources, isNew || task.executor === undefined);
+  const message = withDefaultUser(state, acceptance, run, containerOf(task));
+  toAgent(agent, message, effects);
+  return isNew ? null : { given, task: record, message };
 }
 
 /** The user that replaces root on the agent. */

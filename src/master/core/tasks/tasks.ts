@@ -61,18 +61,30 @@ const NO_STATUSES: readonly RecordedStatus[] = [];
 
 /** The record of a task, which is in no list yet. */
 export function newTask(source: TaskSource, placement: TaskPlacement, state: TaskState, startedMs: number): Task {
-  const { framework, agent } = placement;
+  return recordOf(source.taskId, source.name, extrasOf(source), placement, placement.agent, state, startedMs);
+}
+
+/** All records are made here, so that they have one layout. */
+function recordOf(
+  id: Task['id'],
+  name: string,
+  extras: TaskExtras,
+  placement: Omit<TaskPlacement, 'agent'>,
+  agent: Agent,
+  state: TaskState,
+  startedMs: number,
+): Task {
   return {
-    id: source.taskId,
-    name: source.name,
-    framework,
+    id,
+    name,
+    framework: placement.framework,
     agentId: agent.id,
     agent,
     executorId: placement.executorId,
     role: placement.role,
     resources: placement.resources,
     user: placement.user,
-    extras: extrasOf(source),
+    extras,
     startedMs,
     endedMs: 0,
     origin: 'launched',
@@ -82,6 +94,11 @@ export function newTask(source: TaskSource, placement: TaskPlacement, state: Tas
     updateUuid: null,
     kill: null,
   };
+}
+
+/** The record of a task that is launched together with an equal one; it is in no list yet. */
+export function taskLike(like: Task, taskId: Task['id'], name: string): Task {
+  return recordOf(taskId, name, like.extras, like, like.agent!, like.state, like.startedMs);
 }
 
 /** Adds a task (as TASK_STAGING when it is launched). */

@@ -51,7 +51,11 @@ function missing(type: OperationMessage['type']): string {
 }
 
 function validateTasks(tasks: readonly TaskInfo[]): Refusal {
-  for (const { resources, executor } of tasks) {
+  let before: TaskInfo | undefined;
+  for (const task of tasks) {
+    const { resources, executor } = task;
+    if (before !== undefined && resources === before.resources && executor === before.executor) continue;
+    before = task;
     const refusal = validateResourceList(resources) ?? validateResourceList(executor?.resources);
     if (refusal !== null) return refusal;
   }

@@ -18,6 +18,16 @@ export function upgradeOperation(operation: OperationMessage): OperationMessage 
   return upgrade(operation) as OperationMessage;
 }
 
+/** Equal tasks share their objects: the latest list is converted once, and the results are shared, too. */
+function withLatest(convert: Upgrade): Upgrade {
+  let given: unknown;
+  let converted: unknown;
+  return (value) => {
+    if (value !== given) [given, converted] = [value, convert(value)];
+    return converted;
+  };
+}
+
 function upgradeResource(resource: Resource): Resource {
   if (resource.role === undefined && resource.reservation === undefined) return resource;
   if (validateReservations(resource) !== null) return resource;
@@ -34,7 +44,7 @@ function upgradeOf(node: Node): Upgrade | null {
   if (node === nodeOf(resourceSchema)) return (value) => upgradeResource(value as Resource);
   if (node.kind === 'list') {
     const item = upgradeOf(node.item);
-    return item === null ? null : (value) => upgradeList(value as readonly unknown[], item);
+    return item === null ? null : upgradeOfList(item, node.item);
   }
   if (node.kind !== 'object') return null;
   const fields = node.fields.flatMap(({ name, node: field }) => {
@@ -42,6 +52,11 @@ function upgradeOf(node: Node): Upgrade | null {
     return inner === null ? [] : [{ name, inner }];
   });
   return fields.length === 0 ? null : (value) => upgradeFields(value as Fields, fields);
+}
+
+function upgradeOfList(item: Upgrade, of: Node): Upgrade {
+  const convert: Upgrade = (value) => upgradeList(value as readonly unknown[], item);
+  return of === nodeOf(resourceSchema) ? withLatest(convert) : convert;
 }
 
 function upgradeList(list: readonly unknown[], item: Upgrade): readonly unknown[] {
