@@ -7,7 +7,7 @@ import type { JobNotification, JobSummary, JobView } from '../../src/protocol/jo
 import { chooseEngine } from '../../src/engine/create-engine.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
 import type { TaskInfo } from '../../src/protocol/messages/task.js';
-import { Cluster } from '../../src/sim/faults/cluster.js';
+import { Cluster, type ClusterOptions } from '../../src/sim/faults/cluster.js';
 import type { JobAnswer } from '../../src/sim/faults/job-controller.js';
 import { Network } from '../../src/sim/faults/network.js';
 import { createWorld } from '../../src/sim/world.js';
@@ -28,13 +28,13 @@ export class ControlledCluster {
   response: WebhookResult = { outcome: 'delivered' };
   private readonly answers = new Map<number, JobAnswer>();
 
-  constructor(agents = 2, attributes: readonly string[] = []) {
+  constructor(agents = 2, attributes: readonly string[] = [], master: ClusterOptions['master'] = {}) {
     this.cluster = new Cluster({
       world: this.world,
       network: this.network,
       engine,
       seed: 1,
-      master: { agentPingTimeoutMs: 1000, maxAgentPingTimeouts: 3, agentReregisterTimeoutMs: 20_000 },
+      master: { agentPingTimeoutMs: 1000, maxAgentPingTimeouts: 3, agentReregisterTimeoutMs: 20_000, ...master },
       storeMs: () => 5,
       executorFate: () => ({ startMs: 10, bootMs: 20, outcome: 'runs' }),
       jobAnswered: (answer) => void this.answers.set(answer.request, answer),

@@ -93,6 +93,8 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     healthy: 0,
     isHeld: stored.stopped !== true && Object.keys(stored.spec.after ?? {}).length > 0,
     spares: 0,
+    spreadRound: 0,
+    spreadUntilMs: null,
     progressMs: state.nowMs,
     attempts: 0,
     isNotifying: false,

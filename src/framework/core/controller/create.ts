@@ -40,7 +40,7 @@ function frameworkInfoOf(
     name: JOBS_FRAMEWORK,
     user,
     roles: roles.length === 0 ? ['*'] : [...roles],
-    capabilities: [...OWN_CAPABILITIES, { type: 'TASK_KILLING_STATE' }],
+    capabilities: [...OWN_CAPABILITIES, { type: 'TASK_KILLING_STATE' }, { type: 'DEMAND' }],
     checkpoint: true,
     failoverTimeoutSeconds: FAILOVER_SECONDS,
     ...(principal === null ? {} : { principal }),

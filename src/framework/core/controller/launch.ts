@@ -1,15 +1,17 @@
 /** States what waiting instances need, and launches them on offers. A launch is stored before the offer is accepted. */
 import { REFUSE_SECONDS } from '../../../base/mesos-defaults.js';
-import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
+import type { DemandMessage, DemandRequestMessage } from '../../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { OfferId, TaskId } from '../../../protocol/schema/schema.js';
+import { requestsOfDemand } from '../../../protocol/v1/demand-requests.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import { call } from '../calls.js';
 import { rolesOf } from '../scheduler-state.js';
 import type { ControllerEffects } from './events.js';
 import { isSuitable, requestOf, type Share, takeFor } from './needs.js';
 import { hasHealth } from './policies.js';
+import { advanceSpreading, isSpreading, spreadRoom } from './spread.js';
 import { type ControllerState, type Instance, type Job, setPhase, setTask, TIMERS } from './state.js';
 import { sizeOf, taskOf } from './task.js';
 
@@ -52,6 +54,11 @@ function demandOf(waiting: readonly Job[], role: string): DemandRequestMessage[]
   return [...requests.values()];
 }
 
+function wholeDemand({ jobs }: ControllerState, roles: readonly string[]): DemandMessage {
+  const waiting = byPriority([...jobs.values()].filter(({ counts }) => counts.ready + counts.storing > 0));
+  return Object.fromEntries(roles.map((role) => [role, demandOf(waiting, role)]));
+}
+
 /** Joins the roles of all jobs, and states what is needed in each. */
 export function stateDemand(state: ControllerState, effects: ControllerEffects): void {
   const { scheduler } = state;
@@ -63,9 +70,8 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
     const frameworkInfo = { ...scheduler.frameworkInfo, ...(id === null ? {} : { id }), roles: [...roles] };
     call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
   }
-  const waiting = byPriority([...state.jobs.values()].filter(({ counts }) => counts.ready + counts.storing > 0));
-  const demand = Object.fromEntries([...roles].map((role) => [role, demandOf(waiting, role)]));
-  call(scheduler, { type: 'REVIVE', demand }, effects);
+  advanceSpreading(state, effects);
+  call(scheduler, { type: 'REVIVE', demand: wholeDemand(state, [...roles]) }, effects);
 }
 
 /** Uses or declines every offer. */
@@ -80,6 +86,10 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
   if (unused.length === 0) return;
   const filters = { refuseSeconds: REFUSE_SECONDS };
   call(state.scheduler, { type: 'DECLINE', offerIds: unused, filters }, effects);
+  if (!jobs.some((job) => job.ready.size > 0 && isSpreading(job))) return;
+  // Other agents are offered at once. Unlike REVIVE, this keeps the filters of the declined ones.
+  const requests = requestsOfDemand(wholeDemand(state, rolesOf(state.scheduler.frameworkInfo)));
+  call(state.scheduler, { type: 'REQUEST', requests }, effects);
 }
 
 /** How many more instances `maxPerAgent` allows. Those that stop count, and so does the old task of a `ready` one. */
@@ -97,7 +107,7 @@ function tasksOn(state: ControllerState, jobs: readonly Job[], offer: OfferMessa
   for (const job of jobs) {
     const { spec } = job.stored;
     if (job.ready.size === 0 || roleOf(job) !== role || !isSuitable(spec, offer)) continue;
-    let room = roomOn(job, offer);
+    let room = Math.min(roomOn(job, offer), spreadRoom(job, offer.agentId));
     for (const instance of job.ready) {
       if (room-- <= 0) break;
       if (tasks.length === TASKS_PER_OFFER || size > SIZE_PER_OFFER) return tasks;
@@ -117,6 +127,7 @@ function newTask(state: ControllerState, instance: Instance, offer: OfferMessage
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
   setTask(state, instance, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
+  job.spreadUntilMs = null;
   instance.revision = revision;
   instance.isChecked = spec.health !== undefined;
   if (hasHealth(spec)) {

@@ -99,6 +99,7 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
 function timerFired(state: ControllerState, timer: string, effects: ControllerEffects): void {
   switch (timer) {
     case TIMERS.demand:
+    case TIMERS.spread:
       stateDemand(state, effects);
       break;
     case TIMERS.delayed:

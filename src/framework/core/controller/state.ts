@@ -69,6 +69,10 @@ export interface Job {
   isHeld: boolean;
   /** Additional indices during an update, so that new instances run before old ones end. */
   spares: number;
+  /** How far it has relaxed its limit for an agent (spread.ts) since it last had no `ready` instance. */
+  spreadRound: number;
+  /** End of that round; null after a launch. */
+  spreadUntilMs: number | null;
   /** When its update began, or an instance last became healthy. */
   progressMs: number;
   /** Failed attempts to deliver its first notification. */
@@ -136,6 +140,7 @@ export interface ControllerState {
 
 export const TIMERS = {
   demand: 'jobs/demand',
+  spread: 'jobs/spread',
   delayed: 'jobs/delayed',
   updates: 'jobs/updates',
   subscribe: 'jobs/subscribe',
@@ -217,8 +222,12 @@ function updateSets(state: ControllerState, instance: Instance): void {
   const { job, phase } = instance;
   if (phase === 'ready') job.ready.add(instance);
   else job.ready.delete(instance);
-  if (job.ready.size > 0) state.ready.add(job);
-  else state.ready.delete(job);
+  if (job.ready.size === 0) state.ready.delete(job);
+  else if (!state.ready.has(job)) {
+    state.ready.add(job);
+    job.spreadRound = 0;
+    job.spreadUntilMs = null;
+  }
   if (phase === 'delayed') state.delayed.add(instance);
   else state.delayed.delete(instance);
 }
