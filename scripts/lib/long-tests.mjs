@@ -15,7 +15,7 @@ export const LONG = [
   'protocol/invalid-messages', 'report/scale', 'scripts/', 'sim/', 'storage/backends', 'storage/lmdb-damage',
   'storage/process-lock', 'tidy/', 'transport/hostile', 'transport/many-clients', 'transport/pipelines', 'ui/masters',
   'allocator/gangs-random', 'allocator/waiting', 'images/programs', 'ui/actions', 'ui/container-', 'vectors/',
-  'e2e/history', 'master/shell/history/plays', 'ui/history',
+  'e2e/history', 'master/shell/history/plays', 'ui/history', 'ui/jobs',
   'e2e/services', 'e2e/load-balancer', 'compat/credentials',
   'library/gate-examples', 'ui/pages', 'ui/tls', 'ui/certs-cluster', 'e2e/strangers', 'e2e/documented-passwords',
   'engine/twins', 'executor/jobs/heap-probe', 'allocator/planning-random', 'allocator/plan-random', 'compat/names',

@@ -30,6 +30,7 @@ export const EXECUTE_SETTINGS = {
   resources: setting(RESOURCES, parseResources('cpus:1;mem:128'), 'resources of the task', 'resources'),
   role: setting(TEXT, '*', 'role of the framework', 'role'),
   priority: optional(PRIORITY, 'priority of the task within the role; the highest first; default: 0'),
+  preemptible: optional(FLAG, 'the master may preempt the task; default: true'),
   quiet: setting(FLAG, false, 'print only the output of the command, not the states of its task'),
   user: optional(TEXT, 'user to run the task as; default: the current user'),
   killAfterMs: optional(duration({ min: 1 }), 'kill the task after this time', 'kill_after'),

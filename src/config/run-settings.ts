@@ -18,6 +18,7 @@ export const RUN_SETTINGS = {
   local: setting(FLAG, false, 'run the job on a temporary cluster on this machine'),
   role: setting(TEXT, '*', 'role of the framework'),
   priority: optional(PRIORITY, 'priority of the tasks within the role; the highest first; default: 0'),
+  preemptible: optional(FLAG, 'the master may preempt the tasks; default: true'),
   user: optional(TEXT, 'user to run tasks as; default: the current user'),
   name: optional(TEXT, 'name of the framework; default: `mete` and the name of the job'),
   image: optional(TEXT, 'container image to run a command in, as in docker pull'),
@@ -34,6 +35,7 @@ export const RUN_SETTINGS = {
     'attempts to run each part of the work; the job fails after the last one',
   ),
   taskTimeoutMs: optional(duration({ min: 1 }), 'fail a task that runs longer than this'),
+  taskDurationMs: optional(duration({ min: 1 }), 'the same, and the master plans with it; --duration sets it, too'),
   connectTimeoutMs: optional(
     duration({ min: 1 }),
     'timeout for the connection to the master; default: 10 s, or 3 s if connections are refused',

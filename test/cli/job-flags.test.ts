@@ -53,13 +53,13 @@ async function errorOf(...args: string[]): Promise<string> {
 test('flags are the fields of the job', async () => {
   const flags = '--name web --count 3 --restart always --port http,admin --health-path /up --health-failures 5 '
     + '--update-max-surge 2 --kill-timeout 10s --notify http://localhost/hook --notify-on failure --gpus 1 '
-    + '--constraint rack=r1 --env A=b=c --secret T=token --priority 4 --timeout 2h --duration 3h';
+    + '--constraint rack=r1 --env A=b=c --secret T=token --priority 4 --timeout 2h --duration 3h --no-preemptible';
   const expected = {
     name: 'web', count: 3, restart: 'always', ports: ['http', 'admin'], user: 'ann',
     health: { type: 'http', path: '/up', failures: 5 }, update: { maxSurge: 2 }, killTimeout: '10s',
     notify: { url: 'http://localhost/hook', on: 'failure' }, resources: { cpus: 1, mem: 128, gpus: 1 },
     constraints: { rack: 'r1' }, env: { A: 'b=c' }, secrets: { T: 'token' }, priority: 4,
-    timeout: '2hrs', duration: '3hrs',
+    timeout: '2hrs', duration: '3hrs', preemptible: false,
   };
   assert.deepEqual(await jobOf('run', ...flags.split(' '), '--', 'a', 'b c'), { ...expected, args: ['a', 'b c'] });
   assert.deepEqual(await jobOf('execute', ...flags.split(' '), '--command', 'a'), { ...expected, command: 'a' });
@@ -78,6 +78,13 @@ test('detached commands may share a name; --after means the newest', async () =>
   assert.match((await jobOf('run', '--name', 'my load', '--', 'true')).name, /^my-load_[0-9a-f]{8}$/);
   const { after: predecessors } = await jobOf('run', '--after', 'load', '--after', 'other=ended', '--', 'true');
   assert.deepEqual(predecessors, { load_0000000b: 'succeeded', other: 'ended' });
+});
+
+test('a detached module passes what its tasks need on to its driver', async () => {
+  const flags = ['--count', '1', '--duration', '1m', '--no-preemptible'];
+  const { module, args, preemptible } = await jobOf('run', ...flags, 'pi');
+  assert.deepEqual([module, preemptible], ['pi', false]);
+  assert.deepEqual(args, ['--preemptible=false', '--task-duration=1mins', '--user=ann']);
 });
 
 test('the script, files and input travel with the command', async () => {

@@ -37,7 +37,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     };
     const credential = { principal: 'jobs', secret: SECRET };
     cluster = await startCluster(ground, KIND, {
-      resources: 'cpus:2;mem:1024;disk:100',
+      resources: 'cpus:2;mem:1024;disk:100;ports:[31000-31000]',
       masterFlags: ['--credentials', write('all', { credentials: [credential] }), '--authenticate-frameworks'],
     });
     access = ['--master', cluster.master, '--credential', write('own', credential)];
@@ -50,10 +50,13 @@ describe('detached jobs', { timeout: 300_000 }, () => {
 
   const mete = (...args: string[]): Promise<string> => ground.succeed([...args, ...access]);
   const detach = async (command: string, ...args: string[]): Promise<string> => {
-    const id = (await ground.succeed([command, '--detach', ...access, ...args])).trim();
-    // The master looks after commands of mete run. A driver would need the credential, which is not stored.
-    assert.match(id, args.includes('--') ? /^run_[0-9a-f]{8}$/ : /^[\w-]+-\d{4}-driver$/);
-    return id;
+    const { code, stdout, stderr } = await ground.run([command, '--detach', ...access, ...args]);
+    assert.equal(code, 0, stderr);
+    // The master looks after commands. A driver would need the credential, which is not stored.
+    const isOfMaster = args.includes('--') || args.includes('--env');
+    assert.match(stdout, isOfMaster ? /^\w+_[0-9a-f]{8}\n$/ : /^[\w-]+-\d{4}-driver\n$/);
+    assert.equal(stderr.includes('does not start again if its machine is lost'), !isOfMaster, stderr);
+    return stdout.trim();
   };
   const stateOf = async (id: string): Promise<string> => {
     const { state, statuses } = JSON.parse(await mete('status', id, '--json')) as {
@@ -64,8 +67,12 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     return state;
   };
 
-  test('a command: its output, its exit status, and no trace of the secret', async () => {
-    const id = await detach('execute', '--env', 'NAME=world', '--command', 'echo "hello $NAME"; exit 3');
+  /** Jobs of the master have no numbered ports, so this command has a driver. */
+  const withDriver = (...args: string[]): Promise<string> =>
+    detach('execute', '--resources', 'cpus:0.1;mem:32;ports:[31000-31000]', ...args);
+
+  test('a command with a driver: its output, its exit status, and no trace of the secret', async () => {
+    const id = await withDriver('--command', 'echo "hello world"; exit 3');
     const { code, stdout: log } = await ground.run(['logs', '--follow', id, ...access]);
     assert.equal(code, 3);
     assert.match(log, /TASK_RUNNING[^]*^hello world$[^]*TASK_FAILED, .*exited with status 3/m);
@@ -79,6 +86,16 @@ describe('detached jobs', { timeout: 300_000 }, () => {
         assert.ok(!readFileSync(join(parentPath, name), 'latin1').includes(SECRET), `${parentPath}/${name}`);
       }
     }
+  });
+
+  test('a command is a job of the master', async () => {
+    const id = await detach('execute', '--env', 'NAME=world', '--command', 'echo "hello $NAME"');
+    assert.equal(await mete('logs', '-f', id), 'hello world\n');
+  });
+
+  test('a module is a job of the master with a credential of the agents', async () => {
+    const id = await detach('run', '--env', `METE_CREDENTIAL=${access.at(-1)!}`, join(ground.directory, 'sum.mjs'));
+    assert.equal(await mete('logs', '-f', id), '4950\n');
   });
 
   test('a program with its arguments runs without a shell', async () => {
@@ -125,7 +142,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
   });
 
   test('mete kill of a driver ends the whole job', async () => {
-    const id = await detach('execute', '--name', 'sleeper', '--command', 'sleep 86407');
+    const id = await withDriver('--name', 'sleeper', '--command', 'sleep 86407');
     await waitFor('the command', async () => /TASK_RUNNING/.test(await mete('logs', id)));
     assert.match(await mete('kill', id), /^killed task .*-driver \(driver of mete execute sleeper\): TASK_KILLED$/m);
     await cluster.isIdle();
@@ -135,7 +152,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
   test('the driver uses resources that are reserved for its role', async () => {
     const { slaves } = JSON.parse(await mete('agents', '--json')) as { slaves: { id: string }[] };
     for (const { id } of slaves) await mete('reserve', 'add', id, 'eng', 'cpus:2;mem:1024');
-    const driver = await detach('execute', '--role', 'eng', '--command', 'echo reserved');
+    const driver = await withDriver('--role', 'eng', '--command', 'echo reserved');
     assert.match(await mete('logs', '-f', driver), /^reserved$/m);
     await cluster.isIdle();
     for (const { id } of slaves) await mete('reserve', 'remove', id, 'eng');

@@ -1,5 +1,6 @@
 /** Services and arrays with the real program: they survive a killed master and a killed agent. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -110,7 +111,7 @@ test('a detached job that waits can be inspected and killed', async () => {
   assert.equal(await succeeds('kill', 'huge'), `stopped job ${id}`);
 });
 
-test('the driver of a detached module starts again when its agent is lost', async () => {
+test('the driver of a detached module with a large input starts again when its agent is lost', async () => {
   const ready = join(ground.directory, 'may-finish');
   writeFileSync(join(ground.directory, 'patient.mjs'), `
     import { existsSync } from 'node:fs';
@@ -119,7 +120,8 @@ test('the driver of a detached module starts again when its agent is lost', asyn
     export default defineJob({
       name: 'patient',
       needs: { cpus: 0.1, memMb: 32 },
-      split: () => ({ units: 1, unit: 'numbers', piece: () => 42 }),
+      takesInput: true,
+      split: (inputs) => ({ units: 1, unit: 'numbers', piece: () => inputs[0].bytes }),
       run: (piece) => piece,
       merge: (a, b) => a + b,
       async finish(result) {
@@ -128,7 +130,8 @@ test('the driver of a detached module starts again when its agent is lost', asyn
         return result;
       },
     });`);
-  const id = await succeeds('run', '--detach', '--failover-timeout', '1s', './patient.mjs');
+  writeFileSync(join(ground.directory, 'large'), randomBytes(300_000));
+  const id = await succeeds('run', '--detach', '--failover-timeout', '1s', './patient.mjs', '--input', 'large');
   await waitFor('the driver', async () => (await mete('logs', '--stderr', id)).stdout.includes('waiting'));
   const [[, agentId] = []] = await tasksOf(id);
   const { port } = (await cluster.agentViews()).find((view) => view.id === agentId)!;
@@ -137,7 +140,7 @@ test('the driver of a detached module starts again when its agent is lost', asyn
   for (const pid of [agent.running.pid, ...own.map((one) => one.pid)]) process.kill(pid, 'SIGKILL');
   await waitFor('another driver', async () => ![agentId, null].includes((await tasksOf(id))[0]?.[1]));
   writeFileSync(ready, '');
-  assert.equal(await succeeds('logs', '-f', id), '42');
+  assert.equal(await succeeds('logs', '-f', id), '300000');
   await cluster.restart(agent);
   await cluster.isIdle();
 });

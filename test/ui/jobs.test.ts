@@ -1,10 +1,13 @@
-/** The pages of jobs in a real browser: a user runs a service, scales and stops it. */
+/** The pages of jobs in a real browser: a user runs a service, scales and stops it, and reads its logs. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
+import { PORTABLE, startCluster } from '../e2e/cluster.js';
+import { openGround } from '../e2e/ground.js';
 import { master, TestAgent } from '../master/shell/v1/fixtures.js';
 import { NO_BROWSER, openBrowser, visit } from './browser.js';
 
@@ -61,5 +64,33 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     assert.equal((await agent.next('RUN_TASK')).task.name, 'backup.0');
     await page.getByRole('cell', { name: 'a user' }).waitFor();
     assert.deepEqual(complaints, []);
+  });
+
+  test('shows the output of all instances in one view, as text, and follows it', async (t) => {
+    const ground = await openGround();
+    t.after(() => ground.close());
+    const cluster = await startCluster(ground, PORTABLE, { agents: 1, resources: 'cpus:2;mem:512' });
+    const go = join(ground.directory, 'go');
+    const command = `echo "<i>out $METE_INDEX"; until test -e ${go}; do sleep 0.1; done; printf "err $METE_INDEX" >&2`;
+    const body = JSON.stringify({ name: 'pair', count: 2, command });
+    const headers = { 'content-type': 'application/json' };
+    assert.equal((await fetch(`http://${cluster.master}/jobs`, { method: 'POST', headers, body })).status, 200);
+    const { page } = await visit(browser, `http://${cluster.master}/#/jobs/pair/logs`);
+    t.after(() => page.close());
+    const lines = page.getByLabel('Output of the instances').locator('.line');
+    const shows = async (...expected: string[]): Promise<void> => {
+      await lines.nth(expected.length - 1).waitFor();
+      await lines.nth(expected.length).waitFor({ state: 'detached' });
+      assert.deepEqual((await lines.allTextContents()).map((text) => text.trim()).sort(), expected);
+    };
+
+    await shows('0 <i>out 0', '1 <i>out 1');
+    writeFileSync(go, '');
+    await shows('0 <i>out 0', '0 err 0', '1 <i>out 1', '1 err 1');
+    await page.getByLabel('Stream').selectOption('stderr');
+    await shows('0 err 0', '1 err 1');
+    await page.getByLabel('Search lines').fill('RR 1');
+    await shows('1 err 1');
+    await cluster.isIdle();
   });
 });

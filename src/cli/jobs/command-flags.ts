@@ -6,6 +6,7 @@
 import { type Command, Option } from 'commander';
 import { MeteError } from '../../base/errors.js';
 import { flagOf } from '../../config/config.js';
+import { duration as durationType } from '../../config/value-types.js';
 import { jobSpec } from '../../protocol/messages/job.js';
 import { type Node, nodeOf } from '../../protocol/schema/shape.js';
 import { collect } from '../settings-flags.js';
@@ -26,7 +27,9 @@ interface FieldFlag {
 }
 
 /** Fields that are operands or settings of the commands, or have the flags below. */
-const OTHERWISE = ['name', 'command', 'image', 'module', 'role', 'priority', 'user', 'timeout', 'duration', 'stdin'];
+const OTHERWISE = [
+  'name', 'command', 'image', 'module', 'role', 'priority', 'preemptible', 'user', 'timeout', 'duration', 'stdin',
+];
 /** The inner fields that have the flag of their object. */
 const MAIN: ReadonlySet<string> = new Set(['health.type', 'notify.url']);
 
@@ -46,7 +49,7 @@ const FIELD_FLAGS = fieldFlags(nodeOf(jobSpec), jobSpec as Described);
 
 function placeholderOf(node: Node): string {
   if (node.kind === 'word') return node.words.join('|');
-  return node.kind === 'flag' ? 'true|false' : node.kind === 'text' ? 'text' : 'n';
+  return node.kind === 'text' ? 'text' : 'n';
 }
 
 export function addCommandFlags(command: Command): void {
@@ -58,7 +61,7 @@ export function addCommandFlags(command: Command): void {
     .option('--constraint <name=value>', 'attribute that the agent must have, or hostname; repeatable', collect)
     .option('--gpus <n>', 'number of GPUs')
     .option('--timeout <duration>', 'kill the command after this time')
-    .option('--duration <duration>', 'the same, and the master plans with it: short commands may start earlier')
+    .option('--duration <duration>', 'the same, and the master plans with it; of a module: for each task')
     .optionsGroup('Options that make it a job of the master (docs/services.md):')
     .option('--after <job[=state]>', 'start after this job has succeeded, failed or ended; repeatable', collect)
     .option('--secret <NAME=secret>', 'environment variable from a secret of the agent; repeatable', collect);
@@ -66,6 +69,8 @@ export function addCommandFlags(command: Command): void {
   for (const { flag, node, help } of FIELD_FLAGS) command.option(`${flag} <${placeholderOf(node)}>`, help);
   command.optionsGroup('Options:');
 }
+
+export const TIME_LIMIT = durationType({ min: 1 });
 
 export function invalidFlag(field: string, value: unknown, reason: string, hint: string): MeteError {
   return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
@@ -86,8 +91,7 @@ function pairsIn(flag: string, given: unknown, example: string): Record<string, 
 }
 
 function valueOf({ flag, node }: FieldFlag, text: string): unknown {
-  if (node.kind === 'integer' || node.kind === 'number') return numberIn(flag, text);
-  return node.kind === 'flag' && /^(?:true|false)$/.test(text) ? text === 'true' : text;
+  return node.kind === 'integer' || node.kind === 'number' ? numberIn(flag, text) : text;
 }
 
 /** The flag that has set a field of a job, for errors. */

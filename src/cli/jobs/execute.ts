@@ -67,6 +67,7 @@ export async function runAsCommand(words: readonly string[], flags: Flags, conte
     resources: parseResources(`cpus:${cpus};mem:${memBytes / MIB}`),
     killAfterMs: config.taskTimeoutMs,
     limitFlag: '--task-timeout',
+    durationMs: config.taskDurationMs,
     quiet: true,
     command: [program, ...programArguments],
     environment: {},

@@ -86,6 +86,7 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
       durationMs: config.durationMs,
       role: config.role,
       priority: config.priority,
+      preemptible: config.preemptible,
       user: config.user ?? userInfo().username,
       principal: config.principal,
       killAfterMs: config.killAfterMs,

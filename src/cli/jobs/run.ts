@@ -10,7 +10,7 @@ import type { JobProgress } from '../../framework/core/job-state.js';
 import { WaitNotice } from '../../framework/shell/wait-notice.js';
 import { clientLog } from '../client-log.js';
 import { inContext } from '../contexts/choose-cluster.js';
-import { splitFlags } from './command-flags.js';
+import { splitFlags, TIME_LIMIT } from './command-flags.js';
 import { describeJob } from './describe-job.js';
 import { createJobProgress } from './progress.js';
 import { jobArguments } from './arguments.js';
@@ -53,7 +53,8 @@ function wholeNumber(field: string, value: unknown): number {
 function refuseCommandFlags(flags: Flags, names: readonly string[]): void {
   for (const name of names) {
     if (flags[name] === undefined) continue;
-    const [reason, hint] = ['it applies to commands, not to jobs', 'write mete run [options] -- COMMAND'];
+    const reason = 'it applies to commands, not to jobs';
+    const hint = name === 'timeout' ? 'use --task-timeout' : 'write mete run [options] -- COMMAND';
     throw new MeteError('INVALID_ARGUMENT', { field: `--${name}`, value: flags[name], reason, hint });
   }
 }
@@ -70,12 +71,15 @@ export async function runCommand(
     return 0;
   }
   const { input: _input, copies: _copies, out: _out, agents, resources, ...others } = flags;
-  refuseCommandFlags(others, ['file', 'stdin', 'constraint', 'gpus', 'timeout', 'duration']);
-  const { fields: asked, command: { env }, others: { detach, driverResources, ...settings } } = splitFlags(others);
+  refuseCommandFlags(others, ['file', 'stdin', 'constraint', 'gpus', 'timeout']);
+  const { fields: asked, command, others: { detach, driverResources, ...settings } } = splitFlags(others);
+  const { env, duration } = command;
+  const isDetached = detach === true;
   const hasVariables = Object.keys(env).length > 0;
-  if (hasVariables && Object.keys(asked).length === 0) refuseCommandFlags(others, ['env']);
+  if (hasVariables && !isDetached && Object.keys(asked).length === 0) refuseCommandFlags(others, ['env']);
   const fields = hasVariables ? { ...asked, env } : asked;
-  const given = configOf(RUN_SETTINGS, settings, context);
+  const planned = duration === undefined ? {} : { taskDurationMs: TIME_LIMIT.read(duration, '--duration') };
+  const given = { ...configOf(RUN_SETTINGS, settings, context), ...planned };
   const config = given.local ? given : inContext(given, flags, context.environment);
   if (config.image !== undefined) {
     throw new MeteError('INVALID_ARGUMENT', {
@@ -86,7 +90,6 @@ export async function runCommand(
     });
   }
   const request = requestOf(job, rest, flags, context);
-  const isDetached = detach === true;
   if (isDetached || Object.keys(fields).length > 0) {
     const { detachJob } = await import('./detached/detach-job.js');
     return detachJob({ request, rest, config, driverResources, isDetached, fields, agents, resources }, context);

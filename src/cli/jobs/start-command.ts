@@ -6,17 +6,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { printDuration } from '../../base/duration.js';
-import { duration } from '../../config/value-types.js';
 import type { Lot } from '../../resources/lot.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { quantitiesToRecord } from '../../resources/quantities.js';
 import { amountsFor, isPlain } from '../../resources/task-resources.js';
-import { type CommandContext, ExitCode } from '../context.js';
+import type { CommandContext } from '../context.js';
 import { generatedName } from '../lookup/job-tasks.js';
-import { invalidFlag, numberIn, type SplitFlags } from './command-flags.js';
+import { invalidFlag, numberIn, type SplitFlags, TIME_LIMIT } from './command-flags.js';
 import type { DetachedJob } from './detached/detach.js';
 import type { PackedFile } from './detached/package.js';
-import { connectJobs, offerJob, specOf, submitJob, tooLarge, userOfJob } from './managed/submit.js';
+import { connectJobs, type Refusal, specOf, startDetached, submitJob, tooLarge, userOfJob } from './managed/submit.js';
 import { runTask, type Task } from './run-task.js';
 import { gatherFiles, INPUT_FILE, MAX_EMBEDDED_BYTES, saveInput, scriptOf } from './sent-files.js';
 
@@ -25,10 +24,8 @@ export interface CommandRequest extends Omit<SplitFlags, 'others'> {
   /** `--name`, if it is given. */
   readonly name: string | undefined;
   /** With `--detach`: the driver that runs it unless the master does. */
-  readonly driver: Omit<DetachedJob, 'inputs' | 'files'> | null;
+  readonly driver: Omit<DetachedJob, 'inputs' | 'files' | 'refusal'> | null;
 }
-
-const LIMIT = duration({ min: 1 });
 
 /** Adds what the flags of commands say. */
 function withFlags({ task, command: flags }: CommandRequest): Task {
@@ -38,10 +35,10 @@ function withFlags({ task, command: flags }: CommandRequest): Task {
   const count = gpus === undefined ? 0 : numberIn('--gpus', gpus);
   if (!Number.isInteger(count) || count < 0) throw invalidFlag('--gpus', gpus, 'it is not a whole number', 'write 1');
   const resources = count === 0 ? task.resources : task.resources.plus(parseResources(`gpus:${count}`));
-  const durationMs = flags.duration === undefined ? undefined : LIMIT.read(flags.duration, '--duration');
+  const durationMs = flags.duration === undefined ? task.durationMs : TIME_LIMIT.read(flags.duration, '--duration');
   const limits = [
     { killAfterMs: task.killAfterMs, limitFlag: task.limitFlag },
-    { killAfterMs: timeout === undefined ? undefined : LIMIT.read(timeout, '--timeout'), limitFlag: '--timeout' },
+    { killAfterMs: timeout === undefined ? undefined : TIME_LIMIT.read(timeout, '--timeout'), limitFlag: '--timeout' },
     { killAfterMs: durationMs, limitFlag: '--duration' },
   ];
   const limit = limits.reduce((a, b) => ((b.killAfterMs ?? Infinity) < (a.killAfterMs ?? Infinity) ? b : a));
@@ -56,8 +53,16 @@ function flagBeyondJobs({ networkInfos = [], resources, healthcheck, image }: Ta
   return resources.lots.every((lot) => isPlain(lot) && isAmount(lot)) ? null : '--resources';
 }
 
+function refusalOf(task: Task): Refusal | null {
+  const beyond = flagBeyondJobs(task);
+  if (beyond !== null) return { refusal: `jobs of the master cannot have its ${beyond}` };
+  // Only a framework can name a principal without proving it.
+  const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
+  return isNamedOnly ? { refusal: '--principal has no secret' } : null;
+}
+
 function fieldsOf(task: Task, hasInput: boolean): Record<string, unknown> {
-  const { command, image, role, priority, environment, constraints, killAfterMs, durationMs } = task;
+  const { command, image, role, priority, preemptible, environment, constraints, killAfterMs, durationMs } = task;
   return {
     ...(typeof command === 'string' ? { command } : { args: command ?? undefined }),
     image,
@@ -66,6 +71,7 @@ function fieldsOf(task: Task, hasInput: boolean): Record<string, unknown> {
     constraints,
     role: role === '*' ? undefined : role,
     priority,
+    preemptible,
     timeout: killAfterMs === undefined || killAfterMs === durationMs ? undefined : printDuration(killAfterMs),
     duration: durationMs === undefined ? undefined : printDuration(durationMs),
     stdin: hasInput ? INPUT_FILE : undefined,
@@ -111,14 +117,12 @@ async function submit(
     if (spec === null) throw tooLarge(files);
     return submitJob(spec, await connectJobs(task, context), driver !== null, context);
   }
-  // Only a driver prints the states of the task, as `mete execute` does, and names a principal without proving it.
-  const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
-  if (task.quiet && beyond === null && !isNamedOnly) {
-    const user = task.user ?? userInfo().username;
-    if (await offerJob({ ...own, user }, files, await connectJobs(task, context), context)) return ExitCode.OK;
-  }
+  const detached = { ...own, user: task.user ?? userInfo().username };
+  const started = refusalOf(task) ?? (await startDetached(detached, files, await connectJobs(task, context), context));
+  if (typeof started === 'number') return started;
   const { detach } = await import('./detached/detach.js');
-  return detach({ ...driver, args: [...argumentsOf(request, files), ...driver.args], inputs: null, files }, context);
+  const args = [...argumentsOf(request, files), ...driver.args];
+  return detach({ ...driver, ...started, args, inputs: null, files }, context);
 }
 
 /** Returns the exit code. */

@@ -14,6 +14,7 @@ interface WaitingJob {
     readonly needs: { readonly cpus: number; readonly memMb: number };
     readonly executor: Pick<ExecutorInfo, 'resources'>;
     readonly priority?: number;
+    readonly durationMs?: number;
   };
   readonly splitter: Pick<WorkSplitter, 'unassignedUnits'> & {
     readonly shape: Pick<WorkSplitter['shape'], 'stepUnits'>;
@@ -32,13 +33,13 @@ function countTasks({ splitter, waiting, speculationWanted }: WaitingJob): numbe
 }
 
 export function jobDemand(state: WaitingJob): DemandMessage {
-  const { needs, executor, scheduler, priority } = state.config;
+  const { needs, executor, scheduler, priority, durationMs } = state.config;
   const [role = '*'] = rolesOf(scheduler.frameworkInfo);
   const task = new Map([['cpus', needs.cpus], ['mem', needs.memMb]]);
   const first = new Map(task);
   for (const { name, scalar = 0 } of executor.resources ?? []) first.set(name, (first.get(name) ?? 0) + scalar);
   const count = countTasks(state);
-  const more = priority === undefined ? {} : { priority };
+  const more = { ...(priority === undefined ? {} : { priority }), ...(durationMs === undefined ? {} : { durationMs }) };
   const requests = [first, task].flatMap((amounts) => {
     const resources = Object.fromEntries([...amounts].filter(([, amount]) => amount > 0));
     return count === 0 || Object.keys(resources).length === 0 ? [] : [{ resources, count, ...more }];

@@ -4,6 +4,7 @@
  * agent that may return. The first usable result wins, so each piece is merged exactly once.
  */
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
+import type { Label } from '../../protocol/messages/common.js';
 import type { ExecutorInfo } from '../../protocol/messages/task.js';
 import { jobDemand } from './job-demand.js';
 import { createScheduler, type SchedulerConfig, type SchedulerState } from './scheduler-state.js';
@@ -17,6 +18,10 @@ export interface JobConfig {
   readonly needs: { readonly cpus: number; readonly memMb: number };
   /** Priority of the tasks within the role; default 0. */
   readonly priority?: number;
+  /** A task takes at most so long; the master plans with it. */
+  readonly durationMs?: number;
+  /** Labels of the tasks. */
+  readonly labels?: Label[];
   /** Executor of the tasks. Each agent runs one. */
   readonly executor: ExecutorInfo;
   readonly work: WorkShape;

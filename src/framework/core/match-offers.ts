@@ -224,5 +224,6 @@ function launch(state: JobState, piece: Piece, openOffer: OpenOffer, needs: Mill
     resources: takeTask(openOffer.offered, needs),
     executor: state.config.executor,
     data: state.config.encodeTask(piece, taskId),
+    ...(state.config.labels === undefined ? {} : { labels: state.config.labels }),
   };
 }

@@ -9,6 +9,7 @@ import type { ContainerInfo, HealthCheck, NetworkInfos } from '../../protocol/me
 import type { DemandMessage, UnmetRequest } from '../../protocol/messages/demand.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
+import { NOT_PREEMPTIBLE } from '../../protocol/messages/preemption-labels.js';
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { isTerminal, type Reason, type TaskInfo, type TaskStatus } from '../../protocol/messages/task.js';
 import { resourcesFromMessages, resourcesToMessages } from '../../resources/message-form.js';
@@ -56,6 +57,8 @@ export interface ExecuteOptions extends Pick<
   readonly role: string;
   /** Within the role; the highest first. Default 0. */
   readonly priority?: number | undefined;
+  /** Whether the master may preempt the task; absent: yes. */
+  readonly preemptible?: boolean | undefined;
   readonly user: string;
   readonly principal?: string | undefined;
   /** The task is killed after this run time; its status then has the reason REASON_MAX_COMPLETION_TIME_REACHED. */
@@ -384,6 +387,7 @@ function taskOf(options: ExecuteOptions, { agentId }: OfferMessage): TaskInfo {
       ...(variables.length === 0 ? {} : { environment: { variables } }),
       ...(uris.length === 0 ? {} : { uris }),
     },
+    ...(options.preemptible === false ? { labels: [NOT_PREEMPTIBLE] } : {}),
     ...(image === undefined ? {} : { container: containerOf(image, options.networkInfos) }),
     ...(image === undefined || healthcheck ? {} : { healthCheck: NO_CHECK }),
   };

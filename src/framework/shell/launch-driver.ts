@@ -8,6 +8,7 @@ import { basicAuthorization } from '../../config/credentials.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import type { FrameworkInfo, MasterInfo } from '../../protocol/messages/framework.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
+import { NOT_PREEMPTIBLE } from '../../protocol/messages/preemption-labels.js';
 import { isTerminal, type TaskStatus } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages, resourcesToMessages } from '../../resources/message-form.js';
@@ -24,7 +25,7 @@ import { WaitNotice } from './wait-notice.js';
 type Common = Pick<
   ExecuteOptions,
   | 'masters' | 'sessionTimeoutMs' | 'transport' | 'tls' | 'credential' | 'connectTimeoutMs' | 'onLog' | 'onWaiting'
-  | 'signal' | 'priority'
+  | 'signal' | 'priority' | 'preemptible'
 >;
 
 export interface DriverOptions extends Common {
@@ -83,6 +84,7 @@ async function failureOf(
  */
 export async function launchDriver(options: DriverOptions): Promise<TaskId | null> {
   const { name, resources, connectTimeoutMs, signal, onLog } = options;
+  const labels = options.preemptible === false ? { labels: [NOT_PREEMPTIBLE] } : {};
   let failure: MeteError | null = null;
   let accepted = null as OfferMessage | null;
   let driverId = null as TaskId | null;
@@ -108,7 +110,7 @@ export async function launchDriver(options: DriverOptions): Promise<TaskId | nul
           if (accepted !== null || taken === null || driverId === null) continue;
           accepted = offer;
           const task = { name, taskId: driverId, agentId: offer.agentId, command: options.command };
-          framework.launchTasks([offer.id], [{ ...task, resources: resourcesToMessages(taken) }]);
+          framework.launchTasks([offer.id], [{ ...task, ...labels, resources: resourcesToMessages(taken) }]);
         }
         const others = offers.filter(({ id }) => id !== accepted?.id);
         for (const { id } of others) framework.declineOffer(id, { refuseSeconds: REFUSE_SECONDS });

@@ -13,6 +13,7 @@ import type { AnyJob, InputFile, Needs, OptionValue, Work } from '../../jobs/job
 import { readOptions } from '../../jobs/job-module.js';
 import type { JobTask } from '../../jobs/job-task.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
+import { NOT_PREEMPTIBLE } from '../../protocol/messages/preemption-labels.js';
 import { createMasterSource, type Masters } from './master-source.js';
 import { pack } from '../../protocol/codec/pack.js';
 import { sendable } from '../../protocol/codec/sendable.js';
@@ -55,6 +56,8 @@ export interface RunJobOptions {
   readonly memMb?: number;
   /** Timeout of a task; 0: none. */
   readonly taskTimeoutMs?: number;
+  /** A timeout, too; the master plans with it. */
+  readonly taskDurationMs?: number;
   /** The job fails after so many failures of one piece; default 3. */
   readonly maxAttempts?: number;
   /** Name of the framework; default `mete JOB`. */
@@ -62,6 +65,8 @@ export interface RunJobOptions {
   readonly role?: string;
   /** Within the role; the highest first. Default 0. */
   readonly priority?: number;
+  /** Whether the master may preempt the tasks; default true. */
+  readonly preemptible?: boolean;
   readonly user?: string;
   readonly principal?: string;
   /** Whether tasks survive a restart of their agent; default true. */
@@ -97,7 +102,10 @@ export interface RunJobOptions {
   };
 }
 
-type GivenConfig = Pick<JobConfig, 'maxFailures' | 'masterTimeoutMs' | 'reconnectTimeoutMs' | 'ownTaskId'>;
+type GivenConfig = Pick<
+  JobConfig,
+  'maxFailures' | 'masterTimeoutMs' | 'reconnectTimeoutMs' | 'ownTaskId' | 'priority' | 'durationMs' | 'labels'
+>;
 
 const DEFAULT_EXECUTOR_MEM_MB = 32;
 const DEFAULT_FAILOVER_SECONDS = 60;
@@ -140,7 +148,7 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
     const needs = { cpus: given.cpus ?? job.needs.cpus, memMb: given.memMb ?? job.needs.memMb };
     const encode = taskEncoder(bundle, options, work, inputs, server, {
       memoryMb: needs.memMb,
-      timeoutMs: given.taskTimeoutMs ?? 0,
+      timeoutMs: timeoutMsOf(given),
     });
     state = createJob({
       scheduler: {
@@ -150,7 +158,6 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
       },
       name: job.name,
       needs,
-      ...(given.priority === undefined ? {} : { priority: given.priority }),
       executor: executorInfo(job, given.executorMemMb ?? DEFAULT_EXECUTOR_MEM_MB),
       work,
       encodeTask: encode,
@@ -189,9 +196,18 @@ function transportToMaster(
   return credential === undefined ? secure : withCredential(secure, credential);
 }
 
-/** The given limits after which a job fails, and the task in which its scheduler runs. */
-function givenConfig({ maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver }: RunJobOptions): GivenConfig {
+/** The shorter one of the limits of a task; 0: none. */
+function timeoutMsOf({ taskTimeoutMs = 0, taskDurationMs = 0 }: RunJobOptions): number {
+  return Math.min(taskTimeoutMs || taskDurationMs, taskDurationMs || taskTimeoutMs);
+}
+
+/** What the master learns of the tasks, the limits after which a job fails, and the task of its scheduler. */
+function givenConfig(given: RunJobOptions): GivenConfig {
+  const { priority, taskDurationMs, preemptible, maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver } = given;
   return {
+    ...(priority === undefined ? {} : { priority }),
+    ...(taskDurationMs === undefined ? {} : { durationMs: taskDurationMs }),
+    ...(preemptible === false ? { labels: [NOT_PREEMPTIBLE] } : {}),
     ...(driver === undefined ? {} : { ownTaskId: driver.taskId }),
     ...(maxAttempts === undefined ? {} : { maxFailures: maxAttempts }),
     ...(masterTimeoutMs === undefined ? {} : { masterTimeoutMs }),

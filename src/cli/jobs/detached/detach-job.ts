@@ -15,12 +15,15 @@ import { readOptions } from '../../../jobs/job-module.js';
 import type { AgentListJson } from '../../../protocol/master-responses.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { amountsFor } from '../../../resources/task-resources.js';
-import { type CommandContext, ExitCode } from '../../context.js';
+import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
-import { connectJobs, type JobClient, offerJob, specOf, submitJob, tooLarge } from '../managed/submit.js';
+import {
+  connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge,
+} from '../managed/submit.js';
 import type { JobRequest } from '../run-job.js';
 import { packed } from '../sent-files.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
+import { submitWithInputs } from './large-inputs.js';
 import type { PackedFile } from './package.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -74,12 +77,14 @@ interface Packed {
   readonly inputs: readonly PackedFile[] | null;
   /** Flags that are not settings. */
   readonly flags: readonly string[];
+  /** For temporary files. */
+  readonly directory: string;
 }
 
 /** `inputs`: their paths on the driver's machine. */
 function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
   const { request, rest, config, driverResources, fields } = given;
-  const { master, role, priority, user = userInfo().username } = config;
+  const { master, role, priority, preemptible, user = userInfo().username } = config;
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
   // The master names only the leader. The address of an election may have a password.
@@ -91,6 +96,7 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
     resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
     role: role === '*' ? undefined : role,
     priority,
+    preemptible,
     user,
     ...fields,
     env: { ...(hasMany ? { METE_MASTER: mastersFor(master, undefined) } : {}), ...(fields['env'] as object) },
@@ -103,24 +109,30 @@ async function hasOnlyNewAgents({ request }: JobClient): Promise<boolean> {
   return slaves?.every(({ release }) => release !== undefined) ?? false;
 }
 
-/** Returns the exit code; null if the job needs a driver of this process. */
-async function submitModule(given: DetachedRequest, module: Packed, context: CommandContext): Promise<number | null> {
+/** Returns the exit code, or why the job needs a driver of this process. */
+async function submitModule(
+  given: DetachedRequest,
+  module: Packed,
+  context: CommandContext,
+): Promise<number | Refusal> {
   const { config, fields, isDetached } = given;
   const [code, inputs] = [module.code === null ? [] : [module.code], module.inputs ?? []];
   const isAsked = Object.keys(fields).length > 0;
-  // The driver would need the credential, which is never stored.
+  // Whoever may change a job can read all that is stored of it, and so can every agent that runs it.
   const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
-  if (hasCredential && !isAsked) return null;
+  if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/jobs.md)' };
   const client = await connectJobs(config, context);
   const own = fieldsOf(given, module, inputs.map(({ name }) => name));
+  const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
   if (!isAsked) {
-    const isTaken = (await hasOnlyNewAgents(client)) && (await offerJob(own, [...code, ...inputs], client, context));
-    return isTaken ? ExitCode.OK : null;
+    if (!(await hasOnlyNewAgents(client))) return { refusal: 'the master or an agent is an older release' };
+    if (whole !== null || inputs.length === 0) return startDetached(own, [...code, ...inputs], client, context);
+    const { directory } = module;
+    return submitWithInputs({ fields: fieldsOf(given, module, []), code, inputs, config, directory }, client, context);
   }
   if (hasCredential && fields['env'] === undefined) {
     context.err('mete: warning: your credential is not stored, so the driver has none; see docs/jobs.md');
   }
-  const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
   const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
   if (spec === null) throw tooLarge(code);
   if (whole === null) context.err('mete: the inputs are too large or too many; agents need them at the same paths');
@@ -150,9 +162,11 @@ export async function detachJob(given: DetachedRequest, context: CommandContext)
       ...(copies === undefined ? [] : [`--copies=${copies}`]),
       ...(out === undefined ? [] : [`--out=${out}`]),
     ];
-    const submitted = await submitModule(given, { name: job.name, code, inputs, flags }, context);
-    return submitted ?? await detach(
+    const submitted = await submitModule(given, { name: job.name, code, inputs, flags, directory }, context);
+    if (typeof submitted === 'number') return submitted;
+    return await detach(
       {
+        ...submitted,
         command: 'run',
         name: config.name ?? `mete ${job.name}`,
         settings: RUN_SETTINGS,

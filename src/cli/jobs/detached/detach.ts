@@ -19,20 +19,19 @@ import { clientLog } from '../../client-log.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { DEFAULT_MASTER } from '../../master-client.js';
 import { DEFAULT_CONNECT_MS, withReachableMaster } from '../../reach-master.js';
+import type { Refusal } from '../managed/submit.js';
 import { explainsWaiting } from '../waiting.js';
 import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.js';
-
-type Flags = Readonly<Record<string, unknown>>;
 
 /** The settings of `mete run` and `mete execute` that the launch needs. */
 type Configuration = Pick<
   RunConfiguration,
   | 'master' | 'zkSessionTimeoutMs' | 'role' | 'priority' | 'user' | 'principal' | 'secretFile' | 'credential'
-  | 'connectTimeoutMs' | 'transport'
+  | 'preemptible' | 'connectTimeoutMs' | 'transport'
   | 'logLevel' | 'logFile' | 'logFormat' | 'tlsCa' | 'tlsCert' | 'tlsKey' | 'tlsVerify'
 > & Partial<Pick<RunConfiguration, 'advertiseIp' | 'port' | 'failoverTimeoutMs'>>;
 
-export interface DetachedJob {
+export interface DetachedJob extends Refusal {
   readonly command: 'run' | 'execute';
   /** Name of the framework. */
   readonly name: string;
@@ -118,6 +117,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
       frameworkInfo: frameworkInfoOf(job, user, config.principal ?? credential?.principal),
       role: config.role,
       priority: config.priority,
+      preemptible: config.preemptible,
       name: `driver of ${name}`,
       command: {
         shell: false,
@@ -134,6 +134,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
     });
     const id = await (config.connectTimeoutMs === undefined ? withReachableMaster(masters, cancel, launch) : launch());
     if (id === null) return ExitCode.CANCELLED;
+    context.err(`mete: the job does not start again if its machine is lost: ${job.refusal}`);
     context.out(id);
     return ExitCode.OK;
   } finally {
@@ -148,5 +149,3 @@ export function refuseAttached(flag: string, value: unknown): never {
   const hint = 'remove it, or run the job without --detach';
   throw new MeteError('INVALID_ARGUMENT', { field: flag, value, reason: 'it does not apply to detached jobs', hint });
 }
-
-export type { Flags };

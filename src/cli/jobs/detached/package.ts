@@ -25,6 +25,9 @@ import { DEFAULT_MASTER } from '../../master-client.js';
 /** Name of the list in the driver's sandbox. */
 export const PACKAGE_FILE = 'job.json';
 
+/** Name of an `InputList` among the files of a job. */
+export const INPUT_LIST_FILE = '.inputs.json';
+
 /** A file that the driver needs. */
 export interface PackedFile {
   /** Its path in the sandbox. */
@@ -36,15 +39,18 @@ export interface PackedFile {
   readonly isExecutable?: boolean;
 }
 
-export interface JobPackage {
-  /** The arguments of `mete`, without the inputs. */
-  readonly args: readonly string[];
+export interface InputList {
   /** Null: the job has no inputs. */
   readonly inputs: readonly PackedFile[] | null;
-  /** Files that are always copied. */
-  readonly files: readonly PackedFile[];
   /** URL of the client, with the password. */
   readonly source: string;
+}
+
+export interface JobPackage extends InputList {
+  /** The arguments of `mete`, without the inputs. */
+  readonly args: readonly string[];
+  /** Files that are always copied. */
+  readonly files: readonly PackedFile[];
   readonly hasCredential: boolean;
 }
 
@@ -57,13 +63,15 @@ export interface PackageServerOptions {
   readonly port: number;
   /** The host in the URL for agents. */
   readonly advertisedHost: string;
-  readonly credential: PrincipalSecret | null;
+  readonly credential?: PrincipalSecret | null;
   /** The client's certificate for connections to the master. */
-  readonly certificate: Certificate | null;
-  readonly inputs: JobPackage['inputs'];
-  readonly files: JobPackage['files'];
+  readonly certificate?: Certificate | null;
+  readonly inputs?: JobPackage['inputs'];
+  readonly files?: JobPackage['files'];
   /** The arguments, when the driver is about to start. */
-  readonly args: () => readonly string[];
+  readonly args?: () => readonly string[];
+  /** The driver has reported that it has the inputs. */
+  readonly onCopied?: () => void;
 }
 
 /** What the driver gets once. */
@@ -107,7 +115,7 @@ function missing(value: string): MeteError {
 
 /** Serves a package until the driver has taken over. Throws the errors of `listen`. */
 export async function servePackage(options: PackageServerOptions): Promise<PackageServer> {
-  const { credential, certificate: own, inputs, files, args, advertisedHost } = options;
+  const { credential = null, certificate: own = null, inputs = null, files = [], advertisedHost } = options;
   const hasCredential = credential !== null || own !== null;
   const secret = randomBytes(24).toString('hex');
   const authorization = basicAuthorization({ principal: USER, secret });
@@ -129,10 +137,15 @@ export async function servePackage(options: PackageServerOptions): Promise<Packa
   };
   const sendPackage = (exchange: Exchange): void => {
     const source = sourceOf(listener.port);
-    const content: JobPackage = { args: args(), inputs, files, source, hasCredential };
+    const content: JobPackage = { args: options.args?.() ?? [], inputs, files, source, hasCredential };
     respondJson(exchange, content);
   };
+  const noteCopied = (exchange: Exchange): void => {
+    respondText(exchange, 200, '');
+    options.onCopied?.();
+  };
   const route = createRouter([
+    { method: 'GET', path: '/copied', handle: noteCopied },
     { method: 'GET', path: `/${PACKAGE_FILE}`, handle: sendPackage },
     { method: 'GET', path: '/credential', handle: sendCredential },
     { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => sendFile(exchange, inputs, id) },
@@ -178,8 +191,7 @@ export async function serveFiles(
   settings: ServerSettings,
   tls: TlsIdentity | null,
 ): Promise<ServedFiles> {
-  const content = { credential: null, certificate: null, inputs: null, files, args: () => [] };
-  const server = await servePackage({ ...(await placeOf(settings, tls)), ...content });
+  const server = await servePackage({ ...(await placeOf(settings, tls)), files });
   const uris = files.map(({ name, isExecutable = false }, i) =>
     ({ value: urlAt(server.url, `/files/${i}`), outputFile: name, executable: isExecutable, extract: false }));
   return { uris, close: () => server.close() };

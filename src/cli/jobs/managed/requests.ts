@@ -51,7 +51,7 @@ export function isSettled(job: JobSummary): boolean {
 }
 
 export interface WatchOptions {
-  readonly until: (job: JobSummary) => boolean;
+  readonly until: (job: JobView) => boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -63,14 +63,13 @@ export async function watchJob(
 ): Promise<JobSummary> {
   let failures = 0;
   for (;;) {
-    try {
-      const job = await readJob(request, name);
-      failures = 0;
-      if (until(job)) return job;
-    } catch (error) {
+    const job = await readJob(request, name).catch((error: unknown) => {
       const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';
       if (!isTemporary || ++failures > MAX_FAILURES) throw error;
-    }
+      return null;
+    });
+    if (job !== null) failures = 0;
+    if (job !== null && until(job)) return job;
     await sleep(POLL_MS, undefined, signal === undefined ? {} : { signal });
   }
 }

@@ -115,7 +115,7 @@ function lineWriter({ write, writeErr }: CommandContext, isAlone: boolean): Pick
 }
 
 /** Prints the progress of a job now and then, why it waits, and its end. */
-function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
+export function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
   let printed = '';
   let printedMs = performance.now();
   let hasExplained = false;
@@ -163,31 +163,41 @@ export async function submitJob(
   });
 }
 
-/**
- * Submits a detached job for which no flag has asked the master, and prints its name. False if the master cannot take
- * it: the files may be too large, or the master may be an older release or run no jobs.
- */
+/** Why a detached job cannot be a job of the master. */
+export interface Refusal {
+  readonly refusal: string;
+}
+
+/** Submits a detached job for which no flag has asked the master. Throws MeteError UNAVAILABLE. */
 export async function offerJob(
   fields: Fields,
   files: readonly PackedFile[],
   { request }: JobClient,
-  context: CommandContext,
-): Promise<boolean> {
+): Promise<JobSummary | Refusal> {
   // A request that changes nothing comes first: after another one without a response, the master might have the job.
-  if (!(await request('/jobs').then(() => true, () => false))) return false;
-  let job: JobSummary;
+  if (!(await request('/jobs').then(() => true, () => false))) return { refusal: 'the master does not take jobs' };
   try {
     const spec = specOf(fields, files);
-    if (spec === null) return false;
-    job = (await request('/jobs', spec)) as JobSummary;
+    return spec === null ? { refusal: 'its files exceed 256 KiB' } : ((await request('/jobs', spec)) as JobSummary);
   } catch (error) {
-    if (error instanceof MeteError && error.code !== 'UNAVAILABLE') return false;
-    throw error;
+    if (!(error instanceof MeteError) || error.code === 'UNAVAILABLE') throw error;
+    return { refusal: `the master cannot take it: ${error.reason}` };
   }
+}
+
+/** The same, and prints its name. Returns the exit code. */
+export async function startDetached(
+  fields: Fields,
+  files: readonly PackedFile[],
+  client: JobClient,
+  context: CommandContext,
+): Promise<number | Refusal> {
+  const job = await offerJob(fields, files, client);
+  if ('refusal' in job) return job;
   context.out(job.name);
   // Scripts read its output at once, which exists when it runs. In a full cluster they go on to submit more.
   const startMs = performance.now();
   const until = ({ state }: JobSummary): boolean => performance.now() - startMs >= (START_MS[state] ?? 0);
-  if (!until(job)) await watchJob(request, job.name, { until }).catch(() => undefined);
-  return true;
+  if (!until(job)) await watchJob(client.request, job.name, { until }).catch(() => undefined);
+  return ExitCode.OK;
 }
