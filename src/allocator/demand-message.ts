@@ -9,7 +9,9 @@ import { invalid } from './basic-checks.js';
 import { checkDemand, type CompileConstraints } from './demand-checks.js';
 import type { DemandRequest } from './model.js';
 
-function requestOf({ resources, count = 1, constraints, ...more }: DemandRequestMessage, field: string): DemandRequest {
+function requestOf(request: DemandRequestMessage, field: string): DemandRequest {
+  // Only the master's preemption uses the name.
+  const { resources, count = 1, constraints, name: _name, ...more } = request;
   return {
     ...more,
     resources: quantitiesFromRecord(resources, `${field}.resources`),

@@ -17,6 +17,7 @@ export const demandRequest = object(
     priority: since(3, optional(integer('Within the role; the highest first. Default 0.'))),
     durationMs: since(3, optional(durationMs('A task takes at most so long; it is killed then.', 'duration'))),
     id: since(3, optional(text('With a duration: a name, unique in the role. Its offers have it as `request`.'))),
+    name: since(3, optional(text('The work that waits, such as a job. The statuses of preempted tasks name it.'))),
   },
   'Equal tasks that a framework waits for. Ranges and sets, such as ports, count by the number of their items.',
 );

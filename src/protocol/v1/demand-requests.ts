@@ -1,6 +1,6 @@
 /**
  * Stated demand as a REQUEST call, which is its form in Mesos' v1 API: the resources are those of one task, and the
- * labels `role`, `count`, `constraints`, `gang`, `near`, `priority`, `duration_ms` and `id` have the rest.
+ * labels `role`, `count`, `constraints`, `gang`, `near`, `priority`, `duration_ms`, `id` and `name` have the rest.
  */
 import { MeteError } from '../../base/errors.js';
 import { fromV1Json, toV1Json } from './json.js';
@@ -9,7 +9,7 @@ import type { DemandMessage, DemandRequestMessage } from '../messages/demand.js'
 import { roleConstraints } from '../messages/framework.js';
 import type { ResourceRequest } from '../messages/scheduler.js';
 
-const KEYS = ['role', 'count', 'constraints', 'gang', 'near', 'priority', 'duration_ms', 'id'] as const;
+const KEYS = ['role', 'count', 'constraints', 'gang', 'near', 'priority', 'duration_ms', 'id', 'name'] as const;
 type Key = (typeof KEYS)[number];
 
 function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
@@ -25,7 +25,7 @@ export function demandOfRequests(requests: readonly ResourceRequest[], roles: Re
   for (const [index, { agentId, resources = [], labels = [] }] of requests.entries()) {
     const field = `requests[${index}]`;
     const { role = onlyRole(roles, field), duration_ms: duration, ...more } = labelsOf(labels, field);
-    const { count, constraints, gang, near, priority, id } = more;
+    const { count, constraints, gang, near, priority, id, name } = more;
     const ofRole = demand.get(role);
     if (ofRole === undefined) {
       const hint = `use ${[...roles].slice(0, 3).join(', ')}`;
@@ -41,6 +41,7 @@ export function demandOfRequests(requests: readonly ResourceRequest[], roles: Re
       ...(priority === undefined ? {} : { priority: priorityOf(priority, `${field}.labels.priority`) }),
       ...(duration === undefined ? {} : { durationMs: durationOf(duration, `${field}.labels.duration_ms`) }),
       ...(id === undefined ? {} : { id }),
+      ...(name === undefined ? {} : { name }),
     });
   }
   return Object.fromEntries(demand);
@@ -118,7 +119,7 @@ export function requestsOfDemand(demand: DemandMessage): ResourceRequest[] {
 }
 
 function requestOf(role: string, { resources, agentId, ...more }: DemandRequestMessage): ResourceRequest {
-  const { count, constraints, gang, near, priority, durationMs, id } = more;
+  const { count, constraints, gang, near, priority, durationMs, id, name } = more;
   const texts: Record<Key, string | undefined> = {
     role,
     count: count?.toString(),
@@ -128,9 +129,10 @@ function requestOf(role: string, { resources, agentId, ...more }: DemandRequestM
     priority: priority?.toString(),
     duration_ms: durationMs?.toString(),
     id,
+    name,
   };
   return {
-    resources: Object.entries(resources).map(([name, scalar]) => ({ name, type: 'SCALAR', scalar })),
+    resources: Object.entries(resources).map(([kind, scalar]) => ({ name: kind, type: 'SCALAR', scalar })),
     labels: KEYS.flatMap((key): Label[] => {
       const value = texts[key];
       return value === undefined ? [] : [{ key, value }];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resources, task } from '../harness.js';
-import { Cluster, labels } from './fixtures.js';
+import { Cluster, labels, NOTICE_MS, UNTIL_NOTICE_MS } from './fixtures.js';
 
 const MINUTE = 60_000;
 const URGENT = { resources: { cpus: 2 }, priority: 10 };
@@ -237,6 +237,22 @@ test('a gang that was launched in part preempts only for the rest', () => {
   report.peer.accept(offers, [{ type: 'LAUNCH', launch: { taskInfos: [task('one', offers[0]!, 'cpus:2')] } }], 3600);
   const [waiting] = cluster.world.state.allocator.preemption.waiting({ frameworkId: report.peer.id, role: 'ads' });
   assert.equal(waiting?.wanted, 1);
+});
+
+test('a request with a name is a claimant of its own, which the status names', () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent('cpus:2');
+  const [batch, jobs] = [cluster.tenant('batch'), cluster.tenant('mete execute own')];
+  const claimants = ['daily report', 'daily report', 'backup', undefined].map((name, run) => {
+    if (run !== 2) batch.run(`run-${run}`, agent, { cpus: 2 }, { name: 'work' });
+    jobs.want({ ...URGENT, ...(name === undefined ? {} : { name }) });
+    cluster.world.advance(UNTIL_NOTICE_MS + NOTICE_MS);
+    const [status] = cluster.obey();
+    for (const id of jobs.useOffers(2)) jobs.report(agent, id, 'TASK_FINISHED');
+    return status?.message?.split(' by ')[0];
+  });
+  const named = (name: string): string => `preempted for ads/${name}`;
+  assert.deepEqual(claimants, [named('daily report'), undefined, named('backup'), named('own')]);
 });
 
 test('work is not preempted twice for one claimant, and has gained age against others', () => {

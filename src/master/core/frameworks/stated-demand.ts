@@ -4,6 +4,7 @@ import { constraintCompiler } from '../../../allocator/offer-constraints.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
+import { noteNames } from '../preemption/text.js';
 import type { Framework, MasterState } from '../state.js';
 import { type Refusal, refusalOf } from '../validation/index.js';
 
@@ -29,7 +30,7 @@ export function validateRequest(
  * Replaces the demand in these roles; in roles without an entry the framework states nothing. REQUIRES: it is valid.
  */
 export function stateDemand(
-  { allocator }: MasterState,
+  { allocator, preemption }: MasterState,
   framework: Framework,
   roles: Iterable<string>,
   demand: DemandMessage,
@@ -40,6 +41,7 @@ export function stateDemand(
     const ofRole = requests.get(role) ?? null;
     const wasStated = framework.demandRoles.delete(role);
     if (ofRole !== null) framework.demandRoles.add(role);
+    if (preemption !== null) noteNames(preemption, framework, role, ofRole === null ? [] : demand[role]!);
     // The framework counts tasks as waiting until it has seen their offers.
     const unanswered = offers.filter((offer) => offer.role === role);
     if (ofRole !== null || wasStated) allocator.setDemand(framework.id, role, ofRole, unanswered);

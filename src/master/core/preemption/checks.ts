@@ -25,11 +25,13 @@ const MAX_REQUESTS = 4;
 /** After a search without result, the next one follows after at most so many intervals. */
 const MAX_BACKOFF = 16;
 
-export function waitingClaimants({ frameworks, allocator }: MasterState): Waiting[] {
+export function waitingClaimants({ frameworks, allocator, preemption }: MasterState): Waiting[] {
   return [...frameworks.values()].flatMap((framework) => {
     return [...framework.demandRoles].flatMap((role) => {
       const claimant = { framework, frameworkId: framework.id, role };
-      const requests = allocator.preemption.waiting(claimant);
+      const names = preemption?.names.get(framework)?.get(role);
+      const stated = allocator.preemption.waiting(claimant);
+      const requests = names === undefined ? stated : stated.map((one) => ({ ...one, name: names[one.index] }));
       return requests.length === 0 ? [] : [{ ...claimant, requests }];
     });
   });

@@ -22,13 +22,18 @@ export type Trigger = 'quota' | 'share' | 'priority';
 /** Why nothing is preempted: the plan is fast enough, no tasks make room, none within `maxLoss`, the trial fails. */
 export type Obstacle = 'planned' | 'no victims' | 'too costly' | 'not offered';
 
+export interface NamedRequest extends WaitingRequest {
+  /** The work that waits, if the framework has named it. */
+  readonly name?: string | undefined;
+}
+
 export interface Claimant<M extends MasterRecords> extends ClientName {
   readonly framework: M['framework'];
 }
 
 export interface Claim<M extends MasterRecords> extends Claimant<M> {
   readonly trigger: Trigger;
-  readonly request: WaitingRequest;
+  readonly request: NamedRequest;
   /** The number of tasks for which it may preempt. */
   readonly tasks: number;
 }
@@ -117,6 +122,8 @@ export interface PreemptionState<M extends MasterRecords> {
   /** When tasks started and last saved their work. */
   readonly progress: WeakMap<M['task'], { readonly startedMs: number; savedMs: number }>;
   readonly endings: WeakMap<M['task'], Ending<M>>;
+  /** By role: the names of the stated requests, in their order. */
+  readonly names: WeakMap<M['framework'], Map<string, readonly (string | undefined)[]>>;
   /** The oldest first. */
   readonly inheritances: WeakMap<M['framework'], Inheritance[]>;
   /** Offers for requests with another priority than 0. */
@@ -138,6 +145,7 @@ export function createPreemptionState<M extends MasterRecords>(settings: Preempt
     running: new Map(),
     progress: new WeakMap(),
     endings: new WeakMap(),
+    names: new WeakMap(),
     inheritances: new WeakMap(),
     priorities: new WeakMap(),
     freed: new WeakSet(),

@@ -41,9 +41,10 @@ export function formerClaimants(task: Task): string[] {
   return labelOf(task, 'preemptedFor')?.split(' ') ?? [];
 }
 
-/** A claimant in the label `preemptedFor`. */
+/** A claimant in the label `preemptedFor`. Requests with different names are different claimants. */
 export function claimantLabel({ frameworkId, role, request }: Claim): string {
-  return `${frameworkId.replaceAll(' ', '_')}:${role}:${request.priority ?? 0}`;
+  const name = request.name === undefined ? '' : `:${request.name}`;
+  return `${frameworkId}:${role}:${request.priority ?? 0}${name}`.replaceAll(' ', '_');
 }
 
 /** The time that a task must have run; Infinity: it is never preempted. An invalid label protects it. */

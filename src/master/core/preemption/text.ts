@@ -1,17 +1,34 @@
 /** The words for a preemption, in statuses, logs and explanations. */
-import type { Task } from '../state.js';
+import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
+import type { Framework, Task } from '../state.js';
 import { cutName, nameOf } from '../views/why/text.js';
-import type { Claim } from './model.js';
+import type { Claim, PreemptionState } from './model.js';
 
 const UNITS = [
   ['hours', 3600],
   ['minutes', 60],
 ] as const;
 
+/** `mete execute --name report` subscribes with this prefix. */
+const COMMAND_PREFIX = /^mete execute (?=.)/;
+
+/** Keeps the names of the requests that a framework has stated in a role. */
+export function noteNames(
+  { names }: PreemptionState,
+  framework: Framework,
+  role: string,
+  requests: readonly DemandRequestMessage[],
+): void {
+  const own = requests.map(({ name = '' }) => (name === '' ? undefined : cutName(name)));
+  if (own.every((name) => name === undefined)) names.get(framework)?.delete(role);
+  else names.set(framework, (names.get(framework) ?? new Map<string, typeof own>()).set(role, own));
+}
+
 /** `for ads/report by priority 10` */
 export function claimText({ role, framework, trigger, request }: Claim): string {
   const why = { priority: `priority ${request.priority ?? 0}`, quota: 'quota', share: 'fair share' }[trigger];
-  return `for ${role === '*' ? '' : `${cutName(role)}/`}${nameOf(framework)} by ${why}`;
+  const name = request.name ?? nameOf(framework).replace(COMMAND_PREFIX, '');
+  return `for ${role === '*' ? '' : `${cutName(role)}/`}${name} by ${why}`;
 }
 
 /** `14 cpu-minutes` */
