@@ -4,7 +4,6 @@ import {
   createSimulatedFramework, type FrameworkOutlet, frameworkReceives, type LaunchedTask, onFrameworkTimer,
   type SimulatedFramework, submit, subscription, type TaskStep,
 } from '../workload/simulated-framework.js';
-import { recordDuration } from '../workload/duration-histogram.js';
 import type { FrameworkPlan, TaskBatch, Workload } from '../workload/workload.js';
 import { Admission } from './admission.js';
 import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';
@@ -207,7 +206,7 @@ function startingAfter(step: TaskStep, { runningMs }: LaunchedTask): number {
 }
 
 function recordStep(
-  { counts, latencies }: Measures,
+  { counts, record }: Measures,
   startMs: number,
   isProbe: boolean,
   step: TaskStep,
@@ -217,14 +216,14 @@ function recordStep(
   const submittedMs = startMs + batch.atMs;
   counts[step]++;
   if (step === 'lost' && runningMs !== null) counts.lostRunning++;
-  if (step === 'launched') recordDuration(latencies.offerLatencyMs, atMs - (batch.lostMs ?? submittedMs));
+  if (step === 'launched') record('offerLatencyMs', atMs - (batch.lostMs ?? submittedMs));
   else if (step === 'running') {
-    recordDuration(latencies.startLatencyMs, atMs - launchedMs);
+    record('startLatencyMs', atMs - launchedMs);
     if (batch.job === EXTRA.job) counts.runningAfterKill++;
   }
   // A task killed early has no expected end, so it has no latency.
   else if (step === 'ended' && atMs - launchedMs >= batch.lengthMs) {
-    recordDuration(isProbe ? latencies.probeLatencyMs : latencies.taskLatencyMs, atMs - submittedMs - batch.lengthMs);
+    record(isProbe ? 'probeLatencyMs' : 'taskLatencyMs', atMs - submittedMs - batch.lengthMs);
   }
 }
 

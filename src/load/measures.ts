@@ -1,4 +1,5 @@
 /** Counters and latencies of one process of a load test; the main process adds them up. */
+import { recordDuration } from '../workload/duration-histogram.js';
 import { createLatencySet, type LatencySet, type PackedLatencies, packLatencies } from './histograms.js';
 
 /** Totals since the start, or current values. */
@@ -41,6 +42,7 @@ export interface WorkerSample {
 export interface Measures {
   readonly counts: Record<Counter, number>;
   readonly latencies: LatencySet;
+  readonly record: (name: keyof LatencySet, ms: number) => void;
   /** Returns the latencies and resets them. */
   readonly take: () => PackedLatencies;
 }
@@ -51,10 +53,26 @@ export function noCounts(): Record<Counter, number> {
 
 export function createMeasures(): Measures {
   const latencies = createLatencySet();
+  /** The tasks of a message mostly have the same latency, so it is added to its histogram once. */
+  const run = { name: 'offerLatencyMs' as keyof LatencySet, ms: 0, count: 0 };
+  const flush = (): void => {
+    if (run.count > 0) recordDuration(latencies[run.name], run.ms, run.count);
+    run.count = 0;
+  };
   return {
     counts: noCounts(),
-    latencies,
+    get latencies() {
+      flush();
+      return latencies;
+    },
+    record(name, ms) {
+      if (name !== run.name || ms !== run.ms) flush();
+      run.name = name;
+      run.ms = ms;
+      run.count++;
+    },
     take() {
+      flush();
       const packed = packLatencies(latencies);
       for (const histogram of Object.values(latencies)) if (histogram.totalCount > 0) histogram.reset();
       return packed;

@@ -21,15 +21,15 @@ export class Releases {
 
   constructor(private readonly allocator: HierarchicalAllocator) {}
 
-  add(frameworkId: FrameworkId, agentId: AgentId, role: string, resources: Resources): void {
+  add(frameworkId: FrameworkId, agentId: AgentId, role: string, resources: Resources, count: number): void {
     const last = this.waiting.at(-1);
     const isSame =
       last?.resources === resources &&
       last.agentId === agentId &&
       last.frameworkId === frameworkId &&
       last.role === role;
-    if (isSame) last.count++;
-    else this.waiting.push({ frameworkId, agentId, role, resources, count: 1 });
+    if (isSame) last.count += count;
+    else this.waiting.push({ frameworkId, agentId, role, resources, count });
   }
 
   /** The allocator, which knows all releases. */

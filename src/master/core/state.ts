@@ -170,8 +170,8 @@ export interface InverseOffer {
   readonly notice?: { readonly resources: Resources; isAccepted: boolean };
 }
 
-/** A status without data and uuid, which would keep whole frames in memory. */
-export type RecordedStatus = Omit<TaskStatus, 'data' | 'uuid'>;
+/** A status without data and uuid, which would keep whole frames in memory, and without the id: tasks share it. */
+export type RecordedStatus = Omit<TaskStatus, 'data' | 'uuid' | 'taskId'>;
 
 /** Fields of a task that only views use. */
 export type TaskExtras = Pick<TaskInfo, 'labels' | 'discovery' | 'container' | 'healthCheck' | 'killPolicy' | 'limits'>;
@@ -199,7 +199,9 @@ export interface Task {
   statuses: readonly RecordedStatus[];
   /** State and uuid (as four words) of the last forwarded status, if it needs an acknowledgement. */
   updateState: TaskState | null;
-  updateUuid: readonly [number, number, number, number] | null;
+  updateUuid: [number, number, number, number] | null;
+  /** The equal task that was launched after it. Their statuses mostly come in this order, which saves lookups. */
+  sibling: Task | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
   /** When its `max_completion_time` is over, if this master has launched it and it holds resources. */

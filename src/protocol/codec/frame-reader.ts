@@ -2,8 +2,8 @@
  * Decodes msgpack in the canonical form of frame-writer.ts. Anything else, or invalid, throws `NOT_CANONICAL`; the
  * caller then decodes the frame again with the slower general decoder, which also reports errors.
  *
- * Recent short texts are cached. Messages consist mostly of ids, which occur five times in the life of a task: a cached
- * string already has its hash, so map lookups are faster, and it causes no garbage.
+ * Recent short texts are cached, such as the ids of agents and frameworks: a cached string already has its hash, so map
+ * lookups are faster, and it causes no garbage.
  */
 import { FORBIDDEN_KEYS, MAP_ENTRIES } from '../schema/shape.js';
 import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT, REPEAT } from './repeats.js';
@@ -58,13 +58,6 @@ const NOTHING = new Uint8Array(0);
 
 /** Lists of character codes, by length. */
 const CODES = Array.from({ length: SLOT_BYTES + 1 }, (_, length) => new Array<number>(length).fill(0));
-
-/** A short ASCII text; several times faster than a TextDecoder. */
-function asciiText(bytes: Uint8Array, start: number, length: number): string {
-  const codes = CODES[length]!;
-  for (let i = 0; i < length; i++) codes[i] = bytes[start + i]!;
-  return String.fromCharCode(...codes);
-}
 
 export class FrameReader {
   /** The record id of the object whose header was read last. */
@@ -248,7 +241,8 @@ export class FrameReader {
     return map;
   }
 
-  text(most: number): string {
+  /** `isCached` false: for the ids of tasks and offers, of which there are more than the cache has room for. */
+  text(most: number, isCached = true): string {
     const { bytes, at } = this;
     const head = bytes[at]!;
     let length = head - 0xa0;
@@ -261,7 +255,8 @@ export class FrameReader {
     const end = start + length;
     if (!(end <= bytes.length)) throw NOT_CANONICAL;
     this.at = end;
-    const text = length <= SLOT_BYTES ? this.shortText(start, end) : this.longText(start, end);
+    const text = length > SLOT_BYTES ? this.longText(start, end)
+      : isCached ? this.shortText(start, end) : this.newText(start, end);
     if (text.length > most) throw NOT_CANONICAL;
     return text;
   }
@@ -288,12 +283,21 @@ export class FrameReader {
       while (same < count && textWords[from + same] === now[same]) same++;
       if (same === count) return this.texts[slot]!;
     }
-    const made = asciiText(bytes, start, length);
+    const made = this.newText(start, end);
     const text = this.words.get(made) ?? made;
     this.texts[slot] = text;
     this.textLengths[slot] = length;
     for (let i = 0; i < count; i++) textWords[from + i] = now[i]!;
     return text;
+  }
+
+  /** For short ASCII texts several times faster than a TextDecoder. */
+  private newText(start: number, end: number): string {
+    const { bytes } = this;
+    const codes = CODES[end - start]!;
+    let bits = 0;
+    for (let i = start; i < end; i++) bits |= codes[i - start] = bytes[i]!;
+    return bits < 0x80 ? String.fromCharCode(...codes) : this.longText(start, end);
   }
 
   private longText(start: number, end: number): string {

@@ -5,7 +5,10 @@
  */
 import { FrameReader, type Read, type ReadSchema } from './frame-reader.js';
 import { LazyFunctions } from '../schema/lazy-functions.js';
-import type { Field, Node } from '../schema/shape.js';
+import { offerId, taskId } from '../schema/schema.js';
+import { type Field, type Node, nodeOf } from '../schema/shape.js';
+
+const UNCACHED: ReadonlySet<Node> = new Set([nodeOf(taskId), nodeOf(offerId)]);
 
 /** An object schema; `first` has the type of a message. */
 interface Schema {
@@ -134,7 +137,7 @@ function fieldExpression({ name, node }: Field, position: number, parts: Parts):
 function expression(node: Node, parts: Parts): string {
   switch (node.kind) {
     case 'text':
-      return `r.text(${node.maxLength})`;
+      return `r.text(${node.maxLength}, ${!UNCACHED.has(node)})`;
     case 'number':
       return node.infinite ? 'r.number()' : 'r.finite()';
     case 'integer':

@@ -26,20 +26,21 @@ export const TASK_STATES = {
 } as const;
 export type TaskState = keyof typeof TASK_STATES;
 
-/** Terminal states (TASK_LOST and TASK_GONE_BY_OPERATOR: in practice). */
-const TERMINAL: ReadonlySet<TaskState> = new Set<TaskState>([
-  'TASK_FINISHED',
-  'TASK_FAILED',
-  'TASK_KILLED',
-  'TASK_ERROR',
-  'TASK_LOST',
-  'TASK_DROPPED',
-  'TASK_GONE',
-  'TASK_GONE_BY_OPERATOR',
-]);
-
+/** Terminal states (TASK_LOST and TASK_GONE_BY_OPERATOR: in practice). A switch is faster than a set. */
 export function isTerminal(state: TaskState): boolean {
-  return TERMINAL.has(state);
+  switch (state) {
+    case 'TASK_FINISHED':
+    case 'TASK_FAILED':
+    case 'TASK_KILLED':
+    case 'TASK_ERROR':
+    case 'TASK_LOST':
+    case 'TASK_DROPPED':
+    case 'TASK_GONE':
+    case 'TASK_GONE_BY_OPERATOR':
+      return true;
+    default:
+      return false;
+  }
 }
 
 /** Status update reasons with their v1 numbers. */

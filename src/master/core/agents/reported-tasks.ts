@@ -17,7 +17,7 @@ import type { Agent, Executor, Framework, MasterState, Task } from '../state.js'
 import { awaitAcknowledgement } from '../tasks/status-updates.js';
 import { masterStatus, forwardedState } from '../tasks/master-statuses.js';
 import {
-  addTask, hasReleasedResources, removeTask, restoreTask, takeUnreachableTasks, type TaskPlacement,
+  addTask, hasReleasedResources, recordedStatus, removeTask, restoreTask, takeUnreachableTasks, type TaskPlacement,
 } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
 
@@ -85,7 +85,7 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const { statuses = [], launchedMs = (statuses[0]?.timestamp ?? 0) * 1000 } = reported;
   const { endedMs = (statuses.at(-1)?.timestamp ?? 0) * 1000 } = reported;
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
-  task.statuses = statuses.map(({ data: _data, uuid: _uuid, ...status }) => status);
+  task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;

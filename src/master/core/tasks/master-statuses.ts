@@ -57,9 +57,9 @@ export function refuseTask(
   toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);
 }
 
-export function countTerminated(state: MasterState, framework: Framework, ended: TaskState): void {
-  state.counters.ended[ended]++;
-  framework.counters.ended[ended]++;
+export function countTerminated(state: MasterState, framework: Framework, ended: TaskState, count = 1): void {
+  state.counters.ended[ended] += count;
+  framework.counters.ended[ended] += count;
 }
 
 /** The state last forwarded to the framework; the current state if no status is outstanding. */

@@ -16,7 +16,7 @@ import { observeStatus } from '../preemption/endings.js';
 import { toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
 import { forwardedState } from './master-statuses.js';
-import { recordedStatus, removeTask, updateTask } from './tasks.js';
+import { countUpdates, recordedStatus, removeTask, setState, updateTask, withStatus } from './tasks.js';
 
 type Words = readonly [number, number, number, number];
 
@@ -26,7 +26,8 @@ type Words = readonly [number, number, number, number];
  */
 export function awaitAcknowledgement(task: Task, state: TaskState, uuid: Uint8Array, at = 0): void {
   task.updateState = state;
-  task.updateUuid = [wordAt(uuid, at), wordAt(uuid, at + 4), wordAt(uuid, at + 8), wordAt(uuid, at + 12)];
+  const words = (task.updateUuid ??= [0, 0, 0, 0]);
+  for (let i = 0; i < 4; i++) words[i] = wordAt(uuid, at + 4 * i);
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {
@@ -60,6 +61,11 @@ function statusOf(update: StatusUpdate, agent: Agent): TaskStatus {
 function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['id']): Task | undefined {
   const task = framework?.tasks.get(taskId);
   return task?.agent === agent ? task : undefined;
+}
+
+/** The task of a row; `expected`: the sibling of the task of the row before. */
+function findRow(agent: Agent, framework: Framework, taskId: Task['id'], expected: Task | null): Task | undefined {
+  return expected?.agent === agent && expected.id === taskId ? expected : findTask(agent, framework, taskId);
 }
 
 /** STATUS_UPDATE: updates the task and forwards the status if the framework is connected. */
@@ -102,7 +108,7 @@ export function statusUpdate(
   if (task !== undefined) updateTask(state, task, status, update.latestState);
   if (task !== undefined && isForwarded) plain.valid_status_updates++;
   else plain.invalid_status_updates++;
-  if (more !== undefined) updateRows(state, agent, framework!, update, more);
+  if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.sibling ?? null);
 }
 
 /** Whether statuses like this one need nothing but `updateRows`: they are valid, and are forwarded unchanged. */
@@ -118,23 +124,45 @@ function isRoutine(state: MasterState, agent: Agent, { frameworkId, executorId, 
   );
 }
 
-/** Updates the tasks of the rows that follow an update. */
-function updateRows(state: MasterState, agent: Agent, framework: Framework, first: StatusUpdate, more: Columns): void {
+/**
+ * Updates the tasks of the rows that follow an update. Consecutive equal tasks are counted together, and share their
+ * list of statuses if their times are equal, too.
+ */
+function updateRows(
+  state: MasterState,
+  agent: Agent,
+  framework: Framework,
+  first: StatusUpdate,
+  { taskIds, uuids, timestamps }: Columns,
+  expected: Task | null,
+): void {
   const { plain } = state.counters;
-  const { taskIds, uuids, timestamps } = more;
-  const like = recordedStatus(first.status);
+  let status = recordedStatus(first.status);
+  const next = first.latestState ?? status.state;
   plain.messages_status_update += taskIds.length;
   framework.counters.events.UPDATE += taskIds.length;
+  let run: { readonly task: Task; readonly before: TaskState; count: number } | undefined;
+  let lists: { readonly before: Task['statuses']; readonly after: Task['statuses'] } | undefined;
   for (let i = 0; i < taskIds.length; i++) {
-    const task = findTask(agent, framework, taskIds[i]!);
+    const task = findRow(agent, framework, taskIds[i]!, expected);
+    expected = task?.sibling ?? null;
     if (task === undefined) {
       plain.invalid_status_updates++;
       continue;
     }
-    awaitAcknowledgement(task, like.state, uuids!, i * UUID_BYTES);
-    updateTask(state, task, { ...like, taskId: task.id, timestamp: timestamps![i]! }, first.latestState);
+    if (run?.before !== task.state || run.task.resources !== task.resources || run.task.role !== task.role) {
+      if (run !== undefined) countUpdates(state, run.task, run.before, next, status, run.count);
+      run = { task, before: task.state, count: 0 };
+    }
+    run.count++;
+    if (status.timestamp !== timestamps![i]) [status, lists] = [{ ...status, timestamp: timestamps![i]! }, undefined];
+    if (lists?.before !== task.statuses) lists = { before: task.statuses, after: withStatus(task.statuses, status) };
+    task.statuses = lists.after;
+    awaitAcknowledgement(task, status.state, uuids!, i * UUID_BYTES);
+    setState(state, task, next);
     plain.valid_status_updates++;
   }
+  if (run !== undefined) countUpdates(state, run.task, run.before, next, status, run.count);
 }
 
 /** ACKNOWLEDGE: forwarded to the agent; removes the task if its terminal status is acknowledged. */
@@ -154,10 +182,13 @@ export function acknowledge(
     plain.invalid_status_update_acknowledgements += 1 + taskIds.length;
     return;
   }
+  const first = findTask(agent, framework, taskId);
+  let expected = first?.sibling ?? null;
   /** The rows that are not forwarded; the call itself is row 0. */
-  let ignored = takeAcknowledgement(state, findTask(agent, framework, taskId), uuid, 0, effects) ? null : new Set([0]);
+  let ignored = takeAcknowledgement(state, first, uuid, 0, effects) ? null : new Set([0]);
   for (let i = 0; i < taskIds.length; i++) {
-    const task = findTask(agent, framework, taskIds[i]!);
+    const task = findRow(agent, framework, taskIds[i]!, expected);
+    expected = task?.sibling ?? null;
     if (!takeAcknowledgement(state, task, more!.uuids!, i * UUID_BYTES, effects)) (ignored ??= new Set()).add(i + 1);
   }
   const message = addColumns({ type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, more);

@@ -92,6 +92,7 @@ function recordOf(
     statuses: NO_STATUSES,
     updateState: null,
     updateUuid: null,
+    sibling: null,
     kill: null,
   };
 }
@@ -112,10 +113,9 @@ export function addTask(master: MasterState, source: TaskSource, placement: Task
   return task;
 }
 
-/** The status without its data and uuid. */
+/** The status without its data, uuid and task id. */
 export function recordedStatus(status: TaskStatus): RecordedStatus {
-  if (status.uuid === undefined && status.data === undefined) return status;
-  const { taskId, state, source, agentId, executorId, timestamp, containerStatus } = status;
+  const { state, source, agentId, executorId, timestamp, containerStatus } = status;
   // Most statuses have only these fields. A copy of all but two fields is slow.
   const isPlain =
     source !== undefined &&
@@ -128,23 +128,21 @@ export function recordedStatus(status: TaskStatus): RecordedStatus {
     status.labels === undefined &&
     status.unreachableTimeMs === undefined;
   if (isPlain && executorId === undefined && containerStatus === undefined) {
-    return { taskId, state, source, agentId, timestamp };
+    return { state, source, agentId, timestamp };
   }
   if (isPlain && executorId !== undefined && containerStatus !== undefined) {
-    return { taskId, state, source, agentId, executorId, timestamp, containerStatus };
+    return { state, source, agentId, executorId, timestamp, containerStatus };
   }
-  const { data: _data, uuid: _uuid, ...rest } = status;
+  const { data: _data, uuid: _uuid, taskId: _taskId, ...rest } = status;
   return rest;
 }
 
 /** Tasks are kept after their end, and most have two statuses. So their lists have no spare capacity. */
-function recordStatus(task: Task, status: TaskStatus): void {
-  const { statuses } = task;
-  const recorded = recordedStatus(status);
-  const kept = statuses.at(-1)?.state === status.state ? statuses.length - 1 : statuses.length;
-  if (kept === 0) task.statuses = [recorded];
-  else if (kept === 1) task.statuses = [statuses[0]!, recorded];
-  else task.statuses = [...statuses.slice(Math.max(0, kept + 1 - MAX_STATUSES), kept), recorded];
+export function withStatus(statuses: Task['statuses'], recorded: RecordedStatus): Task['statuses'] {
+  const kept = statuses.at(-1)?.state === recorded.state ? statuses.length - 1 : statuses.length;
+  if (kept === 0) return [recorded];
+  if (kept === 1) return [statuses[0]!, recorded];
+  return [...statuses.slice(Math.max(0, kept + 1 - MAX_STATUSES), kept), recorded];
 }
 
 /**
@@ -152,30 +150,47 @@ function recordStatus(task: Task, status: TaskStatus): void {
  * are released although earlier statuses are still being delivered.
  */
 export function updateTask(state: MasterState, task: Task, status: TaskStatus, latestState?: TaskState): void {
-  const next = latestState ?? status.state;
-  const ends = !hasReleasedResources(task.state) && hasReleasedResources(next);
-  const before = task.state;
-  if (!isTerminal(before)) task.state = next;
-  if (task.state !== before) countTransition(task, before);
+  const [before, next] = [task.state, latestState ?? status.state];
+  setState(state, task, next);
   taskUpdated(state, task, status);
-  recordStatus(task, status);
-  if (!ends) return;
-  task.endedMs = state.nowMs;
-  if (task.agent !== null) addSums(state.counters.used, task.resources, -1);
-  forgetEnd(state, task);
-  state.releases.add(task.framework.id, task.agentId, task.role, task.resources);
-  reoffer(state);
-  countTerminated(state, task.framework, next);
-  // If the agent is ahead, the reason is not known yet.
-  if (status.state !== next || status.reason === undefined) return;
-  countReason(state.counters, next, status.source ?? 'SOURCE_MASTER', status.reason);
+  task.statuses = withStatus(task.statuses, recordedStatus(status));
+  countUpdates(state, task, before, next, status, 1);
 }
 
-/** Updates the counts of active tasks by state; tasks removed from their agent are not counted. */
-function countTransition({ agent, framework, state }: Task, before: TaskState): void {
-  if (agent === null) return;
-  framework.counters.live[before]--;
-  framework.counters.live[state]++;
+/** The part of an update that changes only the task; `countUpdates` must follow. */
+export function setState(state: MasterState, task: Task, next: TaskState): void {
+  if (isTerminal(task.state)) return;
+  if (task.state !== 'TASK_UNREACHABLE' && hasReleasedResources(next)) {
+    task.endedMs = state.nowMs;
+    forgetEnd(state, task);
+  }
+  task.state = next;
+}
+
+/** Updates counters and resources for this many tasks with the same agent, role, resources and states as `task`. */
+export function countUpdates(
+  state: MasterState,
+  task: Task,
+  before: TaskState,
+  next: TaskState,
+  status: RecordedStatus,
+  count: number,
+): void {
+  const { agent, framework } = task;
+  if (isTerminal(before)) return;
+  // Tasks that were removed from their agent are not counted.
+  if (agent !== null && next !== before) {
+    framework.counters.live[before] -= count;
+    framework.counters.live[next] += count;
+  }
+  if (hasReleasedResources(before) || !hasReleasedResources(next)) return;
+  if (agent !== null) addSums(state.counters.used, task.resources, -count);
+  state.releases.add(framework.id, task.agentId, task.role, task.resources, count);
+  reoffer(state);
+  countTerminated(state, framework, next, count);
+  // If the agent is ahead, the reason is not known yet.
+  if (status.state !== next || status.reason === undefined) return;
+  for (let i = 0; i < count; i++) countReason(state.counters, next, status.source ?? 'SOURCE_MASTER', status.reason);
 }
 
 /** Removes a task from its agent and moves it to the completed or unreachable tasks of its framework. */
@@ -192,6 +207,7 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
   }
   if (agent !== null) recordEnd(state, task, agent);
   task.agent = null;
+  task.sibling = null;
   if (!unreachable) {
     framework.completedTasks.add(task);
     return;

@@ -47,7 +47,7 @@ export function describeTask(task: Task): TaskMessage {
     agentId: task.agentId,
     state: task.state,
     resources: resourcesToMessages(task.resources, task.role),
-    statuses: task.statuses.slice(),
+    statuses: task.statuses.map((status) => ({ taskId: task.id, ...status })),
     ...(task.updateState === null ? {} : { statusUpdateState: task.updateState }),
     ...(task.updateUuid === null ? {} : { statusUpdateUuid: uuidOf(task.updateUuid) }),
     ...(labels === undefined ? {} : { labels }),
