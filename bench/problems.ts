@@ -27,6 +27,7 @@ import persistentVolumes from './persistent-volumes/scenario.js';
 import pi from './pi/scenario.js';
 import plan from './plan/scenario.js';
 import placeRequests from './place-requests/scenario.js';
+import placeTasks from './place-tasks/scenario.js';
 import preemption from './preemption/scenario.js';
 import registry from './registry/scenario.js';
 import resourceLabels from './resource-labels/scenario.js';
@@ -37,6 +38,7 @@ import suppressOffers from './suppress-offers/scenario.js';
 import taskHistory from './task-history/scenario.js';
 import taskLife from './task-life/scenario.js';
 import transport from './transport/scenario.js';
+import twoLevels from './two-levels/scenario.js';
 import updateAllocation from './update-allocation/scenario.js';
 import wordcount from './wordcount/scenario.js';
 
@@ -76,6 +78,8 @@ export const PROBLEMS: readonly Problem[] = [
   agentRestart,
   services,
   taskLife,
+  twoLevels,
+  placeTasks,
   taskHistory,
   commandTasks,
   images,

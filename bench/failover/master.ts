@@ -8,7 +8,7 @@ import type { AgentCall, Message, SchedulerCall } from '../../src/protocol/messa
 import { decodeEach, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { applyToRegistry, emptyRegistry } from '../../src/protocol/stored/registry.js';
 import type { RegistrySnapshot } from '../../src/protocol/stored/registry-snapshot.js';
-import { groupEffects } from '../../src/runner/runner.js';
+import { groupEffects, type LinkBatch } from '../../src/runner/runner.js';
 import type { MasterEffect, MasterEvent } from '../../src/master/core/events.js';
 import type { MasterConfig } from '../../src/master/core/config.js';
 import { reduceMaster } from '../../src/master/core/reduce.js';
@@ -18,6 +18,11 @@ import type { MasterState } from '../../src/master/core/state.js';
 const START_MS = 1_700_000_000_000;
 const EVENTS_PER_TURN = 512;
 
+export interface LinkFrame {
+  readonly link: number;
+  readonly frame: Uint8Array;
+}
+
 export class BenchMaster {
   readonly state: MasterState;
   readonly registry = emptyRegistry();
@@ -26,10 +31,14 @@ export class BenchMaster {
   writes = 0;
   /** Called with each sent frame, if set. */
   onFrame: ((link: number, frame: Uint8Array) => void) | null = null;
+  /** Takes the messages to send in place of the encoder, if set. */
+  onSends: ((sends: readonly LinkBatch<Message>[]) => void) | null = null;
+  /** Called with the input of each turn, if set. */
+  onTurn: ((frames: readonly LinkFrame[]) => void) | null = null;
   nowMs = START_MS;
   readonly spentMs = { decode: 0, reduce: 0, allocate: 0, encode: 0 };
   private effects: MasterEffect[] = [];
-  private inbox: { readonly link: number; readonly frame: Uint8Array }[] = [];
+  private inbox: LinkFrame[] = [];
   private allocateAtMs = Infinity;
 
   constructor(engine: EngineFactory, id: string, settings: Partial<MasterConfig> = {}) {
@@ -58,19 +67,28 @@ export class BenchMaster {
   }
 
   /** Processes the input, then sends, stores and handles registry responses until nothing is left to do. */
-  endTurn(): void {
-    this.takeInbox();
+  endTurn(frames: readonly LinkFrame[] = this.inbox): void {
+    this.inbox = [];
+    this.onTurn?.(frames);
+    const decode = ({ link, frame }: LinkFrame) => ({ link, messages: decodeEach(frame, true) as Message[] });
+    this.endTurnWith(this.measured('decode', () => frames.map(decode)));
+  }
+
+  /** As `endTurn`, with decoded input. */
+  endTurnWith(received: readonly LinkBatch<Message>[]): void {
+    this.measured('reduce', () => {
+      for (const { link, messages } of received) {
+        for (const message of messages as readonly (AgentCall | SchedulerCall)[]) {
+          this.event({ type: 'MessageReceived', at: this.nowMs, link, message });
+        }
+      }
+    });
     if (this.allocateAtMs <= this.nowMs) this.allocateNow();
     while (this.effects.length > 0) {
       const { sends, rest } = groupEffects<MasterEffect, Message>(this.effects);
       this.effects = [];
-      const frames = this.measured('encode', () =>
-        sends.flatMap(({ link, messages }) => encodeFrames(messages).map((frame) => ({ link, frame }))),
-      );
-      for (const { link, frame } of frames) {
-        this.sentBytes += frame.length;
-        this.onFrame?.(link, frame);
-      }
+      if (this.onSends === null) this.encode(sends);
+      else this.onSends(sends);
       const stores = rest.filter((effect) => effect.type === 'StoreRegistry');
       if (stores.length > 0) this.writes++;
       for (const { store, operations } of stores) {
@@ -80,20 +98,14 @@ export class BenchMaster {
     }
   }
 
-  private takeInbox(): void {
-    const { inbox, nowMs } = this;
-    if (inbox.length === 0) return;
-    this.inbox = [];
-    const events = this.measured('decode', () =>
-      inbox.flatMap(({ link, frame }) =>
-        (decodeEach(frame, true) as (AgentCall | SchedulerCall)[]).map(
-          (message): MasterEvent => ({ type: 'MessageReceived', at: nowMs, link, message }),
-        ),
-      ),
-    );
-    this.measured('reduce', () => {
-      for (const event of events) this.event(event);
-    });
+  private encode(sends: readonly LinkBatch<Message>[]): void {
+    const frames = this.measured('encode', () => sends.map(({ messages }) => encodeFrames(messages)));
+    for (const [i, { link }] of sends.entries()) {
+      for (const frame of frames[i]!) {
+        this.sentBytes += frame.length;
+        this.onFrame?.(link, frame);
+      }
+    }
   }
 
   private measured<T>(part: keyof BenchMaster['spentMs'], step: () => T): T {

@@ -7,7 +7,7 @@ import { decodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
 import type { Message, MessageOf } from '../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskState } from '../../src/protocol/messages/task.js';
-import type { BenchMaster } from '../failover/master.js';
+import type { BenchMaster, LinkFrame } from '../failover/master.js';
 
 export interface PeersSize {
   readonly agents: number;
@@ -23,16 +23,11 @@ const NEEDS = [scalar('cpus', 1), scalar('mem', TASK_MEM)];
 const ENVIRONMENT = { variables: [{ name: 'PORT0', value: '31000' }] };
 const COMMAND = { value: 'exec ./serve --port $PORT0', environment: ENVIRONMENT };
 
-interface Frame {
-  readonly link: number;
-  readonly frame: Uint8Array;
-}
-
 export class SimulatedPeers {
   readonly links: number;
   /** Tasks whose terminal update has reached their framework. */
   finished = 0;
-  private toMaster: Frame[] = [];
+  private toMaster: LinkFrame[] = [];
   private launched = 0;
   private statuses = 0;
   private readonly ids: AgentId[] = [];
