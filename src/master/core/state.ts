@@ -27,6 +27,7 @@ import type { History } from './history.js';
 import type { RecordOfLink } from './link-record.js';
 import type { PreemptionState } from './preemption/records.js';
 import type { Releases } from './releases.js';
+import type { Listed, TaskList } from './tasks/task-list.js';
 
 /** The framework or agent of a connection. */
 export type LinkOwner =
@@ -96,7 +97,7 @@ export interface Agent {
   registeredMs: number;
   reregisteredMs: number | null;
   unavailability: UnavailabilityMessage | null;
-  readonly tasks: Set<Task>;
+  readonly tasks: TaskList<Task>;
   readonly executors: Map<FrameworkId, Map<ExecutorId, Executor>>;
   readonly offers: Set<Offer>;
   readonly inverseOffers: Set<InverseOffer>;
@@ -176,7 +177,7 @@ export type RecordedStatus = Omit<TaskStatus, 'data' | 'uuid' | 'taskId'>;
 /** Fields of a task that only views use. */
 export type TaskExtras = Pick<TaskInfo, 'labels' | 'discovery' | 'container' | 'healthCheck' | 'killPolicy' | 'limits'>;
 
-export interface Task {
+export interface Task extends Listed<Task> {
   readonly id: TaskId;
   readonly name: string;
   readonly framework: Framework;
@@ -200,8 +201,6 @@ export interface Task {
   /** State and uuid (as four words) of the last forwarded status, if it needs an acknowledgement. */
   updateState: TaskState | null;
   updateUuid: [number, number, number, number] | null;
-  /** The equal task that was launched after it. Their statuses mostly come in this order, which saves lookups. */
-  sibling: Task | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
   /** When its `max_completion_time` is over, if this master has launched it and it holds resources. */

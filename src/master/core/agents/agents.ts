@@ -21,6 +21,7 @@ import { info, toFramework } from '../send.js';
 import type { Agent, Framework, LinkRecord, MasterState } from '../state.js';
 import { masterStatus } from '../tasks/master-statuses.js';
 import { addSums } from '../resource-sums.js';
+import { TaskList } from '../tasks/task-list.js';
 import { removeTask, updateTask } from '../tasks/tasks.js';
 import { allocationsOf } from '../usage.js';
 
@@ -80,7 +81,7 @@ export function newAgent(
     registeredMs: state.nowMs,
     reregisteredMs: null,
     unavailability: null,
-    tasks: new Set(),
+    tasks: new TaskList(),
     executors: new Map(),
     offers: new Set(),
     inverseOffers: new Set(),

@@ -49,12 +49,10 @@ export function launchEqual(
   let { message } = first;
   let rows: TaskId[] = [];
   let at = from;
-  let before = like;
   for (; at < end; at++) {
     const { taskId, name, data } = tasks[at]!;
     if (validateId(taskId) !== null || framework.tasks.has(taskId) || framework.unreachableTasks.has(taskId)) break;
     const task = taskLike(like, taskId, name);
-    before = before.sibling = task;
     framework.tasks.set(taskId, task);
     agent.tasks.add(task);
     taskAdded(state, task);

@@ -63,9 +63,9 @@ function findTask(agent: Agent, framework: Framework | undefined, taskId: Task['
   return task?.agent === agent ? task : undefined;
 }
 
-/** The task of a row; `expected`: the sibling of the task of the row before. */
+/** The task of a row. Rows mostly have the order of the launches, so the next task on the agent is `expected`. */
 function findRow(agent: Agent, framework: Framework, taskId: Task['id'], expected: Task | null): Task | undefined {
-  return expected?.agent === agent && expected.id === taskId ? expected : findTask(agent, framework, taskId);
+  return expected?.framework === framework && expected.id === taskId ? expected : findTask(agent, framework, taskId);
 }
 
 /** STATUS_UPDATE: updates the task and forwards the status if the framework is connected. */
@@ -108,7 +108,7 @@ export function statusUpdate(
   if (task !== undefined) updateTask(state, task, status, update.latestState);
   if (task !== undefined && isForwarded) plain.valid_status_updates++;
   else plain.invalid_status_updates++;
-  if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.sibling ?? null);
+  if (more !== undefined) updateRows(state, agent, framework!, update, more, task?.nextOnAgent ?? null);
 }
 
 /** Whether statuses like this one need nothing but `updateRows`: they are valid, and are forwarded unchanged. */
@@ -145,7 +145,7 @@ function updateRows(
   let lists: { readonly before: Task['statuses']; readonly after: Task['statuses'] } | undefined;
   for (let i = 0; i < taskIds.length; i++) {
     const task = findRow(agent, framework, taskIds[i]!, expected);
-    expected = task?.sibling ?? null;
+    expected = task?.nextOnAgent ?? null;
     if (task === undefined) {
       plain.invalid_status_updates++;
       continue;
@@ -183,12 +183,12 @@ export function acknowledge(
     return;
   }
   const first = findTask(agent, framework, taskId);
-  let expected = first?.sibling ?? null;
+  let expected = first?.nextOnAgent ?? null;
   /** The rows that are not forwarded; the call itself is row 0. */
   let ignored = takeAcknowledgement(state, first, uuid, 0, effects) ? null : new Set([0]);
   for (let i = 0; i < taskIds.length; i++) {
     const task = findRow(agent, framework, taskIds[i]!, expected);
-    expected = task?.sibling ?? null;
+    expected = task?.nextOnAgent ?? null;
     if (!takeAcknowledgement(state, task, more!.uuids!, i * UUID_BYTES, effects)) (ignored ??= new Set()).add(i + 1);
   }
   const message = addColumns({ type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, more);

@@ -92,7 +92,8 @@ function recordOf(
     statuses: NO_STATUSES,
     updateState: null,
     updateUuid: null,
-    sibling: null,
+    previousOnAgent: null,
+    nextOnAgent: null,
     kill: null,
   };
 }
@@ -207,7 +208,6 @@ export function removeTask(state: MasterState, task: Task, unreachable = false):
   }
   if (agent !== null) recordEnd(state, task, agent);
   task.agent = null;
-  task.sibling = null;
   if (!unreachable) {
     framework.completedTasks.add(task);
     return;
