@@ -39,6 +39,8 @@ export async function buildClientFile(outdir) {
     ...NODE_BUNDLE,
     entryPoints: { main: 'src/bin/mete.ts' },
     outdir,
+    // Its native part takes longer to load than it can save here.
+    define: { 'process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED': '"true"' },
     external: OPTIONAL_NATIVE,
     plugins: [onDemand],
     banner: { js: FOR_COMMON_JS },

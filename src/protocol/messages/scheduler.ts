@@ -3,7 +3,7 @@
  * beside the fields; in v1 JSON the fields are in an object named after the type (`{"type": "KILL", "kill": {…}}`),
  * except `framework_id`.
  */
-import { Type } from 'typebox';
+import { Literal, type Type } from 'typebox';
 import { filters, labels, resourceList } from './common.js';
 import { demand, unmetRequest } from './demand.js';
 import { frameworkInfo, masterInfo, offerConstraints } from './framework.js';
@@ -22,7 +22,7 @@ export function message<T extends string, P extends Type.TProperties>(
   description: string,
   fields: P,
 ): Type.TObject<{ type: Type.TLiteral<T> } & P> {
-  return object({ type: Type.Literal(type), ...fields }, description);
+  return object({ type: Literal(type), ...fields }, description);
 }
 
 const operationToReconcile = object(

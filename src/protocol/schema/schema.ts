@@ -4,7 +4,12 @@
  * Schema cannot express about the v1 format: a JSON name that is not the snake_case of ours, and how a value is
  * wrapped.
  */
-import { Type } from 'typebox';
+// By name, so that bundles leave out the rest of the package, which is most of it.
+import {
+  Array as makeArray, Boolean as makeBoolean, Enum as makeEnum, Integer as makeInteger, Number as makeNumber,
+  Object as makeObject, Optional as makeOptional, Record as makeRecord, String as makeString, type Type,
+  Unsafe as makeUnsafe,
+} from 'typebox';
 
 /** Format of a value in Mesos v1 JSON. */
 export interface V1 {
@@ -59,7 +64,7 @@ export const LIMITS = {
  * of Mesos.
  */
 export function id<T extends string>(description: string): Type.TUnsafe<T> {
-  return Type.Unsafe<T>(Type.String({ maxLength: LIMITS.textLength, description, v1: { wrap: 'value' } }));
+  return makeUnsafe<T>(makeString({ maxLength: LIMITS.textLength, description, v1: { wrap: 'value' } }));
 }
 
 export const frameworkId = id<FrameworkId>('Id of a framework.');
@@ -72,24 +77,24 @@ export const operationId = id<OperationId>('Id of an operation, given by its fra
 export const resourceProviderId = id<ResourceProviderId>('Id of a resource provider.');
 
 export function text(description: string, v1?: V1): Type.TString {
-  return Type.String({ maxLength: LIMITS.textLength, description, ...(v1 === undefined ? {} : { v1 }) });
+  return makeString({ maxLength: LIMITS.textLength, description, ...(v1 === undefined ? {} : { v1 }) });
 }
 
 export function number(description: string, v1?: V1): Type.TNumber {
-  return Type.Number({ description, ...(v1 === undefined ? {} : { v1 }) });
+  return makeNumber({ description, ...(v1 === undefined ? {} : { v1 }) });
 }
 
 export function integer(description: string, v1?: V1): Type.TInteger {
-  return Type.Integer({ description, ...(v1 === undefined ? {} : { v1 }) });
+  return makeInteger({ description, ...(v1 === undefined ? {} : { v1 }) });
 }
 
 export function flag(description: string, v1?: V1): Type.TBoolean {
-  return Type.Boolean({ description, ...(v1 === undefined ? {} : { v1 }) });
+  return makeBoolean({ description, ...(v1 === undefined ? {} : { v1 }) });
 }
 
 /** A duration in milliseconds; `{"nanoseconds": n}` in JSON under `name`. */
 export function durationMs(description: string, name: string): Type.TNumber {
-  return Type.Number({ description, v1: { name, wrap: 'nanoseconds', nanoseconds: true } satisfies V1 });
+  return makeNumber({ description, v1: { name, wrap: 'nanoseconds', nanoseconds: true } satisfies V1 });
 }
 
 /** A point in time in milliseconds since 1970; `{"nanoseconds": n}` in JSON under `name`. */
@@ -99,12 +104,12 @@ export function timeMs(description: string, name: string): Type.TNumber {
 
 /** Opaque bytes. */
 export function bytes(description: string, v1: V1 = {}): Type.TUnsafe<Uint8Array> {
-  return Type.Unsafe<Uint8Array>({ description, bytes: true, v1: { ...v1, base64: true } satisfies V1 });
+  return makeUnsafe<Uint8Array>({ description, bytes: true, v1: { ...v1, base64: true } satisfies V1 });
 }
 
 /** Present or not: true here, `{}` in JSON. */
 export function presence(description: string): Type.TBoolean {
-  return Type.Boolean({ description, v1: { presence: true } satisfies V1 });
+  return makeBoolean({ description, v1: { presence: true } satisfies V1 });
 }
 
 /**
@@ -121,16 +126,16 @@ export function oneOf<const T extends readonly string[]>(
   newer?: NewerWords,
 ): Type.TUnsafe<T[number]> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }), ...(newer === undefined ? {} : { newer }) };
-  return Type.Unsafe<T[number]>(Type.Enum<string[]>([...words], options));
+  return makeUnsafe<T[number]>(makeEnum<string[]>([...words], options));
 }
 
 export function list<T extends Type.TSchema>(item: T, description: string, v1?: V1): Type.TArray<T> {
-  return Type.Array(item, { maxItems: LIMITS.listLength, description, ...(v1 === undefined ? {} : { v1 }) });
+  return makeArray(item, { maxItems: LIMITS.listLength, description, ...(v1 === undefined ? {} : { v1 }) });
 }
 
 /** A long list for stored data, large enough for the registry of the largest cluster; messages do not use it. */
 export function longList<T extends Type.TSchema>(item: T, description: string): Type.TArray<T> {
-  return Type.Array(item, { maxItems: 10_000_000, description });
+  return makeArray(item, { maxItems: 10_000_000, description });
 }
 
 /** A map from names to values. */
@@ -140,19 +145,19 @@ export function map<T extends Type.TSchema>(
   v1?: V1,
 ): Type.TRecord<'^.*$', T> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }) };
-  return Type.Record(Type.String({ maxLength: LIMITS.keyLength }), value, options);
+  return makeRecord(makeString({ maxLength: LIMITS.keyLength }), value, options);
 }
 
 /** An object; unknown fields are not sent, and ignored when received. */
 export function object<T extends Type.TProperties>(fields: T, description: string, v1?: V1): Type.TObject<T> {
-  return Type.Object(fields, {
+  return makeObject(fields, {
     additionalProperties: false,
     description,
     ...(v1 === undefined ? {} : { v1 }),
   });
 }
 
-export const optional = Type.Optional;
+export const optional = makeOptional;
 
 /**
  * Marks a field or message that older versions of the protocol lack (versions.ts); it is not sent to older peers.
