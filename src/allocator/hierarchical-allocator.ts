@@ -1,6 +1,7 @@
 /**
- * HierarchicalAllocator: Mesos' two-stage hierarchical allocator as a library. This class checks arguments and
- * delegates to frameworks.ts, agents.ts, allocated-resources.ts, quota.ts, inverse-offers.ts, run.ts and metrics.ts.
+ * HierarchicalAllocator: Mesos' two-stage hierarchical allocator as a library. This class has the calls that change
+ * the state, allocator-queries.ts those that read it. It checks arguments and delegates to frameworks.ts, agents.ts,
+ * allocated-resources.ts, quota.ts, inverse-offers.ts and run.ts.
  *
  * It is deterministic: the same calls with the same arguments give the same offers with either engine. There are no
  * callbacks and no clock: `run` and `allocate` return the offers, and time is an argument. Invalid arguments throw a
@@ -9,13 +10,12 @@
 import { MeteError } from '../base/errors.js';
 import type { Conversion, Operation } from '../resources/operations.js';
 import type { Resources } from '../resources/resources.js';
-import { validateRole } from '../resources/role-name.js';
 import { checkAgentOptions, checkAgentUpdate, checkUses } from './agent-checks.js';
 import * as agents from './agents.js';
 import * as operations from './allocated-resources.js';
+import { AllocatorQueries } from './allocator-queries.js';
 import { CallChecks } from './call-checks.js';
-import { agentOf, checkId, checkTime, frameworkOf } from './checks.js';
-import type { EngineCounters } from './engine/engine.js';
+import { checkId, checkTime } from './checks.js';
 import type { Verdict } from './engine/explaining-visit.js';
 import { explainingEngine, type Explanation, nameVerdicts } from './explain.js';
 import * as frameworks from './frameworks.js';
@@ -24,32 +24,23 @@ import {
   checkQuotaShape, checkRequests, checkRoleUsages, checkText, checkUnavailability, checkWeights, listOfHostnames,
 } from './input-checks.js';
 import * as inverse from './inverse-offers.js';
-import { collectMetrics, collectRunTimes } from './metrics.js';
 import type {
   AgentOptions, AgentUpdate, Allocation, DemandRequest, ExpectedEnd, Filters, FrameworkOptions, FrameworkUpdate,
   HeldResources, InverseOfferResponse, PlainDemandRequest, ReturnedOffer, Unavailability, Used,
 } from './model.js';
 import { checkEnd, checkExpectedEnds, checkHeld } from './planning/checks.js';
 import { expectEnds, moveEnd } from './planning/ends.js';
-import { isPlanning, plannedStartOf, type PlannedStartView } from './planning/view.js';
-import { explainPlan, type PlanExplanation } from './planning/what-if.js';
-import { type Precedence, precedenceOf } from './precedence.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './quota.js';
 import type { Quota } from './role-tree.js';
 import { recoverOffers } from './returned-offers.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot-format.js';
-import { restoreInto, takeSnapshot } from './snapshot.js';
-import { type AllocatorOptions, type AllocatorState, createState } from './state.js';
-import { demandIn, type StatedDemand } from './stated-demand.js';
+import { restoreInto } from './snapshot.js';
+import { type AllocatorOptions, createState } from './state.js';
 import type { OfferedResources } from './unanswered-offers.js';
-import { setUsage, usageOfRoles } from './usage.js';
+import { setUsage } from './usage.js';
 import type { RoleUsage } from './usage-table.js';
-import { type AgentView, type FrameworkView, type RoleView, viewAgent, viewFramework, viewRole } from './views.js';
-import { viewWaitingClient, type WaitingClientView } from './waiting-client.js';
-import { sampleWaiting, type WaitingClient, type WaitSample } from './waiting-sample.js';
-import { explainWaiting, type WaitVerdict } from './why.js';
 import type { AwaitedFrameworks } from './windows.js';
 
 function closed(): never {
@@ -57,8 +48,7 @@ function closed(): never {
   throw new MeteError('UNAVAILABLE', detail);
 }
 
-export class HierarchicalAllocator {
-  private readonly state: AllocatorState;
+export class HierarchicalAllocator extends AllocatorQueries {
   private isClosed = false;
   /** Checks the arguments of calls without changes, for callers that store them first. */
   readonly checks: CallChecks;
@@ -67,24 +57,9 @@ export class HierarchicalAllocator {
 
   /** Throws MeteError (INVALID_ARGUMENT) for options out of range. */
   constructor(options: AllocatorOptions) {
-    this.state = createState(options);
+    super(createState(options));
     this.checks = new CallChecks(this.state);
     this.preemption = new PreemptionCalls(this.state);
-  }
-
-  /** The engine in use: 'native' or 'typescript'. */
-  get engineName(): string {
-    return this.state.program.engine.name;
-  }
-
-  /** Whether nothing is offered until `resume`, or until enough agents are back after a failover. */
-  get isPaused(): boolean {
-    return this.state.paused;
-  }
-
-  /** The time of the last `run` or `allocate`, in milliseconds. */
-  get clockMs(): number {
-    return this.state.clockMs;
   }
 
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */
@@ -109,35 +84,6 @@ export class HierarchicalAllocator {
     const copy = HierarchicalAllocator.restore(this.snapshot(), options);
     const allocation = isBatch ? copy.allocate(atMs, awaited) : copy.run(atMs, awaited);
     return { allocation, asked: nameVerdicts(copy.state, asked) };
-  }
-
-  /**
-   * Why each agent is not offered to the framework in these roles (all if none is named), in lists of some hundred
-   * agents, so that the caller can pause in between. Other frameworks count with the resources that they hold.
-   */
-  explainWaiting(frameworkId: string, atMs: number, roles: readonly string[] = []): Generator<readonly WaitVerdict[]> {
-    const framework = frameworkOf(this.state, frameworkId);
-    return explainWaiting(this.state, framework, frameworks.rolesOf(framework, roles), atMs);
-  }
-
-  /** Why clients are not offered agents, estimated at a limited cost. Nulls are further places to pause. */
-  sampleWaiting<C extends WaitingClient>(clients: readonly C[], atMs: number): Generator<WaitSample<C> | null> {
-    return sampleWaiting(this.state, clients, atMs);
-  }
-
-  /** What the framework waits for in this role, and which agents it may be offered. */
-  waitingClient(frameworkId: string, role: string): WaitingClientView {
-    return viewWaitingClient(this.state, frameworkOf(this.state, frameworkId), role);
-  }
-
-  /** The clients that are offered free resources before the framework in this role. */
-  precedence(frameworkId: string, role: string): Precedence {
-    return precedenceOf(this.state, frameworks.clientOf(this.state, frameworkId, role));
-  }
-
-  /** The next time at which `run` has work, in milliseconds of the caller's clock. */
-  nextDeadlineMs(): number {
-    return runs.nextDeadlineMs(this.state);
   }
 
   /** Adds a framework; if active, a run over all agents becomes pending. Throws ALREADY_EXISTS, INVALID_ROLE … */
@@ -239,11 +185,6 @@ export class HierarchicalAllocator {
     inverse.updateInverseOffer(this.state, agentId, frameworkId, status, filters);
   }
 
-  /** The last responses to inverse offers, by agent and framework. */
-  inverseOfferStatuses(): Record<string, Record<string, InverseOfferResponse>> {
-    return inverse.inverseOfferStatuses(this.state);
-  }
-
   /**
    * Recovers resources from a framework. With `filters` they are not offered to it again for `refuseSeconds` (5 if
    * absent). `isUnused`: they are from an offer, not from an ended task, and count as demand again. Throws NOT_HELD.
@@ -294,26 +235,6 @@ export class HierarchicalAllocator {
     frameworks.setDemand(this.state, frameworkId, role, requests as readonly DemandRequest[] | null, unanswered);
   }
 
-  /** What a framework waits for in a role, and whether the agents can meet it. */
-  demand(frameworkId: string, role: string): StatedDemand {
-    return demandIn(this.state, frameworks.clientOf(this.state, frameworkId, role));
-  }
-
-  /** Whether requests with a duration still wait after the last run. */
-  get isPlanning(): boolean {
-    return isPlanning(this.state);
-  }
-
-  /** The earliest planned start of a framework's requests in a role, or of one of them; null if the plan has none. */
-  plannedStart(frameworkId: string, role: string, index?: number): PlannedStartView | null {
-    return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role), index);
-  }
-
-  /** What the start of the first request with a duration, or the one with `id`, waits for. Yields for pauses. */
-  explainPlan(frameworkId: string, role: string, id?: string): Generator<undefined, PlanExplanation | null> {
-    return explainPlan(this.state, frameworks.clientOf(this.state, frameworkId, role), id);
-  }
-
   /** Changes the latest end of held resources, as when a task with a limit starts or ends. Infinity: unknown. */
   moveEnd(held: HeldResources, fromMs: number, toMs: number): void {
     checkHeld('held', held);
@@ -350,11 +271,6 @@ export class HierarchicalAllocator {
     quota.updateWeights(this.state, weights);
   }
 
-  /** Past use of roles, by name; empty unless the role sorter is `usage`. */
-  roleUsages(): RoleUsage[] {
-    return usageOfRoles(this.state);
-  }
-
   /**
    * Replaces the past use of roles by what `roleUsages` returned at `atMs`, for example to a former leader; it decays
    * for the time since. No effect with other role sorters.
@@ -378,48 +294,6 @@ export class HierarchicalAllocator {
   recover(expectedAgentCount: number, quotas: ReadonlyMap<string, Quota>): void {
     checkQuotas(quotas);
     quota.recover(this.state, expectedAgentCount, quotas);
-  }
-
-  /** Metrics by Mesos' names. */
-  metrics(): Record<string, number> {
-    return collectMetrics(this.state);
-  }
-
-  /** The metrics on the duration of the latest runs; cheap in a cluster of any size. */
-  runTimes(): Record<string, number> {
-    return collectRunTimes(this.state);
-  }
-
-  counters(): EngineCounters {
-    this.state.program.flush();
-    return this.state.program.engine.counters();
-  }
-
-  /** A view of an agent. Throws UNKNOWN_AGENT. */
-  agent(agentId: string): AgentView {
-    return viewAgent(this.state, agentOf(this.state, agentId));
-  }
-
-  /** A view of a framework. Throws UNKNOWN_FRAMEWORK. */
-  framework(frameworkId: string): FrameworkView {
-    return viewFramework(this.state, frameworkOf(this.state, frameworkId));
-  }
-
-  /** A view of a role; roles that nothing refers to have weight 1 and no quota. */
-  role(name: string): RoleView {
-    validateRole(name, 'name');
-    return viewRole(this.state, name);
-  }
-
-  /** Ids of all agents, frameworks, and names of all roles that something refers to. */
-  list(): { agents: string[]; frameworks: string[]; roles: string[] } {
-    const roles = [...this.state.roleTree.roles()].map((role) => role.name);
-    return { agents: [...this.state.agents.keys()], frameworks: [...this.state.frameworks.keys()], roles };
-  }
-
-  /** The whole state as JSON values; `restore` creates an allocator that continues identically. */
-  snapshot(): AllocatorSnapshot {
-    return takeSnapshot(this.state);
   }
 
   /** Restores a snapshot. `options` must be as before, except engine and stopwatch. Throws INVALID_SNAPSHOT. */

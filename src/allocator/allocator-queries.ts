@@ -1,0 +1,142 @@
+/** The methods of HierarchicalAllocator that only read its state: views, explanations, metrics and snapshots. */
+import { validateRole } from '../resources/role-name.js';
+import { agentOf, frameworkOf } from './checks.js';
+import type { EngineCounters } from './engine/engine.js';
+import * as frameworks from './frameworks.js';
+import * as inverse from './inverse-offers.js';
+import { collectMetrics, collectRunTimes } from './metrics.js';
+import type { InverseOfferResponse } from './model.js';
+import { isPlanning, plannedStartOf, type PlannedStartView } from './planning/view.js';
+import { explainPlan, type PlanExplanation } from './planning/what-if.js';
+import { type Precedence, precedenceOf } from './precedence.js';
+import * as runs from './run.js';
+import type { AllocatorSnapshot } from './snapshot-format.js';
+import { takeSnapshot } from './snapshot.js';
+import type { AllocatorState } from './state.js';
+import { demandIn, type StatedDemand } from './stated-demand.js';
+import { usageOfRoles } from './usage.js';
+import type { RoleUsage } from './usage-table.js';
+import { type AgentView, type FrameworkView, type RoleView, viewAgent, viewFramework, viewRole } from './views.js';
+import { viewWaitingClient, type WaitingClientView } from './waiting-client.js';
+import { sampleWaiting, type WaitingClient, type WaitSample } from './waiting-sample.js';
+import { explainWaiting, type WaitVerdict } from './why.js';
+
+export abstract class AllocatorQueries {
+  protected constructor(protected readonly state: AllocatorState) {}
+
+  /** The engine in use: 'native' or 'typescript'. */
+  get engineName(): string {
+    return this.state.program.engine.name;
+  }
+
+  /** Whether nothing is offered until `resume`, or until enough agents are back after a failover. */
+  get isPaused(): boolean {
+    return this.state.paused;
+  }
+
+  /** The time of the last `run` or `allocate`, in milliseconds. */
+  get clockMs(): number {
+    return this.state.clockMs;
+  }
+
+  /**
+   * Why each agent is not offered to the framework in these roles (all if none is named), in lists of some hundred
+   * agents, so that the caller can pause in between. Other frameworks count with the resources that they hold.
+   */
+  explainWaiting(frameworkId: string, atMs: number, roles: readonly string[] = []): Generator<readonly WaitVerdict[]> {
+    const framework = frameworkOf(this.state, frameworkId);
+    return explainWaiting(this.state, framework, frameworks.rolesOf(framework, roles), atMs);
+  }
+
+  /** Why clients are not offered agents, estimated at a limited cost. Nulls are further places to pause. */
+  sampleWaiting<C extends WaitingClient>(clients: readonly C[], atMs: number): Generator<WaitSample<C> | null> {
+    return sampleWaiting(this.state, clients, atMs);
+  }
+
+  /** What the framework waits for in this role, and which agents it may be offered. */
+  waitingClient(frameworkId: string, role: string): WaitingClientView {
+    return viewWaitingClient(this.state, frameworkOf(this.state, frameworkId), role);
+  }
+
+  /** The clients that are offered free resources before the framework in this role. */
+  precedence(frameworkId: string, role: string): Precedence {
+    return precedenceOf(this.state, frameworks.clientOf(this.state, frameworkId, role));
+  }
+
+  /** The next time at which `run` has work, in milliseconds of the caller's clock. */
+  nextDeadlineMs(): number {
+    return runs.nextDeadlineMs(this.state);
+  }
+
+  /** The last responses to inverse offers, by agent and framework. */
+  inverseOfferStatuses(): Record<string, Record<string, InverseOfferResponse>> {
+    return inverse.inverseOfferStatuses(this.state);
+  }
+
+  /** What a framework waits for in a role, and whether the agents can meet it. */
+  demand(frameworkId: string, role: string): StatedDemand {
+    return demandIn(this.state, frameworks.clientOf(this.state, frameworkId, role));
+  }
+
+  /** Whether requests with a duration still wait after the last run. */
+  get isPlanning(): boolean {
+    return isPlanning(this.state);
+  }
+
+  /** The earliest planned start of a framework's requests in a role, or of one of them; null if the plan has none. */
+  plannedStart(frameworkId: string, role: string, index?: number): PlannedStartView | null {
+    return plannedStartOf(this.state, frameworks.clientOf(this.state, frameworkId, role), index);
+  }
+
+  /** What the start of the first request with a duration, or the one with `id`, waits for. Yields for pauses. */
+  explainPlan(frameworkId: string, role: string, id?: string): Generator<undefined, PlanExplanation | null> {
+    return explainPlan(this.state, frameworks.clientOf(this.state, frameworkId, role), id);
+  }
+
+  /** Past use of roles, by name; empty unless the role sorter is `usage`. */
+  roleUsages(): RoleUsage[] {
+    return usageOfRoles(this.state);
+  }
+
+  /** Metrics by Mesos' names. */
+  metrics(): Record<string, number> {
+    return collectMetrics(this.state);
+  }
+
+  /** The metrics on the duration of the latest runs; cheap in a cluster of any size. */
+  runTimes(): Record<string, number> {
+    return collectRunTimes(this.state);
+  }
+
+  counters(): EngineCounters {
+    this.state.program.flush();
+    return this.state.program.engine.counters();
+  }
+
+  /** A view of an agent. Throws UNKNOWN_AGENT. */
+  agent(agentId: string): AgentView {
+    return viewAgent(this.state, agentOf(this.state, agentId));
+  }
+
+  /** A view of a framework. Throws UNKNOWN_FRAMEWORK. */
+  framework(frameworkId: string): FrameworkView {
+    return viewFramework(this.state, frameworkOf(this.state, frameworkId));
+  }
+
+  /** A view of a role; roles that nothing refers to have weight 1 and no quota. */
+  role(name: string): RoleView {
+    validateRole(name, 'name');
+    return viewRole(this.state, name);
+  }
+
+  /** Ids of all agents, frameworks, and names of all roles that something refers to. */
+  list(): { agents: string[]; frameworks: string[]; roles: string[] } {
+    const roles = [...this.state.roleTree.roles()].map((role) => role.name);
+    return { agents: [...this.state.agents.keys()], frameworks: [...this.state.frameworks.keys()], roles };
+  }
+
+  /** The whole state as JSON values; `restore` creates an allocator that continues identically. */
+  snapshot(): AllocatorSnapshot {
+    return takeSnapshot(this.state);
+  }
+}
