@@ -6,11 +6,12 @@
  * The driver passes messages and times, sends the outgoing messages, and calls `onTaskTimer` at the requested times.
  */
 import type { WithColumns } from '../protocol/codec/columns.js';
+import type { ReportedTask } from '../protocol/messages/agent.js';
 import type { AttributeMessage, Resource } from '../protocol/messages/common.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
 import type { AgentCall, AgentEvent, MessageOf } from '../protocol/messages/messages.js';
 import type { AgentId, FrameworkId, TaskId } from '../protocol/schema/schema.js';
-import { isTerminal, type TaskInfo, type TaskMessage, type TaskState, UUID_BYTES } from '../protocol/messages/task.js';
+import { isTerminal, type TaskInfo, type TaskState, UUID_BYTES } from '../protocol/messages/task.js';
 import { sleepMs } from './sleep-task.js';
 
 /** Callbacks of a simulated agent to its driver. */
@@ -113,7 +114,7 @@ export function registration(agent: SimulatedAgent): AgentCall {
   const agentInfo = { hostname, port: PORT, resources, ...(attributes.length === 0 ? {} : { attributes }) };
   if (id === null) return { type: 'REGISTER_AGENT', agentInfo, ...common };
   const frameworks = new Map<FrameworkId, FrameworkInfo>();
-  const tasks: TaskMessage[] = [];
+  const tasks: ReportedTask[] = [];
   for (const task of agent.tasks.values()) {
     if (task.state === 'TASK_DROPPED') continue; // it never ran here
     frameworks.set(task.frameworkInfo.id!, task.frameworkInfo);
@@ -123,7 +124,7 @@ export function registration(agent: SimulatedAgent): AgentCall {
   return { type: 'REREGISTER_AGENT', agentInfo: { ...agentInfo, id }, ...common, ...running };
 }
 
-function taskMessage(task: SimulatedTask, agentId: AgentId, ordinal: number): TaskMessage {
+function taskMessage(task: SimulatedTask, agentId: AgentId, ordinal: number): ReportedTask {
   const { id, info, frameworkInfo, state, first } = task;
   return {
     name: info.name,
@@ -132,6 +133,7 @@ function taskMessage(task: SimulatedTask, agentId: AgentId, ordinal: number): Ta
     agentId,
     state,
     resources: info.resources ?? [],
+    ...(info.maxCompletionTimeMs === undefined ? {} : { limitMs: info.maxCompletionTimeMs }),
     ...(first === null ? {} : { statusUpdateState: first.state, statusUpdateUuid: uuidOf(ordinal, first.serial) }),
   };
 }

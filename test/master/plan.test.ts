@@ -6,6 +6,8 @@ import type { ExplanationJson } from '../../src/protocol/master-responses.js';
 import type { DemandRequestMessage } from '../../src/protocol/messages/demand.js';
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import type { TaskInfo } from '../../src/protocol/messages/task.js';
+import type { FrameworkId } from '../../src/protocol/schema/schema.js';
+import { reregisterAgent, running as reported } from './agent-fixtures.js';
 import { type AgentPeer, type FrameworkPeer, task, World } from './harness.js';
 
 const MINUTE = 60_000;
@@ -191,4 +193,22 @@ test('/why has the planned start, what it waits for, and what would make it earl
   assert.match(second.earlier.at(-1)!, /^in \d+m with priority 1$/);
   assert.match(cluster.why(other).summary, /free resources of all 2 agents are held for planned starts/);
   assert.deepEqual(world.state.allocator.snapshot(), before);
+});
+
+test('a new leader learns the latest ends of tasks from their agents, and promises the start of a gang again', () => {
+  const before = new Planned();
+  const first = { ...before.world.state.frameworks.get(before.framework('first').id)!.info, id: 'old' as FrameworkId };
+  const world = new World({ awaitsRegistry: true, agentPingTimeoutMs: 15 * MINUTE });
+  Object.assign(world.registry, before.world.registry);
+  world.recover();
+  const launchedMs = world.nowMs - 6 * MINUTE;
+  for (const [i, agent] of before.agents.entries()) {
+    const tasks = i > 0 ? [] : [{ ...reported(first, agent, 'first'), launchedMs, limitMs: 10 * MINUTE }];
+    reregisterAgent(world, agent, { tasks, frameworks: [first] });
+  }
+  const demand = { gang: [{ resources: { cpus: 4 }, count: 2, gang: true, durationMs: 60 * MINUTE }] };
+  const gang = world.framework({ name: 'gang', role: 'gang' }, { demand });
+  world.settle();
+  const { startMs, isPromised } = world.state.allocator.plannedStart(gang.id, 'gang')!;
+  assert.ok(isPromised && startMs >= launchedMs + 10 * MINUTE && startMs < launchedMs + 11 * MINUTE, `${startMs}`);
 });

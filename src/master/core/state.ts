@@ -203,7 +203,7 @@ export interface Task extends Listed<Task> {
   updateUuid: [number, number, number, number] | null;
   /** Set when a framework kills the task, to resend the kill when the agent reregisters. */
   kill: { readonly policy: KillPolicy | undefined; readonly preemption?: string } | null;
-  /** When its `max_completion_time` is over, if this master has launched it and it holds resources. */
+  /** When its `max_completion_time` is over, while it holds resources. */
   latestEndMs?: number | undefined;
 }
 

@@ -49,6 +49,7 @@ export const reportedTask = object(
     ...task.properties,
     launchedMs: since(3, optional(number('When the agent received the task, in milliseconds since 1970.'))),
     endedMs: since(3, optional(number('When it ended, in milliseconds since 1970.'))),
+    limitMs: since(3, optional(number('Its `max_completion_time` in milliseconds.'))),
   },
   'A task as an agent reports it to a master.',
 );

@@ -30,6 +30,7 @@ import type { MasterEffect } from '../events.js';
 import { addFramework, startFailoverTimeout, NO_OPTIONS } from '../frameworks/frameworks.js';
 import { isRemovedFramework } from '../frameworks/removed.js';
 import { sendKill } from '../tasks/kill.js';
+import { recoverEnds } from '../offers/time-limits.js';
 import { reconcileAgentOperations } from '../operations/feedback.js';
 import { sendCheckpointed } from '../operations/resource-operations.js';
 import { markUnreachable } from './loss.js';
@@ -148,6 +149,7 @@ function readmitAgent(
   agent.reregisteredMs = state.nowMs;
   state.counters.plain.slave_reregistrations++;
   addAgent(state, agent, link, effects);
+  recoverEnds(state, agent, call.tasks ?? []);
   restoreUnreachableTasks(state, agent);
   toAgent(agent, reregisteredMessage(state, agent, missingTasks(state, agent, call, effects)), effects);
   startPings(state, agent, effects);
@@ -269,5 +271,6 @@ function reconcileKnown(state: MasterState, agent: Agent, call: Call, effects: M
     if (task?.agent === agent && !isTerminal(taskState)) sendKill(task, effects);
   }
   adoptUnknownTasks(state, agent, call, effects);
+  recoverEnds(state, agent, call.tasks ?? []);
   shutDownRemoved(state, agent, call, effects);
 }

@@ -3,9 +3,11 @@
  * `max_completion_time`, and in a lent gap at most its end. The allocator learns the latest end of each task with one.
  */
 import type { Filters, HeldResources } from '../../../allocator/model.js';
+import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { Resources } from '../../../resources/resources.js';
-import type { MasterState, Offer, Task } from '../state.js';
+import type { Agent, MasterState, Offer, Task } from '../state.js';
+import { hasReleasedResources } from '../usage.js';
 import type { Acceptance } from './acceptance.js';
 
 /** The limit of tasks on these offers; Infinity: none. It is not known which task is for which of them. */
@@ -63,6 +65,17 @@ export function reportEnds(state: MasterState, { framework, agent, planned, limi
     if (task?.agent !== agent || task.latestEndMs !== undefined || !Number.isFinite(endMs)) continue;
     task.latestEndMs = endMs;
     if (endMs !== offeredMs) state.allocator.moveEnd(heldBy(task), offeredMs, endMs);
+  }
+}
+
+/** The same for tasks that an agent has reported, as after a failover. REQUIRES: the allocator has their resources. */
+export function recoverEnds(state: MasterState, agent: Agent, reported: readonly ReportedTask[]): void {
+  for (const { frameworkId, taskId, limitMs } of reported) {
+    if (limitMs === undefined || !Number.isFinite(limitMs) || limitMs < 0) continue;
+    const task = state.frameworks.get(frameworkId)?.tasks.get(taskId);
+    if (task?.agent !== agent || task.latestEndMs !== undefined || hasReleasedResources(task.state)) continue;
+    task.latestEndMs = task.startedMs + limitMs;
+    state.allocator.moveEnd(heldBy(task), Infinity, task.latestEndMs);
   }
 }
 

@@ -4,6 +4,7 @@ import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../proto
 import { fromMilli } from '../../../../resources/amount.js';
 import { type Quantities, quantitiesFromRecord } from '../../../../resources/quantities.js';
 import { forecastWait } from '../../forecast/index.js';
+import { claimantKey } from '../../preemption/model.js';
 import { preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
@@ -107,6 +108,8 @@ function* forecastOf(
   doubt: string | null,
 ): Generator<'', Pick<ExplanationJson, 'forecast'>> {
   if (obstacles.some(({ reason }) => reason === 'unanswered')) return {};
+  // The reasons say when the preempted tasks end.
+  if (roles.some((role) => state.preemption?.running.has(claimantKey({ frameworkId: framework.id, role })))) return {};
   const forecast = yield* forecastWait(state, { framework, roles, nowMs, refusedUntil });
   return forecast === null ? {} : { forecast: forecastJson(forecast, nowMs, doubt) };
 }
