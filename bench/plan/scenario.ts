@@ -1,6 +1,6 @@
 /** The plan of an allocator with a full cluster: a new one, what follows the end of a task, and an idle cycle. */
 import type { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import type { ExpectedEnd, PlainDemandRequest } from '../../src/allocator/model.js';
+import type { ExpectedEnd, Offer, PlainDemandRequest } from '../../src/allocator/model.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { Resources } from '../../src/resources/resources.js';
 import { allocatorContenders } from '../harness/contenders.js';
@@ -24,6 +24,10 @@ const MOST_FAILURES = 30;
 
 /** The part of the running tasks whose end is timed. */
 const ENDED = 0.02;
+
+/** The shortest step of the time line, and the number of steps that are timed. */
+const STEP_MS = 2 ** 14;
+const STEPS = 20;
 
 function anyNeed(random: Random): Record<string, number> {
   const gpus = random.chance(0.1) ? { gpus: 1 } : {};
@@ -73,7 +77,8 @@ export default problem<Size>({
     'third of them gangs. Each step is a whole run of the allocator.',
   parameters: { agents: 'agents', tasks: 'running tasks, if they fit', requests: 'waiting requests', roles: 'roles' },
   metrics: {
-    board: ms('a plan from nothing, as after 16 s or a new agent'),
+    board: ms('a new plan after a change of agents or quotas'),
+    step: ms('a new plan on a new time line, as every 16 s'),
     plan: ms('a new plan'),
     idle: us('a cycle in which nothing has changed'),
     ended: us('a task ends, and others start in its place'),
@@ -98,8 +103,13 @@ export default problem<Size>({
       allocator.setDemand(role, role, Array.from({ length: size.requests / size.roles }, () => anyRequest(random)));
     }
     run.report('running tasks', running.length);
-    run.reportOffers('first plan', allocator.allocate(NOW_MS).offers);
-    const replan = (): unknown => allocator.allocate(allocator.clockMs + 1);
+    const launched: ExpectedEnd[] = [];
+    const launch = (offers: readonly Offer[]): readonly Offer[] => {
+      for (const offer of offers) launched.push({ ...offer, endMs: offer.planned!.endMs });
+      return offers;
+    };
+    run.reportOffers('first plan', launch(allocator.allocate(NOW_MS).offers));
+    const replan = (): unknown => launch(allocator.allocate(allocator.clockMs + 1).offers);
     for (let i = 0; i < 3; i++) replan();
     for (let i = 0; i < ENDED * running.length; i++) {
       const [task] = running.splice(random.whole(0, running.length - 1), 1) as [ExpectedEnd];
@@ -108,11 +118,19 @@ export default problem<Size>({
       allocator.recoverResources(task.frameworkId, task.agentId, task.role, task.resources);
       const { offers } = allocator.allocate(allocator.clockMs);
       run.addSample('ended', performance.now() - startMs);
-      run.reportOffers('after an end', offers);
+      run.reportOffers('after an end', launch(offers));
     }
     run.repeat('board', replan, { before: () => allocator.activateAgent('s1') });
     run.repeat('plan', replan, { before: () => allocator.updateWeights([{ role: 'r1', weight: 1 }]) });
     run.repeat('idle', () => allocator.allocate(allocator.clockMs));
+    // No task ends, or is late, during the next steps.
+    for (const task of [...running, ...launched]) allocator.moveEnd(task, task.endMs, task.endMs + 2 * STEPS * STEP_MS);
+    replan();
+    for (let i = 0; i < STEPS; i++) {
+      const startMs = performance.now();
+      allocator.allocate(allocator.clockMs + STEP_MS);
+      run.addSample('step', performance.now() - startMs);
+    }
     allocator.close();
   }),
 });

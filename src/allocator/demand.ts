@@ -15,7 +15,7 @@ const NEVER: readonly (readonly [kind: number, amount: number])[] = [[0, 2 ** 60
 
 /** Whether the plan serves a request, instead of the engine. */
 export function isPlanned({ ticket }: RequestRecord): boolean {
-  return ticket?.isPlanned === true;
+  return ticket !== undefined;
 }
 
 /** After a change of a client's demand. */

@@ -178,8 +178,6 @@ export interface Ticket {
   readonly sinceMs: number;
   /** When it last got a promise. */
   promisedMs: number | null;
-  /** False while its role has reserved resources that it needs. */
-  isPlanned: boolean;
 }
 
 /** A request whose tasks are offered together; see gangs.ts. */

@@ -144,6 +144,8 @@ function cycle(
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
   const { plan } = state;
   const isDeferred = (plan.clients.size > 0 || plan.board !== null) && runPlan(state, allocation.offers, true);
+  // Planned offers may have met the requests of a priority.
+  if (state.rerankedRoles.size > 0) sendRanks(state);
   if (candidates === null || candidates.size === state.agents.size) startGangs(state);
   if (candidates !== null) for (const agent of candidates) program.nameAgent(agent.index);
   program.flush();

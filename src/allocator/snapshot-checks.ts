@@ -109,7 +109,6 @@ const checkTicket = objectOf({
   serial: checkPositive,
   sinceMs: checkMoment,
   promisedMs: orNull(checkMoment),
-  isPlanned: checkFlag,
 });
 
 /** Requests are checked when they are restored. */

@@ -106,7 +106,11 @@ export interface PlanSnapshot {
   rests: { role: string; untilMs: number }[];
   ends: (HoldingSnapshot & { agentId: string; resources: Amounts; endMs: number; isEstimate: boolean })[];
   /** The later starts of the last plan; `serial` is that of a request's ticket. */
-  starts: { serial: number; isPromised: boolean; slots: { agentId: string; count: number; startMs: number }[] }[];
+  starts: {
+    serial: number;
+    isPromised: boolean;
+    slots: { agentId: string; count: number; startMs: number; reserved?: Amounts }[];
+  }[];
 }
 
 /** JSON values only. */

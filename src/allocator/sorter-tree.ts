@@ -49,6 +49,8 @@ export class Ids {
 
 export class SorterTree {
   readonly root: TreeNode;
+  /** Changes with the nodes and their weights. */
+  version = 0;
   private readonly leaves = new Map<string, TreeNode>();
   private readonly weights = new Map<string, number>();
 
@@ -63,6 +65,7 @@ export class SorterTree {
 
   /** Adds an inactive leaf. REQUIRES: there is no leaf for this path. */
   add(path: string): TreeNode {
+    this.version++;
     const names = this.hierarchical ? path.split('/') : [path];
     let node = this.root;
     let prefix = '';
@@ -95,6 +98,7 @@ export class SorterTree {
 
   /** Removes a leaf and its empty parents. REQUIRES: nothing is allocated to it. */
   remove(path: string): void {
+    this.version++;
     let node: TreeNode | null = this.leafOf(path);
     this.leaves.delete(path);
     let at = path;
@@ -190,6 +194,7 @@ export class SorterTree {
 
   /** Sets the weight of a path relative to its siblings; the path need not exist yet. */
   setWeight(path: string, weight: number): void {
+    this.version++;
     if (weight === 1) this.weights.delete(path);
     else this.weights.set(path, weight);
     const node = this.nodeAt(path);

@@ -10,7 +10,8 @@ import type {
 import { makePlan, waitingOf } from '../../src/allocator/plan/planner.js';
 import { TimeLine } from '../../src/allocator/plan/time-line.js';
 import { createRandom, type Random } from '../../src/base/random.js';
-import { boundaries, PlanOracle } from '../oracle/plan.js';
+import { referencePlan } from '../oracle/plan/numbers.js';
+import { boundaries } from '../oracle/plan/space.js';
 
 const KINDS = 2;
 const HOUR_MS = 3_600_000;
@@ -169,7 +170,7 @@ function play(
     const input = cluster.input();
     const plan = makePlan(input, cluster.options);
     const place = `seed ${seed}, event ${event}`;
-    if (hasReference) assert.deepEqual(plan, new PlanOracle(input, cluster.options).plan(), place);
+    if (hasReference) assert.deepEqual(plan, referencePlan(input, cluster.options), place);
     checkAmounts(input, plan);
     broken += plan.broken;
     if (!isLate) compared += checkPromises(input, cluster.options, plan);

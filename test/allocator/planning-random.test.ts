@@ -1,30 +1,47 @@
 /**
  * The plan inside the allocator, on random clusters with frameworks that state durations and others that do not. Both
- * engines, a board that is made again in each run, and an allocator that is restored from snapshots make the same
- * offers; and the invariants of docs/plan.md hold.
+ * engines, a board that is made again in each run, an allocator that is restored from snapshots, and the oracle make
+ * the same offers; and the invariants of docs/plan.md hold.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import type { Offer, PlainDemandRequest } from '../../src/allocator/model.js';
+import type { DemandRequest, Offer } from '../../src/allocator/model.js';
 import { PLAN_ORDERS } from '../../src/allocator/plan/plan-model.js';
 import type { AllocatorSnapshot } from '../../src/allocator/snapshot-format.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { parseAttributes } from '../../src/resources/attributes.js';
+import { makeLot } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';
 import { topLevelRole } from '../../src/resources/role-name.js';
+import { OracleAllocator } from '../oracle/allocator.js';
 import { ENGINES } from './engines.js';
-import { quota, res } from './fixtures.js';
+import { quantities, quota, res, reserved, text } from './fixtures.js';
 
 const ROLES = ['a', 'b', 'c/x', 'c/y', 'c'];
 const LIMIT = 6;
 const GUARANTEE = 2;
 
+const HOUR_MS = 3_600_000;
+
+/** Reservations that an agent may have besides its unreserved resources. */
+const RESERVATIONS = [
+  res('cpus(a):2'),
+  res('cpus(b):2;mem(b):512;ports(b):[21-24]'),
+  res('mem(c):512;cpus(c/x):1').plus(reserved('cpus', 1, 'c')),
+  res('cpus(a):1;cpus(other):1').plus(reserved('cpus', 1, 'a')),
+  reserved('cpus', 1, 'c', 'c/x').plus(reserved('cpus', 1, 'c', 'c/y')),
+];
+
+const IN_RACK = { selector: { attribute_name: 'rack' }, predicate: { text_equals: { value: 'r0' } } };
+
+type Seen = Record<'gaps' | 'gangs' | 'kept' | 'others' | 'reserved' | 'ports', number>;
+
 interface Job {
   readonly id: string;
   readonly role: string;
-  readonly request: PlainDemandRequest & { readonly durationMs: number };
+  readonly request: DemandRequest & { readonly durationMs: number };
   waiting: number;
   /** The earliest start that was promised for its next tasks. */
   promisedMs: number;
@@ -36,10 +53,11 @@ interface Running {
 }
 
 class World {
-  readonly seen = { gaps: 0, gangs: 0, kept: 0, others: 0 };
   private readonly options: AllocatorOptions[];
   private readonly subjects: HierarchicalAllocator[];
-  private readonly agents = new Map<string, { readonly cpus: number; readonly rack: number }>();
+  private readonly oracle: OracleAllocator;
+  /** The rack of each agent. */
+  private readonly agents = new Map<string, number>();
   private readonly jobs: Job[] = [];
   private running: Running[] = [];
   private readonly hasQuota: boolean;
@@ -50,34 +68,44 @@ class World {
     private readonly random: Random,
     /** Nothing happens that may delay a promised start. */
     private readonly isCalm: boolean,
+    private readonly hasReservations: boolean,
+    private readonly seen: Seen,
   ) {
     const planOrder = isCalm ? 'fifo' : random.pick(PLAN_ORDERS);
     const roleSorter = random.pick(['drf', 'drf', 'hdrf', 'usage'] as const);
     const first = { planOrder, roleSorter, engine: ENGINES[0]!.factory };
     this.options = [first, { ...first, engine: ENGINES.at(-1)!.factory }, { ...first, incremental: false }, first];
     this.subjects = this.options.map((options) => new HierarchicalAllocator(options));
+    this.oracle = new OracleAllocator({ planOrder, roleSorter });
     this.each((one) => one.run(this.nowMs));
     for (let i = random.whole(2, 6); i > 0; i--) this.addAgent();
     this.hasQuota = random.chance(0.4);
     if (this.hasQuota) {
-      this.each((one) => one.updateQuota('c', quota({}, { cpus: LIMIT })));
+      this.each((one) => one.updateQuota('c', quota({}, { cpus: LIMIT, mem: 2048 })));
       if (!isCalm) this.each((one) => one.updateQuota('idle', quota({ cpus: GUARANTEE })));
     }
     this.each((one) => one.updateWeights([{ role: 'b', weight: 2 }]));
-    for (const role of ROLES) this.each((one) => one.addFramework({ id: role, roles: [role], demand: { [role]: [] } }));
+    for (const role of ROLES) {
+      const capabilities = role === 'c/y' ? [] : ['RESERVATION_REFINEMENT'];
+      this.each((one) => one.addFramework({ id: role, roles: [role], capabilities, demand: { [role]: [] } }));
+    }
     if (random.chance(0.6)) this.each((one) => one.addFramework({ id: 'all', roles: ['other'] }));
-    const demand = { a: [{ resources: new Map([['cpus', 1000]]), count: 30, gang: false }] };
+    const demand = { a: [{ resources: quantities({ cpus: 1 }), count: 30 }] };
     if (random.chance(0.4)) this.each((one) => one.addFramework({ id: 'some', roles: ['a'], demand }));
   }
 
-  private each(call: (allocator: HierarchicalAllocator) => unknown): void {
-    for (const subject of this.subjects) call(subject);
+  private each(call: (allocator: HierarchicalAllocator | OracleAllocator) => unknown): void {
+    for (const subject of [...this.subjects, this.oracle]) call(subject);
   }
 
   private addAgent(): void {
-    const [id, cpus, rack] = [`s${++this.ids}`, this.random.pick([2, 4, 8]), this.random.whole(0, 1)];
-    this.agents.set(id, { cpus, rack });
-    const total = res(`cpus:${cpus};mem:1024;ports:[1-20]`);
+    const { random } = this;
+    const [id, rack] = [`s${++this.ids}`, random.whole(0, 1)];
+    this.agents.set(id, rack);
+    // A reservation that is added later could be more than the limit of its role leaves.
+    const mayReserve = this.hasReservations && this.jobs.length === 0 && random.chance(0.6);
+    const unreserved = res(`cpus:${random.pick([2, 4, 8])};mem:1024;ports:[1-6]`);
+    const total = mayReserve ? unreserved.plus(random.pick(RESERVATIONS)) : unreserved;
     this.each((one) => one.addAgent({ id, total, attributes: parseAttributes(`rack:r${rack}`) }));
   }
 
@@ -94,11 +122,12 @@ class World {
     const request = {
       id,
       count,
-      resources: { cpus: random.whole(1, 2), ...random.pick([{}, { mem: 256 }, isCalm ? {} : { ports: 2 }]) },
+      resources: quantities({ cpus: random.whole(1, 2), ...random.pick([{}, { mem: 256 }, { ports: 2 }]) }),
       durationMs: Math.ceil(1000 * 10 ** (2.5 * random.unit())),
       ...(gang ? { gang, ...(random.chance(0.5) ? { near: 'rack' } : {}) } : {}),
       ...(!isCalm && random.chance(0.2) ? { priority: 1 } : {}),
       ...(!gang && random.chance(0.15) ? { agentId: random.pick([...this.agents.keys()]) } : {}),
+      ...(random.chance(0.15) ? { constraints: { groups: [{ attribute_constraints: [IN_RACK] }] } } : {}),
     };
     this.jobs.push({ id, role, request, waiting: count, promisedMs: Infinity });
     this.state(role);
@@ -107,7 +136,7 @@ class World {
   private disturb(): void {
     const { random } = this;
     const [id, role] = [random.pick([...this.agents.keys()]), random.pick(ROLES)];
-    const choice = random.whole(0, 5);
+    const choice = random.whole(0, 9);
     if (choice === 0) this.addAgent();
     else if (choice === 1 && !this.hasQuota && this.agents.size > 2) {
       this.agents.delete(id);
@@ -115,6 +144,12 @@ class World {
       this.each((one) => one.removeAgent(id));
     } else if (choice === 2) this.each((one) => one.suppressOffers(role));
     else if (choice === 3) this.each((one) => one.reviveOffers(role));
+    else if (choice === 4) this.each((one) => one.deactivateAgent(id));
+    else if (choice === 5) for (const agent of this.agents.keys()) this.each((one) => one.activateAgent(agent));
+    else if (choice === 6) {
+      const weight = random.pick([0.5, 1, 3]);
+      this.each((one) => one.updateWeights([{ role, weight }]));
+    } else if (choice === 7 && !this.hasQuota) this.changeReservation(id, topLevelRole(role));
     else {
       const others = this.running.filter(({ offer }) => offer.planned === undefined);
       const ends = others.map(({ offer, endMs }) => ({ ...offer, endMs: endMs + random.whole(-20_000, 20_000) }));
@@ -122,11 +157,22 @@ class World {
     }
   }
 
+  /** An operator reserves a free cpu, or unreserves one. */
+  private changeReservation(id: string, role: string): void {
+    const { available } = this.subjects[0]!.agent(id);
+    const resources = reserved('cpus', 1, role);
+    const type = available.contains(resources) ? 'UNRESERVE' : 'RESERVE';
+    if (type === 'RESERVE' && !available.contains(res('cpus:1'))) return;
+    this.each((one) => one.updateAvailable(id, [{ type, resources }]));
+  }
+
   step(place: string): void {
     const { random, subjects } = this;
     const promises = this.jobs.map(({ promisedMs }) => (promisedMs > this.nowMs ? promisedMs : Infinity));
     const ends = this.running.map(({ endMs }) => endMs);
     this.nowMs = Math.min(this.nowMs + random.pick([0, 100, 1000, 20_000]), ...ends, ...promises);
+    // Requests become overdue.
+    if (!this.isCalm && random.chance(0.01)) this.nowMs += 50 * HOUR_MS;
     for (const { offer } of this.running.filter(({ endMs }) => endMs <= this.nowMs)) {
       const { frameworkId, agentId, role, resources, planned } = offer;
       if (this.isCalm || random.chance(0.8)) this.each((one) => one.moveEnd(offer, planned?.endMs ?? 0, Infinity));
@@ -144,10 +190,22 @@ class World {
     for (const [i, own] of others.entries()) {
       assert.equal(JSON.stringify(own), JSON.stringify(offers), `${place}, subject ${i + 1}`);
     }
+    this.checkOracle(offers!, place);
     this.checkGangs(offers!, place);
     this.respond(offers!, place);
     this.checkAmounts(place);
     if (this.isCalm) this.checkPromises(place);
+  }
+
+  private checkOracle(offers: readonly Offer[], place: string): void {
+    const printed = (all: readonly Offer[]): object[] => all.map((one) => ({ ...one, resources: text(one.resources) }));
+    assert.deepEqual(printed(offers), printed(this.oracle.allocate(this.nowMs).offers), place);
+    const { plannedMs = null, starts: all = [] } = this.subjects[0]!.snapshot().plan ?? {};
+    const starts = all.map(({ slots, ...start }) => {
+      return { ...start, slots: slots.map(({ reserved: _, ...slot }) => slot) };
+    });
+    assert.deepEqual({ plannedMs, starts }, this.oracle.lastPlan(), place);
+    assert.equal(this.subjects[0]!.nextDeadlineMs(), this.oracle.nextDeadlineMs(), place);
   }
 
   private checkGangs(offers: readonly Offer[], place: string): void {
@@ -155,8 +213,8 @@ class World {
       const own = offers.filter((offer) => offer.gang === gang);
       const { request } = this.jobs.find(({ id }) => id === own[0]!.planned!.request)!;
       const cpus = own.reduce((sum, { resources }) => sum + resources.get('cpus'), 0);
-      assert.equal(cpus, 1000 * request.count * request.resources['cpus']!, place);
-      const racks = new Set(own.map(({ agentId }) => this.agents.get(agentId)!.rack));
+      assert.equal(cpus, request.count * request.resources.get('cpus')!, place);
+      const racks = new Set(own.map(({ agentId }) => this.agents.get(agentId)));
       assert.ok(request.near === undefined || racks.size === 1, place);
       this.seen.gangs++;
     }
@@ -176,6 +234,9 @@ class World {
       const job = this.jobs.find(({ id }) => id === planned.request)!;
       assert.equal(offer.agentId, job.request.agentId ?? offer.agentId, place);
       assert.ok(planned.endMs <= (offer.unavailability?.startMs ?? Infinity), `${place}: the gap is too short`);
+      assert.ok(job.request.constraints === undefined || this.agents.get(offer.agentId) === 0, place);
+      assert.ok(offer.resources.allocatableTo(offer.role).equals(offer.resources), `${place}: reserved for others`);
+      if (!offer.resources.unreserved().equals(offer.resources)) this.seen.reserved++;
       if (offer.unavailability !== null) this.seen.gaps++;
       if (job.promisedMs < Infinity) this.seen.kept++;
       job.promisedMs = Infinity;
@@ -183,11 +244,28 @@ class World {
         this.each((one) => one.recoverOffers([offer], {}));
         continue;
       }
-      job.waiting -= offer.resources.get('cpus') / 1000 / job.request.resources['cpus']!;
+      const tasks = offer.resources.get('cpus') / job.request.resources.get('cpus')!;
+      job.waiting -= tasks;
       assert.ok(job.waiting >= 0, `${place}: too many tasks are offered`);
       const part = random.pick(isCalm ? [0.3, 1] : [0.3, 1, 1, 3]);
-      this.running.push({ offer, endMs: nowMs + Math.ceil(planned.durationMs * part) });
+      const used = job.request.resources.has('ports') ? this.returnPorts(offer, 2 * tasks, place) : offer;
+      this.running.push({ offer: used, endMs: nowMs + Math.ceil(planned.durationMs * part) });
     }
+  }
+
+  /** The tasks use the first ports of an offer. */
+  private returnPorts(offer: Offer, count: number, place: string): Offer {
+    const ports = offer.resources.lots.flatMap(({ descriptor, ranges }) => {
+      const numbers = Array.from({ length: 24 }, (_, i) => i + 1).filter((port) => {
+        return ranges.some((begin, at) => at % 2 === 0 && begin <= port && port <= ranges[at + 1]!);
+      });
+      return numbers.map((port) => makeLot(descriptor, 0, [port, port], [], 1));
+    });
+    assert.ok(ports.length >= count, `${place}: too few ports`);
+    this.seen.ports++;
+    const unused = Resources.of(ports.slice(count));
+    if (!unused.isEmpty) this.each((one) => one.recoverOffers([{ ...offer, resources: unused }], null));
+    return { ...offer, resources: offer.resources.minus(unused) };
   }
 
   private checkAmounts(place: string): void {
@@ -199,10 +277,11 @@ class World {
     for (const id of this.agents.keys()) {
       const { total, available } = this.subjects[0]!.agent(id);
       assert.ok(available.plus(sumOf(({ agentId }) => agentId === id)).equals(total), `${place}: agent ${id}`);
-      free += available.get('cpus');
+      free += available.unreserved().get('cpus');
     }
     if (!this.hasQuota) return;
-    assert.ok(sumOf(({ role }) => topLevelRole(role) === 'c').get('cpus') <= 1000 * LIMIT, `${place}: limit`);
+    const left = Math.max(0, 1000 * LIMIT - (this.subjects[0]!.role('c').reserved.get('cpus') ?? 0));
+    assert.ok(sumOf(({ role }) => topLevelRole(role) === 'c').unreserved().get('cpus') <= left, `${place}: limit`);
     assert.ok(this.isCalm || free >= 1000 * GUARANTEE, `${place}: headroom`);
   }
 
@@ -221,29 +300,28 @@ class World {
   }
 
   close(): void {
-    this.each((one) => one.close());
+    for (const subject of this.subjects) subject.close();
   }
 }
 
-const SEEDS = Number(process.env['METE_PLAN_SEEDS'] ?? 8);
+const SEEDS = Number(process.env['METE_PLAN_SEEDS'] ?? 5);
 
-function play(firstSeed: number, isCalm: boolean): World['seen'] {
-  const seen = { gaps: 0, gangs: 0, kept: 0, others: 0 };
+function play(firstSeed: number, isCalm: boolean): Seen {
+  const seen = { gaps: 0, gangs: 0, kept: 0, others: 0, reserved: 0, ports: 0 };
   for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
-    const world = new World(createRandom(seed), isCalm);
+    const world = new World(createRandom(seed), isCalm, seed % 2 === 1, seen);
     for (let step = 0; step < 100; step++) world.step(`seed ${seed}, step ${step}`);
     world.close();
-    for (const name of ['gaps', 'gangs', 'kept', 'others'] as const) seen[name] += world.seen[name];
   }
   return seen;
 }
 
-test('engines, complete runs and restored allocators plan alike, within quotas, while the cluster changes', () => {
-  const { gaps, gangs, others } = play(1, false);
-  assert.ok(gaps > 5 && gangs > 20 && others > 50, JSON.stringify({ gaps, gangs, others }));
+test('engines, complete runs, restored allocators and the oracle plan alike while the cluster changes', () => {
+  const seen = play(1, false);
+  assert.ok(seen.gaps > 5 && seen.gangs > 20 && seen.others > 50 && seen.reserved > 20, JSON.stringify(seen));
 });
 
 test('neither lent gaps nor frameworks without durations delay a promised start', () => {
-  const { gaps, kept } = play(1001, true);
-  assert.ok(gaps > 5 && kept > 30, JSON.stringify({ gaps, kept }));
+  const seen = play(1001, true);
+  assert.ok(seen.gaps > 5 && seen.kept > 30 && seen.reserved > 20 && seen.ports > 20, JSON.stringify(seen));
 });

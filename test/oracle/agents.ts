@@ -63,6 +63,7 @@ export function removeAgent(state: OracleState, agentId: string): void {
 export function deactivateAgent(state: OracleState, agentId: string): void {
   const agent = knownAgent(state, agentId);
   agent.activated = false;
+  state.plan.isStale = true;
   dropPiecesOn(state, agent);
 }
 

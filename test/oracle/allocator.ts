@@ -13,6 +13,7 @@ import { checkQuota, checkTime, checkWeight, knownAgent, knownFramework } from '
 import * as frameworks from './frameworks.js';
 import * as holdings from './holdings.js';
 import { metricsOf } from './metrics.js';
+import { expectEnds, moveEnd } from './plan/ends.js';
 import * as runs from './runs.js';
 import { OracleState, settingsFrom } from './state.js';
 import type {
@@ -23,10 +24,12 @@ import type {
   InverseOfferStatus,
   NewAgent,
   NewFramework,
+  Offer,
   OracleOptions,
   Quota,
   RunResult,
   Unavailability,
+  Used,
   UsedOnAgent,
 } from './types.js';
 import { OracleUsageSorter, type Usage } from './usage-sorter.js';
@@ -129,6 +132,7 @@ export class OracleAllocator {
 
   activateAgent(agentId: string): void {
     knownAgent(this.state, agentId).activated = true;
+    this.state.plan.isStale = true;
   }
 
   deactivateAgent(agentId: string): void {
@@ -185,9 +189,34 @@ export class OracleAllocator {
     holdings.recoverResources(this.state, frameworkId, agentId, role, resources, filters, isUnused);
   }
 
+  recoverOffers(offers: readonly (Used & Pick<Offer, 'planned'>)[], filters: Filters | null = null): void {
+    for (const { frameworkId, agentId, role, resources, planned } of offers) {
+      holdings.recoverResources(this.state, frameworkId, agentId, role, resources, filters, true, planned);
+    }
+  }
+
+  moveEnd(held: Used, fromMs: number, toMs: number): void {
+    moveEnd(this.state, held, fromMs, toMs);
+  }
+
+  expectEnds(ends: readonly (Used & { readonly endMs: number })[]): void {
+    expectEnds(this.state, ends);
+  }
+
+  /** The last plan as in snapshots, but without the reserved amounts of its slots. */
+  lastPlan(): { plannedMs: number | null; starts: object[] } {
+    const { plannedMs, later } = this.state.plan;
+    const starts = later.map(({ request, isPromised, slots }) => {
+      const named = slots.map(({ agent, count, startMs }) => ({ agentId: agent, count, startMs }));
+      return { serial: request.id, isPromised, slots: named };
+    });
+    return { plannedMs, starts };
+  }
+
   updateQuota(role: string, quota: Quota): void {
     checkQuota(role, quota);
     this.state.roleTree.updateQuota(role, quota);
+    this.state.plan.isStale = true;
   }
 
   updateWeights(weights: readonly { readonly role: string; readonly weight: number }[]): void {
@@ -197,6 +226,7 @@ export class OracleAllocator {
       if (changes && this.state.roleSorter.grantsBelow(role) > 0) this.state.note('weight changed in use');
       this.state.roleTree.updateWeight(role, weight);
       this.state.roleSorter.updateWeight(role, weight);
+      this.state.plan.isStale = true;
     }
   }
 

@@ -6,23 +6,33 @@ import type { Amounts } from './amounts.js';
 import { countMilli } from './chop.js';
 import type { DemandRequest } from './types.js';
 
+type Agent = ConstrainedAgent & { readonly id: string };
+
 export interface OracleRequest {
   readonly resources: Amounts;
   readonly count: number;
-  readonly excludes: (agent: ConstrainedAgent) => boolean;
+  readonly excludes: (agent: Agent) => boolean;
   readonly gang: boolean;
   readonly near: string | undefined;
   readonly priority: number;
   /** Tasks still to be offered. */
   wanted: number;
+  readonly id: string | undefined;
+  readonly durationMs: number | undefined;
+  /** As stated, without the count. */
+  readonly fields: Omit<DemandRequest, 'count'>;
+  /** With a duration: the plan serves it. */
+  ticket?: { readonly serial: number; readonly sinceMs: number; promisedMs: number | null };
 }
 
 export type OracleDemand = readonly OracleRequest[];
 
 export function demandOf(requests: readonly DemandRequest[]): OracleDemand {
-  return requests.map(({ resources, count, constraints, gang = false, near, priority = 0 }) => {
-    const excludes = constraints === undefined ? () => false : compileRoleConstraints(constraints, 'constraints');
-    return { resources, count, excludes, gang, near, priority, wanted: count };
+  return requests.map(({ count, ...fields }) => {
+    const { resources, constraints, agentId, gang = false, near, priority = 0, id, durationMs } = fields;
+    const violates = constraints === undefined ? () => false : compileRoleConstraints(constraints, 'constraints');
+    const excludes = (agent: Agent): boolean => (agentId ?? agent.id) !== agent.id || violates(agent);
+    return { resources, count, excludes, gang, near, priority, wanted: count, id, durationMs, fields };
   });
 }
 
@@ -44,9 +54,11 @@ export function openTasks(
   priority: number,
 ): number[] {
   // A complete gang still collects until the end of the run.
-  const gangAt = demand.findIndex((request) => request === gang?.request || (request.gang && request.wanted > 0));
+  const gangAt = demand.findIndex((request) => {
+    return request === gang?.request || (request.gang && request.wanted > 0 && request.ticket === undefined);
+  });
   return demand.map((request, i) => {
-    if (request.priority !== priority) return 0;
+    if (request.priority !== priority || request.ticket !== undefined) return 0;
     if (gangAt < 0 || i < gangAt) return request.wanted;
     if (gang?.request !== request) return 0;
     return agent === null || attributeOf(agent, request.near) === gang.value ? request.wanted : 0;
@@ -68,7 +80,7 @@ export function tasksIn(request: OracleRequest, resources: Resources): number {
 }
 
 /** Lots that are interchangeable with plain amounts, and can be divided. */
-function isForTasks({ descriptor }: Lot): boolean {
+export function isForTasks({ descriptor }: Lot): boolean {
   return !descriptor.revocable && !descriptor.shared && descriptor.disk === null && descriptor.providerId === null;
 }
 
@@ -78,7 +90,7 @@ function isForTasks({ descriptor }: Lot): boolean {
  */
 function take(
   demand: OracleDemand,
-  agent: ConstrainedAgent | undefined,
+  agent: Agent | undefined,
   resources: Resources,
   limit: (request: OracleRequest, place: number) => number,
 ): { readonly tasks: number[]; readonly needed: Map<string, number> } {
@@ -106,7 +118,7 @@ function take(
 export function cutToDemand(
   demand: OracleDemand,
   open: readonly number[],
-  agent: ConstrainedAgent,
+  agent: Agent,
   resources: Resources,
 ): { readonly tasks: number[]; readonly part: Resources } {
   const { tasks, needed } = take(demand, agent, resources, (_, place) => open[place]!);
@@ -125,7 +137,7 @@ export function cutToDemand(
 }
 
 /** Tasks that were offered and fit into resources that came back unused are wanted again; returns whether any is. */
-export function wantAgain(demand: OracleDemand, agent: ConstrainedAgent | undefined, resources: Resources): boolean {
+export function wantAgain(demand: OracleDemand, agent: Agent | undefined, resources: Resources): boolean {
   const { tasks } = take(demand, agent, resources, ({ count, wanted }) => count - wanted);
   demand.forEach((request, i) => (request.wanted += tasks[i]!));
   return tasks.some((count) => count > 0);

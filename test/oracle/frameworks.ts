@@ -11,6 +11,7 @@ import { checkId, checkRoles, checkSubscribed, knownFramework, refuse } from './
 import { demandOf } from './demand.js';
 import { OracleFramework } from './framework.js';
 import { refresh, stopInactive } from './gangs.js';
+import { issueTickets } from './plan/tickets.js';
 import type { OracleState } from './state.js';
 import type { DemandRequest, FrameworkUpdate, NewFramework } from './types.js';
 
@@ -30,7 +31,7 @@ export function addFramework(state: OracleState, info: NewFramework, limits: Off
 
   const framework = new OracleFramework(info.id, info.active ?? true);
   state.frameworks.set(info.id, framework);
-  framework.describe(info, constraints);
+  describe(state, framework, info, constraints);
   framework.roles = new Set(info.roles);
   framework.suppressedRoles = new Set(info.suppressedRoles ?? []);
   for (const role of framework.roles) state.track(framework, role);
@@ -48,6 +49,19 @@ export function addFramework(state: OracleState, info: NewFramework, limits: Off
   for (const role of framework.roles) refresh(state, framework, role);
   state.refreshActivity(framework);
   if (framework.active) state.trigger(state.agents.keys());
+}
+
+function describe(
+  state: OracleState,
+  framework: OracleFramework,
+  info: FrameworkUpdate,
+  constraints: OfferConstraintsFilter | null,
+): void {
+  const before = framework.demands;
+  framework.describe(info, constraints);
+  for (const role of new Set([...info.roles, ...before.keys()])) {
+    issueTickets(state, framework.demands.get(role) ?? [], before.get(role) ?? []);
+  }
 }
 
 interface Extra {
@@ -90,7 +104,7 @@ export function updateFramework(
   const rolesBefore = framework.roles;
   const suppressedBefore = framework.suppressedRoles;
 
-  framework.describe(info, constraints);
+  describe(state, framework, info, constraints);
   for (const role of new Set([...rolesBefore, ...info.roles])) refresh(state, framework, role);
   framework.roles = new Set(info.roles);
   framework.suppressedRoles = new Set(info.suppressedRoles ?? []);
@@ -108,6 +122,7 @@ export function updateFramework(
 export function removeFramework(state: OracleState, frameworkId: string): void {
   const framework = knownFramework(state, frameworkId);
   const { roles } = framework;
+  for (const demand of framework.demands.values()) issueTickets(state, [], demand);
   framework.demands = new Map();
   for (const role of roles) refresh(state, framework, role);
   framework.roles = new Set();
@@ -174,7 +189,9 @@ export function setDemand(
   const framework = knownFramework(state, frameworkId);
   checkSubscribed(framework, [role]);
   const others = [...framework.demands].filter(([other]) => other !== role);
-  framework.demands = new Map(requests === null ? others : [...others, [role, demandOf(requests)]]);
+  const demand = demandOf(requests ?? []);
+  issueTickets(state, demand, framework.demands.get(role) ?? []);
+  framework.demands = new Map(requests === null ? others : [...others, [role, demand]]);
   refresh(state, framework, role);
   state.refreshActivity(framework);
   if (framework.active) state.trigger(state.agents.keys());

@@ -6,7 +6,7 @@ import { NOTHING, plus, type Amounts } from './amounts.js';
 import { OracleDrfSorter, type SorterNode } from './sorter.js';
 
 export class OracleHdrfSorter extends OracleDrfSorter {
-  protected override shareOf(node: SorterNode): number {
+  override shareOf(node: SorterNode): number {
     const counted = this.counted(node);
     let share = 0;
     for (const [name, totalMilli] of this.totals) {

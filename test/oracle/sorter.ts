@@ -69,7 +69,7 @@ export interface SorterOptions {
 
 /** Common parts of all sorters: the tree, its clients and allocations, and the totals of agents. */
 export abstract class OracleSorter {
-  protected readonly root = new SorterNode('', null, 'inner');
+  readonly root = new SorterNode('', null, 'inner');
   private readonly weights = new Map<string, number>();
   private readonly agentTotals = new Map<string, Amounts>();
   /** The sum of `agentTotals`, until it changes. */
@@ -213,7 +213,7 @@ export abstract class OracleSorter {
   }
 
   /** The weighted dominant share. */
-  protected shareOf(node: SorterNode): number {
+  shareOf(node: SorterNode): number {
     return this.dominantShareOf(node) / this.weightOf(node);
   }
 
@@ -231,18 +231,18 @@ export abstract class OracleSorter {
     return share;
   }
 
-  protected weightOf(node: SorterNode): number {
+  weightOf(node: SorterNode): number {
     return this.weights.get(node.path) ?? 1;
   }
 
-  protected leaf(client: string): SorterNode {
+  leaf(client: string): SorterNode {
     const leaf = this.leaves(this.root).find((node) => node.client === client);
     if (leaf !== undefined) return leaf;
     throw new MeteError('UNKNOWN_CLIENT', { field: 'client', value: client, reason: 'is no client', hint: 'add it' });
   }
 
   /** The total of all agents. */
-  protected get totals(): Amounts {
+  get totals(): Amounts {
     this.sum ??= [...this.agentTotals.values()].reduce(plus, NOTHING);
     return this.sum;
   }

@@ -3,6 +3,8 @@ import type {
   ConstrainedAgent,
   OfferConstraintLimits,
 } from '../../src/allocator/offer-constraints.js';
+import type { PlannedOffer } from '../../src/allocator/model.js';
+import type { PlanOrder } from '../../src/allocator/plan/plan-model.js';
 import type { Resources } from '../../src/resources/resources.js';
 import type { Amounts } from './amounts.js';
 import type { Witness } from './witness.js';
@@ -24,6 +26,7 @@ export interface OracleOptions {
   readonly filterGpuResources?: boolean;
   readonly roleSorter?: 'drf' | 'hdrf' | 'usage' | 'random';
   readonly usageHalfLifeMs?: number;
+  readonly planOrder?: PlanOrder;
   readonly frameworkSorter?: 'drf' | 'random';
   readonly domain?: Domain | null;
   readonly seed?: number;
@@ -77,6 +80,9 @@ export interface DemandRequest {
   readonly gang?: boolean;
   readonly near?: string;
   readonly priority?: number;
+  readonly agentId?: string;
+  readonly durationMs?: number;
+  readonly id?: string;
 }
 
 export interface NewFramework extends FrameworkUpdate {
@@ -111,6 +117,7 @@ export interface Offer {
   readonly resources: Resources;
   readonly unavailability: Unavailability | null;
   readonly gang?: number;
+  readonly planned?: PlannedOffer | undefined;
 }
 
 export interface InverseOffer {

@@ -61,7 +61,7 @@ export class OracleUsageSorter extends OracleDrfSorter {
     return this.usages.find((usage) => usage.role === role) ?? { role, usage: 0, ownUsage: 0 };
   }
 
-  protected override shareOf(node: SorterNode): number {
+  override shareOf(node: SorterNode): number {
     const past = isVirtual(node) ? this.usageOf(node.client).ownUsage : this.usageOf(node.path).usage;
     if (past > 0) this.note('past use counts');
     return (this.dominantShareOf(node) + past) / this.weightOf(node);

@@ -16,9 +16,9 @@ export class BlockIndex {
   private readonly least: Float64Array;
 
   constructor(
-    /** By step, agent and kind. */
+    /** By agent, step and kind. */
     private readonly free: Float64Array,
-    steps: number,
+    private readonly steps: number,
     private readonly agents: number,
     private readonly kinds: number,
   ) {
@@ -44,7 +44,7 @@ export class BlockIndex {
   /** Whether a known task may fit on the agent in this step. */
   isUseful(step: number, agent: number): boolean {
     const { free, least, kinds } = this;
-    for (let k = 0, at = (step * this.agents + agent) * kinds; k < kinds; k++, at++) {
+    for (let k = 0, at = (agent * this.steps + step) * kinds; k < kinds; k++, at++) {
       if (least[k]! > 0 && free[at]! < least[k]!) return false;
     }
     return true;
@@ -74,13 +74,13 @@ export class BlockIndex {
   }
 
   private update(step: number, block: number): void {
-    const { free, largest, kinds, agents } = this;
+    const { free, largest, kinds, agents, steps } = this;
     this.hasChanged[step * this.blocks + block] = 0;
     const to = (step * this.blocks + block) * kinds;
     for (let k = 0; k < kinds; k++) largest[to + k] = 0;
     for (let agent = block * BLOCK, end = Math.min(agents, agent + BLOCK); agent < end; agent++) {
       if (!this.isUseful(step, agent)) continue;
-      for (let k = 0, at = (step * agents + agent) * kinds; k < kinds; k++, at++) {
+      for (let k = 0, at = (agent * steps + step) * kinds; k < kinds; k++, at++) {
         if (free[at]! > largest[to + k]!) largest[to + k] = free[at]!;
       }
     }

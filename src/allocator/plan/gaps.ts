@@ -5,10 +5,9 @@
  * agents that have changed.
  */
 import {
-  countOf, type PlannedStart, type PlannedWork, type Slot, type Starts, type WaitingTasks,
+  countOf, type PlannedStart, type PlannedWork, type Slot, type Starts, startsById, type Waiting, type WaitingTasks,
 } from './plan-model.js';
 import type { PlanSpace } from './plan-space.js';
-import type { Waiting } from './planner.js';
 import { type RoleTurn, RoleTurns } from './role-turns.js';
 
 /** With more changed agents, a search of all agents is as fast. */
@@ -20,6 +19,8 @@ export interface Changes {
   readonly agents: Set<number>;
   /** The ids of requests that are new, or may run where they could not. */
   readonly requests: ReadonlySet<number>;
+  /** Of gangs that were tried since the last plan: at least so many more tasks must fit. `fillGaps` updates it. */
+  readonly shortfalls: Map<number, number>;
 }
 
 export interface FilledGaps<R extends WaitingTasks> extends Starts<R> {
@@ -34,9 +35,9 @@ export function fillGaps<R extends WaitingTasks>(
   later: readonly PlannedStart<R>[],
   changes: Changes,
 ): FilledGaps<R> {
-  const mayStart = !isOnlyAgents(space, changes) || [...changes.agents].some((one) => space.index.isUseful(0, one));
-  if (!mayStart) return { due: [], later, released: [] };
-  return new GapFiller(space, waiting(), later, changes).fill();
+  const changed = usefulOf(space, changes.agents);
+  if (isOnlyAgents(space, changes) && changed?.length === 0) return { due: [], later, released: [] };
+  return new GapFiller(space, waiting(), later, changes, changed).fill();
 }
 
 /** Whether tasks can only start on the agents that have changed. */
@@ -44,32 +45,29 @@ function isOnlyAgents({ sums }: PlanSpace, { requests }: Changes): boolean {
   return requests.size === 0 && !sums.hasQuotas;
 }
 
+/** Those of the agents on which a task may fit, in their order; null: too many. */
+function usefulOf(space: PlanSpace, agents: Iterable<number>): readonly number[] | null {
+  const useful: number[] = [];
+  for (const agent of agents) if (space.isUseful(agent) && useful.push(agent) > MAX_CHANGED) return null;
+  return useful.length > 1 ? useful.sort((a, b) => a - b) : useful;
+}
+
 class GapFiller<R extends WaitingTasks> {
   private readonly turns: RoleTurns<R>;
   private readonly due: PlannedStart<R>[] = [];
-  private readonly later: PlannedStart<R>[];
   /** The ids of requests that had a later start. */
-  private readonly planned = new Set<number>();
+  private readonly planned: ReadonlySet<number>;
   private readonly released: number[] = [];
-  /** The changed agents on which a task may fit, in their order; null: too many. */
-  private changed: readonly number[] | null;
 
   constructor(
     private readonly space: PlanSpace,
     { roles, total }: Waiting<R>,
-    later: readonly PlannedStart<R>[],
+    private later: readonly PlannedStart<R>[],
     private readonly changes: Changes,
+    private changed: readonly number[] | null,
   ) {
     this.turns = new RoleTurns(roles, total);
-    this.later = [...later];
-    for (const { request } of later) this.planned.add(request.id);
-    this.changed = this.useful(changes.agents);
-    for (const turn of this.turns.all) turn.sinceMs = oldestOf(turn.role.queue);
-  }
-
-  private useful(agents: Iterable<number>): readonly number[] | null {
-    const useful = [...agents].filter((agent) => this.space.index.isUseful(0, agent));
-    return useful.length > MAX_CHANGED ? null : useful.sort((a, b) => a - b);
+    this.planned = startsById(later).planned;
   }
 
   fill(): FilledGaps<R> {
@@ -86,7 +84,10 @@ class GapFiller<R extends WaitingTasks> {
   private takeTurn(turn: RoleTurn<R>): boolean {
     const { request } = turn;
     const agents = this.agentsFor(request);
-    if (agents === null) this.space.index.admit(request.work.need);
+    if (agents === null) {
+      this.space.index.admit(request.work.need);
+      this.changes.shortfalls.delete(request.id);
+    }
     if (agents !== null && !this.hasRoom(request.work, agents)) {
       turn.advance(1, 0);
       return false;
@@ -95,10 +96,10 @@ class GapFiller<R extends WaitingTasks> {
     const own = at < 0 ? undefined : this.later[at];
     const isPortion = own === undefined || request.work.isGang;
     const count = isPortion ? this.turns.portionOf(turn) : Math.min(turn.left, countOf(own.slots));
-    const slots = own === undefined ? this.place(request.work, count, agents) : this.startEarly(request, count, at);
+    const slots = own === undefined ? this.place(request, count, agents) : this.startEarly(request, count, at);
     const placed = countOf(slots);
     if (placed > 0) this.due.push({ request, slots, isPromised: own?.isPromised ?? false });
-    if (placed > 0 && this.changed !== null) this.changed = this.useful(this.changed);
+    if (placed > 0 && this.changed !== null) this.changed = usefulOf(this.space, this.changed);
     this.turns.hold(turn, placed);
     turn.advance(count, placed);
     return placed > 0;
@@ -115,19 +116,28 @@ class GapFiller<R extends WaitingTasks> {
     return false;
   }
 
-  private place(work: PlannedWork, count: number, agents: readonly number[] | null): Slot[] {
+  private place({ id, work }: R, count: number, agents: readonly number[] | null): Slot[] {
     const { space } = this;
     if (agents === null) return space.place(work, count, true);
     if (!work.isGang) return space.placeOn(work, count, agents);
     const last = space.line.lastStep(space.line.nowMs, work.lengthMs);
-    return agents.some((agent) => space.tasksOn(work, agent, 0, last, 1) > 0) ? space.place(work, count, true) : [];
+    let gained = 0;
+    for (const agent of agents) gained += space.tasksOn(work, agent, 0, last, count);
+    if (gained === 0) return [];
+    if (work.pools !== undefined) return space.place(work, count, true);
+    // All agents are searched only when the changed ones may have added enough.
+    const { shortfalls } = this.changes;
+    let shortfall = (shortfalls.get(id) ?? 0) - gained;
+    if (shortfall <= 0) shortfall = space.shortfallOf(work, count);
+    shortfalls.set(id, shortfall);
+    return shortfall > 0 ? [] : space.place(work, count, true);
   }
 
   /** Tasks with a later start may use its resources; the tasks that start now give up their slots. */
   private startEarly({ work }: R, count: number, at: number): Slot[] {
     const { space } = this;
     const start = this.later[at]!;
-    if (space.sums.tasksIn(work, 0, 0, count) < (work.isGang ? count : 1)) return [];
+    if (work.pools === undefined && space.sums.tasksIn(work, 0, 0, count) < (work.isGang ? count : 1)) return [];
     space.release(start.request.work, start.slots);
     const slots = space.place(work, count, true);
     if (slots.length === 0) {
@@ -135,25 +145,13 @@ class GapFiller<R extends WaitingTasks> {
       return slots;
     }
     const kept = space.reserve(work, start.slots, work.isGang ? 0 : countOf(start.slots) - countOf(slots));
-    if (kept.length > 0) this.later[at] = { ...start, slots: kept };
-    else this.later.splice(at, 1);
+    const rest = kept.length > 0 ? [{ ...start, slots: kept }] : [];
+    this.later = [...this.later.slice(0, at), ...rest, ...this.later.slice(at + 1)];
     for (const { agent } of start.slots) {
       this.changes.agents.add(agent);
       this.released.push(agent);
     }
-    this.changed = this.useful(this.changes.agents);
+    this.changed = usefulOf(space, this.changes.agents);
     return slots;
   }
-}
-
-/** Most queues are the same in the next call. */
-const OLDEST = new WeakMap<readonly WaitingTasks[], number>();
-
-function oldestOf(queue: readonly WaitingTasks[]): number {
-  let oldestMs = OLDEST.get(queue);
-  if (oldestMs === undefined) {
-    oldestMs = queue.reduce((least, { sinceMs }) => Math.min(least, sinceMs), Infinity);
-    OLDEST.set(queue, oldestMs);
-  }
-  return oldestMs;
 }

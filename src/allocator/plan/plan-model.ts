@@ -20,6 +20,8 @@ export interface PlannedWork {
   readonly declined?: ReadonlySet<number> | undefined;
   /** The number of the quota that the tasks count against. */
   readonly quota?: number | undefined;
+  /** The pools of reserved resources that the tasks may use, in the order of their use; by agent, ascending. */
+  readonly pools?: ReadonlyMap<number, readonly number[]> | undefined;
 }
 
 /** Equal tasks that wait. */
@@ -39,23 +41,14 @@ export interface PlanRequest extends WaitingTasks {
 }
 
 /** Equal tasks that use resources of an agent. */
-export interface Use {
+export interface RunningWork {
+  readonly agent: number;
+  readonly role: number;
   readonly need: Float64Array;
   readonly count: number;
   /** The latest end; Infinity: unknown. */
   readonly endMs: number;
   readonly quota?: number | undefined;
-}
-
-export interface RunningWork extends Use {
-  readonly agent: number;
-  readonly role: number;
-}
-
-/** What is free on an agent now, and what is in use. Uses without end and quota may be left out. */
-export interface AgentLoad {
-  readonly free: Float64Array;
-  readonly uses: readonly Use[];
 }
 
 /** Amounts by kind; a limit of Infinity is none. */
@@ -64,11 +57,19 @@ export interface PlanQuota {
   readonly limits: Float64Array;
 }
 
+/** What the tasks of a slot take from a pool together, by kind. */
+export interface Draw {
+  readonly pool: number;
+  readonly amounts: readonly number[];
+}
+
 /** Tasks on one agent, with their planned start. */
 export interface Slot {
   readonly agent: number;
   readonly count: number;
   readonly startMs: number;
+  /** The rest of what they need is unreserved. */
+  readonly draws?: readonly Draw[];
 }
 
 /** Where and when tasks of a request start. */
@@ -89,11 +90,20 @@ export interface PlanRole<R extends WaitingTasks> {
   readonly held: Float64Array | null;
   /** In their order (request-order.ts). */
   readonly queue: readonly R[];
+  /** Since when its oldest request waits. */
+  readonly oldestMs: number;
   /** Whether it may get a new promise. */
   readonly mayPromise: boolean;
 }
 
-/** A whole cluster, for a plan from nothing. */
+/** What a plan is made from, except for the space. */
+export interface Waiting<R extends WaitingTasks> {
+  readonly roles: readonly PlanRole<R>[];
+  /** The amounts of the whole cluster. */
+  readonly total: Float64Array;
+}
+
+/** A whole cluster without reservations, for a plan from nothing. */
 export interface PlanInput {
   readonly nowMs: number;
   /** Number of kinds of resources. */
@@ -136,6 +146,28 @@ export function countOf(slots: readonly Slot[]): number {
   let sum = 0;
   for (const { count } of slots) sum += count;
   return sum;
+}
+
+export function oldestOf(queue: readonly WaitingTasks[]): number {
+  return queue.reduce((least, { sinceMs }) => Math.min(least, sinceMs), Infinity);
+}
+
+/** The ids of the requests with a later start, and of those with a promised one. */
+export interface StartsById {
+  readonly planned: ReadonlySet<number>;
+  readonly promised: ReadonlySet<number>;
+}
+
+/** Most runs leave the later starts as they are. */
+const BY_ID = new WeakMap<readonly PlannedStart<WaitingTasks>[], StartsById>();
+
+export function startsById(later: readonly PlannedStart<WaitingTasks>[]): StartsById {
+  let ids = BY_ID.get(later);
+  if (ids === undefined) {
+    const promised = new Set(later.filter(({ isPromised }) => isPromised).map(({ request }) => request.id));
+    BY_ID.set(later, (ids = { planned: new Set(later.map(({ request }) => request.id)), promised }));
+  }
+  return ids;
 }
 
 /** The dominant share of amounts in a cluster with this total. */

@@ -1,17 +1,19 @@
 /**
- * What is free on each agent in each step of a plan's time line, and the search for the earliest start of work. A space
+ * The search for the earliest start of work in the free amounts of a plan, and the slots that take from them. A space
  * serves many plans: `setLoad` replaces what runs on one agent.
- *
- * An amount that is free in a step is free during all of it: resources of running tasks become free with the first step
- * that starts after their latest end.
  */
-import { BLOCK, BlockIndex } from './block-index.js';
-import type { AgentLoad, PlannedWork, PlanQuota, Slot } from './plan-model.js';
-import { PlanSums } from './plan-sums.js';
+import { BLOCK, type BlockIndex } from './block-index.js';
+import type { FreeAmounts } from './free-amounts.js';
+import type { Load } from './load.js';
+import { countOf, type Draw, type PlannedWork, type Slot } from './plan-model.js';
+import type { PlanSums } from './plan-sums.js';
+import { amountIn, drawsOf, tasksWithPools } from './pools.js';
 import type { TimeLine } from './time-line.js';
 
 /** More bounds would cost more than they save. */
 const MAX_BOUNDS = 64;
+
+const NO_DRAWS: readonly Draw[] = [];
 
 /** Tasks of this work start in this step at the earliest, until resources are released. */
 interface Bound {
@@ -19,105 +21,32 @@ interface Bound {
   readonly step: number;
 }
 
+/** A place, and the number of tasks that fit into it. */
+interface Room {
+  readonly place: number;
+  readonly most: number;
+}
+
 export class PlanSpace {
+  readonly line: TimeLine;
   readonly sums: PlanSums;
-  private readonly blocks: number;
-  /** By step, agent and kind. */
-  private readonly free: Float64Array;
   readonly index: BlockIndex;
-  private readonly loads: (AgentLoad | undefined)[];
-  /** By step and kind: how the free amounts of one agent change from the step before. */
-  private readonly changes: Float64Array;
+  private readonly agents: number;
+  private readonly blocks: number;
   private bounds: Bound[] = [];
 
-  /** Nothing is free at first. `former` is a space that is no longer used: clearing its memory is faster than new. */
-  constructor(
-    readonly line: TimeLine,
-    private readonly kinds: number,
-    private readonly agents: number,
-    quotas: readonly PlanQuota[],
-    former: PlanSpace | null = null,
-  ) {
-    this.blocks = Math.ceil(agents / BLOCK);
-    this.sums = new PlanSums(line.count, kinds, quotas);
-    const size = line.count * agents * kinds;
-    const memory = former?.free.buffer;
-    const isEnough = memory !== undefined && memory.byteLength >= size * Float64Array.BYTES_PER_ELEMENT;
-    // The number of steps varies a little, and agents may join.
-    this.free = (isEnough ? new Float64Array(memory).fill(0) : new Float64Array(size + (size >> 2))).subarray(0, size);
-    this.index = new BlockIndex(this.free, line.count, agents, kinds);
-    this.loads = new Array<AgentLoad | undefined>(agents).fill(undefined);
-    this.changes = new Float64Array(line.count * kinds);
+  constructor(readonly free: FreeAmounts) {
+    this.line = free.line;
+    this.sums = free.sums;
+    this.index = free.index;
+    this.agents = free.agents;
+    this.blocks = Math.ceil(free.agents / BLOCK);
   }
 
-  loadOf(agent: number): AgentLoad {
-    return this.loads[agent]!;
-  }
-
-  /** Sets what runs on the first agents; several times faster than `setLoad` for each. REQUIRES: the space is new. */
-  setLoads(loads: readonly AgentLoad[]): void {
-    const { free, kinds, line } = this;
-    const width = this.agents * kinds;
-    loads.forEach((load, agent) => {
-      this.loads[agent] = load;
-      this.countLoad(load, 1, free, agent * kinds, width);
-    });
-    for (let step = 0; step < line.count; step++) {
-      for (let k = 0; k < kinds; k++) this.sums.free[step * kinds + k] = this.cumulate(step * width + k, width);
-    }
-  }
-
-  /** Turns the changes of a kind in one step into amounts, and returns their sum. */
-  private cumulate(from: number, width: number): number {
-    const { free, kinds } = this;
-    let sum = 0;
-    for (let at = from, end = from + width - (from % kinds); at < end; at += kinds) {
-      const amount = at < width ? free[at]! : free[at]! + free[at - width]!;
-      free[at] = amount;
-      if (amount > 0) sum += amount;
-    }
-    return sum;
-  }
-
-  /** Replaces what runs on an agent. Its planned slots stay, even if they no longer fit. */
-  setLoad(agent: number, load: AgentLoad): void {
-    const { changes, kinds } = this;
-    const steps = this.line.count;
-    const before = this.loads[agent];
-    this.loads[agent] = load;
+  /** Replaces what runs on an agent or in a pool. Its planned slots stay, even if they no longer fit. */
+  setLoad(row: number, load: Load): void {
     this.bounds.length = 0;
-    changes.fill(0);
-    if (before !== undefined) this.countLoad(before, -1, changes, 0, kinds);
-    this.countLoad(load, 1, changes, 0, kinds);
-    for (let at = kinds; at < changes.length; at++) changes[at]! += changes[at - kinds]!;
-    for (let step = 0; step < steps; step++) this.add(step, agent, changes, step * kinds, 1);
-  }
-
-  /** Adds how the free amounts change from step to step; those of a step are `width` after those before. */
-  private countLoad({ free, uses }: AgentLoad, sign: 1 | -1, changes: Float64Array, at: number, width: number): void {
-    const { kinds, line } = this;
-    for (let k = 0; k < kinds; k++) changes[at + k]! += sign * free[k]!;
-    for (const use of uses) {
-      const step = Math.max(1, line.firstFrom(use.endMs));
-      const count = sign * use.count;
-      this.sums.consume(use, count, 0, step - 1);
-      if (step < line.count) for (let k = 0; k < kinds; k++) changes[at + step * width + k]! += count * use.need[k]!;
-    }
-  }
-
-  /** Adds the amounts from `from` on, some times. */
-  private add(step: number, agent: number, amounts: Float64Array, from: number, times: number): void {
-    const { free, kinds } = this;
-    const sums = this.sums.free;
-    for (let k = 0, at = (step * this.agents + agent) * kinds; k < kinds; k++, at++) {
-      const amount = amounts[from + k]! * times;
-      if (amount === 0) continue;
-      const before = free[at]!;
-      const after = before + amount;
-      free[at] = after;
-      sums[step * kinds + k]! += before >= 0 && after >= 0 ? amount : Math.max(0, after) - Math.max(0, before);
-      this.index.touch(step, agent);
-    }
+    this.free.setLoad(row, load);
   }
 
   /**
@@ -133,6 +62,8 @@ export class PlanSpace {
     this.index.admit(work.need);
     let step = first;
     for (; step < end && left > 0; step++) {
+      if (work.pools !== undefined) left -= this.placeInPools(work, left, step, slots);
+      if (left === 0) continue;
       const last = line.lastStep(line.startsMs[step]!, work.lengthMs);
       const allowed = this.sums.tasksIn(work, step, last, left);
       if (!work.isGang) left -= this.placeTasks(work, allowed, step, last, slots);
@@ -144,18 +75,55 @@ export class PlanSpace {
     return slots;
   }
 
-  /** Plans up to `count` tasks of work that is no gang now, on these agents in their order. */
+  /** Whether a task that the space knows may start on the agent now. */
+  isUseful(agent: number): boolean {
+    return this.free.hasPools || this.index.isUseful(0, agent);
+  }
+
+  /** Plans up to `count` tasks of work that is no gang now, on these agents: those with pools first, then in order. */
   placeOn(work: PlannedWork, count: number, agents: readonly number[]): Slot[] {
+    return this.placeEach(work, count, 0, withPoolsFirst(work, agents));
+  }
+
+  private placeEach(work: PlannedWork, count: number, step: number, agents: Iterable<number>): Slot[] {
     const slots: Slot[] = [];
-    const startMs = this.line.nowMs;
+    const startMs = this.line.startsMs[step]!;
     const last = this.line.lastStep(startMs, work.lengthMs);
-    let left = this.sums.tasksIn(work, 0, last, count);
-    for (let i = 0; i < agents.length && left > 0; i++) {
-      const tasks = this.tasksOn(work, agents[i]!, 0, last, left);
-      if (tasks > 0) this.take(work, { agent: agents[i]!, count: tasks, startMs }, slots);
-      left -= tasks;
+    let left = count;
+    for (const agent of agents) {
+      if (left === 0) break;
+      if (this.tasksOn(work, agent, step, last, 1) === 0) continue;
+      left -= this.takeOn(work, { agent, count: left, startMs }, slots);
     }
     return slots;
+  }
+
+  /** Plans tasks on the agents with pools; a gang in the first place that has such an agent, and room for all. */
+  private placeInPools(work: PlannedWork, count: number, step: number, slots: Slot[]): number {
+    const last = this.line.lastStep(this.line.startsMs[step]!, work.lengthMs);
+    for (const agents of work.isGang ? placesWithPools(work, this.agents) : [work.pools!.keys()]) {
+      if (work.isGang && !this.hasRoomFor(work, count, step, last, agents)) continue;
+      const found = this.placeEach(work, count, step, agents);
+      if (!work.isGang || countOf(found) === count) {
+        for (const slot of found) slots.push(slot);
+        return countOf(found);
+      }
+      // Limit or headroom allow the tasks of each agent, but not all together.
+      this.release(work, found);
+    }
+    return 0;
+  }
+
+  private hasRoomFor(work: PlannedWork, count: number, first: number, last: number, agents: Iterable<number>): boolean {
+    let left = count;
+    for (const agent of agents) if ((left -= this.tasksOn(work, agent, first, last, left)) === 0) return true;
+    return false;
+  }
+
+  /** How many more tasks of a gang would have to fit for it to start now; quotas may still prevent it. */
+  shortfallOf(work: PlannedWork, count: number): number {
+    const last = this.line.lastStep(this.line.nowMs, work.lengthMs);
+    return count - this.findRoom(work, count, 0, last, []).most;
   }
 
   private noteBound(work: PlannedWork, step: number): void {
@@ -171,6 +139,7 @@ export class PlanSpace {
     return step;
   }
 
+  /** With unreserved resources only, as is `placeGang`. */
   private placeTasks(work: PlannedWork, count: number, step: number, last: number, slots: Slot[]): number {
     let placed = 0;
     for (let block = 0; placed < count; block++) {
@@ -178,7 +147,7 @@ export class PlanSpace {
       if (block === this.blocks) break;
       const end = Math.min(this.agents, (block + 1) * BLOCK);
       for (let agent = block * BLOCK; agent < end && placed < count; agent++) {
-        const tasks = this.tasksOn(work, agent, step, last, count - placed);
+        const tasks = this.unreservedOn(work, agent, step, last, count - placed);
         if (tasks === 0) continue;
         this.take(work, { agent, count: tasks, startMs: this.line.startsMs[step]! }, slots);
         placed += tasks;
@@ -190,26 +159,9 @@ export class PlanSpace {
   /** Plans all tasks of a gang, or none: on the first agents, or in the first place, with room for all. */
   private placeGang(work: PlannedWork, count: number, step: number, last: number, slots: Slot[]): number {
     const { places } = work;
-    /** Pairs of agent and tasks. */
     const found: number[] = [];
-    const roomOf: number[] = [];
-    let place = -1;
-    for (let block = 0; place < 0; block++) {
-      block = this.index.next(work.need, step, last, block);
-      if (block === this.blocks) break;
-      const end = Math.min(this.agents, (block + 1) * BLOCK);
-      for (let agent = block * BLOCK; agent < end && place < 0; agent++) {
-        const own = places === null ? 0 : places[agent]!;
-        if (own < 0) continue;
-        const room = roomOf[own] ?? 0;
-        const tasks = this.tasksOn(work, agent, step, last, count - room);
-        if (tasks === 0) continue;
-        found.push(agent, tasks);
-        roomOf[own] = room + tasks;
-        if (room + tasks === count) place = own;
-      }
-    }
-    if (place < 0) return 0;
+    const { place, most } = this.findRoom(work, count, step, last, found);
+    if (most < count) return 0;
     for (let i = 0; i < found.length; i += 2) {
       if (places !== null && places[found[i]!] !== place) continue;
       this.take(work, { agent: found[i]!, count: found[i + 1]!, startMs: this.line.startsMs[step]! }, slots);
@@ -217,41 +169,71 @@ export class PlanSpace {
     return count;
   }
 
+  /** The place with room for the most tasks; the search ends with `count`. `found` gets pairs of agent and tasks. */
+  private findRoom(work: PlannedWork, count: number, step: number, last: number, found: number[]): Room {
+    const { places } = work;
+    const roomOf: number[] = [];
+    const best = { place: -1, most: 0 };
+    for (let block = 0; best.most < count; block++) {
+      block = this.index.next(work.need, step, last, block);
+      if (block === this.blocks) break;
+      const end = Math.min(this.agents, (block + 1) * BLOCK);
+      for (let agent = block * BLOCK; agent < end && best.most < count; agent++) {
+        const place = places === null ? 0 : places[agent]!;
+        if (place < 0) continue;
+        const room = roomOf[place] ?? 0;
+        const tasks = this.unreservedOn(work, agent, step, last, count - room);
+        if (tasks === 0) continue;
+        found.push(agent, tasks);
+        roomOf[place] = room + tasks;
+        if (room + tasks <= best.most) continue;
+        best.place = place;
+        best.most = room + tasks;
+      }
+    }
+    return best;
+  }
+
   private take(work: PlannedWork, slot: Slot, slots: Slot[]): void {
     this.change(work, slot, -1);
     slots.push(slot);
   }
 
-  /** The number of tasks, at most `most`, that fit on an agent from step `first` to step `last`. */
-  tasksOn(work: PlannedWork, agent: number, first: number, last: number, most: number): number {
-    const { free, kinds } = this;
-    const { need, excluded, declined } = work;
-    const width = this.agents * kinds;
-    let tasks = most;
-    for (let at = first * width + agent * kinds, step = first; step <= last; step++, at += width) {
-      for (let k = 0; k < kinds; k++) {
-        const one = need[k]!;
-        const amount = free[at + k]!;
-        if (one === 0 || amount >= one * tasks) continue;
-        if (amount < one) return 0;
-        tasks = Math.floor(amount / one);
-      }
+  /** Takes as many tasks of a slot as fit, from its pools at most `within`. Returns their number. */
+  private takeOn(work: PlannedWork, slot: Slot, slots: Slot[], within?: readonly Draw[]): number {
+    const { agent, startMs } = slot;
+    const first = this.line.stepAt(startMs);
+    const last = this.line.lastStep(startMs, work.lengthMs);
+    if (work.pools?.has(agent) !== true) {
+      const count = this.unreservedOn(work, agent, first, last, this.sums.tasksIn(work, first, last, slot.count));
+      if (count > 0) this.take(work, { agent, count, startMs }, slots);
+      return count;
     }
-    return excluded?.[agent] === 1 || (first === 0 && declined?.has(agent) === true) ? 0 : tasks;
+    const span = { agent, first, last, within };
+    const count = isBarred(work, agent, first) ? 0 : tasksWithPools(this.free, work, span, slot.count);
+    if (count === 0) return 0;
+    const draws = drawsOf(this.free, work, span, count);
+    this.take(work, { agent, count, startMs, ...(draws.length > 0 ? { draws } : {}) }, slots);
+    return count;
+  }
+
+  /** At most so many of `most` tasks fit on an agent from step `first` to step `last`; quotas may allow fewer. */
+  tasksOn(work: PlannedWork, agent: number, first: number, last: number, most: number): number {
+    if (work.pools?.has(agent) !== true) return this.unreservedOn(work, agent, first, last, most);
+    return isBarred(work, agent, first) ? 0 : tasksWithPools(this.free, work, { agent, first, last }, most);
+  }
+
+  private unreservedOn(work: PlannedWork, agent: number, first: number, last: number, most: number): number {
+    const tasks = this.free.tasksIn(work.need, agent, first, last, most);
+    return tasks === 0 || isBarred(work, agent, first) ? 0 : tasks;
   }
 
   /** Adds as many tasks of the slots as still fit, at most `most`, and returns their slots. */
   reserve(work: PlannedWork, slots: readonly Slot[], most: number): Slot[] {
-    const { line } = this;
     const kept: Slot[] = [];
     let left = most;
-    for (const slot of slots) {
-      const first = line.stepAt(slot.startMs);
-      const last = line.lastStep(slot.startMs, work.lengthMs);
-      const allowed = this.sums.tasksIn(work, first, last, Math.min(slot.count, left));
-      const count = this.tasksOn(work, slot.agent, first, last, allowed);
-      if (count > 0) this.take(work, count === slot.count ? slot : { ...slot, count }, kept);
-      left -= count;
+    for (const { agent, count, startMs, draws = NO_DRAWS } of slots) {
+      left -= this.takeOn(work, { agent, count: Math.min(count, left), startMs }, kept, draws);
     }
     return kept;
   }
@@ -267,19 +249,54 @@ export class PlanSpace {
     for (const slot of slots) this.change(work, slot, 1);
   }
 
-  private change(work: PlannedWork, { agent, count, startMs }: Slot, sign: 1 | -1): void {
-    const { line } = this;
+  private change(work: PlannedWork, slot: Slot, sign: 1 | -1): void {
+    const { line, free } = this;
+    const { agent, startMs, draws = NO_DRAWS } = slot;
     const first = line.stepAt(startMs);
     const last = line.lastStep(startMs, work.lengthMs);
-    this.sums.consume(work, -sign * count, first, last);
-    for (let step = first; step <= last; step++) this.add(step, agent, work.need, 0, sign * count);
+    for (let k = 0; k < free.kinds; k++) {
+      if (work.need[k] === 0) continue;
+      const amount = sign * amountIn(work, slot, agent, k);
+      free.add(agent, k, amount, first, last);
+      if (work.quota !== undefined) this.sums.consume(work.quota, k, -amount, first, last);
+      for (const { pool, amounts } of draws) free.add(pool, k, sign * amounts[k]!, first, last);
+    }
   }
+}
+
+function isBarred({ excluded, declined }: PlannedWork, agent: number, step: number): boolean {
+  return excluded?.[agent] === 1 || (step === 0 && declined?.has(agent) === true);
+}
+
+function withPoolsFirst({ pools }: PlannedWork, agents: readonly number[]): readonly number[] {
+  if (pools === undefined) return agents;
+  return [...agents.filter((agent) => pools.has(agent)), ...agents.filter((agent) => !pools.has(agent))];
+}
+
+const PLACES = new WeakMap<PlannedWork, readonly (readonly number[])[]>();
+
+/** The agents of each place in which a gang has pools; those with pools first. */
+function placesWithPools(work: PlannedWork, agents: number): readonly (readonly number[])[] {
+  let lists = PLACES.get(work);
+  if (lists === undefined) {
+    const { pools, places } = work;
+    const byPlace = new Map<number, number[]>();
+    for (const agent of pools!.keys()) {
+      const place = places?.[agent] ?? 0;
+      if (byPlace.has(place)) byPlace.get(place)!.push(agent);
+      else if (place >= 0) byPlace.set(place, [agent]);
+    }
+    for (let agent = 0; agent < agents; agent++) if (!pools!.has(agent)) byPlace.get(places?.[agent] ?? 0)?.push(agent);
+    PLACES.set(work, (lists = [...byPlace.values()]));
+  }
+  return lists;
 }
 
 /** Whether `a` needs no more than `b` of anything, is no longer, and may run wherever `b` may. */
 function isContained(a: PlannedWork, b: PlannedWork): boolean {
   if (a.lengthMs > b.lengthMs || a.quota !== b.quota) return false;
   if (a.excluded !== null && a.excluded !== b.excluded) return false;
+  if (b.pools !== undefined && a.pools !== b.pools) return false;
   for (let k = 0; k < a.need.length; k++) if (a.need[k]! > b.need[k]!) return false;
   return true;
 }

@@ -2,23 +2,18 @@
  * Plans all stated work on a time line, each request at its earliest start (docs/plan.md).
  *
  * Roles take turns, the one with the lowest share first. Each role has at most one promised start, which later plans
- * keep. test/oracle/plan.ts has a simple reference of the same rules.
+ * keep. test/oracle/plan has a simple reference of the same rules.
  */
+import { FreeAmounts } from './free-amounts.js';
+import { addUse } from './load.js';
 import {
-  countOf, type Plan, type PlanInput, type PlannedStart, type PlanOptions, type PlanRequest, type PlanRole, type Slot,
-  type Use, type WaitingTasks,
+  countOf, oldestOf, type Plan, type PlanInput, type PlannedStart, type PlanOptions, type PlanRequest, type Slot,
+  type Waiting, type WaitingTasks,
 } from './plan-model.js';
 import { PlanSpace } from './plan-space.js';
 import { isOverdue, ordered } from './request-order.js';
 import { type RoleTurn, RoleTurns } from './role-turns.js';
 import { TimeLine } from './time-line.js';
-
-/** What a plan is made from, except for the space. */
-export interface Waiting<R extends WaitingTasks> {
-  readonly roles: readonly PlanRole<R>[];
-  /** The amounts of the whole cluster. */
-  readonly total: Float64Array;
-}
 
 /** What a role has in a plan so far. */
 interface Progress {
@@ -36,15 +31,14 @@ export function makePlan(input: PlanInput, options: PlanOptions): Plan {
 
 function spaceOf({ nowMs, kinds, totals, running, quotas = [] }: PlanInput, options: PlanOptions): PlanSpace {
   const agents = kinds === 0 ? 0 : totals.length / kinds;
-  const space = new PlanSpace(new TimeLine(nowMs, options), kinds, agents, quotas);
-  const free = totals.slice();
-  const uses = Array.from({ length: agents }, (): Use[] => []);
-  for (const use of running) {
-    uses[use.agent]!.push(use);
-    for (let k = 0; k < kinds; k++) free[use.agent * kinds + k]! -= use.need[k]! * use.count;
+  const loads = Array.from({ length: agents }, (_, at) => [...totals.subarray(at * kinds, (at + 1) * kinds)]);
+  const amounts = new Array<number>(kinds).fill(0);
+  for (const { agent, need, count, endMs, quota } of running) {
+    const load = loads[agent]!;
+    for (let k = 0; k < kinds; k++) load[k]! -= amounts[k] = need[k]! * count;
+    addUse(load, amounts, endMs, quota);
   }
-  space.setLoads(uses.map((own, agent) => ({ free: free.subarray(agent * kinds), uses: own })));
-  return space;
+  return new PlanSpace(new FreeAmounts(new TimeLine(nowMs, options), { kinds, agents, loads, quotas }));
 }
 
 export function waitingOf(input: PlanInput, { order }: PlanOptions): Waiting<PlanRequest> {
@@ -62,7 +56,8 @@ export function waitingOf(input: PlanInput, { order }: PlanOptions): Waiting<Pla
   const promised = new Set(promises.map(({ request }) => request.id));
   const roles = weights.map((weight, role) => {
     const queue = ordered(byRole[role]!, { order, nowMs, total, promised });
-    return { parent: parents?.[role] ?? -1, weight, share: 0, held: held[role]!, queue, mayPromise: true };
+    const parent = parents?.[role] ?? -1;
+    return { parent, weight, share: 0, held: held[role]!, queue, oldestMs: oldestOf(queue), mayPromise: true };
   });
   return { roles, total };
 }
@@ -133,10 +128,9 @@ class Planner<R extends WaitingTasks> {
     const progress = this.progress.get(turn)!;
     const { promise } = progress;
     progress.promise = null;
-    if (promise !== null) space.release(request.work, promise);
     const count = promise === null ? this.turns.portionOf(turn) : countOf(promise);
     const mayWait = !progress.hasLaterStart || this.later.length < this.options.laterStarts;
-    const slots = space.place(request.work, count, !mayWait);
+    const slots = promise === null ? space.place(request.work, count, !mayWait) : this.improve(request, promise);
     const placed = countOf(slots);
     if (placed > 0) {
       progress.first ??= request;
@@ -153,10 +147,27 @@ class Planner<R extends WaitingTasks> {
     if (turn.left > 0) turn.sinceMs = turn.request.sinceMs;
   }
 
+  /** Places promised tasks again. They keep their slots if the first ones would take the quota that others need. */
+  private improve({ work }: R, promise: readonly Slot[]): readonly Slot[] {
+    const { space } = this;
+    space.release(work, promise);
+    const slots = space.place(work, countOf(promise), false);
+    if (work.pools === undefined || !isLater(slots, promise)) return slots;
+    space.release(work, slots);
+    space.occupy(work, promise);
+    return promise;
+  }
+
   /** The first request of a role gets a promise; so does an overdue one behind requests that fit nowhere. */
   private getsPromise({ role, request, at }: RoleTurn<R>, { hasLaterStart, first }: Progress): boolean {
     if (hasLaterStart || !role.mayPromise || first !== request) return false;
     const isHighest = request.priority === role.queue[0]!.priority;
     return at === 0 || (isHighest && isOverdue(request, this.options.order, this.space.line.nowMs));
   }
+}
+
+/** Whether at some time fewer tasks have started than in the slots before. */
+function isLater(slots: readonly Slot[], before: readonly Slot[]): boolean {
+  const startedBy = (all: readonly Slot[], atMs: number): number => countOf(all.filter((one) => one.startMs <= atMs));
+  return [...new Set(before.map(({ startMs }) => startMs))].some((at) => startedBy(slots, at) < startedBy(before, at));
 }

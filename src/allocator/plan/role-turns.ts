@@ -6,12 +6,13 @@ const TURN_SHARE = 0.01;
 
 /** A role in a plan, and how far its queue is planned. */
 export class RoleTurn<R extends WaitingTasks> {
-  readonly children: RoleTurn<R>[] = [];
+  /** Null: it has none. */
+  children: RoleTurn<R>[] | null = null;
   /** The current request, and the number of its tasks that are not planned yet. */
   at = 0;
   left: number;
   /** Of roles with equal shares, the one with the earliest time has its turn. */
-  sinceMs = 0;
+  sinceMs: number;
   /** The amounts that its tasks hold, now or later. */
   held: Float64Array | null;
   share: number;
@@ -22,6 +23,7 @@ export class RoleTurn<R extends WaitingTasks> {
     total: Float64Array,
   ) {
     this.left = role.queue[0]?.count ?? 0;
+    this.sinceMs = role.oldestMs;
     this.held = role.held?.slice() ?? null;
     this.share = role.share + (this.held === null ? 0 : shareOf(this.held, total) / role.weight);
   }
@@ -49,7 +51,7 @@ export class RoleTurns<R extends WaitingTasks> {
     for (const role of roles) {
       const turn = new RoleTurn(role, role.parent < 0 ? null : this.all[role.parent]!, total);
       this.all.push(turn);
-      (turn.parent?.children ?? this.top).push(turn);
+      (turn.parent === null ? this.top : (turn.parent.children ??= [])).push(turn);
     }
   }
 
@@ -59,7 +61,7 @@ export class RoleTurns<R extends WaitingTasks> {
     let share = Infinity;
     for (const turn of siblings) {
       if (turn.share > share) continue;
-      const leaf = turn.left > 0 ? turn : turn.children.length > 0 ? this.next(turn.children) : null;
+      const leaf = turn.left > 0 ? turn : turn.children === null ? null : this.next(turn.children);
       if (leaf === null || (best !== null && turn.share === share && leaf.sinceMs >= best.sinceMs)) continue;
       best = leaf;
       ({ share } = turn);

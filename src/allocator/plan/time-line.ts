@@ -6,7 +6,15 @@
  */
 
 /** The shortest step, in milliseconds; a power of two, like all steps. */
-export const SHORTEST_STEP_MS = 2 ** 14;
+const SHORTEST_STEP_MS = 2 ** 14;
+
+/** So many shortest steps from now, a step is found in a table instead of by a search. */
+const TABLE_SIZE = 1024;
+
+/** The start of the shortest step that contains a time. The time line of the allocator is the same during all of it. */
+export function stepStartMs(atMs: number): number {
+  return Math.floor(atMs / SHORTEST_STEP_MS) * SHORTEST_STEP_MS;
+}
 
 export interface TimeLineOptions {
   /** A step is at most this fraction (1/fineness) of its distance from now, or the shortest one. */
@@ -17,6 +25,8 @@ export interface TimeLineOptions {
 
 export class TimeLine {
   private readonly starts: number[];
+  /** For each multiple of the shortest step from the second step on, the first step that starts then or later. */
+  private readonly table = new Uint16Array(TABLE_SIZE);
 
   constructor(nowMs: number, { fineness, horizonMs }: TimeLineOptions) {
     const starts = [nowMs];
@@ -31,6 +41,10 @@ export class TimeLine {
       starts.push(at);
     }
     this.starts = starts;
+    for (let at = 0, step = 1; at < TABLE_SIZE; at++) {
+      if (step < starts.length && starts[step]! < starts[1]! + at * SHORTEST_STEP_MS) step++;
+      this.table[at] = step;
+    }
   }
 
   /** The start of each step, ascending; the first is now. The last step has no end. */
@@ -54,7 +68,10 @@ export class TimeLine {
   /** The first step that starts at this time or later; `count` if none does. */
   firstFrom(ms: number): number {
     const { startsMs } = this;
-    if (ms <= startsMs[1]!) return ms <= startsMs[0]! ? 0 : 1;
+    if (ms <= startsMs[0]!) return 0;
+    // The second step starts at most one shortest step after the first.
+    const distance = Math.ceil((ms - startsMs[1]!) / SHORTEST_STEP_MS);
+    if (distance < TABLE_SIZE) return this.table[distance | 0]!;
     let low = 2;
     let high = startsMs.length;
     while (low < high) {

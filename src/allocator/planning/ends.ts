@@ -2,25 +2,13 @@
  * Known ends: when parts of holdings are free again. They come from planned offers, from the limits of tasks, and from
  * estimates. The rest of a holding may last for ever.
  */
-import { addQuantities, NO_QUANTITIES, type Quantities, subtractQuantities } from '../../resources/quantities.js';
+import { addQuantities, NO_QUANTITIES, subtractQuantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agent-record.js';
 import type { Client, ExpectedEnd, HeldResources } from '../model.js';
 import type { AllocatorState } from '../state.js';
+import { plannedAmounts } from './pools.js';
 import type { KnownEnd, PlanTable } from './table.js';
-
-const AMOUNTS = new WeakMap<Resources, Quantities>();
-
-/** The amounts that a plan knows: unreserved ones that tasks can use. */
-export function plannedAmounts(resources: Resources): Quantities {
-  let amounts = AMOUNTS.get(resources);
-  if (amounts === undefined) {
-    amounts = amountsFor(resources, ({ descriptor }) => descriptor.reservedRole === null);
-    AMOUNTS.set(resources, amounts);
-  }
-  return amounts;
-}
 
 export function addEnd(plan: PlanTable, { index }: AgentRecord, end: KnownEnd): void {
   if (end.amounts.size === 0) return;

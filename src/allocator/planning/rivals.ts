@@ -7,7 +7,7 @@ import { NodeState } from '../engine/opcodes.js';
 import type { Client } from '../model.js';
 import type { TreeNode } from '../sorter-tree.js';
 import type { AllocatorState } from '../state.js';
-import { shareReader, weightOf } from './queues.js';
+import { shareOfNode, weightOf } from './roles.js';
 
 interface Rival {
   readonly share: number;
@@ -17,10 +17,8 @@ interface Rival {
 export class Rivals {
   /** The nodes of rivals in both sorters and those above them, by parent. */
   private readonly nodes = new Map<TreeNode, Map<TreeNode, Rival>>();
-  private readonly shareOf: (node: TreeNode) => number;
 
   constructor(private readonly state: AllocatorState) {
-    this.shareOf = shareReader(state);
     for (const client of state.clientsByIndex) {
       if (client === undefined || client.node.state !== NodeState.ACTIVE) continue;
       if (state.plan.onlyPlanned.has(client)) continue;
@@ -29,7 +27,7 @@ export class Rivals {
         const siblings = this.nodes.get(node.parent!) ?? new Map<TreeNode, Rival>();
         if (siblings.has(node)) break;
         const weight = node === client.node ? 1 : weightOf(state, node);
-        this.nodes.set(node.parent!, siblings.set(node, { share: this.shareOf(node), weight }));
+        this.nodes.set(node.parent!, siblings.set(node, { share: shareOfNode(state, node), weight }));
       }
     }
   }
@@ -47,7 +45,7 @@ export class Rivals {
     for (const node of this.pathOf(client)) {
       const rivals = this.nodes.get(node.parent!);
       if (rivals === undefined) continue;
-      const own = this.shareOf(node);
+      const own = shareOfNode(this.state, node);
       // In the order of names: the sum must not depend on the numbers of clients.
       for (const sibling of node.parent!.children) {
         const rival = sibling === node ? undefined : rivals.get(sibling);

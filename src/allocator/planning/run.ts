@@ -6,11 +6,12 @@ import type { Offer } from '../model.js';
 import { fillGaps } from '../plan/gaps.js';
 import { countOf, type PlannedStart } from '../plan/plan-model.js';
 import { planIn } from '../plan/planner.js';
+import { stepStartMs } from '../plan/time-line.js';
 import type { AllocatorState } from '../state.js';
-import { stepStartMs, updateAgents } from './board.js';
+import { updateAgents } from './board.js';
 import { PlannedOffers } from './offers.js';
-import { waitingRoles } from './queues.js';
 import { Rivals } from './rivals.js';
+import { unsortQueues, waitingRoles } from './roles.js';
 import type { Board, Entry } from './table.js';
 import { updateBoard } from './update.js';
 import { updatePromised, withhold, withholdNothing } from './withheld.js';
@@ -54,32 +55,45 @@ function isTimeToPlan({ plan: { plannedMs, isStale }, clockMs, settings }: Alloc
 
 function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
   const { plan, settings, clockMs } = state;
-  const { space, queues } = board;
+  const { space } = board;
   plan.plannedMs = clockMs;
   plan.isStale = false;
   for (const [role, untilMs] of plan.rests) if (untilMs <= clockMs) plan.rests.delete(role);
   for (const { request, slots } of board.later) space.release(request.work, slots);
   const promises = board.later.filter(({ isPromised }) => isPromised);
   const options = { order: settings.planOrder, laterStarts: LATER_STARTS };
-  queues.clear();
+  unsortQueues(board);
   const { due, later, broken } = planIn(space, waitingRoles(state, board), promises, options);
-  board.later = later;
-  const known = new Set(promises.map(({ request }) => request.id));
+  const known = new Map(promises.map((start) => [start.request.id, start]));
+  // What is withheld for a promise that stays as it is need not be computed again.
+  board.later = later.map((start) => {
+    const before = start.isPromised ? known.get(start.request.id) : undefined;
+    return before?.request === start.request && haveSameSlots(before, start) ? before : start;
+  });
   for (const { request: { id, record }, isPromised } of later) {
     if (isPromised && !known.has(id)) record.ticket!.promisedMs = clockMs;
   }
   // A new promise can change the order of its role. One that has moved leaves room for requests before it.
-  queues.clear();
+  unsortQueues(board);
   board.changed.clear();
   board.fresh.clear();
-  for (const { slots } of promises) for (const { agent } of slots) board.changed.add(agent);
+  board.shortfalls.clear();
+  const kept = new Set(board.later);
+  for (const start of promises) if (!kept.has(start)) for (const { agent } of start.slots) board.changed.add(agent);
   if (broken > 0) for (const { id } of [...board.entries.values()].flat()) board.fresh.add(id);
   return due;
 }
 
+function haveSameSlots({ slots: a }: PlannedStart<Entry>, { slots: b }: PlannedStart<Entry>): boolean {
+  return a.length === b.length && a.every(({ agent, count, startMs, draws }, i) => {
+    const other = b[i]!;
+    return agent === other.agent && count === other.count && startMs === other.startMs && draws === other.draws;
+  });
+}
+
 function fill(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
-  const { changed, fresh } = board;
-  const changes = { agents: changed, requests: fresh };
+  const { changed, fresh, shortfalls } = board;
+  const changes = { agents: changed, requests: fresh, shortfalls };
   const { due, later, released } = fillGaps(board.space, () => waitingRoles(state, board), board.later, changes);
   board.later = later;
   changed.clear();
@@ -98,13 +112,14 @@ function offerDue(
 ): boolean {
   const { total } = board;
   const rivals = new Rivals(state);
-  const planned = new PlannedOffers(state, board, offers);
+  const starts = [...due.filter(({ isPromised }) => isPromised), ...due.filter(({ isPromised }) => !isPromised)];
+  const planned = new PlannedOffers(state, board, offers, starts);
   const free = board.space.sums.free.slice(0, total.length);
   const most = offers.length + state.settings.offersPerRun;
   let isDeferred = false;
   let isLeft = false;
   let isOffered = false;
-  for (const start of [...due.filter(({ isPromised }) => isPromised), ...due.filter(({ isPromised }) => !isPromised)]) {
+  for (const start of starts) {
     const { request, slots, isPromised } = start;
     const { need } = request.work;
     const count = countOf(slots);

@@ -5,7 +5,8 @@ import { invalid } from '../basic-checks.js';
 import type { PlanSnapshot } from '../snapshot-format.js';
 import type { AllocatorState } from '../state.js';
 import { addEnd, trimEnds } from './ends.js';
-import { savedStarts } from './update.js';
+import { savedStarts } from './saved-starts.js';
+import type { SavedSlot } from './table.js';
 
 /** Undefined if there was no request with a duration yet, and no end is known. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
@@ -23,9 +24,13 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
       });
     }),
     starts: savedStarts(state).map(({ serial, isPromised, slots }) => {
-      return { serial, isPromised, slots: slots.map(({ agent, ...slot }) => ({ agentId: agent.id, ...slot })) };
+      return { serial, isPromised, slots: slots.map(takeSlot) };
     }),
   };
+}
+
+function takeSlot({ agent, reserved, ...slot }: SavedSlot): PlanSnapshot['starts'][number]['slots'][number] {
+  return { agentId: agent.id, ...slot, ...(reserved === undefined ? {} : { reserved: quantitiesToRecord(reserved) }) };
 }
 
 /** REQUIRES: frameworks with their demand, agents with what is held on them. */
@@ -42,7 +47,11 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
     trimEnds(plan, agentOf(agentId), client);
   }
   plan.saved = snapshot.starts.map(({ serial, isPromised, slots }) => {
-    return { serial, isPromised, slots: slots.map(({ agentId, ...slot }) => ({ ...slot, agent: agentOf(agentId) })) };
+    const saved = slots.map(({ agentId, count, startMs, reserved }): SavedSlot => {
+      const slot = { agent: agentOf(agentId), count, startMs };
+      return reserved === undefined ? slot : { ...slot, reserved: quantitiesFromRecord(reserved, 'plan.starts') };
+    });
+    return { serial, isPromised, slots: saved };
   });
   for (const { role, untilMs } of snapshot.rests) plan.rests.set(role, untilMs);
   plan.nextSerial = snapshot.nextSerial;

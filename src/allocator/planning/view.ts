@@ -2,8 +2,8 @@
 import type { AgentRecord } from '../agent-record.js';
 import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
+import { savedStarts } from './saved-starts.js';
 import type { SavedStart } from './table.js';
-import { savedStarts } from './update.js';
 
 export interface PlannedStartView {
   /** When the first tasks start at the latest, on the allocator's clock. */

@@ -6,16 +6,16 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agent-record.js';
 import { countTasks } from '../demand.js';
 import type { Client, RequestRecord } from '../model.js';
-import { countOf, type PlannedStart, type Slot } from '../plan/plan-model.js';
-import { planIn, type Waiting } from '../plan/planner.js';
+import { countOf, type PlannedStart, type Slot, type Waiting } from '../plan/plan-model.js';
+import { planIn } from '../plan/planner.js';
 import { ordered } from '../plan/request-order.js';
 import type { AllocatorState } from '../state.js';
-import { vectorOf } from './board.js';
-import { plannedAmounts } from './ends.js';
-import { waitingRoles } from './queues.js';
+import { amountAt, keyOf, plannedAmounts, UNRESERVED } from './pools.js';
+import { waitingRoles } from './roles.js';
 import { LATER_STARTS } from './run.js';
+import { savedSlot, savedStarts } from './saved-starts.js';
 import type { Board, Entry, SavedStart } from './table.js';
-import { boardWith, savedStarts, waitingRequests } from './update.js';
+import { boardWith, waitingRequests } from './update.js';
 import { isFirm } from './view.js';
 
 export interface PlanExplanation {
@@ -81,7 +81,7 @@ export function* explainPlan(
     index,
     start,
     behind,
-    withAgents: more && { count: more[0], total: trials.model!.total, startMs: more[1] },
+    withAgents: more && { count: more[0], total: trials.model!.total.unreserved(), startMs: more[1] },
     withDuration: shorter && { durationMs: shorter[0], startMs: shorter[1] },
     withPriority: higher && { priority: higher[0], startMs: higher[1] },
   };
@@ -99,7 +99,7 @@ class Trials {
   readonly behind: number;
   /** The highest priority in the role. */
   readonly highest: number;
-  /** The suitable agent with room for the most tasks. */
+  /** The suitable agent with unreserved room for the most tasks. */
   readonly model: AgentRecord | undefined;
   private readonly board: Board;
   private readonly waiting: Waiting<Entry>;
@@ -140,7 +140,7 @@ class Trials {
     if (found === undefined) return null;
     const { startMs } = found.slots[0]!;
     const first = found.slots.filter((slot) => slot.startMs === startMs);
-    const slots = first.map((slot) => ({ ...slot, agent: board.agents[slot.agent]! }));
+    const slots = first.map((slot) => savedSlot(board, slot));
     const start = { serial: subject.id, isPromised: planned?.isPromised ?? false, slots };
     const tasks = countOf(first);
     const places = new Set(first.map(({ agent }) => agent));
@@ -165,7 +165,7 @@ class Trials {
   /** REQUIRES: the count is larger than that of the call before. */
   startWithAgents(count: number): number {
     const { board } = this;
-    const load = { free: vectorOf(board, plannedAmounts(this.model!.total)), uses: [] };
+    const load = board.numbering.names.map((name) => amountAt(this.model!.total, keyOf(UNRESERVED, name)));
     const first = board.agents.length - MORE_AGENTS.at(-1)!;
     while (this.added < count) board.space.setLoad(first + this.added++, load);
     return this.startOf({});

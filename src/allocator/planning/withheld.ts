@@ -3,16 +3,23 @@
  * does not see them. Guarantees come first: nothing is withheld that they need.
  */
 import { type Lot, makeLot, scalarLot } from '../../resources/lot.js';
+import type { Quantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
-import { amountOf, isPlain } from '../../resources/task-resources.js';
+import { amountOf } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agent-record.js';
+import { endingBy } from '../plan/load.js';
+import { amountIn } from '../plan/pools.js';
 import { sendOfferable } from '../send.js';
 import type { AllocatorState } from '../state.js';
+import { rowsOf } from './board.js';
+import { keyOf, keyOfLot } from './pools.js';
 import type { Board, PromisedSlot } from './table.js';
 
 /** Lists the promised slots by agent, if the promises have changed. */
 export function updatePromised(board: Board): void {
   const { promised, unsettled } = board;
+  if (board.listed === board.later) return;
+  board.listed = board.later;
   const promises = board.later.filter(({ isPromised }) => isPromised);
   if (promises.length === board.promises.length && promises.every((one, i) => one === board.promises[i])) return;
   const [before, now] = [new Set(board.promises), new Set(promises)];
@@ -37,7 +44,7 @@ export function updatePromised(board: Board): void {
 
 /** Updates what is withheld on the agents that have changed; on all of them with a new board. */
 export function withhold(state: AllocatorState, board: Board, isNewBoard: boolean): void {
-  const { space, names, promised, unsettled, agents } = board;
+  const { space, numbering: { names }, promised, unsettled, agents } = board;
   if (isNewBoard) {
     for (const index of state.plan.withheld.keys()) unsettled.add(board.places[index]!);
   }
@@ -46,12 +53,15 @@ export function withhold(state: AllocatorState, board: Board, isNewBoard: boolea
   const surplus = names.map((_, k) => (hasGuarantees ? space.sums.surplus(0, k) : Infinity));
   const settle = (agent: number): void => {
     const slots = promised.get(agent);
-    const amounts = slots === undefined ? [] : neededOn(board, agent, slots).map((amount, k) => {
-      const taken = Math.min(amount, surplus[k]!);
-      surplus[k]! -= taken;
-      return taken;
-    });
-    setWithheld(state, agents[agent]!, lastOf(agents[agent]!.available, names, amounts));
+    const amounts = new Map<string, number>();
+    for (const { pool, row } of slots === undefined ? [] : rowsOf(board, agent)) {
+      names.forEach((name, k) => {
+        const taken = Math.min(neededIn(board, row, k, slots!), row === agent ? surplus[k]! : Infinity);
+        if (row === agent) surplus[k]! -= taken;
+        if (taken > 0) amounts.set(keyOf(pool, name), taken);
+      });
+    }
+    setWithheld(state, agents[agent]!, lastOf(agents[agent]!.available.lots, amounts));
   };
   for (const agent of unsettled) if (!hasGuarantees || !promised.has(agent)) settle(agent);
   if (hasGuarantees) for (const agent of [...promised.keys()].sort((a, b) => a - b)) settle(agent);
@@ -70,43 +80,43 @@ function setWithheld(state: AllocatorState, agent: AgentRecord, resources: Resou
   sendOfferable(state, agent);
 }
 
-/** The free amounts that the slots need: the most that they need at one time, less what ends before it. */
-function neededOn({ space, names }: Board, agent: number, slots: readonly PromisedSlot[]): number[] {
-  const { line } = space;
-  const { free, uses } = space.loadOf(agent);
-  return names.map((_, k) => {
-    let most = 0;
-    for (const { slot: { startMs } } of slots) {
-      const step = line.stepAt(startMs);
-      let needed = 0;
-      for (const { work, slot } of slots) {
-        const isRunning = slot.startMs <= startMs && line.lastStep(slot.startMs, work.lengthMs) >= step;
-        if (isRunning) needed += slot.count * work.need[k]!;
-      }
-      for (const { need, count, endMs } of uses) if (endMs <= startMs) needed -= count * need[k]!;
-      most = Math.max(most, needed);
+/** The free amount of a pool that the slots need: the most that they need at one time, less what ends before it. */
+function neededIn({ space: { line, free } }: Board, row: number, kind: number, slots: readonly PromisedSlot[]): number {
+  const load = free.loadOf(row);
+  let most = 0;
+  for (const { slot: { startMs } } of slots) {
+    const step = line.stepAt(startMs);
+    let needed = -endingBy(load, free.kinds, kind, startMs);
+    for (const { work, slot } of slots) {
+      const isRunning = slot.startMs <= startMs && line.lastStep(slot.startMs, work.lengthMs) >= step;
+      if (isRunning) needed += amountIn(work, slot, row, kind);
     }
-    return Math.min(most, free[k]!);
-  });
+    most = Math.max(most, needed);
+  }
+  return Math.min(most, load[kind]!);
 }
 
-/** Whether plans use a lot. */
-export function isForPlans(lot: Lot): boolean {
-  return isPlain(lot) && lot.descriptor.reservedRole === null;
+/** The last parts of the lots that have these amounts, by pool and name. */
+export function lastOf(lots: readonly Lot[], amounts: Quantities): Resources {
+  if (amounts.size === 0) return Resources.EMPTY;
+  const missing = new Map(amounts);
+  const parts: Lot[] = [];
+  for (const lot of [...lots].reverse()) {
+    const key = keyOfLot(lot);
+    const amount = key === null ? 0 : (missing.get(key) ?? 0);
+    if (amount <= 0) continue;
+    parts.unshift(lastPart(lot, amount));
+    missing.set(key!, amount - amountOf(lot));
+  }
+  return Resources.ofNormal(parts);
 }
 
-/** These amounts of the resources; of ranges and sets the last items. */
-export function lastOf(resources: Resources, names: readonly string[], amounts: readonly number[]): Resources {
-  const lots = resources.lots.flatMap((lot): Lot[] => {
-    const { descriptor } = lot;
-    const amount = isForPlans(lot) ? (amounts[names.indexOf(descriptor.name)] ?? 0) : 0;
-    if (amount <= 0) return [];
-    if (amount >= amountOf(lot)) return [lot];
-    if (descriptor.type === 'SCALAR') return [scalarLot(descriptor, amount)];
-    const items = Math.ceil(amount / 1000);
-    return [makeLot(descriptor, 0, lastNumbers(lot.ranges, items), lot.items.slice(-items), 1)];
-  });
-  return lots.length === 0 ? Resources.EMPTY : Resources.ofNormal(lots);
+function lastPart(lot: Lot, amount: number): Lot {
+  const { descriptor } = lot;
+  if (amount >= amountOf(lot)) return lot;
+  if (descriptor.type === 'SCALAR') return scalarLot(descriptor, amount);
+  const items = Math.ceil(amount / 1000);
+  return makeLot(descriptor, 0, lastNumbers(lot.ranges, items), lot.items.slice(-items), 1);
 }
 
 function lastNumbers(ranges: readonly number[], count: number): number[] {
