@@ -5,7 +5,7 @@ import type { Resources } from '../../src/resources/resources.js';
 import { checkHeld, knownAgent, knownFramework, refuse } from './checks.js';
 import { wantAgain } from './demand.js';
 import { offeredOn, refresh } from './gangs.js';
-import { removeEnd, trimEnds } from './plan/ends.js';
+import { removeEnd } from './plan/ends.js';
 import { refusalMs } from './refusal.js';
 import type { OracleState } from './state.js';
 import type { Filters } from './types.js';
@@ -31,7 +31,7 @@ export function updateAllocation(
   const total = applyConversions(agent.total, lasting);
 
   agent.setHeldBy(frameworkId, role, agent.heldBy(frameworkId, role).minus(offered).plus(updated));
-  trimEnds(state, { frameworkId, role, agentId }, agent.heldBy(frameworkId, role));
+  state.plan.trimEnds({ frameworkId, role, agentId }, agent.heldBy(frameworkId, role));
   state.frameworkSorter(role).update(frameworkId, agentId, offered, updated);
   state.roleSorter.update(role, agentId, offered, updated);
   state.setTotal(agent, total);

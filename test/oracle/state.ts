@@ -12,7 +12,6 @@ import { NOTHING, plus, type Amounts } from './amounts.js';
 import type { OracleFramework } from './framework.js';
 import type { OracleGangs } from './gang.js';
 import { OracleHdrfSorter } from './hdrf-sorter.js';
-import { trimEnds } from './plan/ends.js';
 import { OraclePlan } from './plan/records.js';
 import { OracleRandomSorter } from './random-sorter.js';
 import { OracleRoleTree } from './role-tree.js';
@@ -214,7 +213,7 @@ export class OracleState {
 
   takeBack(agent: OracleAgent, frameworkId: string, role: string, resources: Resources): void {
     agent.setHeldBy(frameworkId, role, agent.heldBy(frameworkId, role).minus(resources));
-    trimEnds(this, { frameworkId, role, agentId: agent.id }, agent.heldBy(frameworkId, role));
+    this.plan.trimEnds({ frameworkId, role, agentId: agent.id }, agent.heldBy(frameworkId, role));
     this.strikeFromSorters(agent.id, frameworkId, role, resources);
     this.plan.isStale = true;
   }

@@ -9,7 +9,6 @@ import { isDefaultQuota } from '../role-tree.js';
 import { canReceiveAgent, lacksCapability, strip } from '../rules.js';
 import type { SorterNode } from '../sorter.js';
 import type { OracleState } from '../state.js';
-import { endsOf } from './ends.js';
 import { minusParts, partsOf, plusParts, poolOf } from './records.js';
 import { boundaries, type Cluster, type Request, SHORTEST_STEP_MS } from './space.js';
 import type { Role } from './turns.js';
@@ -32,7 +31,7 @@ export function clusterOf(state: OracleState): Cluster {
   const [, ...steps] = boundaries(fromMs + 1, { fineness: agents.length > 1000 ? 2 : 8, horizonMs: 2 ** 32 });
   const running = agents.flatMap(({ id: agent, holdings }) => holdings.flatMap(({ frameworkId, role, resources }) => {
     const quota = topLevelRole(role);
-    const known = endsOf(state, { frameworkId, role, agentId: agent }).map(({ parts, endMs }) => {
+    const known = state.plan.endsOf({ frameworkId, role, agentId: agent }).map(({ parts, endMs }) => {
       return { agent, quota, parts, untilMs: endMs < fromMs ? fromMs + (fromMs - endMs) : endMs };
     });
     const rest = known.map(({ parts }) => parts).reduce(minusParts, partsOf(resources));

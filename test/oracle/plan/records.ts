@@ -7,11 +7,14 @@ import { isForTasks } from '../demand.js';
 import { type Parts, UNRESERVED } from './space.js';
 import type { Start } from './turns.js';
 
-/** A part of a holding with a known end. */
-export interface End {
+export interface Holder {
   readonly frameworkId: string;
   readonly role: string;
   readonly agentId: string;
+}
+
+/** A part of a holding with a known end. */
+interface End extends Holder {
   readonly endMs: number;
   readonly isEstimate: boolean;
   parts: Parts;
@@ -29,6 +32,19 @@ export class OraclePlan {
   /** What the cycle does not see, by agent. */
   withheld = new Map<string, Resources>();
   tickets = 0;
+
+  endsOf({ frameworkId, role, agentId }: Holder): End[] {
+    return this.ends.filter((end) => end.frameworkId === frameworkId && end.role === role && end.agentId === agentId);
+  }
+
+  /** If less is held than the ends add up to, estimates are dropped first, then the earliest ends. */
+  trimEnds(holder: Holder, held: Resources): void {
+    const own = this.endsOf(holder).sort((a, b) => Number(b.isEstimate) - Number(a.isEstimate) || a.endMs - b.endMs);
+    if (own.length === 0) return;
+    let excess = minusParts(own.map(({ parts }) => parts).reduce(plusParts, NO_PARTS), partsOf(held));
+    for (const end of own) [end.parts, excess] = [minusParts(end.parts, excess), minusParts(excess, end.parts)];
+    this.ends = this.ends.filter(({ parts }) => parts.size > 0);
+  }
 }
 
 /** The role of its reservation, and whether that is refined. */
