@@ -12,8 +12,9 @@ export const REPLACEMENT = '\ufffd';
 /** The longest character of UTF-8. */
 const MAX_BYTES = 4;
 
-/** The text of a name or path. */
-export function nameOf(bytes: Buffer): string {
+/** The text of a name or path. Under Yarn's Plug'n'Play, `realpath` and `readlink` return text in every encoding. */
+export function nameOf(bytes: Buffer | string): string {
+  if (typeof bytes === 'string') return bytes;
   if (isUtf8(bytes)) return bytes.toString();
   let name = '';
   for (let at = 0; at < bytes.length; ) {

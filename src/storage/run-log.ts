@@ -19,6 +19,7 @@ import { MeteError } from '../base/errors.js';
 import { type CheckpointRecord, decodeCheckpoint, encodeCheckpoint } from '../protocol/stored/checkpoint.js';
 import { type CheckpointWrite, refusal } from './agent-store.js';
 import { crc32 } from './checksum.js';
+import { flushData, flushDirectory } from './flush-file.js';
 import { LiveRecords } from './live-records.js';
 
 const NAME = 'mete runs ';
@@ -163,6 +164,8 @@ export class RunLog {
   private size = 0;
   private limit = 0;
   private flush: NodeJS.Timeout | null = null;
+  /** The latest flush; its file stays open until it has ended. */
+  private flushing: Promise<void> | null = null;
   private compaction: Promise<void> | null = null;
   private failure: unknown = null;
 
@@ -220,6 +223,7 @@ export class RunLog {
 
   async close(): Promise<void> {
     await this.compaction;
+    await this.flushing;
     if (this.flush !== null) {
       clearTimeout(this.flush);
       await this.flushNow();
@@ -229,14 +233,14 @@ export class RunLog {
   }
 
   private flushLater(): void {
-    this.flush ??= setTimeout(() => void this.flushNow(), FLUSH_MS).unref();
+    this.flush ??= setTimeout(() => void (this.flushing = this.flushNow()), FLUSH_MS).unref();
   }
 
   /** One sync at a time: a hanging disk must not block all threads of the pool. */
   private async flushNow(): Promise<void> {
     const { size } = this;
     try {
-      await this.file?.datasync();
+      if (this.file !== null) await flushData(this.file);
     } catch (error) {
       this.failure = error;
     }
@@ -285,6 +289,7 @@ export class RunLog {
     this.add(writes, 0);
     try {
       this.file = await this.replaceFile(batches.written());
+      await this.flushing;
       await old?.close();
     } catch (cause) {
       this.failure = cause;
@@ -301,11 +306,10 @@ export class RunLog {
     const file = await open(fresh, 'w+', 0o600);
     try {
       await file.writeFile(bytes);
-      await file.datasync();
+      await flushData(file);
       this.onStep?.('replace the log');
       await rename(fresh, this.path);
-      const directory = await open(dirname(this.path));
-      await directory.sync().finally(() => directory.close());
+      await flushDirectory(dirname(this.path));
       return file;
     } catch (error) {
       await file.close();

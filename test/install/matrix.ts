@@ -162,10 +162,7 @@ slow('Yarn 1, install scripts off', (t) => {
 slow("Yarn 4 with Plug'n'Play, install scripts off", (t) => {
   const project = install(t, [...yarn(), 'add', `mete@file:${PACKAGE}`], yarnFiles());
   assert.ok(existsSync(join(project.folder, '.pnp.cjs')));
-  // No tour: agents do not start there, see docs/install.md.
-  assert.equal(project.run([...yarn(), 'node', 'allocate.mjs']).stdout, 'native cpus:4; mem:64\n');
-  const code = "new (require('mete').FairGate)({ cpus: 1 }).run('a', { cpus: 1 }, () => console.log('ran'))";
-  assert.equal(project.run([...yarn(), 'node', '--eval', code]).stdout, 'ran\n');
+  assertTours(project, [...yarn(), 'node']);
 });
 
 slow('Jest', (t) => {

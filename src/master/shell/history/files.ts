@@ -10,6 +10,7 @@
  */
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { flushData, flushDirectory } from '../../../storage/flush-file.js';
 import { type Block, NO_TIMES, type Times } from './block.js';
 import type { Gap } from './record.js';
 
@@ -103,7 +104,7 @@ async function writeAt(path: string, flags: 'w' | 'r+', at: number, pieces: read
     for (let done = 0; done < bytes.length; ) {
       done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
     }
-    await handle.datasync();
+    await flushData(handle);
   } finally {
     await handle.close();
   }
@@ -112,13 +113,6 @@ async function writeAt(path: string, flags: 'w' | 'r+', at: number, pieces: read
 
 function firstLine({ head }: HistoryFile): Buffer {
   return Buffer.from(`${JSON.stringify(head)}\n`);
-}
-
-/** Makes new names durable. Windows cannot flush directories. */
-async function flushDirectory(directory: string): Promise<void> {
-  if (process.platform === 'win32') return;
-  const handle = await open(directory, 'r');
-  await handle.sync().finally(() => handle.close());
 }
 
 /** Appends to a file of tasks, or creates it. Returns its size. */
