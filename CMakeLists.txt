@@ -67,19 +67,18 @@ function(mete_use_launcher target)
   target_sources(${target} PRIVATE ${sources})
 endfunction()
 
-# Parsing the standard library is most of the time of a build. Not under ccache, which would cache nothing, and not with
-# METE_WERROR, whose build finds missing includes.
-function(mete_precompile_headers target)
-  if(NOT CMAKE_CXX_COMPILER_LAUNCHER AND NOT METE_WERROR)
-    target_precompile_headers(
-      ${target} PRIVATE <algorithm> <array> <cmath> <memory> <optional> <span> <string> <unordered_map> <vector>)
+# Compiles all sources of a target as one file, because the standard library is most of the time of each. So names in
+# anonymous namespaces must be unique. Not with METE_WERROR, whose build finds missing includes.
+function(mete_build_as_unit target)
+  if(NOT METE_WERROR)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
   endif()
 endfunction()
 
 if(CMAKE_JS_INC)
   add_library(mete_engine SHARED ${METE_BINDING_SOURCES} ${CMAKE_JS_SRC})
   mete_use_core(mete_engine)
-  mete_precompile_headers(mete_engine)
+  mete_build_as_unit(mete_engine)
   execute_process(
     COMMAND node -p "require('node-addon-api').include_dir"
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
@@ -99,7 +98,7 @@ if(CMAKE_JS_INC)
   endif()
   if(METE_LAUNCHER_SOURCES)
     add_executable(mete_launcher ${METE_LAUNCHER_SOURCES})
-    mete_precompile_headers(mete_launcher)
+    mete_build_as_unit(mete_launcher)
     target_include_directories(mete_launcher PRIVATE ${PROJECT_SOURCE_DIR}/native)
     target_compile_definitions(mete_launcher PRIVATE METE_VERSION="${METE_VERSION}")
     set_target_properties(mete_launcher PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_LIBRARY_OUTPUT_DIRECTORY}")

@@ -97,7 +97,7 @@ void setExcluded(Operands& p) {
 
 void nameAgent(Operands& p) { p.tables.agents.nameAgent(p.agent()); }
 
-constexpr Operation OPERATIONS[] = {
+constexpr Operation AGENT_OPERATIONS[] = {
     {Op::SET_AGENT, setAgent},
     {Op::REMOVE_AGENT, removeAgent},
     {Op::SET_AVAILABLE, setAvailable},
@@ -111,6 +111,6 @@ constexpr Operation OPERATIONS[] = {
 
 }  // namespace
 
-std::span<const Operation> agentOperations() { return OPERATIONS; }
+std::span<const Operation> agentOperations() { return AGENT_OPERATIONS; }
 
 }  // namespace mete

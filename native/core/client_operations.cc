@@ -180,7 +180,7 @@ void holdShared(Operands& p) {
   p.tables.holds.change(roleNode, agent, descriptor, kind, amount, copies);
 }
 
-constexpr Operation OPERATIONS[] = {
+constexpr Operation CLIENT_OPERATIONS[] = {
     {Op::SET_ROLE, setRole},
     {Op::REMOVE_ROLE, removeRole},
     {Op::SET_QUOTA, setQuota},
@@ -198,6 +198,6 @@ constexpr Operation OPERATIONS[] = {
 
 }  // namespace
 
-std::span<const Operation> clientOperations() { return OPERATIONS; }
+std::span<const Operation> clientOperations() { return CLIENT_OPERATIONS; }
 
 }  // namespace mete

@@ -100,7 +100,7 @@ void holdSharedNode(Operands& p) {
   p.tables.holds.change(node, agent, descriptor, kind, amount, p.copies());
 }
 
-constexpr Operation OPERATIONS[] = {
+constexpr Operation SORTER_OPERATIONS[] = {
     {Op::SET_TOTALS, setTotals},
     {Op::SET_UNFAIR_KINDS, setUnfairKinds},
     {Op::ADD_NODE, addNode},
@@ -117,6 +117,6 @@ constexpr Operation OPERATIONS[] = {
 
 }  // namespace
 
-std::span<const Operation> sorterOperations() { return OPERATIONS; }
+std::span<const Operation> sorterOperations() { return SORTER_OPERATIONS; }
 
 }  // namespace mete

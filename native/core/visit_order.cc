@@ -10,11 +10,11 @@ namespace mete {
 
 namespace {
 
-constexpr int RADIX_BITS = 11;
-constexpr uint32_t BUCKETS = 1U << RADIX_BITS;
-constexpr int PASSES = 3;
+constexpr int DIGIT_BITS = 11;
+constexpr uint32_t DIGIT_VALUES = 1U << DIGIT_BITS;
+constexpr int DIGITS = 3;
 /** Up to this number all agents are sorted at once; of more agents, about half this number. */
-constexpr size_t SMALL = 64;
+constexpr size_t FEW_AGENTS = 64;
 constexpr double KEYS = 4294967296.0;
 
 }  // namespace
@@ -25,7 +25,7 @@ void VisitOrder::start(const std::vector<int32_t>& candidates, const std::vector
   rest_.clear();
   at_ = 0;
   const size_t count = candidates.size() + others.size();
-  const double limit = count <= SMALL ? KEYS : SMALL / 2 * KEYS / static_cast<double>(count);
+  const double limit = count <= FEW_AGENTS ? KEYS : FEW_AGENTS / 2 * KEYS / static_cast<double>(count);
   for (const std::vector<int32_t>* list : {&candidates, &others}) {
     for (const int32_t agent : *list) {
       const uint32_t key = mix32(agents[agent].ordinal ^ salt);
@@ -46,12 +46,12 @@ void VisitOrder::insertionSort() {
 
 /** Sorts the rest by radix; it becomes the current part. */
 void VisitOrder::sortRest() {
-  std::array<std::array<uint32_t, BUCKETS>, PASSES> places{};
+  std::array<std::array<uint32_t, DIGIT_VALUES>, DIGITS> places{};
   for (const Entry& entry : rest_) {
-    for (int pass = 0; pass < PASSES; pass++) places[pass][(entry.key >> (pass * RADIX_BITS)) & (BUCKETS - 1)]++;
+    for (int pass = 0; pass < DIGITS; pass++) places[pass][(entry.key >> (pass * DIGIT_BITS)) & (DIGIT_VALUES - 1)]++;
   }
   sorted_.resize(rest_.size());
-  for (int pass = 0; pass < PASSES; pass++) {
+  for (int pass = 0; pass < DIGITS; pass++) {
     uint32_t sum = 0;
     for (uint32_t& place : places[pass]) {
       const uint32_t size = place;
@@ -59,7 +59,7 @@ void VisitOrder::sortRest() {
       sum += size;
     }
     for (const Entry& entry : rest_) {
-      sorted_[places[pass][(entry.key >> (pass * RADIX_BITS)) & (BUCKETS - 1)]++] = entry;
+      sorted_[places[pass][(entry.key >> (pass * DIGIT_BITS)) & (DIGIT_VALUES - 1)]++] = entry;
     }
     std::swap(sorted_, rest_);
   }

@@ -10,7 +10,7 @@ namespace mete {
 namespace {
 
 /** Up to this number of items `walk` is as fast. */
-constexpr size_t SMALL = 16;
+constexpr size_t FEW_WEIGHTS = 16;
 
 /** Twice the errors of both algorithms for one item, relative to the sum. */
 constexpr double MARGIN = 0x1p-50;
@@ -21,7 +21,7 @@ constexpr double MIN_SUM = 0x1p-900;
 }  // namespace
 
 WeightTree::WeightTree(std::vector<double> weights) : weights_(std::move(weights)), isDrawn_(weights_.size(), 0) {
-  if (weights_.size() <= SMALL) return;
+  if (weights_.size() <= FEW_WEIGHTS) return;
   width_ = std::bit_ceil(weights_.size());
   sums_.assign(2 * width_, 0.0);
   sumAll();
@@ -45,7 +45,7 @@ int WeightTree::draw(double position) {
 void WeightTree::reset() {
   for (const int32_t item : drawn_) isDrawn_[item] = 0;
   if (width_ > 0) {
-    if (drawn_.size() * SMALL > weights_.size()) {
+    if (drawn_.size() * FEW_WEIGHTS > weights_.size()) {
       sumAll();
     } else {
       for (const int32_t item : drawn_) setWeight(item, weights_[item]);

@@ -20,7 +20,7 @@ namespace mete::launcher {
 namespace {
 
 constexpr int USAGE = 2;
-constexpr int NOT_STARTED = 126;
+constexpr int CANNOT_EXECUTE = 126;
 /** The end of the input for a program that reads lines from a terminal. */
 constexpr char END_OF_INPUT = 4;
 /** The interval of checks for the end of the program: its children may keep the terminal open. */
@@ -37,13 +37,13 @@ void resize(int terminal, int rows, int columns) {
 [[noreturn]] void become(const char* path, char** arguments) {
   setsid();
   const int own = open(path, O_RDWR);
-  if (own < 0 || ioctl(own, TIOCSCTTY, 0) != 0) _exit(NOT_STARTED);
+  if (own < 0 || ioctl(own, TIOCSCTTY, 0) != 0) _exit(CANNOT_EXECUTE);
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) dup2(own, file);
   if (own > STDERR_FILENO) close(own);
   signal(SIGPIPE, SIG_DFL);
   execvp(arguments[0], arguments + 1);
   fprintf(stderr, "%s: %s\n", arguments[0], strerror(errno));
-  _exit(errno == ENOENT ? NOT_STARTED + 1 : NOT_STARTED);
+  _exit(errno == ENOENT ? CANNOT_EXECUTE + 1 : CANNOT_EXECUTE);
 }
 
 bool writeAll(int file, const char* bytes, ssize_t length) {
@@ -155,13 +155,13 @@ int runOnTerminal(int count, char** arguments) {
   const bool isOpen = terminal >= 0 && grantpt(terminal) == 0 && unlockpt(terminal) == 0;
   if (!isOpen || ptsname_r(terminal, path, sizeof path) != 0) {
     perror("no terminal");
-    return NOT_STARTED;
+    return CANNOT_EXECUTE;
   }
   resize(terminal, atoi(arguments[2]), atoi(arguments[3]));
   const pid_t program = fork();
   if (program < 0) {
     perror("fork");
-    return NOT_STARTED;
+    return CANNOT_EXECUTE;
   }
   if (program == 0) become(path, arguments + 4);
   const int status = serve(terminal, program);
