@@ -39,7 +39,8 @@ async function writeTypes() {
   say('collecting the types of the library');
   const module = JSON.stringify(new URL('./types-file.mjs', import.meta.url).href);
   const script = `(await import(${module})).buildTypesFiles('dist');`;
-  const code = await run(process.execPath, ['--input-type=module', '--eval', script]);
+  // Nearly all that the compiler allocates survives, so frequent garbage collections only copy it.
+  const code = await run(process.execPath, ['--min-semi-space-size=64', '--input-type=module', '--eval', script]);
   if (code !== 0) process.exit(code);
 }
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { ENTRY_POINTS } from './entry-points.mjs';
 import { ROOT } from './process.mjs';
+import { signaturesOf } from './signatures.mjs';
 
 const PRINTED =
   ts.NodeBuilderFlags.NoTruncation | ts.NodeBuilderFlags.InTypeAlias | ts.NodeBuilderFlags.MultilineObjectLiterals |
@@ -235,8 +236,14 @@ function declarationProgram(entries, folder) {
   const config = join(ROOT, 'tsconfig.build.json');
   const parsed = ts.parseJsonConfigFileContent(ts.readConfigFile(config, ts.sys.readFile).config, ts.sys, ROOT);
   const options = { ...parsed.options, emitDeclarationOnly: true, noCheck: true };
-  const sources = ts.createProgram(entries, options);
   const host = ts.createCompilerHost(options);
+  host.getSourceFile = (path, language) => {
+    const text = readFileSync(path, 'utf8');
+    if (path.startsWith(folder)) return ts.createSourceFile(path, signaturesOf(path, text), language);
+    const given = typeof language === 'object' ? language : { languageVersion: language };
+    return ts.createSourceFile(path, text, { ...given, jsDocParsingMode: ts.JSDocParsingMode.ParseNone });
+  };
+  const sources = ts.createProgram(entries, options, host);
   host.getSourceFile = (path, language) => {
     const file = sources.getSourceFile(path);
     if (file === undefined || !path.startsWith(folder) || SCHEMAS.test(path)) return file;
