@@ -54,6 +54,11 @@ export interface JobTask {
   /** Upload URL for a large part: PUT with the msgpack encoding as the body. */
   readonly resultUrl: string;
   readonly limits: TaskLimits;
+  /**
+   * TASK_RUNNING is sent only if the task still runs after this time, because the result has to wait for its
+   * acknowledgement. Default: it is sent at the start. Older executors ignore this field.
+   */
+  readonly runningAfterMs?: number;
 }
 
 /** The result of a finished task: its part, or the reference to an uploaded part. `runMs` is the duration of `run`. */
@@ -82,6 +87,8 @@ export function checkJobTask(value: unknown): JobTask {
   const limits = fieldsOf(task['limits'], 'limits');
   demand(isAmount(limits['memoryMb']), 'limits.memoryMb', limits['memoryMb'], 'it is not a positive number');
   demand(isCount(limits['timeoutMs']), 'limits.timeoutMs', limits['timeoutMs'], 'it is not a non-negative integer');
+  const { runningAfterMs = 0 } = task;
+  demand(isCount(runningAfterMs), 'runningAfterMs', runningAfterMs, 'it is not a non-negative integer');
   fieldsOf(task['options'], 'options');
   const inputs = task['inputs'];
   if (!Array.isArray(inputs)) throw refusal('inputs', inputs, 'it is not a list');

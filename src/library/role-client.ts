@@ -54,6 +54,8 @@ interface Queue {
 
 const EXECUTOR_MEM_MB = 32;
 const MAX_LOSSES = 10;
+/** Shorter calls have no TASK_RUNNING: it would be four of the twelve messages between a call and its result. */
+const RUNNING_AFTER_MS = 100;
 /** Different needs in a stated demand; the others are stated with the next offers. */
 const MAX_REQUESTS = 100;
 /** What remains of an offer is free for the next call at once. */
@@ -237,7 +239,8 @@ export class RoleClient {
   private taskOf(call: Call, agentId: AgentId, used: Resources): TaskInfo {
     const taskId = `${call.name}-${this.prefix}-${++this.count}` as TaskId;
     this.running.set(taskId, call);
-    const data = pack({ ...call.task, resultUrl: this.host.resultUrl(call, taskId) } satisfies JobTask);
+    const resultUrl = this.host.resultUrl(call, taskId);
+    const data = pack({ ...call.task, resultUrl, runningAfterMs: RUNNING_AFTER_MS } satisfies JobTask);
     const { executor } = this;
     return { name: call.name, taskId, agentId, resources: resourcesToMessages(used), executor, data };
   }

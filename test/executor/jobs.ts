@@ -119,6 +119,7 @@ export interface TaskOptions {
   readonly cpus?: number;
   readonly inputs?: readonly TaskInput[];
   readonly code?: string;
+  readonly runningAfterMs?: number;
 }
 
 let counter = 0;
@@ -134,6 +135,7 @@ export function jobTask(framework: TestFramework, piece: unknown, options: TaskO
     inputs: options.inputs ?? [],
     resultUrl: `${framework.url}/results/${taskId}`,
     limits: { memoryMb: options.memoryMb ?? 64, timeoutMs: options.timeoutMs ?? 0 },
+    ...(options.runningAfterMs !== undefined && { runningAfterMs: options.runningAfterMs }),
   };
   return {
     name: 'test',

@@ -137,7 +137,9 @@ class WorkerJobPool implements JobPool {
       stop(run, 'memory');
     });
     if (timeoutMs > 0) run.timers.push(startTimer(() => stop(run, 'time'), timeoutMs));
-    run.events.running();
+    const { runningAfterMs = 0 } = run.task;
+    if (runningAfterMs > 0) run.timers.push(startTimer(() => run.events.running(), runningAfterMs));
+    else run.events.running();
     const { info, codePath } = run;
     const end = await slot.run({ taskId: info.taskId, data: info.data!, codePath });
     this.watch.remove(watched);

@@ -25,6 +25,16 @@ test('a job returns its part', async () => {
   assert.deepEqual([part.list, part.map, part.bytes.length], [[1, 2.5, 'ü'], new Map([['k', 1]]), 3]);
 });
 
+test('with runningAfterMs, only a task that runs longer is reported as running', async () => {
+  const short = start({ kind: 'noop' }, { runningAfterMs: 3_600_000 });
+  const first = await Promise.race([short.running.then(() => 'running'), short.ended.then(({ state }) => state)]);
+  assert.equal(first, 'TASK_FINISHED');
+  const long = start({ kind: 'cooperate' }, { runningAfterMs: 1 });
+  await long.running;
+  long.handle.kill(10_000);
+  await long.ended;
+});
+
 test('a part that cannot be encoded fails the task with its path', async () => {
   const lost: [string, RegExp][] = [
     ['unawaited', /^Job test failed: INVALID_ARGUMENT: result\.lines "a Promise": it cannot be sent; await it$/],
