@@ -61,8 +61,10 @@ export class FairGate {
   private readonly vector: Float64Array;
   /** The sum of all guarantees. */
   private readonly guaranteed: Amounts;
-  /** What was free when the last search ended: no job that waited then fits into it. Null: some may. */
-  private searched: Amounts | null = null;
+  /** What was free when the last search ended: no job that waited then fits into it. -1: some may. */
+  private readonly searched: Amounts;
+  /** The needs of the job in `run`, before they are shared. */
+  private readonly needs: Amounts;
   private latestNeeds: Amounts = [];
   private readonly starting: Waiting[] = [];
   private isStarting = false;
@@ -84,6 +86,8 @@ export class FairGate {
     this.free = [...this.capacity];
     this.reserved = this.capacity.map(() => 0);
     this.guaranteed = this.capacity.map(() => 0);
+    this.searched = this.capacity.map(() => -1);
+    this.needs = [...this.capacity];
     this.vector = new Float64Array(entries.length);
     this.forest = new SorterForest(entries.length, true, false);
     this.forest.addNode(ROOT, -1, 0, NodeState.INTERNAL, 1);
@@ -108,7 +112,7 @@ export class FairGate {
     return new Promise<T>((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.isClosed) throw this.closed();
-      const amounts = this.shared(this.amountsOf('needs', needs));
+      const amounts = this.shared(this.amountsOf('needs', needs, undefined, this.needs));
       const owner = this.tenants.get(tenant) ?? this.admit(tenant);
       const refusal = this.refusalOf(owner, amounts);
       if (refusal !== null) {
@@ -182,14 +186,13 @@ export class FairGate {
   /** Jobs with the same needs share their amounts: most of the cost of a waiting job is garbage collection. */
   private shared(amounts: Amounts): Amounts {
     for (let kind = 0; kind < amounts.length; kind++) {
-      if (amounts[kind] !== this.latestNeeds[kind]) return (this.latestNeeds = amounts);
+      if (amounts[kind] !== this.latestNeeds[kind]) return (this.latestNeeds = amounts.slice());
     }
     return this.latestNeeds;
   }
 
-  private amountsOf(field: string, given: GateResources, absent?: number): Amounts {
+  private amountsOf(field: string, given: GateResources, absent?: number, amounts = this.capacity.slice()): Amounts {
     const { names } = this;
-    const amounts = this.capacity.slice();
     for (let kind = 0; kind < amounts.length; kind++) amounts[kind] = absent ?? 0;
     let total = 0;
     if (typeof given !== 'object' || given === null) {
@@ -285,7 +288,7 @@ export class FairGate {
 
   /** Chooses the jobs that can start, then starts them; a job may call `run` at once. */
   private dispatch(): void {
-    const { starting, free } = this;
+    const { starting, free, searched } = this;
     this.isHeld = false;
     let started = 0;
     for (let job = this.next(); job !== null; started++) {
@@ -293,11 +296,12 @@ export class FairGate {
       starting.push(job);
       job = started === 0 && this.isSearched(job.owner) ? null : this.next();
     }
-    this.searched = this.isHeld ? null : free.slice();
+    for (let kind = 0; kind < free.length; kind++) searched[kind] = this.isHeld ? -1 : free[kind]!;
     if (this.isStarting) return;
     this.isStarting = true;
     for (let i = 0; i < starting.length; i++) this.start(starting[i]!);
-    starting.length = 0;
+    // Setting the length would release the storage of the array.
+    while (starting.length > 0) starting.pop();
     this.isStarting = false;
   }
 
@@ -307,7 +311,7 @@ export class FairGate {
    */
   private isSearched({ first }: GateTenant): boolean {
     const { searched, free } = this;
-    if (searched === null || this.hasRules) return false;
+    if (this.hasRules) return false;
     for (let kind = 0; kind < free.length; kind++) if (free[kind]! > searched[kind]!) return false;
     return first === null || !this.fits(first);
   }
@@ -323,14 +327,16 @@ export class FairGate {
   }
 
   private count({ owner, amounts }: Waiting, sign: 1 | -1): void {
-    this.reserve(owner, -1);
+    if (this.hasRules) this.reserve(owner, -1);
     for (let kind = 0; kind < amounts.length; kind++) {
       const amount = (this.vector[kind] = sign * amounts[kind]!);
       this.free[kind]! -= amount;
       owner.used[kind]! += amount;
     }
-    this.reserve(owner, 1);
-    this.forest.allocate(owner.node, this.vector, 0, sign > 0 ? 1 : 0);
+    if (this.hasRules) this.reserve(owner, 1);
+    this.forest.adjust(owner.node, this.vector, 0, sign > 0 ? 1 : 0);
+    // The sorter moves one changed tenant, but sorts all if two of a few have changed.
+    this.forest.children(ROOT);
   }
 
   private start(job: Waiting): void {
