@@ -267,7 +267,7 @@ export function executorLinkClosed(state: AgentState, link: LinkId, effects: Eff
   if (executor.link !== link) return;
   executor.link = null;
   executor.formerLink = link;
-  // An executor without tasks is about to exit.
-  if (executor.state !== 'RUNNING' || !hasUnfinishedTasks(executor)) return;
+  // An executor whose tasks have ended is about to exit; it does not wait for the framework's acknowledgements.
+  if (executor.state !== 'RUNNING' || executor.queued.size + executor.launched.size === 0) return;
   log(effects, 'warn', 'executor disconnected', { executorId: executor.id });
 }

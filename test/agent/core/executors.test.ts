@@ -333,3 +333,14 @@ test('exits of unknown executors change nothing', () => {
   agent.event({ type: 'ExecutorExited', at: agent.nowMs, containerId, status: 0 });
   assert.deepEqual(sentTypes(agent.take()), []);
 });
+
+test('the disconnect of an executor is a warning only while a task runs', () => {
+  for (const [state, warns] of [['TASK_RUNNING', true], ['TASK_FINISHED', false]] as const) {
+    const agent = Harness.registered();
+    const link = agent.running('t1');
+    agent.update(link, 't1', state, 1);
+    agent.take();
+    agent.close(link);
+    assert.equal(only(agent.take(), 'Log').some(({ text }) => text === 'executor disconnected'), warns);
+  }
+});
