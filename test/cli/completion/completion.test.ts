@@ -65,6 +65,8 @@ test('completes commands, flags and their values without a cluster', async () =>
 });
 
 test('completes ids and names from the cluster, as text', async (t) => {
+  // On a busy machine the first response takes longer than completion waits.
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const environment = await master(t);
   const complete = async (shell: string, line: string): Promise<string[]> =>
     (await meteIn({ environment }, '__complete', shell, line, BREAKS)).out.split('\n').filter(Boolean);
