@@ -4,7 +4,7 @@ import { valueText } from '../../report/units.js';
 import type { LostWork } from '../../sim/workloads/lost-work.js';
 import type { Preempted } from '../../sim/workloads/preemption-preview.js';
 import type { SimulationResult } from '../../sim/workloads/simulate-workload.js';
-import { formatTable } from '../table.js';
+import { formatTable, printableCell } from '../table.js';
 
 /** The highest ones and the lowest. */
 const PRIORITIES_SHOWN = 5;
@@ -12,7 +12,8 @@ const TASKS_SHOWN = 20;
 
 const time = (ms: number): string => valueText(ms, 'ms');
 
-function lostText({ cpuSeconds, gpuSeconds }: LostWork): string {
+function lostText({ tasks, cpuSeconds, gpuSeconds }: LostWork): string {
+  if (tasks === 0) return 'none';
   return gpuSeconds > 0 ? workText('gpu', gpuSeconds) : workText('cpu', cpuSeconds);
 }
 
@@ -41,10 +42,10 @@ export function comparePreemption(runs: readonly [on: SimulationResult, off: Sim
 /** The tasks that a running cluster would lose. */
 export function describePreempted(preempted: readonly Preempted[]): string {
   if (preempted.length === 0) return 'No task would be preempted.';
-  const rows = preempted.slice(0, TASKS_SHOWN).map(({ afterMs, framework, task, message }) => {
-    return [time(afterMs), framework, task, message.replace(/^preempted /, '')];
+  const lines = preempted.slice(0, TASKS_SHOWN).flatMap(({ afterMs, framework, task, message }) => {
+    const name = printableCell(`${task} of ${framework}`);
+    return [`In ${time(afterMs)}, task ${name} would be`, `  ${printableCell(message)}`];
   });
-  const more = preempted.length - rows.length;
-  const table = formatTable(['preempted in', 'framework', 'task', 'reason'], rows);
-  return more === 0 ? table : `${table}\n… and ${more} more tasks (--json prints all)`;
+  const more = preempted.length - TASKS_SHOWN;
+  return [...lines, ...(more > 0 ? [`… and ${more} more tasks (--json prints all)`] : [])].join('\n');
 }

@@ -1,5 +1,6 @@
 /** What preemption needs in the simulation of a running cluster: the labels and running times of its tasks. */
 import type { Label } from '../../protocol/messages/common.js';
+import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import { PREEMPTION_LABELS } from '../../protocol/messages/preemption-labels.js';
 import type { TaskMessage } from '../../protocol/messages/task.js';
@@ -16,9 +17,12 @@ export interface Preempted {
   readonly message: string;
 }
 
-/** A master without preemption sets no priority, so tasks have the first one that their framework states. */
-function labelsOf({ frameworkId, labels = [] }: TaskMessage, { demand }: ClusterSnapshot): Label[] {
-  const priority = demand?.get(frameworkId)?.[0]?.priority ?? 0;
+/**
+ * A master without preemption sets no priority, so tasks have the first one that their framework states. The master's
+ * jobs always label a priority other than 0.
+ */
+function labelsOf({ frameworkId, labels = [] }: TaskMessage, { demand }: ClusterSnapshot, jobsId?: string): Label[] {
+  const priority = frameworkId === jobsId ? 0 : (demand?.get(frameworkId)?.[0]?.priority ?? 0);
   return [{ key: PREEMPTION_LABELS.priority, value: String(priority) }, ...labels];
 }
 
@@ -30,6 +34,7 @@ export function withPast(
   startMs: number,
 ): MessageOf<'REREGISTER_AGENT'> {
   const shiftSeconds = (startMs - snapshot.atMs) / 1000;
+  const jobsId = message.frameworks?.find(({ name }) => name === JOBS_FRAMEWORK)?.id;
   const tasks = (message.tasks ?? []).map((task): TaskMessage => {
     const origin = origins.get(task.taskId);
     // It stands for an executor.
@@ -37,7 +42,7 @@ export function withPast(
     const statuses = (origin.statuses ?? []).map(({ timestamp = snapshot.atMs / 1000, ...status }) => {
       return { ...status, taskId: task.taskId, timestamp: timestamp + shiftSeconds };
     });
-    return { ...task, labels: labelsOf(origin, snapshot), statuses };
+    return { ...task, labels: labelsOf(origin, snapshot, jobsId), statuses };
   });
   return { ...message, tasks };
 }

@@ -34,7 +34,8 @@ export function claimText({ role, framework, trigger, request }: Claim): string 
 /** `14 cpu-minutes` */
 export function workText(resource: 'cpu' | 'gpu', seconds: number): string {
   const [unit, size] = UNITS.find(([, length]) => seconds >= 2 * length) ?? ['seconds', 1];
-  return `${Math.round(seconds / size)} ${resource}-${unit}`;
+  const count = Math.round(seconds / size);
+  return `${count} ${resource}-${count === 1 ? unit.slice(0, -1) : unit}`;
 }
 
 /** `preempted for ads/report by priority 10; 14 cpu-minutes lost` */
