@@ -2,7 +2,7 @@
 import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/workload/workload.js';
 
 export const WEEK_MS = 7 * 86_400_000;
-const GPUS_PER_AGENT = 8;
+export const GPUS_PER_AGENT = 8;
 const HEADER = 'timestamp,duration,num_gpus,gpu_time,cluster';
 
 export interface Job {
@@ -34,20 +34,30 @@ function meanDemand(jobs: readonly Job[]): number {
   return gpuMs.reduce((sum, one) => sum + one, 0) / WEEK_MS;
 }
 
-/** `load` is the mean demand as a part of the cluster. Jobs that need several machines are gangs. */
-export function workloadOf(jobs: readonly Job[], load: number): Workload {
+/** `load` is the mean demand as a part of the cluster. */
+export function agentsFor(jobs: readonly Job[], load: number): number {
+  return Math.max(1, Math.round(meanDemand(jobs) / load / GPUS_PER_AGENT));
+}
+
+/** Jobs that need several machines are gangs of equal tasks. */
+export function tasksOf({ gpus }: Job): { readonly count: number; readonly gpus: number } {
+  const count = Math.ceil(gpus / GPUS_PER_AGENT);
+  return { count, gpus: Math.ceil(gpus / count) };
+}
+
+export function workloadOf(jobs: readonly Job[], agents: number): Workload {
   const groups = [...new Set(jobs.map(({ group }) => group))].sort();
   const behavior = { ...DEFAULT_BEHAVIOR, statesDemand: true };
-  const batches = jobs.map(({ atMs, lengthMs, gpus, group }, job): TaskBatch => {
-    const count = Math.ceil(gpus / GPUS_PER_AGENT);
-    const each = Math.ceil(gpus / count);
-    const need = { cpus: each, mem: 1024 * each, gpus: each };
+  const batches = jobs.map((one, job): TaskBatch => {
+    const { atMs, lengthMs, group } = one;
+    const { count, gpus } = tasksOf(one);
+    const need = { cpus: gpus, mem: 1024 * gpus, gpus };
     return { atMs, framework: groups.indexOf(group), job, count, need, lengthMs, isGang: true };
   });
   const resources = `cpus:${GPUS_PER_AGENT};mem:${1024 * GPUS_PER_AGENT};gpus:${GPUS_PER_AGENT}`;
   return {
     name: 'philly',
-    agents: [{ count: Math.max(1, Math.round(meanDemand(jobs) / load / GPUS_PER_AGENT)), resources }],
+    agents: [{ count: agents, resources }],
     frameworks: groups.map((name) => ({ name, role: name, behavior })),
     batches: () => batches,
   };

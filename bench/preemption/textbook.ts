@@ -13,7 +13,7 @@ import type { Simulation } from '../../src/sim/workloads/simulation.js';
 import type { ToMaster } from '../../src/sim/workloads/virtual-master.js';
 
 /** The first fair-share claim of each role that is below this part of its fair share. */
-export function starvedRoles(state: MasterState, part: number): { ledger: Ledger; claims: Entitlement[] } {
+function starvedRoles(state: MasterState, part: number): { ledger: Ledger; claims: Entitlement[] } {
   const waiting = waitingClaimants(state);
   const ledger = new Ledger(state, [], demandByRole(waiting));
   const claims = waiting.flatMap((one) => {
