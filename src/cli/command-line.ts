@@ -2,7 +2,7 @@
  * Prepares the arguments of `mete` for commander: which words are options of mete, and which belong to the command that
  * `mete run` and `mete exec` pass on.
  */
-import type { Command } from 'commander';
+import type { Command, Option } from 'commander';
 import { kebabArguments } from '../config/config.js';
 import { readWords } from './completion/typed-command.js';
 import { addCommandFlags } from './jobs/command-flags.js';
@@ -39,6 +39,16 @@ function separateCommand(program: Command, args: readonly string[]): readonly st
   return args;
 }
 
+/** The flags of commands that precede the name of a job; null if no name follows. Others are left to the job. */
+function flagsBeforeJob(run: Command, words: readonly string[]): Option[] | null {
+  const known = run.options.length;
+  addCommandFlags(run);
+  const [job] = run.parseOptions([...words]).operands;
+  if (job === undefined) return null;
+  const names = words.slice(0, words.lastIndexOf(job)).map((word) => word.split('=')[0]);
+  return run.options.slice(known).filter(({ long }) => names.includes(long));
+}
+
 /**
  * `run -- COMMAND [ARGUMENT…]` runs a command instead of a job if only flags precede `--`. Jobs have options of their
  * own, after their name; before it, and before a command, an unknown option is an error.
@@ -48,9 +58,15 @@ function markCommand(program: Command, scratch: Command, args: readonly string[]
   const run = runOf(scratch);
   if (args[0] !== 'run' || run === undefined) return args;
   const end = args.indexOf('--');
-  const { operands, unknown } = run.parseOptions(args.slice(1, end < 0 ? args.length : end));
+  const words = args.slice(1, end < 0 ? args.length : end);
+  const { operands, unknown } = run.parseOptions(words);
   if (operands.length > 0) return args;
   const used = runOf(program);
+  const leading = unknown.length === 0 ? null : flagsBeforeJob(run, words);
+  if (leading !== null) {
+    for (const option of leading) used?.addOption(option);
+    return args;
+  }
   if (used !== undefined) addCommandFlags(used);
   if (unknown.length > 0) used?.allowUnknownOption(false);
   return end < 0 ? args : [...args.slice(0, end), AS_COMMAND, ...args.slice(end)];

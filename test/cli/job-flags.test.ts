@@ -82,9 +82,11 @@ test('detached commands may share a name; --after means the newest', async () =>
 
 test('a detached module passes what its tasks need on to its driver', async () => {
   const flags = ['--count', '1', '--duration', '1m', '--no-preemptible'];
-  const { module, args, preemptible } = await jobOf('run', ...flags, 'pi');
+  const { module, args, preemptible } = await jobOf('run', ...flags, 'pi', '--points', '9');
   assert.deepEqual([module, preemptible], ['pi', false]);
-  assert.deepEqual(args, ['--preemptible=false', '--task-duration=1mins', '--user=ann']);
+  assert.deepEqual(args, ['--preemptible=false', '--task-duration=1mins', '--user=ann', '--points', '9']);
+  const { err } = await mete('run', '--master', master, ...flags, 'pi', '--retries', '2');
+  assert.match(err, /--retries .*unknown option of this job/);
 });
 
 test('the script, files and input travel with the command', async () => {

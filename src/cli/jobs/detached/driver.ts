@@ -59,7 +59,8 @@ async function receiveInputs({ inputs, source }: InputList): Promise<string[]> {
     try {
       paths.push(isHere(input) ? input.path : await copy(urlAt(source, `/inputs/${i}`), input.name));
     } catch (cause) {
-      const reason = `this agent does not have it, and cannot copy it from mete run: ${(cause as Error).message}`;
+      const why = cause instanceof MeteError ? cause.reason : String(cause);
+      const reason = `it is missing or has changed on this agent, and cannot be copied from mete run: ${why}`;
       const hint = 'start the job again; inputs on a shared file system are not copied';
       throw new MeteError('UNAVAILABLE', { field: 'input', value: input.path, reason, hint, cause });
     }

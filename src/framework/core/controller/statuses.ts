@@ -134,6 +134,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     removeInstance(state, instance);
     return;
   }
+  if (phase === 'stopping') instance.message = ''; // earlier failures are not those of its replacement
   if (phase === 'stopping' || (reason !== undefined && NOT_LAUNCHED.has(reason))) {
     startAgain(state, instance, 0, effects);
     return;

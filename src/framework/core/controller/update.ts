@@ -47,6 +47,7 @@ export function startUpdate(state: ControllerState, job: Job, effects: Controlle
     else if (instance.phase !== 'delayed') continue;
     instance.failures = 0;
     instance.retryMs = 0;
+    instance.message = '';
     setPhase(state, instance, 'ready');
     state.changedInstances.add(instance);
   }
