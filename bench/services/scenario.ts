@@ -1,4 +1,4 @@
-/** A master with many services: its CPU time while nothing happens, and after the loss of an agent. */
+/** A master with many services: its CPU time for an array, while nothing happens, and after the loss of an agent. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,6 +23,7 @@ interface ServicesSize extends Record<string, number> {
   readonly instances: number;
   readonly perAgent: number;
   readonly idleSeconds: number;
+  readonly entries: number;
 }
 
 /** Calls that are in progress at once. */
@@ -70,7 +71,7 @@ async function submit(master: string, { services, instances }: ServicesSize): Pr
   }
 }
 
-async function sumOf(master: string, field: 'running' | 'healthy'): Promise<number> {
+async function sumOf(master: string, field: 'running' | 'healthy' | 'succeeded'): Promise<number> {
   const { jobs } = await requestJson<{ jobs: JobSummary[] }>(master, 'jobs');
   return jobs.reduce((sum, job) => sum + job[field], 0);
 }
@@ -80,7 +81,7 @@ function acknowledgedOn({ tasks }: SimulatedAgent): number {
 }
 
 const benchmark: Benchmark<ServicesSize> = async (run, size) => {
-  const { instances, perAgent, idleSeconds } = size;
+  const { instances, perAgent, idleSeconds, entries } = size;
   const directory = mkdtempSync(join(tmpdir(), 'mete-bench-services-'));
   const flags = ['--ip', '127.0.0.1', '--port', '0', '--log-level', 'error', '--work-dir', directory];
   const master = await startService('master', ...flags);
@@ -93,6 +94,10 @@ const benchmark: Benchmark<ServicesSize> = async (run, size) => {
   };
   try {
     while (agents.length < instances / perAgent) agents.push(await connectAgent(address, agents.length, perAgent));
+    run.addSample('array', await cpuOf(async () => {
+      await post(address, 'jobs', { name: 'array', command: 'sleep 0', count: entries });
+      await until(async () => (await sumOf(address, 'succeeded')) === entries, 20 * POLL_MS);
+    }));
     run.addSample('start', await cpuOf(async () => {
       await submit(address, size);
       await until(() => agents.every(({ agent }) => acknowledgedOn(agent) === perAgent), 10 * POLL_MS);
@@ -120,24 +125,33 @@ export default problem<ServicesSize>({
   name: 'services',
   title: 'Services: a master looks after many instances, and replaces those of a lost agent',
   shape:
-    'A master process with LMDB, and simulated agents on sockets. Services with a port each fill all agents but one. ' +
-    'When all instances are healthy, the master idles. Then an agent is marked gone.',
+    'A master process with LMDB, and simulated agents on sockets. An array runs. Then services with a port each ' +
+    'fill all agents but one. When all instances are healthy, the master idles. Then an agent is marked gone.',
   parameters: {
     services: 'services',
     instances: 'instances of all services',
     perAgent: 'instances on an agent',
     idleSeconds: 'seconds without changes',
+    entries: 'instances of the array',
   },
   metrics: {
+    array: ms('CPU time of the master until all instances of the array have succeeded'),
     start: ms('CPU time of the master to store all services and start their instances'),
     idle: ms('CPU time of the idle master per second'),
     loss: ms('CPU time of the master until the instances of the lost agent run again'),
     'running again': ms('until they run again'),
   },
   scales: {
-    tiny: [{ name: 'services', size: { services: 2, instances: 4, perAgent: 2, idleSeconds: 0 } }],
-    quick: [{ name: 'services', size: { services: 200, instances: 2000, perAgent: 1000, idleSeconds: 2 } }],
-    default: [{ name: 'services', size: { services: 2000, instances: 20_000, perAgent: 1000, idleSeconds: 130 } }],
+    tiny: [{ name: 'services', size: { services: 2, instances: 4, perAgent: 2, idleSeconds: 0, entries: 4 } }],
+    quick: [
+      { name: 'services', size: { services: 200, instances: 2000, perAgent: 1000, idleSeconds: 2, entries: 2000 } },
+    ],
+    default: [
+      {
+        name: 'services',
+        size: { services: 2000, instances: 20_000, perAgent: 1000, idleSeconds: 130, entries: 100_000 },
+      },
+    ],
   },
   contenders: { cluster: benchmark },
 });

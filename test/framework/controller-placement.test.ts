@@ -43,7 +43,7 @@ test('a preempted instance starts again without a failure; one that is not preem
   on.create({ ...half, name: 'urgent', priority: 5, labels: ends('finish', 10_000) });
   on.advance(9000);
   assert.deepEqual([[...on.tasks().keys()], on.job('low').failed], [['kept.0', 'urgent.0'], 0]);
-  assert.match(on.view('low').instances[0]!.message, /preempted/i);
+  assert.match(on.view('low').instances[0]!.message, /preempted for .*urgent/);
   on.advance(10_000);
   assert.deepEqual([...on.tasks().keys()], ['kept.0', 'low.0']);
   assert.notDeepEqual(on.tasks().get('low.0'), before.get('low.0'));

@@ -5,9 +5,11 @@ import type { ExplanationJson, PlanJson } from '../../protocol/master-responses.
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { jobLine } from '../jobs/managed/describe.js';
+import { readJob } from '../jobs/managed/requests.js';
 import { findObject } from '../lookup/find-object.js';
 import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import type { ClusterObject } from '../lookup/records.js';
+import type { MasterClient } from '../master-client.js';
 import { shortId } from '../object-text.js';
 import { printableCell, printTable, wrapWords } from '../table.js';
 
@@ -17,6 +19,8 @@ export interface WhyFlags extends ClientFlags {
 
 /** Number of agents printed; `--json` has all that the master lists. */
 const MAX_AGENTS = 5;
+/** Number of instances of a job that are looked at, each with a request. */
+const MAX_INSTANCES = 50;
 
 /** Text lines are not wider, so that they stay readable. */
 const MAX_WIDTH = 80;
@@ -61,11 +65,26 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
   return sections.join('\n\n');
 }
 
+/** The preemptions that the first instances of a job have notice of. */
+async function noticesOf(request: MasterClient, name: string): Promise<string[]> {
+  const { instances, framework_id: framework } = await readJob(request, name, MAX_INSTANCES);
+  const notices: string[] = [];
+  for (const { task_id: task } of instances) {
+    if (task === null || framework === null) continue;
+    const query = new URLSearchParams({ framework, task });
+    const found = (await request(`/why?${query.toString()}`).catch(() => null)) as ExplanationJson | null;
+    if (found?.reasons.some(({ reason }) => reason === 'preemption') === true) notices.push(found.summary);
+  }
+  return notices;
+}
+
 export async function explainWaiting(text: string, flags: WhyFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
   const job = await jobInsteadOfTask(request, text);
   if (job !== null && flags.json !== true && context.terminal.isTsv !== true) {
-    context.out(wrapWords(jobLine(job), Math.min(context.terminal.columns, MAX_WIDTH)));
+    const print = (line: string): void => context.out(wrapWords(line, Math.min(context.terminal.columns, MAX_WIDTH)));
+    print(jobLine(job));
+    if (job.running > 0) for (const line of await noticesOf(request, job.name)) print(line);
     if (job.waiting === 0) return;
     context.out('');
   }

@@ -48,7 +48,7 @@ function demandOf(waiting: readonly Job[], role: string): DemandRequestMessage[]
     if (known !== undefined) known.count = Math.min(known.count + count, MAX_COUNT);
     else if (requests.size < MAX_REQUESTS && (constraints.size < MAX_CONSTRAINTS || constraints.has(condition))) {
       constraints.add(condition);
-      requests.set(key, { ...message, count: Math.min(count, MAX_COUNT) });
+      requests.set(key, { ...message, name: job.stored.spec.name, count: Math.min(count, MAX_COUNT) });
     }
   }
   return [...requests.values()];
