@@ -166,7 +166,10 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
         <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
       </p>
       {waitsForOffers ? (
-        <WhyPanel of={{ framework, request: job.request_id ?? '', request_role: job.role }} title="Why instances wait" />
+        <WhyPanel
+          of={{ framework, request: job.request_id ?? '', request_role: job.role }}
+          title="Why instances wait"
+        />
       ) : null}
       {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}
       <Table
