@@ -90,9 +90,8 @@ export default problem<LevelsSize>({
     tiny: [{ name: 'by sixteen', size: TINY, contenders: ['typescript'] }],
     quick: [{ name: 'by sixteen', size: { ...CLUSTER, slots: 16, tasks: 32_000 }, contenders: ['typescript'] }],
     default: [
-      { name: 'one by one', size: { ...CLUSTER, slots: 1, tasks: 24_000 } },
-      { name: 'by sixteen', size: { ...CLUSTER, slots: 16, tasks: 96_000 } },
-      { name: 'by sixty-four', size: { ...CLUSTER, agents: 500, slots: 64, tasks: 128_000 } },
+      { name: 'one by one', size: { ...CLUSTER, slots: 1, tasks: 30_000 } },
+      { name: 'by sixteen', size: { ...CLUSTER, slots: 16, tasks: 160_000 } },
     ],
   },
   contenders: { native: runWith('native'), typescript: runWith('typescript') },

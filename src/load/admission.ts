@@ -6,10 +6,10 @@
 import type { TaskBatch } from '../workload/workload.js';
 
 /** Launched tasks that do not run yet, from which no more are admitted. */
-export const MAX_STARTING = 4000;
+export const MAX_STARTING = 16_000;
 
 /** Tasks that are admitted between two reads of the sockets. A job is never split, so it may exceed this. */
-export const MAX_PER_TICK = 1000;
+export const MAX_PER_TICK = 2000;
 
 export class Admission {
   /** Tasks that are due, but not admitted. */

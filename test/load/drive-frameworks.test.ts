@@ -131,7 +131,9 @@ test('new tasks wait while many launched ones have yet to run, and their latency
   const link = welcome(accept);
   const tick = (): void => {
     driven.advance(clock.nowMs);
-    for (let i = 0; i < 20; i++) offer(link, `O${clock.nowMs++}`, 'cpus:100;mem:3200');
+    for (let i = 0; i < (2 * MAX_PER_TICK) / DEFAULT_BEHAVIOR.tasksPerOffer; i++) {
+      offer(link, `O${clock.nowMs++}`, 'cpus:100;mem:3200');
+    }
   };
   for (let i = 0; i < 10; i++) tick();
   assert.equal(measures.counts.submitted, 10 * MAX_PER_TICK);
