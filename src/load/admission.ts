@@ -1,21 +1,31 @@
 /**
  * Flow control of the load generator. A task needs five messages in a row. If new tasks entered without a limit, they
  * would queue ahead of the messages that end earlier ones, and more load would end fewer tasks. So tasks that are due
- * wait here while many launched ones have yet to run. Their latencies still count from the time when they were due.
+ * wait here while many earlier ones have yet to run. Their latencies still count from the time when they were due.
  */
+import type { LaunchedTask, TaskStep } from '../workload/simulated-framework.js';
 import type { TaskBatch } from '../workload/workload.js';
 
-/** Launched tasks that do not run yet, from which no more are admitted. */
+/** Admitted tasks that do not run yet, from which no more are admitted. */
 export const MAX_STARTING = 16_000;
 
+/**
+ * Tasks that get no offer may wait for resources, and must not block others for long. So this many of them stop
+ * counting in each second.
+ */
+export const EXPIRED_PER_SECOND = 4000;
+
 /** Tasks that are admitted between two reads of the sockets. A job is never split, so it may exceed this. */
-export const MAX_PER_TICK = 2000;
+export const MAX_PER_TICK = 1000;
 
 export class Admission {
   /** Tasks that are due, but not admitted. */
   waiting = 0;
+  /** Tasks that were admitted recently and wait for an offer. */
+  private unlaunched = 0;
   /** Tasks that were launched, and have neither run nor ended. */
-  starting = 0;
+  private starting = 0;
+  private tickMs = Infinity;
   private batches: TaskBatch[] = [];
   private head = 0;
 
@@ -24,13 +34,27 @@ export class Admission {
     this.waiting += batch.count;
   }
 
+  stepped(step: TaskStep, { runningMs }: LaunchedTask): void {
+    if (step === 'launched') {
+      this.starting++;
+      this.unlaunched = Math.max(0, this.unlaunched - 1);
+    } else if (step === 'running' || runningMs === null) this.starting--;
+  }
+
   /** Takes the batches of one tick, oldest first. */
-  take(): TaskBatch[] {
+  take(nowMs: number): TaskBatch[] {
+    const expired = (Math.max(0, nowMs - this.tickMs) * EXPIRED_PER_SECOND) / 1000;
+    this.unlaunched = Math.max(0, this.unlaunched - expired);
+    this.tickMs = nowMs;
     const { batches, head } = this;
     let end = head;
-    for (let room = Math.min(MAX_PER_TICK, MAX_STARTING - this.starting); room > 0 && end < batches.length; end++) {
-      room -= batches[end]!.count;
-      this.waiting -= batches[end]!.count;
+    let room = Math.min(MAX_PER_TICK, MAX_STARTING - this.starting - this.unlaunched);
+    while (room > 0 && end < batches.length) {
+      const { count } = batches[end++]!;
+      room -= count;
+      this.waiting -= count;
+      // A huge job would block others for minutes.
+      this.unlaunched = Math.min(MAX_STARTING, this.unlaunched + count);
     }
     this.head = end;
     if (end * 2 > batches.length) {

@@ -91,7 +91,7 @@ export function driveFrameworks(workload: Workload, context: WorkerContext): Dri
         counts.submitted += next.count;
         admission.add(next);
       }
-      for (const batch of admission.take()) {
+      for (const batch of admission.take(nowMs)) {
         const { framework, outlet } = driven.get(batch.framework)!;
         submit(framework, batch, nowMs, outlet);
       }
@@ -190,19 +190,13 @@ function driveFramework(
     call: (message) => connection.call(message),
     setTimer: (atMs, key) => timers.add(atMs, timerHandler, key),
     stepped(step, task, atMs) {
-      admission.starting += startingAfter(step, task);
+      admission.stepped(step, task);
       recordStep(measures, clock.startMs, isProbe, step, task, atMs);
     },
     endedAgain: () => void measures.counts.endedAgain++,
   };
   const driven: Driven = { framework, outlet, connection, generation, phase: 'stays', kill: null };
   return driven;
-}
-
-/** How a step changes the number of tasks that were launched and do not run yet. */
-function startingAfter(step: TaskStep, { runningMs }: LaunchedTask): number {
-  if (step === 'launched') return 1;
-  return step === 'running' || runningMs === null ? -1 : 0;
 }
 
 function recordStep(

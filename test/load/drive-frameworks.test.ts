@@ -1,7 +1,7 @@
 /** Simulated frameworks of a load test: latencies of their tasks, and replacement. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_PER_TICK, MAX_STARTING } from '../../src/load/admission.js';
+import { EXPIRED_PER_SECOND, MAX_PER_TICK, MAX_STARTING } from '../../src/load/admission.js';
 import { driveFrameworks } from '../../src/load/drive-frameworks.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { TaskState } from '../../src/protocol/messages/task.js';
@@ -125,27 +125,41 @@ test('at the end only tasks that would run for long are killed', () => {
   assert.deepEqual(link.sent(), [{ type: 'KILL', taskId: 'churn-1.2', agentId }]);
 });
 
-test('new tasks wait while many launched ones have yet to run, and their latency includes that', () => {
-  const batches = Array.from({ length: 10 }, (_, job) => ({ ...BATCH, job, count: MAX_PER_TICK }));
-  const { driven, accept, clock, measures } = drive(...batches);
-  const link = welcome(accept);
+const MANY = 2 * MAX_STARTING;
+
+function driveMany() {
+  const driving = drive(...Array.from({ length: MANY / 100 }, (_, job) => ({ ...BATCH, job, count: 100 })));
+  const link = welcome(driving.accept);
   const tick = (): void => {
-    driven.advance(clock.nowMs);
-    for (let i = 0; i < (2 * MAX_PER_TICK) / DEFAULT_BEHAVIOR.tasksPerOffer; i++) {
-      offer(link, `O${clock.nowMs++}`, 'cpus:100;mem:3200');
-    }
+    for (let i = 0; i < MANY / MAX_PER_TICK; i++) driving.driven.advance(driving.clock.nowMs);
   };
-  for (let i = 0; i < 10; i++) tick();
-  assert.equal(measures.counts.submitted, 10 * MAX_PER_TICK);
-  assert.equal(measures.counts.launched, MAX_STARTING);
-  assert.equal(driven.waiting(), 10 * MAX_PER_TICK - MAX_STARTING);
+  let offers = 0;
+  /** Offers more than all tasks need; returns the number of launches so far. */
+  const offerAll = (): number => {
+    for (let i = 0; i < MANY / 100; i++) offer(link, `O${offers++}`, 'cpus:100;mem:3200');
+    return driving.measures.counts.launched;
+  };
+  tick();
+  return { ...driving, link, tick, offerAll };
+}
+
+test('new tasks wait while many earlier ones have yet to run, and their latency includes that', () => {
+  const { driven, clock, measures, link, tick, offerAll } = driveMany();
+  assert.equal(offerAll(), MAX_STARTING);
   clock.nowMs = 5000;
+  tick();
+  assert.deepEqual([offerAll(), measures.counts.submitted, driven.waiting()], [MAX_STARTING, MANY, MAX_STARTING]);
   sendStatus(link, 'churn-1.1', 'TASK_RUNNING');
   tick();
-  tick();
-  assert.equal(measures.counts.launched, MAX_STARTING + MAX_PER_TICK);
+  assert.equal(offerAll(), MAX_STARTING + 100);
   assert.ok(measures.latencies.offerLatencyMs.maxValue >= 5_000_000);
   driven.stop(true);
-  assert.equal(driven.waiting(), 0);
-  assert.equal(measures.counts.withdrawn, 9 * MAX_PER_TICK - MAX_STARTING);
+  assert.deepEqual([driven.waiting(), measures.counts.withdrawn], [0, MAX_STARTING - 100]);
+});
+
+test('tasks that get no offers do not keep later ones from their frameworks', () => {
+  const { clock, tick, offerAll } = driveMany();
+  clock.nowMs = 1000;
+  tick();
+  assert.equal(offerAll(), MAX_STARTING + EXPIRED_PER_SECOND);
 });
