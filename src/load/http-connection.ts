@@ -61,6 +61,8 @@ export function openHttpConnection(
   const address = { ...parseAddress(context.master()), ...context.dialer.nextSource() };
   let frameworkId: FrameworkId | undefined;
   let stream: ClientRequest | null = null;
+  /** Of the subscription. The master closes a connection without a request, so the first call opens the pipe. */
+  let streamId: string | null = null;
   let pipe: CallPipe | null = null;
   let retryTimer: NodeJS.Timeout | undefined;
   let isClosed = false;
@@ -69,16 +71,17 @@ export function openHttpConnection(
     if (stream === null) return;
     stream.destroy();
     stream = null;
+    streamId = null;
     pipe?.close();
     pipe = null;
     handlers.lost();
     if (!isClosed) retryTimer = setTimeout(handlers.opened, backoff.delayMs);
   };
-  const opened = (streamId: string): CallPipe =>
+  const opened = (id: string): CallPipe =>
     openCallPipe({
       ...address,
       tls: context.tls ?? null,
-      headers: headerLines({ ...headers, 'mesos-stream-id': streamId }),
+      headers: headerLines({ ...headers, 'mesos-stream-id': id }),
       defer: context.batcher.defer,
       onRejected: (status, text) => context.onFault(new Error(`the master rejected a call: ${status} ${text}`)),
       onLost: lost,
@@ -101,7 +104,7 @@ export function openHttpConnection(
       });
       if (response.statusCode !== OK) return;
       backoff.succeeded();
-      pipe = opened(String(response.headers['mesos-stream-id']));
+      streamId = String(response.headers['mesos-stream-id']);
       readEvents(response, encoding, context, received);
     });
   };
@@ -109,10 +112,11 @@ export function openHttpConnection(
   return {
     call(message) {
       if (message.type === 'SUBSCRIBE') subscribe(message);
-      else pipe?.post(encoded(message));
+      else if (streamId !== null) (pipe ??= opened(streamId)).post(encoded(message));
     },
     close() {
       isClosed = true;
+      streamId = null;
       clearTimeout(retryTimer);
       pipe?.close();
       setImmediate(() => stream?.destroy());
