@@ -168,7 +168,8 @@ export function readRoutes(options: ReadOptions): Route[] {
   const whole = (value: unknown): string[] => [JSON.stringify(value)];
   const why = limitConcurrency(MAX_EXPLANATIONS, (query: URLSearchParams, visibility: views.Visibility) => {
     const { framework = null, task = null, role = null, request } = Object.fromEntries(query) as Record<string, string>;
-    return views.printWhy({ framework, task, role }, { state, nowMs: nowMs(), visibility, request });
+    const requestRole = idIn(query, 'request_role');
+    return views.printWhy({ framework, task, role }, { state, nowMs: nowMs(), visibility, request, requestRole });
   });
   return [
     { method: 'GET', path: '/health', handle: (exchange) => respondText(exchange, 200, '') },

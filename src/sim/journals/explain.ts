@@ -4,6 +4,8 @@
  */
 import type { Asked, Explanation } from '../../allocator/explain.js';
 import type { Reason } from '../../allocator/engine/explaining-visit.js';
+import type { PlannedOffer } from '../../allocator/model.js';
+import { printDuration } from '../../base/duration.js';
 import type { MasterEvent } from '../../master/core/events.js';
 import { awaitedFrameworks } from '../../master/core/offers/responses.js';
 import type { Agent, Framework, MasterState } from '../../master/core/state.js';
@@ -103,6 +105,9 @@ interface ExplainContext {
 function explainOffer({ state, names, explanation }: ExplainContext, offerId: string, when: string): string[] {
   const offer = state.offers.get(offerId as never)!;
   const agent = names.agent(offer.agentId);
+  const what = `${names.offer(offer.id)}: ${agent} ${printResources(offer.resources)}`;
+  const title = `${what} to ${names.framework(offer.frameworkId)} for ${offer.role}, by event ${when}`;
+  if (offer.planned !== undefined) return [title, ...plannedLines(offer.planned)];
   const asked = explanation.asked.filter(({ agentId }) => agentId === offer.agentId);
   const lines = asked.map(({ frameworkId, role, isForGuarantee, reason }) => {
     const why = isForGuarantee ? ' (for its guarantee)' : '';
@@ -116,12 +121,15 @@ function explainOffer({ state, names, explanation }: ExplainContext, offerId: st
       lines.push(`  not considered: ${names.framework(framework.id)} for ${role}: ${why}`);
     }
   }
-  const what = `${names.offer(offer.id)}: ${agent} ${printResources(offer.resources)}`;
-  return [
-    `${what} to ${names.framework(offer.frameworkId)} for ${offer.role}, by event ${when}`,
-    `considered for ${agent}, smallest share first:`,
-    ...lines,
-  ];
+  return [title, `considered for ${agent}, smallest share first:`, ...lines];
+}
+
+function plannedLines({ request, durationMs, endMs, untilMs }: PlannedOffer): string[] {
+  const whose = request === undefined ? 'a request' : `request ${request}`;
+  const lines = [`the plan started ${whose}, whose tasks take at most ${printDuration(durationMs)}`];
+  if (untilMs === undefined) return lines;
+  const gapMs = 1000 * Math.ceil((untilMs - (endMs - durationMs)) / 1000);
+  return [...lines, `it is a lent gap: a promised start on this agent follows after ${printDuration(gapMs)}`];
 }
 
 function notConsideredReason(framework: Framework, role: string, otherwise: string): string {
@@ -135,6 +143,15 @@ function notOfferedReason(
   role: string,
   agent: Agent,
 ): string {
+  const isPlanned = explanation.allocation.offers.some((offer) => {
+    const isOwn = offer.frameworkId === framework.id && offer.role === role && offer.agentId === agent.id;
+    return isOwn && offer.planned !== undefined;
+  });
+  if (isPlanned) return 'offered by the plan';
+  const waiting = state.allocator.demand(framework.id, role).requests?.filter(({ wanted }) => wanted > 0) ?? [];
+  if (waiting.length > 0 && waiting.every(({ durationMs }) => durationMs !== undefined)) {
+    return notConsideredReason(framework, role, 'the plan starts none of its tasks here now');
+  }
   const ofAgent = explanation.asked.filter(({ agentId }) => agentId === agent.id);
   const mine = ofAgent.filter((one) => one.frameworkId === framework.id && one.role === role);
   const verdict: Asked | undefined = mine.find(({ reason }) => reason === 'offered') ?? mine.at(-1);

@@ -17,15 +17,24 @@ function waitingIn(requests: readonly DemandState[]): DemandState | undefined {
   return requests.find(({ wanted }) => wanted > 0);
 }
 
-/** The first request that waits in these roles, impossible ones first; null if there is none. */
-export function statedNeed(state: MasterState, framework: Framework, roles: readonly string[]): StatedNeed | null {
+/** The first request that waits in these roles, impossible ones first; null if there is none. `id` selects one. */
+export function statedNeed(
+  state: MasterState,
+  framework: Framework,
+  roles: readonly string[],
+  id?: string,
+): StatedNeed | null {
+  const stated = [...demandOf(state, framework)].filter(([role]) => roles.includes(role));
+  const isNamed = (request: DemandState): boolean => request.wanted > 0 && id !== undefined && request.id === id;
+  const hasNamed = stated.some(([, requests]) => requests.some(isNamed));
+  const isMeant = (request: DemandState): boolean => (hasNamed ? isNamed(request) : request.wanted > 0);
   let first: StatedNeed | null = null;
-  for (const [role, requests] of demandOf(state, framework)) {
-    const waiting = roles.includes(role) ? waitingIn(requests) : undefined;
+  for (const [role, requests] of stated) {
+    const waiting = requests.find(isMeant);
     if (waiting === undefined) continue;
     first ??= { need: waiting.resources, impossible: null };
     const { unmet } = state.allocator.demand(framework.id, role).compare();
-    const [found] = unmet.filter(({ index }) => requests[index]!.wanted > 0);
+    const [found] = unmet.filter(({ index }) => isMeant(requests[index]!));
     if (found === undefined) continue;
     return { need: found.request.resources, impossible: unmetText(found, state.agents.size) };
   }

@@ -23,6 +23,8 @@ export interface WhyContext {
   readonly visibility: Visibility;
   /** The id of the request of which the planned start is explained; absent: the first. */
   readonly request?: string | undefined;
+  /** The only role in which a framework is explained; absent: all. */
+  readonly requestRole?: string | undefined;
 }
 
 /** Offers and subscriptions are new for this time. */
@@ -50,7 +52,7 @@ export function* explainFramework(
     const reasons = [{ reason, text }, ...(reason === 'paused' ? [] : missingTasks(state))];
     return { summary, framework: about, ...lastOffer, ...demand, reasons, agents: [] };
   }
-  const stated = statedNeed(state, framework, waiting);
+  const stated = statedNeed(state, framework, waiting, context.request);
   const need = stated === null ? needOf(framework, waiting) : stated.need;
   const measure = need ?? state.counters.total.nonRevocable;
   const count = new ObstacleCount(state, framework, measure, need !== null);

@@ -30,7 +30,9 @@ export function* printWhy(
   if (role !== null && framework === null && task === null) yield JSON.stringify(yield* explainRole(context, role));
   else if (role === null && task !== null) yield JSON.stringify(yield* explainTaskOf(context, task, framework));
   else if (role === null && framework !== null) {
-    yield JSON.stringify(yield* explainFramework(context, frameworkNamed(context, framework)));
+    const named = frameworkNamed(context, framework);
+    const roles = [...named.roles].filter((one) => one === context.requestRole);
+    yield JSON.stringify(yield* explainFramework(context, named, roles.length > 0 ? roles : undefined));
   } else {
     const reason = 'it does not select one object';
     const hint = 'give framework=ID, task=ID or role=NAME';
