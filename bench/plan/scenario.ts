@@ -80,6 +80,7 @@ export default problem<Size>({
     board: ms('a new plan after a change of agents or quotas'),
     step: ms('a new plan on a new time line, as every 16 s'),
     plan: ms('a new plan'),
+    unplanned: us('a cycle in which nothing has changed, before requests wait'),
     idle: us('a cycle in which nothing has changed'),
     ended: us('a task ends, and others start in its place'),
   },
@@ -99,6 +100,7 @@ export default problem<Size>({
     const running = addAgents(allocator, size, random);
     for (const role of roles) allocator.setDemand(role, role, []);
     allocator.allocate(NOW_MS);
+    run.repeat('unplanned', () => allocator.allocate(NOW_MS));
     for (const role of roles) {
       allocator.setDemand(role, role, Array.from({ length: size.requests / size.roles }, () => anyRequest(random)));
     }

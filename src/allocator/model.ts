@@ -178,6 +178,8 @@ export interface Ticket {
   readonly sinceMs: number;
   /** When it last got a promise. */
   promisedMs: number | null;
+  /** The latest end of the tasks that were last offered. */
+  servedUntilMs: number | null;
 }
 
 /** A request whose tasks are offered together; see gangs.ts. */

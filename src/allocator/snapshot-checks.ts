@@ -109,6 +109,7 @@ const checkTicket = objectOf({
   serial: checkPositive,
   sinceMs: checkMoment,
   promisedMs: orNull(checkMoment),
+  servedUntilMs: orNull(checkMoment),
 });
 
 /** Requests are checked when they are restored. */

@@ -42,8 +42,8 @@ class Planned {
     framework.acknowledge(status);
   }
 
-  why({ id }: FrameworkPeer, request?: string): ExplanationJson {
-    const context = { state: this.world.state, nowMs: this.world.nowMs, visibility: null, request };
+  why({ id }: FrameworkPeer, request?: string, requestRole?: string): ExplanationJson {
+    const context = { state: this.world.state, nowMs: this.world.nowMs, visibility: null, request, requestRole };
     return JSON.parse([...printWhy({ framework: id, task: null, role: null }, context)].join('')) as ExplanationJson;
   }
 
@@ -211,4 +211,37 @@ test('a new leader learns the latest ends of tasks from their agents, and promis
   world.settle();
   const { startMs, isPromised } = world.state.allocator.plannedStart(gang.id, 'gang')!;
   assert.ok(isPromised && startMs >= launchedMs + 10 * MINUTE && startMs < launchedMs + 11 * MINUTE, `${startMs}`);
+});
+
+test('a job that has most of the cluster is not promised the next free resources', () => {
+  const cluster = new Planned();
+  const [[first, short], [second, long]] = [10, 20].map((minutes) => {
+    const framework = cluster.framework(`for${minutes}`, { resources: { cpus: 2 } });
+    const limit = { maxCompletionTimeMs: minutes * MINUTE };
+    return [framework, cluster.launch(framework, framework.offers()[0]!, `task${minutes}`, 2, limit)];
+  }) as [[FrameworkPeer, TaskInfo], [FrameworkPeer, TaskInfo]];
+  const many = cluster.framework('many', { resources: { cpus: 2 }, count: 100, durationMs: 60 * MINUTE });
+  const isPromised = (): boolean => cluster.world.state.allocator.plannedStart(many.id, 'many')!.isPromised;
+  assert.equal(isPromised(), true, 'it had nothing when it came');
+  cluster.report(first, short, 'TASK_FINISHED');
+  cluster.world.advance(MINUTE);
+  assert.equal(isPromised(), false);
+  const late = cluster.framework('late', { resources: { cpus: 2 }, durationMs: 30 * MINUTE });
+  cluster.world.advance(MINUTE);
+  cluster.report(second, long, 'TASK_FINISHED');
+  cluster.world.advance(1000);
+  assert.equal(late.offers().length, 1);
+});
+
+test('/why explains the selected request in the selected role', () => {
+  const cluster = new Planned();
+  cluster.blockedGang();
+  const durationMs = 60 * MINUTE;
+  const request = (id: string, cpus: number): DemandRequestMessage => ({ id, resources: { cpus }, durationMs });
+  const info = { name: 'jobs', roles: ['a', 'b'], capabilities: [{ type: 'MULTI_ROLE' }] };
+  const demand = { a: [request('x', 4)], b: [request('y', 4), request('x', 3)] };
+  const jobs = cluster.world.framework(info, { demand });
+  cluster.world.settle();
+  const { needs, plan } = cluster.why(jobs, 'x', 'b');
+  assert.deepEqual([needs, plan?.role, plan?.request], [{ cpus: 3 }, 'b', 'x']);
 });

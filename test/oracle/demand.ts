@@ -22,7 +22,7 @@ export interface OracleRequest {
   /** As stated, without the count. */
   readonly fields: Omit<DemandRequest, 'count'>;
   /** With a duration: the plan serves it. */
-  ticket?: { readonly serial: number; readonly sinceMs: number; promisedMs: number | null };
+  ticket?: { readonly serial: number; readonly sinceMs: number; promisedMs: number | null; servedUntilMs: number };
 }
 
 export type OracleDemand = readonly OracleRequest[];

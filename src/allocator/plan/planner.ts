@@ -152,7 +152,7 @@ class Planner<R extends WaitingTasks> {
     const { space } = this;
     space.release(work, promise);
     const slots = space.place(work, countOf(promise), false);
-    if (work.pools === undefined || !isLater(slots, promise)) return slots;
+    if (work.pools === undefined || !isLater(slots, promise, space.line.nowMs)) return slots;
     space.release(work, slots);
     space.occupy(work, promise);
     return promise;
@@ -167,7 +167,8 @@ class Planner<R extends WaitingTasks> {
 }
 
 /** Whether at some time fewer tasks have started than in the slots before. */
-function isLater(slots: readonly Slot[], before: readonly Slot[]): boolean {
+function isLater(slots: readonly Slot[], before: readonly Slot[], nowMs: number): boolean {
   const startedBy = (all: readonly Slot[], atMs: number): number => countOf(all.filter((one) => one.startMs <= atMs));
-  return [...new Set(before.map(({ startMs }) => startMs))].some((at) => startedBy(slots, at) < startedBy(before, at));
+  const times = new Set(before.map(({ startMs }) => Math.max(startMs, nowMs)));
+  return [...times].some((atMs) => startedBy(slots, atMs) < startedBy(before, atMs));
 }

@@ -69,6 +69,7 @@ export class PlannedOffers {
       tasks += count;
     });
     record.wanted -= tasks;
+    if (tasks > 0) record.ticket!.servedUntilMs = endMs;
     return tasks;
   }
 

@@ -29,20 +29,33 @@ export function weightOf({ roleTree }: AllocatorState, node: TreeNode): number {
 
 /** The roles with waiting requests and those above them. The result is valid until the next call. */
 export function waitingRoles(state: AllocatorState, board: Board): Waiting<Entry> {
-  const { plan: { rests }, roleSorter: { version }, clockMs } = state;
+  const { roleSorter: { version } } = state;
   orderQueues(state, board);
   if (board.tree?.version !== version) board.tree = { version, rows: treeOf(state, board) };
   const { rows } = board.tree;
   for (const row of rows) {
     row.share = shareOfNode(state, row.node);
     if (row.role === null) continue;
-    row.mayPromise = rests.size === 0 || (rests.get(row.role.name) ?? 0) <= clockMs;
     const queue = board.queues.get(row.role)!;
     if (queue === row.queue) continue;
     row.queue = queue;
     row.oldestMs = oldestOf(queue);
   }
   return { roles: rows, total: board.total };
+}
+
+/** As `waitingRoles`, for a new plan: it also decides which roles may get a new promise. */
+export function rolesToPlan(state: AllocatorState, board: Board): Waiting<Entry> {
+  const { plan: { rests }, roleSorter, clockMs } = state;
+  const waiting = waitingRoles(state, board);
+  for (const row of board.tree!.rows) {
+    if (row.role === null) continue;
+    const { record: { ticket }, work } = row.queue[0]!;
+    // Otherwise a job with thousands of tasks would always be promised the next free resources.
+    const isServed = !work.isGang && (ticket!.servedUntilMs ?? 0) > clockMs && row.share > 1 / roleSorter.size;
+    row.mayPromise = !isServed && (rests.get(row.role.name) ?? 0) <= clockMs;
+  }
+  return waiting;
 }
 
 /** Parents come before their children, siblings in the order of their names. */

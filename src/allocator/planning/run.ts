@@ -11,7 +11,7 @@ import type { AllocatorState } from '../state.js';
 import { updateAgents } from './board.js';
 import { PlannedOffers } from './offers.js';
 import { Rivals } from './rivals.js';
-import { unsortQueues, waitingRoles } from './roles.js';
+import { rolesToPlan, unsortQueues, waitingRoles } from './roles.js';
 import type { Board, Entry } from './table.js';
 import { updateBoard } from './update.js';
 import { updatePromised, withhold, withholdNothing } from './withheld.js';
@@ -63,7 +63,7 @@ function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entr
   const promises = board.later.filter(({ isPromised }) => isPromised);
   const options = { order: settings.planOrder, laterStarts: LATER_STARTS };
   unsortQueues(board);
-  const { due, later, broken } = planIn(space, waitingRoles(state, board), promises, options);
+  const { due, later, broken } = planIn(space, rolesToPlan(state, board), promises, options);
   const known = new Map(promises.map((start) => [start.request.id, start]));
   // What is withheld for a promise that stays as it is need not be computed again.
   board.later = later.map((start) => {

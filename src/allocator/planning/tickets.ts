@@ -19,11 +19,11 @@ export function issueTickets(state: AllocatorState, client: Client, demand: read
     const [same] = at < 0 ? [] : candidates.splice(at, 1);
     if (same === undefined) {
       const sinceMs = (request.id === undefined ? undefined : candidates[0]?.ticket!.sinceMs) ?? clockMs;
-      request.ticket = { serial: plan.nextSerial++, sinceMs, promisedMs: null };
+      request.ticket = { serial: plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
       // Without an id, a request that was met stands for other tasks now.
       const isAgain = request.id === undefined && same.wanted === 0;
-      request.ticket = { ...same.ticket!, ...(isAgain ? { sinceMs: clockMs } : {}) };
+      request.ticket = { ...same.ticket!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }
   }
 }

@@ -11,7 +11,7 @@ import { planIn } from '../plan/planner.js';
 import { ordered } from '../plan/request-order.js';
 import type { AllocatorState } from '../state.js';
 import { amountAt, keyOf, plannedAmounts, UNRESERVED } from './pools.js';
-import { waitingRoles } from './roles.js';
+import { rolesToPlan, waitingRoles } from './roles.js';
 import { LATER_STARTS } from './run.js';
 import { savedSlot, savedStarts } from './saved-starts.js';
 import type { Board, Entry, SavedStart } from './table.js';
@@ -123,7 +123,7 @@ class Trials {
     this.model = modelFor(plain, queue[this.behind]!);
     const spare = this.model === undefined ? [] : new Array<AgentRecord>(MORE_AGENTS.at(-1)!).fill(this.model);
     this.board = boardWith(state, all, starts, spare);
-    this.waiting = waitingRoles(state, this.board);
+    this.waiting = rolesToPlan(state, this.board);
     this.queue = this.board.queues.get(client.role)!;
     this.subject = this.queue[this.behind]!;
     const { later, space } = this.board;

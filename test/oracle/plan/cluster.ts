@@ -106,6 +106,11 @@ export function rolesOf(state: OracleState, waiting: readonly Waiting[], parent 
     held: NOTHING,
     children: rolesOf(state, waiting, node),
     requests: node.kind === 'inner' ? [] : waiting.filter(({ role }) => role === node.client),
-    mayPromise: (plan.rests.get(node.client) ?? 0) <= timers.nowMs,
+    mayPromise(first) {
+      const { servedUntilMs } = waiting.find((one) => one === first)!.stated.ticket!;
+      const isAboveEqualPart = roleSorter.shareOf(node) > 1 / roleSorter.count;
+      if (!first.isGang && servedUntilMs > timers.nowMs && isAboveEqualPart) return false;
+      return (plan.rests.get(node.client) ?? 0) <= timers.nowMs;
+    },
   }));
 }

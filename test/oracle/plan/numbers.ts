@@ -44,7 +44,7 @@ export function referencePlan(input: PlanInput, options: PlanOptions): object {
     const own = running.filter((work) => work.role === role).map(({ need, count }) => amountsOf(need, count));
     const held = [...own, ...children.map((child) => child.held)].reduce(plus, NOTHING);
     const waiting = requests.filter((request) => request.role === role).map(requestOf);
-    return [{ weight, share: 0, held, children, requests: waiting, mayPromise: true }];
+    return [{ weight, share: 0, held, children, requests: waiting, mayPromise: () => true }];
   });
   const before = promises.map(({ request, slots, isPromised }) => {
     const { need } = request.work;

@@ -138,6 +138,7 @@ function offer(
     state.give(agent, frameworkId, role, resources!);
     addEnd(state, { frameworkId, role, agentId, resources: resources! }, endMs, false);
     stated.wanted -= count;
+    stated.ticket!.servedUntilMs = endMs;
     if (earlier !== undefined) {
       earlier.needed = needed;
       offers[earlier.at] = { ...offers[earlier.at]!, resources: offers[earlier.at]!.resources.plus(resources!) };

@@ -12,12 +12,12 @@ export function issueTickets({ plan, timers }: OracleState, demand: OracleDemand
     const same = named.find(({ fields }) => isDeepStrictEqual(fields, request.fields));
     if (same === undefined) {
       const sinceMs = request.id === undefined ? timers.nowMs : (named[0]?.ticket!.sinceMs ?? timers.nowMs);
-      request.ticket = { serial: ++plan.tickets, sinceMs, promisedMs: null };
+      request.ticket = { serial: ++plan.tickets, sinceMs, promisedMs: null, servedUntilMs: 0 };
       continue;
     }
     unclaimed.splice(unclaimed.indexOf(same), 1);
     // Without an id, a request that was met stands for other tasks now.
     const isAgain = request.id === undefined && same.wanted === 0;
-    request.ticket = { ...same.ticket!, sinceMs: isAgain ? timers.nowMs : same.ticket!.sinceMs };
+    request.ticket = { ...same.ticket!, ...(isAgain ? { sinceMs: timers.nowMs, servedUntilMs: 0 } : {}) };
   }
 }

@@ -27,7 +27,8 @@ export interface Role {
   held: Amounts;
   readonly children: readonly Role[];
   readonly requests: readonly Request[];
-  readonly mayPromise: boolean;
+  /** Whether it may get a new promise while this is its first request. */
+  mayPromise(first: Request): boolean;
 }
 
 export interface Rules {
@@ -175,7 +176,7 @@ export class OracleTurns {
       const slots = promise === undefined ? space.place(request, count, !mayWait) : this.improve(request, promise);
       const isNext = request === turn.all[0] || (this.isOverdue(request) && request.priority === turn.all[0]!.priority);
       const isFirst = !later.some(isOfRole) && due.filter(isOfRole).every((start) => start.request === request);
-      const isPromised = promise !== undefined || (isNext && isFirst && turn.path.at(-1)!.mayPromise);
+      const isPromised = promise !== undefined || (isNext && isFirst && turn.path.at(-1)!.mayPromise(turn.all[0]!));
       const now = slots.filter(({ startMs }) => startMs <= space.nowMs);
       const then = slots.filter(({ startMs }) => startMs > space.nowMs);
       if (now.length > 0) due.push({ request, slots: now, isPromised: promise !== undefined });
