@@ -11,12 +11,12 @@ import type { SchedulerState } from '../framework/core/scheduler-state.js';
 import type { Drive, SchedulerCore, VirtualMasters } from '../framework/shell/virtual-masters.js';
 import type { SchedulerCall } from '../protocol/messages/messages.js';
 import type { TaskInfo } from '../protocol/messages/task.js';
-import { Cluster } from '../sim/faults/cluster.js';
+import { Cluster as SimulatedCluster } from '../sim/faults/cluster.js';
 import { Network } from '../sim/faults/network.js';
 import { type Process, startProcess } from '../sim/faults/process.js';
 import { type Ending, planLabels } from '../sim/faults/task-plan.js';
 import { createWorld, type World } from '../sim/world.js';
-import type { Cluster as Client } from './cluster-types.js';
+import type { Cluster } from './cluster-types.js';
 import { connectInTest, type TestConnectOptions, type VirtualTime } from './test-calls.js';
 
 export type { TestConnectOptions };
@@ -66,7 +66,7 @@ export class TestCluster {
   readonly masters: VirtualMasters;
   private readonly world: World = createWorld();
   private readonly network: Network;
-  private readonly cluster: Cluster;
+  private readonly cluster: SimulatedCluster;
   private drivers = 0;
   /** Callbacks ran since the last pause. */
   private hasNotified = false;
@@ -88,7 +88,7 @@ export class TestCluster {
       timeoutMs: () => PARTITION_TIMEOUT_MS,
       deliveredOnBreak: () => 0,
     });
-    this.cluster = new Cluster({
+    this.cluster = new SimulatedCluster({
       world: this.world,
       network: this.network,
       engine: chooseEngine('typescript').factory,
@@ -126,7 +126,7 @@ export class TestCluster {
    * A client as that of `connect`. Its calls are tasks of this cluster, and a function runs in this process when its
    * task finishes. Time passes by itself while a call waits, unless `run` or `until` is in progress.
    */
-  connect(options: TestConnectOptions = {}): Promise<Client> {
+  connect(options: TestConnectOptions = {}): Promise<Cluster> {
     const withinMs = millisecondsOf('within', options.within ?? DEFAULT_LIMIT);
     const time: VirtualTime = {
       masters: this.masters,
