@@ -9,7 +9,8 @@ export default problem<{ calls: number; items: number }>({
   parameters: { calls: 'calls after the first one', items: 'items of the map' },
   metrics: {
     first: ms('the first call, which bundles the function and starts an executor'),
-    call: ms('a later call'),
+    call: ms('a later call of the same function'),
+    inline: ms('a call of a new function with the same code, as in a request handler'),
     item: us('the map, divided by the number of items'),
     early: mb('resident memory after a fifth of the items'),
     late: mb('resident memory after all items'),
@@ -23,11 +24,14 @@ export default problem<{ calls: number; items: number }>({
     async cluster(run, { calls, items }) {
       const cluster = await connect({ local: true });
       try {
-        for (let i = 0; i <= calls; i++) {
+        const time = async (metric: 'first' | 'call' | 'inline', call: (value: number) => number): Promise<void> => {
           const sentMs = performance.now();
-          await cluster.run((value: number) => value, i);
-          run.addSample(i === 0 ? 'first' : 'call', performance.now() - sentMs);
-        }
+          await cluster.run(call, 1);
+          run.addSample(metric, performance.now() - sentMs);
+        };
+        const same = (value: number): number => value;
+        for (let i = 0; i <= calls; i++) await time(i === 0 ? 'first' : 'call', same);
+        for (let i = 0; i < calls; i++) await time('inline', (value) => value);
         const startMs = performance.now();
         let count = 0;
         for await (const one of cluster.map(() => 1, Array<null>(items).keys())) {
