@@ -1,8 +1,9 @@
 /** The trace as input of Armada's simulator: its files for `--clusters` and `--workloads`, as JSON. */
 import { GPUS_PER_AGENT, type Job, tasksOf, WEEK_MS } from './philly-trace.js';
 
+/** Armada rounds the memory of a node down to 100 Mi. With 8 Gi, jobs that need a whole node would never start. */
 function resourcesOf(gpus: number): Record<string, string> {
-  return { cpu: String(gpus), memory: `${gpus}Gi`, 'nvidia.com/gpu': String(gpus) };
+  return { cpu: String(gpus), memory: `${1000 * gpus}Mi`, 'nvidia.com/gpu': String(gpus) };
 }
 
 function durationOf(ms: number): { seconds: number } {
