@@ -212,6 +212,19 @@ test('a gang is preempted as a whole, and costs as much as all its tasks', () =>
   }
 });
 
+test('a gang that gains a task during the notice is chosen again, as a whole', () => {
+  const cluster = new Cluster();
+  const member = labels({ gang: 'train' });
+  const batch = cluster.tenant('batch').run('first', cluster.agent('cpus:2'), { cpus: 2 }, member);
+  cluster.tenant('report').want(URGENT);
+  cluster.world.advance(UNTIL_NOTICE_MS);
+  assert.equal(batch.peer.take('INVERSE_OFFERS').length, 1);
+  batch.run('late', cluster.agent('cpus:1'), { cpus: 1 }, member);
+  cluster.world.advance(NOTICE_MS);
+  assert.deepEqual(cluster.obey(), []);
+  assert.deepEqual(cluster.preempted(), ['first', 'late']);
+});
+
 test('a gang gets room for all its tasks in one rack, or for none', () => {
   const cluster = new Cluster();
   const batch = cluster.tenant('batch');

@@ -1,5 +1,6 @@
 /** The tasks that a claim may preempt, agent by agent, and what their end would cost and free. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
+import { groupBy } from '../../../base/group-by.js';
 import { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { amountOf, isPlain } from '../../../resources/task-resources.js';
@@ -62,6 +63,19 @@ export function isLive(task: Task): boolean {
 
 function isStaying(task: Task): boolean {
   return isLive(task) && task.kill === null;
+}
+
+/** Whether a gang has a task that is not among these victims: it was launched since, or its agent has reregistered. */
+export function hasGrownGang(victims: readonly Victim[]): boolean {
+  const members = victims.flatMap(({ tasks }) => tasks).filter((task) => gangOf(task) !== undefined);
+  const known = new Set(members);
+  for (const [framework, own] of groupBy(members, (task) => task.framework)) {
+    const gangs = new Set(own.map(gangOf));
+    for (const task of framework.tasks.values()) {
+      if (!known.has(task) && isStaying(task) && gangs.has(gangOf(task))) return true;
+    }
+  }
+  return false;
 }
 
 export class Candidates {

@@ -4,7 +4,7 @@ import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
 import { info, warn } from '../send.js';
 import type { MasterState } from '../state.js';
-import { isLive } from './candidates.js';
+import { hasGrownGang, isLive } from './candidates.js';
 import type { Decision } from './decision.js';
 import { endNotice, giveNotice, killVictim, spare } from './endings.js';
 import { type Claim, claimantKey, type Place, type Preemption, type PreemptionState } from './model.js';
@@ -61,8 +61,7 @@ export function continuePreemption(
   const isDue = state.nowMs >= dueMs(own, preemption);
   if (!isOffered || (isDue && preemption.isKilled)) {
     const reason = isOffered ? 'the tasks have not ended in time' : 'the room can no longer be offered';
-    warn(effects, `giving up preemption ${claimText(claim)}`, { framework: claim.frameworkId, reason });
-    finish(state, own, preemption, effects);
+    giveUp(state, own, preemption, reason, effects);
   } else if (preemption.places.length === 0) finish(state, own, preemption, effects);
   else if (isDue) kill(state, own, preemption, effects);
 }
@@ -83,11 +82,28 @@ function unneededPlaces(state: MasterState, { places }: Preemption, request: Wai
 
 function kill(state: MasterState, own: PreemptionState, preemption: Preemption, effects: MasterEffect[]): void {
   const needed = new Set(neededVictims(preemption));
+  if (hasGrownGang([...needed])) {
+    // The new task had no notice, and may be protected. The next search sees the whole gang.
+    giveUp(state, own, preemption, 'a gang has gained a task', effects);
+    return;
+  }
   spare(own, preemption.victims.filter((victim) => !needed.has(victim)));
   preemption.victims = preemption.victims.filter((victim) => needed.has(victim) || !victim.tasks.some(isLive));
   preemption.isKilled = true;
   endNotice(state, preemption, effects);
   for (const { tasks } of needed) for (const task of tasks) killVictim(state, own, task, effects);
+}
+
+function giveUp(
+  state: MasterState,
+  own: PreemptionState,
+  preemption: Preemption,
+  reason: string,
+  effects: MasterEffect[],
+): void {
+  const { claim } = preemption;
+  warn(effects, `giving up preemption ${claimText(claim)}`, { framework: claim.frameworkId, reason });
+  finish(state, own, preemption, effects);
 }
 
 function finish(state: MasterState, own: PreemptionState, preemption: Preemption, effects: MasterEffect[]): void {
