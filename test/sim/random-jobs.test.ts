@@ -11,6 +11,10 @@ const { factory: engine } = chooseEngine('typescript');
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
 const RUNS = Number(process.env['METE_RUNS'] ?? 60);
 
+test('a task that ends while its executor subscribes to a frozen agent is reported', () => {
+  for (const seed of [212_653, 224_108]) assert.equal(playJobs(seed, { engine }).failure, null, `seed ${seed}`);
+});
+
 test(`in ${RUNS} random plays the guarantees hold, and in the end what was asked for runs`, (t) => {
   const sums = new Map<string, number>();
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {

@@ -50,7 +50,6 @@ interface ModelTask {
 export interface ExecutorModelState {
   readonly config: ExecutorModelConfig;
   link: LinkId | null;
-  subscribed: boolean;
   lostAtMs: number | null;
   /** Ignores all events. */
   hung: boolean;
@@ -72,7 +71,6 @@ export function createExecutorModel(config: ExecutorModelConfig): ExecutorModelS
   return {
     config,
     link: null,
-    subscribed: false,
     lostAtMs: null,
     hung: false,
     exited: false,
@@ -135,7 +133,6 @@ function connected(state: ExecutorModelState, at: number, link: LinkId | null, e
 function lost(state: ExecutorModelState, at: number, effects: Effects): void {
   const { checkpoint, reconnectTimeoutMs = DEFAULT_RECONNECT_TIMEOUT_MS } = state.config;
   state.link = null;
-  state.subscribed = false;
   state.lostAtMs ??= at;
   if (!checkpoint || at - state.lostAtMs > reconnectTimeoutMs) exit(state, 0, effects);
   else effects.push({ type: 'SetTimer', timer: 'reconnect', atMs: at + RECONNECT_MS });
@@ -144,7 +141,6 @@ function lost(state: ExecutorModelState, at: number, effects: Effects): void {
 function received(state: ExecutorModelState, at: number, message: ExecutorEvent, effects: Effects): void {
   switch (message.type) {
     case 'EXECUTOR_SUBSCRIBED':
-      state.subscribed = true;
       break;
     case 'LAUNCH':
       launch(state, at, message.task, effects);
@@ -258,7 +254,8 @@ function update(
     ...(task.healthy === false ? { message: 'TCP connection failed' } : {}),
   };
   state.unacknowledged.push(status);
-  if (state.link !== null && state.subscribed) {
+  // Also before EXECUTOR_SUBSCRIBED, as mete's executor does: the subscription had only the earlier updates.
+  if (state.link !== null) {
     effects.push({ type: 'Send', link: state.link, message: { type: 'EXECUTOR_UPDATE', status } });
   }
 }
