@@ -111,6 +111,41 @@ test('job code unused for the delay is removed; disk usage does not shorten its 
   assert.deepEqual(await left(0), ['young'], 'an executor may need it soon');
 });
 
+test('a slow scan is not repeated until a sandbox can have expired', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-gc-'));
+  const run = join(directory, 'slaves/S0/frameworks/F/executors/E/runs/R');
+  mkdirSync(run, { recursive: true });
+  let [atMs, scans, checks] = [Date.now(), 0, 0];
+  const gc = createSandboxGc({
+    workDir: directory,
+    // Each scan takes an hour.
+    isInUse: () => {
+      scans++;
+      atMs += DAY_MS / 24;
+      return false;
+    },
+    usage: () => {
+      checks++;
+      return 0;
+    },
+    nowMs: () => atMs,
+    log: () => undefined,
+    gcDelayMs: DAY_MS,
+    gcDiskHeadroom: 0,
+    diskWatchIntervalMs: 1,
+  });
+  t.after(() => {
+    gc.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  gc.start();
+  await waitFor('ten checks of the disk', () => checks >= 10);
+  assert.deepEqual([scans, existsSync(run)], [1, true]);
+  atMs += DAY_MS;
+  await waitFor('the removal', () => gc.figures()['gc/path_removals_succeeded'] === 1);
+  assert.deepEqual([scans, existsSync(run)], [2, false]);
+});
+
 test('[C103] an agent removes the sandbox of an exited executor, not of a running one', async () => {
   const cluster = await startCluster();
   try {

@@ -118,7 +118,7 @@ async function submitModule(
   const { config, fields, isDetached } = given;
   const [code, inputs] = [module.code === null ? [] : [module.code], module.inputs ?? []];
   const isAsked = Object.keys(fields).length > 0;
-  // Whoever may change a job can read all that is stored of it, and so can every agent that runs it.
+  // Credentials are not stored: principals with permission to update the job, and its agents, could read them.
   const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
   if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/jobs.md)' };
   const client = await connectJobs(config, context);
