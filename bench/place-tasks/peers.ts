@@ -11,8 +11,9 @@ import {
   type AgentOutlet, agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
 } from '../../src/workload/simulated-agent.js';
 import {
-  createSimulatedFramework, type FrameworkOutlet, frameworkReceives, type SimulatedFramework, submit, subscription,
-} from '../../src/workload/simulated-framework.js';
+  createSimulatedFramework, type FrameworkOutlet, type SimulatedFramework,
+} from '../../src/workload/framework-state.js';
+import { frameworkReceives, submit, subscription } from '../../src/workload/simulated-framework.js';
 import { DEFAULT_BEHAVIOR, type Need } from '../../src/workload/workload.js';
 
 const ignore = (): void => undefined;

@@ -2,7 +2,7 @@
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { checkIntervalMs, PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { createSimulation } from '../../src/sim/workloads/simulation.js';
-import type { LaunchedTask } from '../../src/workload/simulated-framework.js';
+import type { LaunchedTask } from '../../src/workload/framework-state.js';
 import type { Workload } from '../../src/workload/workload.js';
 import { WEEK_MS } from './philly-trace.js';
 import type { Run } from './runs.js';

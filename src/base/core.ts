@@ -27,6 +27,7 @@ export type DriverEffect<M> =
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 export type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
+export type LogFunction = (level: LogLevel, text: string, fields?: LogFields) => void;
 
 /** The interface between a state machine and its driver. */
 export interface Core<State, Event, Effect> {

@@ -2,12 +2,12 @@
  * The log of a client: readable lines with the reason, without consecutive duplicates. It supports JSON and a log file,
  * as the logs of masters and agents do.
  */
-import type { LogFields, LogLevel } from '../base/core.js';
+import type { LogFunction } from '../base/core.js';
 import { LOG_LEVELS } from '../config/common-settings.js';
 import type { Logger, LogOptions } from '../telemetry/logger.js';
 
 export interface ClientLog {
-  readonly log: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly log: LogFunction;
   /** Closes the log file. */
   readonly close: () => void;
 }

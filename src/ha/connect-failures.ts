@@ -2,8 +2,8 @@
  * Reports failed connections to ZooKeeper: once every server has failed, and then at most every 30 seconds. A single
  * failed server needs no report.
  */
+import type { LogFunction } from '../base/core.js';
 import { type EnsembleUrl, printEnsembleUrl } from '../base/ensemble-url.js';
-import type { LogFunction } from './election.js';
 
 const PAUSE_MS = 30_000;
 

@@ -7,11 +7,9 @@
  * without a valid candidacy must stop acting.
  */
 import type { TlsIdentity } from '../tls/tls.js';
-import type { LogFields, LogLevel } from '../base/core.js';
+import type { LogFunction } from '../base/core.js';
 import type { EnsembleUrl } from '../base/ensemble-url.js';
 import type { MasterInfo } from '../protocol/messages/framework.js';
-
-export type LogFunction = (level: LogLevel, text: string, fields?: LogFields) => void;
 
 export interface Candidacy {
   /** Resolves with the reason when the candidacy ends. */

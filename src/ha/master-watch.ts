@@ -1,10 +1,10 @@
 /**
  * Detects the leading master for agents, frameworks and commands: a fixed address, or the result of a leader election.
  */
+import type { LogFunction } from '../base/core.js';
 import { type EnsembleUrl, type MasterLocator, printEnsembleUrl, printServer } from '../base/ensemble-url.js';
 import { MeteError } from '../base/errors.js';
 import type { TlsIdentity } from '../tls/tls.js';
-import type { LogFunction } from './election.js';
 
 export interface MasterWatch {
   /** Calls the listener with `host:port` of the leader, or null, as soon as it is known and after every change. */

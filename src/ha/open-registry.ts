@@ -1,8 +1,8 @@
 /** Opens the registry of a URL, with its own session or that of an election. */
+import type { LogFunction } from '../base/core.js';
 import { type EnsembleUrl, printEnsembleUrl } from '../base/ensemble-url.js';
 import type { RegistryBackend } from '../base/registry-backend.js';
 import type { TlsIdentity } from '../tls/tls.js';
-import type { LogFunction } from './election.js';
 import type { LogRegistry } from './log-registry.js';
 import type { OpenElection } from './open-election.js';
 

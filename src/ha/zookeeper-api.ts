@@ -1,8 +1,8 @@
 /** What sessions with ZooKeeper offer: requests, their options and results. */
+import type { LogFunction } from '../base/core.js';
 import type { EnsembleUrl } from '../base/ensemble-url.js';
 import type { MeteError } from '../base/errors.js';
 import type { TlsIdentity } from '../tls/tls.js';
-import type { LogFunction } from './election.js';
 
 export interface ZooKeeperOptions {
   readonly url: EnsembleUrl;

@@ -3,7 +3,7 @@
  * would queue ahead of the messages that end earlier ones, and more load would end fewer tasks. So tasks that are due
  * wait here while many earlier ones have yet to run. Their latencies still count from the time when they were due.
  */
-import type { LaunchedTask, TaskStep } from '../workload/simulated-framework.js';
+import type { LaunchedTask, TaskStep } from '../workload/framework-state.js';
 import type { TaskBatch } from '../workload/workload.js';
 
 /** Admitted tasks that do not run yet, from which no more are admitted. */

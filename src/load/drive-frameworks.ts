@@ -1,9 +1,9 @@
 /** The simulated frameworks of one process, and the tasks submitted to them. */
 import { createBacklog } from '../workload/backlog.js';
 import {
-  createSimulatedFramework, type FrameworkOutlet, frameworkReceives, type LaunchedTask, onFrameworkTimer,
-  type SimulatedFramework, submit, subscription, type TaskStep,
-} from '../workload/simulated-framework.js';
+  createSimulatedFramework, type FrameworkOutlet, type LaunchedTask, type SimulatedFramework, type TaskStep,
+} from '../workload/framework-state.js';
+import { frameworkReceives, onFrameworkTimer, submit, subscription } from '../workload/simulated-framework.js';
 import type { FrameworkPlan, TaskBatch, Workload } from '../workload/workload.js';
 import { Admission } from './admission.js';
 import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';

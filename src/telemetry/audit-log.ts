@@ -4,12 +4,10 @@
  * and are written later; the service continues. What exceeds the memory for them is counted, and the number is written.
  */
 import { type Audit, type AuditEntry, NO_AUDIT } from '../base/audit.js';
-import type { LogFields, LogLevel } from '../base/core.js';
+import type { LogFields, LogFunction } from '../base/core.js';
 import { hostOf } from '../base/failure-limit.js';
 import { openAuditFile } from './audit-file.js';
 import { openSyslog } from './syslog.js';
-
-type Log = (level: LogLevel, text: string, fields?: LogFields) => void;
 
 export interface AuditLog extends Audit {
   close(): void;
@@ -32,7 +30,7 @@ const MAX_KNOWN = 10_000;
 export function openAuditLog(
   where: string,
   process: 'master' | 'agent',
-  log: Log,
+  log: LogFunction,
   now: () => number = () => performance.now(),
 ): AuditLog {
   if (where === 'none') return { ...NO_AUDIT, close: () => undefined };

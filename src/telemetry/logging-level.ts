@@ -1,7 +1,5 @@
 /** Mesos' logging level: 0 is the configured level, 1 to 3 are more verbose, for a limited time. */
-import type { LogFields, LogLevel } from '../base/core.js';
-
-type LogFunction = (level: LogLevel, text: string, fields?: LogFields) => void;
+import type { LogFields, LogFunction, LogLevel } from '../base/core.js';
 
 /** Maximum duration of a raised level. */
 const MAX_MS = 2 ** 31 - 1;

@@ -1,8 +1,8 @@
 /** Reports about servers that cannot be reached. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LogFunction } from '../../src/base/core.js';
 import { parseEnsembleUrl } from '../../src/base/ensemble-url.js';
-import type { LogFunction } from '../../src/ha/election.js';
 import { ConnectFailures } from '../../src/ha/connect-failures.js';
 
 test('[E5] a failure is reported when all servers have failed, then every 30 seconds', () => {

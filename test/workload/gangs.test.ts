@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { createEngineFactory } from '../../src/engine/create-engine.js';
 import { createSimulation, type Simulation } from '../../src/sim/workloads/simulation.js';
 import { inRacks } from '../../src/workload/agent-groups.js';
-import { frameworkReceives, type LaunchedTask, type TaskStep } from '../../src/workload/simulated-framework.js';
+import type { LaunchedTask, TaskStep } from '../../src/workload/framework-state.js';
+import { frameworkReceives } from '../../src/workload/simulated-framework.js';
 import { DEFAULT_BEHAVIOR, type OfferBehavior, type TaskBatch, type Workload } from '../../src/workload/workload.js';
 import type { SchedulerCall } from '../../src/protocol/messages/messages.js';
 

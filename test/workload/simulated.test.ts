@@ -6,13 +6,8 @@ import { createSimulation, type Simulation } from '../../src/sim/workloads/simul
 import type { AgentCall, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../src/protocol/schema/schema.js';
 import { agentReceives, createSimulatedAgent } from '../../src/workload/simulated-agent.js';
-import {
-  createSimulatedFramework,
-  frameworkReceives,
-  onFrameworkTimer,
-  submit,
-  type TaskStep,
-} from '../../src/workload/simulated-framework.js';
+import { createSimulatedFramework, type TaskStep } from '../../src/workload/framework-state.js';
+import { frameworkReceives, onFrameworkTimer, submit } from '../../src/workload/simulated-framework.js';
 import type { OfferBehavior, TaskBatch } from '../../src/workload/workload.js';
 
 const STEADY: OfferBehavior = { tasksPerOffer: 10, refuseSeconds: 5, holdMs: 0, suppresses: true, killShare: 0 };

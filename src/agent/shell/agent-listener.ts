@@ -3,6 +3,7 @@
  * and retried. An agent configured with any free port reuses its former one, at which its executors reconnect.
  */
 import { refusedConnection } from '../../base/audit.js';
+import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
 import type { AccessOptions } from '../../http/access.js';
@@ -10,7 +11,7 @@ import { respondText } from '../../http/responses.js';
 import { FULL_WARNING } from '../../transport/connections.js';
 import { createLinkAdmission } from '../../transport/link-admission.js';
 import { LINK_PATH, type Listener, type Transport, type TransportLimits } from '../../transport/transport.js';
-import type { AgentDriver, LogFunction } from './drive-agent.js';
+import type { AgentDriver } from './drive-agent.js';
 import type { FormerRun } from './recover-containers.js';
 
 export interface ListenOptions {

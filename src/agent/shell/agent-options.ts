@@ -1,4 +1,5 @@
 /** The settings with which an agent starts. */
+import type { LogFunction } from '../../base/core.js';
 import type { AccessOptions } from '../../http/access.js';
 import type { Resources } from '../../resources/resources.js';
 import type { Transport, TransportLimits } from '../../transport/transport.js';
@@ -6,7 +7,6 @@ import type { CgroupsOptions } from '../../containers/cgroups/cgroups.js';
 import type { Containerizer } from '../../containers/containerizer.js';
 import type { MasterWatch } from '../../ha/master-watch.js';
 import type { AgentConfig } from '../core/config.js';
-import type { LogFunction } from './drive-agent.js';
 import type { AgentPlace } from './agent-info.js';
 import type { Recover } from './recover-containers.js';
 import type { NamedResources } from './resources.js';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { type Acls, readAcls } from '../../authorizer/acls.js';
 import { ACTIONS } from '../../authorizer/actions.js';
 import { type Authorizer, bothApprove, createAuthorizer } from '../../authorizer/authorizer.js';
-import type { LogFields, LogLevel } from '../../base/core.js';
+import type { LogFunction } from '../../base/core.js';
 
 const EVERYTHING: Acls = { permissive: true, lists: {} };
 const NOTHING: Acls = { permissive: false, lists: {} };
@@ -18,7 +18,7 @@ export interface ClusterAclsOptions {
   readonly directory: string;
   /** The authorizer of `--acls`. */
   readonly own?: Authorizer | null | undefined;
-  readonly log: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly log: LogFunction;
 }
 
 /** Reads ACLs of a master. A newer one may have lists for actions that this agent does not know, and cannot do. */

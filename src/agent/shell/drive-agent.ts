@@ -4,7 +4,7 @@
  */
 import { type Audit, NO_AUDIT } from '../../base/audit.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
-import type { LinkId, LogFields, LogLevel } from '../../base/core.js';
+import type { LinkId, LogFunction } from '../../base/core.js';
 import { AGENT_EVENTS } from '../../protocol/messages/agent.js';
 import { EXECUTOR_CALLS } from '../../protocol/messages/executor.js';
 import type {
@@ -43,8 +43,6 @@ import { type SandboxLimits, watchSandboxes } from './sandbox-watch.js';
 import { TaskSecrets, type TaskSecretsOptions } from './task-secrets.js';
 import { changeVolumes } from './volumes.js';
 import type { WorkDir } from './work-dir.js';
-
-export type LogFunction = (level: LogLevel, text: string, fields?: LogFields) => void;
 
 export interface AgentDriverOptions {
   readonly state: AgentState;

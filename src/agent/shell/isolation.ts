@@ -3,7 +3,7 @@
  * exceeds its memory limit is killed as a whole, and its tasks fail for that reason, whatever status it still reports.
  */
 import { basename, join } from 'node:path';
-import type { LogFields, LogLevel } from '../../base/core.js';
+import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import {
   type Cgroups,
@@ -154,7 +154,7 @@ interface CgroupsRequest {
   readonly isolation?: CgroupsOptions | undefined;
   /** For those with images. */
   readonly imageIsolation?: CgroupsOptions | undefined;
-  readonly log: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly log: LogFunction;
 }
 
 /** The controllers for containers with images, and those of `isolation` for all. */

@@ -9,9 +9,9 @@
 import { readdirSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { LogFunction } from '../../base/core.js';
 import { runTool } from '../../containers/sandbox/tool.js';
 import { keepReserve } from './disk-reserve.js';
-import type { LogFunction } from './drive-agent.js';
 import { CODE_DIRECTORY } from './work-dir.js';
 
 export interface SandboxGcSettings {

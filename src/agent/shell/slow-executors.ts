@@ -2,7 +2,7 @@
  * Backpressure of slow executors. They are not disconnected, and essential messages are buffered. Framework messages,
  * which are best effort, are dropped above a buffer limit.
  */
-import type { LinkId, LogFields, LogLevel } from '../../base/core.js';
+import type { LinkId, LogFunction } from '../../base/core.js';
 import type { AgentCall, ExecutorEvent } from '../../protocol/messages/messages.js';
 import type { AgentState } from '../core/state.js';
 
@@ -13,7 +13,7 @@ type Out = AgentCall | ExecutorEvent;
 
 interface WithState {
   readonly state: AgentState;
-  readonly log: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly log: LogFunction;
 }
 
 /** Removes the messages to drop from those of a turn. */

@@ -4,6 +4,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { basename, join } from 'node:path';
+import type { LogFunction } from '../../base/core.js';
 import { startTimer } from '../../base/long-timer.js';
 import { MeteError } from '../../base/errors.js';
 import { textOrFile } from '../../config/value-types.js';
@@ -19,9 +20,7 @@ import { type MasterWatch, watchAddress } from '../../ha/master-watch.js';
 import type { AgentConfig } from '../core/config.js';
 import { graceMsOf } from '../core/shutdown.js';
 import { type AgentState, waitingContainers } from '../core/state.js';
-import {
-  type AgentDriver, type AgentDriverOptions, driveAgent, type Exit, type LogFunction, type StopMode,
-} from './drive-agent.js';
+import { type AgentDriver, type AgentDriverOptions, driveAgent, type Exit, type StopMode } from './drive-agent.js';
 import { describeAgent, listensEverywhere } from './agent-info.js';
 import { type AgentHandlers, openListener } from './agent-listener.js';
 import { ClusterAcls } from './cluster-acls.js';

@@ -2,7 +2,7 @@
  * Gives tasks their secrets. The core has only references and hidden values. Here they are resolved: for the
  * environment of executors, in the messages that bring tasks to the built-in executor, and as files.
  */
-import type { LinkId, LogFields, LogLevel } from '../../base/core.js';
+import type { LinkId, LogFunction } from '../../base/core.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
 import { SecretFiles, secretFilesPath } from '../../containers/sandbox/secret-files.js';
 import { createSecretResolver, type ResolveSecret, type SecretResolver } from '../../containers/sandbox/secrets.js';
@@ -19,7 +19,7 @@ import type { AgentState, Executor } from '../core/state.js';
 export interface TaskSecretsOptions {
   readonly state: AgentState;
   readonly secrets: { readonly resolve: SecretResolver; readonly files: SecretFiles };
-  readonly log: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly log: LogFunction;
 }
 
 /** `approves`: the authorizer of the agent. `running`: the containers that keep their files. */

@@ -1,12 +1,12 @@
 /** Changes to persistent volumes while the agent runs. Failures are logged. */
-import type { LogFields, LogLevel } from '../../base/core.js';
+import type { LogFunction } from '../../base/core.js';
 import { linkVolumes, openVolumes, removeVolumes } from '../../containers/sandbox/persistent-volumes.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { AgentEffect } from '../core/events.js';
 
 interface Options {
   readonly workDir: { readonly path: string };
-  readonly log: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly log: LogFunction;
 }
 
 type Change<Type extends AgentEffect['type']> = Extract<AgentEffect, { readonly type: Type }>;

@@ -2,7 +2,7 @@
  * Drives the core of a job with real connections and a real clock until it ends, and builds the outcome. Results are
  * merged between turns of the core. Progress is reported at a fixed interval.
  */
-import type { Core, LogFields, LogLevel } from '../../base/core.js';
+import type { Core, LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import type { AnyJob, FinishInfo, InputFile, OptionValue } from '../../jobs/job.js';
 import { asTaskProgress } from '../../jobs/job-task.js';
@@ -40,7 +40,7 @@ export interface JobRun {
   readonly deliver: ((outcome: JobOutcome) => void) | undefined;
   readonly onProgress: ((progress: JobProgress) => void) | undefined;
   readonly progressMs: number;
-  readonly onLog: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly onLog: LogFunction;
 }
 
 /** Runs a job to its end. */

@@ -2,7 +2,7 @@
  * Runs one command on a cluster and waits for its end, like mesos-execute. The framework has a single task, accepts the
  * first sufficient offer and declines all others.
  */
-import type { LogFields, LogLevel } from '../../base/core.js';
+import type { LogFunction } from '../../base/core.js';
 import { startTimer } from '../../base/long-timer.js';
 import { MeteError } from '../../base/errors.js';
 import type { ContainerInfo, HealthCheck, NetworkInfos } from '../../protocol/messages/container.js';
@@ -75,7 +75,7 @@ export interface ExecuteOptions extends Pick<
   readonly input?: AsyncIterable<Uint8Array> | null | undefined;
   /** The rest of the output could not be read from the agent. */
   readonly onOutputLost?: (reason: string) => void;
-  readonly onLog?: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly onLog?: LogFunction;
   /** Called once if there is no suitable offer for some seconds, and `onLog` has got no reason. */
   readonly onWaiting?: OnWaiting;
   /** Aborting it tears the framework down and kills the task. */

@@ -1,7 +1,7 @@
 /** Master detection of a framework: fixed addresses tried in turn, or a leader election. */
+import type { LogFunction } from '../../base/core.js';
 import { isEnsembleUrl, type MasterLocator, parseEnsembleUrl } from '../../base/ensemble-url.js';
 import { MeteError } from '../../base/errors.js';
-import type { LogFunction } from '../../ha/election.js';
 import { type MasterWatch, watchElection } from '../../ha/master-watch.js';
 import { Tls, type TlsIdentity } from '../../tls/tls.js';
 import { hostPort } from '../../transport/transport.js';

@@ -3,7 +3,7 @@
  * like others: it speaks the ordinary protocol over a connection inside the process, so roles, quotas and ACLs apply.
  */
 import { randomBytes } from 'node:crypto';
-import type { LinkId } from '../../base/core.js';
+import type { LinkId, LogFunction } from '../../base/core.js';
 import { createController } from '../../framework/core/controller/create.js';
 import type { ControllerEffect, ControllerEvent, JobCall } from '../../framework/core/controller/events.js';
 import { reduceController } from '../../framework/core/controller/reduce.js';
@@ -12,7 +12,7 @@ import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/mess
 import type { Clock } from '../../runner/clock.js';
 import { createRunner, type EffectBatch, type Runner } from '../../runner/runner.js';
 import { timeZones } from '../../runner/time-zones.js';
-import type { LogFunction, MasterDriver, MasterRegistrar } from './drive-master.js';
+import type { MasterDriver, MasterRegistrar } from './drive-master.js';
 import type { Webhooks } from './webhooks.js';
 
 /** `status` is an HTTP status; with an error, `message` is the reason. */

@@ -5,9 +5,9 @@
  * A leader whose session expired, or may have expired, exits at once: its state may be stale. So every action checks
  * `mayAct` first.
  */
+import type { LogFunction } from '../../base/core.js';
 import type { Candidacy, Election } from '../../ha/election.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
-import type { LogFunction } from './drive-master.js';
 import type { LeadershipStatus } from './leadership-status.js';
 
 export interface LeadershipOptions {

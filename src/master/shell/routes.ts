@@ -1,4 +1,5 @@
 /** The HTTP routes of the master. Reads are views of its state; writes go through the core as operator calls. */
+import type { LogFunction } from '../../base/core.js';
 import type { Exchange, ExchangeHandler } from '../../base/exchange.js';
 import { endpointRoutes } from '../../http/endpoints.js';
 import { type FileEndpoint, fileRoutes } from '../../http/file-routes.js';
@@ -16,7 +17,7 @@ import type { MasterState } from '../core/state.js';
 import * as views from '../core/views/index.js';
 import { type AccessOptions, createAccess, authorizeRequest, mayToggleLevel, REFUSED } from '../../http/access.js';
 import { agentTokenRoute } from './agent-keys.js';
-import type { LogFunction, MasterDriver } from './drive-master.js';
+import type { MasterDriver } from './drive-master.js';
 import type { TaskHistory } from './history/history.js';
 import { historyRoutes } from './history/routes.js';
 import { createOperatorRequests } from './operator-requests.js';

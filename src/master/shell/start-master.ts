@@ -1,6 +1,7 @@
 /** Runs a master: core, transport, registry, election and HTTP routes. All decisions are made in the core. */
 import { randomUUID } from 'node:crypto';
 import { hostname as machineName, userInfo } from 'node:os';
+import type { LogFunction } from '../../base/core.js';
 import { isLoopback } from '../../config/warnings.js';
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
@@ -29,7 +30,7 @@ import type { Election } from '../../ha/election.js';
 import { createStandaloneElection } from '../../ha/standalone-election.js';
 import { ipNumber } from '../../protocol/stored/master-znode.js';
 import { externalAddress } from '../../transport/external-address.js';
-import { driveMaster, type LogFunction, type MasterDriver, type MasterRegistrar } from './drive-master.js';
+import { driveMaster, type MasterDriver, type MasterRegistrar } from './drive-master.js';
 import { createJobService, type JobServiceOptions } from './job-service.js';
 import { createWebhooks } from './webhooks.js';
 import { type HistorySettings, TaskHistory } from './history/history.js';

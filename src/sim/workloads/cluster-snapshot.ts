@@ -13,7 +13,7 @@ import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.
 import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
 import { amountsOfMessages } from '../../workload/amounts.js';
 import { createSimulatedAgent, type SimulatedAgent } from '../../workload/simulated-agent.js';
-import { createSimulatedFramework, type SimulatedFramework } from '../../workload/simulated-framework.js';
+import { createSimulatedFramework, type SimulatedFramework } from '../../workload/framework-state.js';
 import { sleepCommand } from '../../workload/sleep-task.js';
 import { DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch } from '../../workload/workload.js';
 

@@ -2,7 +2,7 @@
 import {
   createDurationHistogram, type DurationHistogram, type Percentiles, percentilesOf, recordDuration,
 } from '../../workload/duration-histogram.js';
-import type { LaunchedTask, TaskStep } from '../../workload/simulated-framework.js';
+import type { LaunchedTask, TaskStep } from '../../workload/framework-state.js';
 import type { TaskBatch } from '../../workload/workload.js';
 import type { Simulation } from './simulation.js';
 

@@ -5,7 +5,7 @@
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { amountsOfMessages } from '../../workload/amounts.js';
-import type { LaunchedTask, TaskStep } from '../../workload/simulated-framework.js';
+import type { LaunchedTask, TaskStep } from '../../workload/framework-state.js';
 import {
   createDurationHistogram,
   type DurationHistogram,

@@ -17,9 +17,9 @@ import {
   agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
 } from '../../workload/simulated-agent.js';
 import {
-  createSimulatedFramework, type FrameworkOutlet, frameworkReceives, type LaunchedTask, onFrameworkTimer,
-  type SimulatedFramework, submit, subscription, type TaskStep,
-} from '../../workload/simulated-framework.js';
+  createSimulatedFramework, type FrameworkOutlet, type LaunchedTask, type SimulatedFramework, type TaskStep,
+} from '../../workload/framework-state.js';
+import { frameworkReceives, onFrameworkTimer, submit, subscription } from '../../workload/simulated-framework.js';
 import { sleepMs } from '../../workload/sleep-task.js';
 import type { TaskBatch, Workload } from '../../workload/workload.js';
 import { createVirtualMaster, type ToMaster, type VirtualMaster } from './virtual-master.js';

@@ -4,7 +4,7 @@
  */
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { amountsOf } from '../../workload/amounts.js';
-import type { LaunchedTask, SimulatedFramework } from '../../workload/simulated-framework.js';
+import type { LaunchedTask, SimulatedFramework } from '../../workload/framework-state.js';
 import type { Need, Workload } from '../../workload/workload.js';
 
 export const KINDS = ['cpus', 'mem', 'gpus'] as const;

@@ -8,7 +8,7 @@ import type { QuotaConfig } from '../../master/core/events.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
 import { amountsOf } from '../../workload/amounts.js';
 import type { SimulatedAgent } from '../../workload/simulated-agent.js';
-import { createSimulatedFramework, type SimulatedFramework } from '../../workload/simulated-framework.js';
+import { createSimulatedFramework, type SimulatedFramework } from '../../workload/framework-state.js';
 import {
   type AgentGroup, DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch, type Workload,
 } from '../../workload/workload.js';

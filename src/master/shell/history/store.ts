@@ -5,7 +5,7 @@
  * Appending may overlap with everything. Of `load`, `trim` and the scans of snapshots, only one may run at a time.
  */
 import { rm } from 'node:fs/promises';
-import type { LogFunction } from '../drive-master.js';
+import type { LogFunction } from '../../../base/core.js';
 import { type Block, blocksIn, BlockWriter, joinTimes, NO_TIMES } from './block.js';
 import {
   appendBlocks, HISTORY_FORMAT, type HistoryFile, isMissing, listFiles, newFile, readBody, writeTotals,

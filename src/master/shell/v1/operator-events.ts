@@ -3,6 +3,7 @@
  * events. Serializing and sending the state of a large cluster takes time; events are queued meanwhile. When the
  * maximum number of streams is exceeded, the oldest is closed, as in Mesos.
  */
+import type { LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { type ResponseBudget, RESPONSES, type ResponseShare } from '../../../http/response-budget.js';
 import { IDLE_TIMEOUT_MS } from '../../../http/drain.js';
@@ -14,7 +15,7 @@ import { printOperatorEventV1 } from '../../../protocol/v1/operator-json.js';
 import { operatorEventToProtobuf } from '../../../protocol/protobuf/operator.js';
 import type { MasterState } from '../../core/state.js';
 import * as views from '../../core/views/index.js';
-import type { LogFunction, MasterDriver } from '../drive-master.js';
+import type { MasterDriver } from '../drive-master.js';
 import { subscribedParts } from './operator-protobuf.js';
 
 /** Maximum number of events queued until the initial state is sent. */

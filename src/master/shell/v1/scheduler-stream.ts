@@ -3,12 +3,12 @@
  * framework's capabilities. The core is notified once when the stream ends.
  */
 import { randomUUID } from 'node:crypto';
-import type { LinkId } from '../../../base/core.js';
+import type { LinkId, LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { openRecordStream } from '../../../http/record-stream.js';
 import type { Message, SchedulerEvent } from '../../../protocol/messages/messages.js';
 import type { MasterState } from '../../core/state.js';
-import type { LogFunction, MasterDriver } from '../drive-master.js';
+import type { MasterDriver } from '../drive-master.js';
 import type { SchedulerCodec } from './scheduler-codec.js';
 import { adaptEvent } from './scheduler-forms.js';
 

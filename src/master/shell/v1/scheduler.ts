@@ -3,7 +3,7 @@
  * opens a connection of the core; other calls are messages on the connection of their framework. They are answered with
  * 202 before they take effect.
  */
-import type { LinkId } from '../../../base/core.js';
+import type { LinkId, LogFunction } from '../../../base/core.js';
 import { MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
 import { respondText } from '../../../http/responses.js';
@@ -18,7 +18,7 @@ import type { V1Call } from '../../../protocol/v1/calls.js';
 import type { Framework, MasterState } from '../../core/state.js';
 import { validateRequest } from '../../core/frameworks/stated-demand.js';
 import { validateSchedulerMessage, validateUpdateTarget } from '../../core/validation/index.js';
-import type { LogFunction, MasterDriver } from '../drive-master.js';
+import type { MasterDriver } from '../drive-master.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import { SCHEDULER_CODECS, type SchedulerCodec } from './scheduler-codec.js';
 import { openStream, type SchedulerStream } from './scheduler-stream.js';
