@@ -1,4 +1,5 @@
 /** `mete sim what-if`: reads the state of a running master and simulates the cluster with and without changes. */
+import { counted } from '../../base/counted.js';
 import { MeteError } from '../../base/errors.js';
 import type { QuotaConfig } from '../../master/core/events.js';
 import type { DemandJson, FrameworkFields } from '../../protocol/master-responses.js';
@@ -24,10 +25,11 @@ import { createSyncLiveDisplay } from '../live-display.js';
 import type { MasterClient } from '../master-client.js';
 import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weightsOf } from './flags.js';
 import { ExitCode, type CommandContext } from '../context.js';
-import { formatTable } from '../table.js';
+import { type TerminalSize, wrapWords } from '../table.js';
 import { type ImportedSettings, importSettings, describeImportedSettings } from './imported-settings.js';
 import { preemptionOfFlags } from './preemption-flags.js';
 import { describePreempted } from './preemption.js';
+import { whatIfTable } from './what-if-table.js';
 
 export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
   readonly from?: string;
@@ -136,11 +138,17 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   live.close();
   const taken = { settings: own.settings, ...awayOf(snapshot) };
   const notes = notesOnQuotas(wanted.quotas.map(({ role }) => role), roles);
-  const printed = [describe(before, after, flags.after), describeTaken(own, taken, wanted.policy), ...notes];
-  if (preemption !== undefined) printed.splice(1, 0, describePreempted(preempted));
+  const { terminal } = context;
+  const texts = [describeTaken(own, taken, wanted.policy), ...notes];
+  if (preemption !== undefined) texts.unshift(describePreempted(preempted));
+  const printed = [whatIfTable(before, after, flags.after, terminal), ...texts.map((text) => wrapped(text, terminal))];
   const result = { takenOver: taken, asItIs: before, changed: after, preempted: preemption && preempted };
   context.out(flags.json === true ? json(result) : printed.join('\n\n'));
   return ExitCode.OK;
+}
+
+function wrapped(text: string, { isTerminal, columns }: TerminalSize): string {
+  return isTerminal ? text.replace(/\S.*/g, (line) => wrapWords(line, columns - 2, '  ')) : text;
 }
 
 function rolesIn({ state }: ClusterSnapshot): string[] {
@@ -164,8 +172,8 @@ function describeTaken(own: ImportedSettings, away: Away, policy: PolicyName | u
   const settings = describeImportedSettings(own);
   const { agentsNotOffered, frameworksAway } = away;
   const parts = [settings === '' ? 'no settings, because access to its flags is denied' : settings];
-  if (agentsNotOffered > 0) parts.push(`${agentsNotOffered} inactive agents`);
-  if (frameworksAway > 0) parts.push(`${frameworksAway} inactive frameworks`);
+  if (agentsNotOffered > 0) parts.push(counted(agentsNotOffered, 'inactive agent'));
+  if (frameworksAway > 0) parts.push(counted(frameworksAway, 'inactive framework'));
   const instead = policy === undefined ? '' : `\nChanged: policy ${policy}`;
   return `Imported from the master: ${parts.join('; ')}${instead}`;
 }
@@ -175,25 +183,4 @@ function json(result: unknown): string {
     if (!(value instanceof Float64Array)) return value;
     return Object.fromEntries(KINDS.map((kind, i) => [kind, value[i]]));
   }, 2);
-}
-
-/** `3 cpus, 512 MB`; a dash if empty. */
-function amountsText(amounts: Float64Array | undefined): string {
-  const units = ['cpus', 'MB', 'gpus'];
-  const parts = [...(amounts ?? [])].flatMap((amount, i) => {
-    return amount === 0 ? [] : [`${Number(amount.toFixed(1))} ${units[i]!}`];
-  });
-  return parts.length === 0 ? '–' : parts.join(', ');
-}
-
-function describe(before: readonly Forecast[], after: readonly Forecast[] | null, afterMs: number): string {
-  const time = `in ${valueText(afterMs, 'ms')}`;
-  const rows = (after ?? before).map(({ name, role, now, offered, later }, i) => {
-    const old = before[i];
-    const fixed = [name, role, amountsText(now), amountsText(old?.offered), amountsText(old?.later)];
-    return after === null ? fixed : [...fixed, amountsText(offered), amountsText(later)];
-  });
-  if (rows.length === 0) return 'No frameworks: none is subscribed and none was added (--add-framework).';
-  const changed = after === null ? [] : ['changed: offered', `changed: ${time}`];
-  return formatTable(['framework', 'role', 'allocated', 'offered', time, ...changed], rows);
 }
