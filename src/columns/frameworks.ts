@@ -1,4 +1,5 @@
 /** The columns of frameworks, and which of them `mete frameworks` and the web UI show. */
+import { counted } from '../base/counted.js';
 import type { DemandJson, FrameworkJson } from '../protocol/master-responses.js';
 import type { TaskState } from '../protocol/messages/task.js';
 import { amountOf, resourceText, type SharedColumn } from './column.js';
@@ -66,6 +67,6 @@ function isList(tasks: FrameworkRow['tasks']): tasks is readonly unknown[] {
 export function demandText(demand: readonly DemandJson[]): string {
   const [first, ...others] = demand.filter(({ waiting }) => waiting > 0);
   if (first === undefined) return '';
-  const tasks = `${first.waiting} task${first.waiting === 1 ? '' : 's'} of ${resourceText(first.resources)}`;
-  return others.length === 0 ? tasks : `${tasks}, and ${others.length} other request${others.length === 1 ? '' : 's'}`;
+  const tasks = `${counted(first.waiting, 'task')} of ${resourceText(first.resources)}`;
+  return others.length === 0 ? tasks : `${tasks}, and ${counted(others.length, 'other request')}`;
 }

@@ -5,6 +5,7 @@
  */
 import { SorterForest } from '../allocator/engine/sorter-forest.js';
 import { NodeState } from '../allocator/engine/opcodes.js';
+import { counted } from '../base/counted.js';
 import { MeteError } from '../base/errors.js';
 import { fromMilli, toMilli } from '../resources/amount.js';
 import { milliEntries } from '../resources/quantities.js';
@@ -231,7 +232,7 @@ export class FairGate {
   /** Why a job can never start, or not now; null if it can wait. */
   private refusalOf(owner: GateTenant, amounts: Amounts): MeteError | null {
     if (owner.waiting >= owner.maxWaiting) {
-      const reason = `${owner.waiting} jobs of this tenant wait already`;
+      const reason = `this tenant already has ${counted(owner.waiting, 'waiting job')}`;
       return new MeteError('OVERLOADED', { field: 'tenant', value: owner.name, reason, hint: 'retry later' });
     }
     for (let kind = 0; kind < amounts.length; kind++) {

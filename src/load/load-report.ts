@@ -1,4 +1,5 @@
 /** The result of a load test as a report with charts, and its facts as text. */
+import { counted } from '../base/counted.js';
 import { workText } from '../master/core/preemption/text.js';
 import type { LineChart, Part, Point, Report, Section, Series } from '../report/report.js';
 import { valueText } from '../report/units.js';
@@ -98,7 +99,7 @@ export function factsOf(result: LoadResult): [name: string, value: string][] {
     ...preemptionFacts(result),
     ...settingFacts(result),
     ['master', `${masterText(master)}, ${master.engine} engine`],
-    ['generator', `${processes} ${processes === 1 ? 'process' : 'processes'}, API ${api}`],
+    ['generator', `${counted(processes, 'process', 'processes')}, API ${api}`],
     ['machine', `${machineText(result)}, load before ${machine.load.toFixed(1)}`],
     ['when', `${startedAt}, mete ${program}`],
   ];

@@ -2,6 +2,7 @@
  * Progress of concurrent jobs: progress bars on a terminal, otherwise one line per job for every 10 %. Uses standard
  * error, so that results can be piped.
  */
+import { counted } from '../../base/counted.js';
 import type { JobProgress } from '../../framework/core/job-state.js';
 import { createLiveDisplay } from '../live-display.js';
 import type { CommandContext } from '../context.js';
@@ -21,10 +22,11 @@ function bar(fraction: number): string {
 }
 
 function describe(progress: JobProgress): string {
-  if (progress.doneUnits >= progress.totalUnits) return `${progress.finishedTasks} tasks done`;
+  const done = `${counted(progress.finishedTasks, 'task')} done`;
+  if (progress.doneUnits >= progress.totalUnits) return done;
   if (!progress.subscribed) return progress.blockedReason === '' ? 'waiting for a master' : progress.blockedReason;
-  const parts = [`${progress.finishedTasks} tasks done`, `${progress.runningTasks} running`];
-  if (progress.agents > 0) parts.push(`on ${progress.agents} agent${progress.agents === 1 ? '' : 's'}`);
+  const parts = [done, `${progress.runningTasks} running`];
+  if (progress.agents > 0) parts.push(`on ${counted(progress.agents, 'agent')}`);
   const again = progress.failedTasks + progress.lostTasks;
   if (again > 0) parts.push(`${again} retried`);
   return parts.join(', ');

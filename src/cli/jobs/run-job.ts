@@ -1,4 +1,5 @@
 /** Options and output of a job that the command line runs. */
+import { counted } from '../../base/counted.js';
 import { credentialOfClient } from '../../config/credentials.js';
 import { tlsOfClient } from '../../config/tls-settings.js';
 import type { RunConfiguration } from '../../config/run-settings.js';
@@ -56,16 +57,12 @@ export function jobOptions(
   return { job: request.job, options: request.options, masters, ...Object.fromEntries(set) };
 }
 
-function count(n: number, noun: string): string {
-  return `${n} ${noun}${n === 1 ? '' : 's'}`;
-}
-
 /** Statistics of a job in one line. */
 export function describeStats(job: string, stats: JobStats): string {
   const { units, unit, runSeconds, failed, lost } = stats;
   const rate = runSeconds > 0 ? `${Math.round(units / runSeconds).toLocaleString('en')} ${unit}/s` : '';
   const trouble = failed + lost === 0 ? '' : `, ${failed} failed and ${lost} lost tasks retried`;
-  const where = `${count(stats.tasks, 'task')} on ${count(stats.agents, 'agent')}`;
+  const where = `${counted(stats.tasks, 'task')} on ${counted(stats.agents, 'agent')}`;
   return `${job}: ${where} in ${runSeconds.toFixed(2)} s${rate === '' ? '' : `, ${rate}`}${trouble}`;
 }
 

@@ -3,6 +3,7 @@
  * computes π, the other counts the words of a novel. It prints their results and keeps the cluster running.
  */
 import { join, relative } from 'node:path';
+import { counted } from '../../base/counted.js';
 import { packageFolder } from '../../base/package-folder.js';
 import { loadConfig } from '../../config/config.js';
 import { RUN_SETTINGS } from '../../config/run-settings.js';
@@ -65,7 +66,7 @@ export async function startDemonstration(flags: Flags, context: CommandContext):
   const isSecure = config.tlsCert !== undefined;
   const url = urlOf({ address: cluster.master, isSecure });
   try {
-    out(`Started a master at ${url} and ${config.agents} agents.`);
+    out(`Started a master at ${url} and ${counted(config.agents, 'agent')}.`);
     out(`Running two frameworks: π from 20 × 2,000,000 random points, and a word count of ${COPIES} novels.\n`);
     const outcomes = await runJobs(JOBS, isSecure ? url : cluster.master, config, stop.signal, context);
     let worst: number = ExitCode.OK;

@@ -1,4 +1,5 @@
 /** `mete agent drain|deactivate|reactivate`: take agents out of service and back. */
+import { counted } from '../../base/counted.js';
 import { MeteError } from '../../base/errors.js';
 import { hostPort } from '../../base/host-port.js';
 import { agentState } from '../../columns/agents.js';
@@ -84,7 +85,7 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
   const started: Agent[] = [];
   const start = async (agent: Agent, report: ReportChange): Promise<void> => {
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
-    const what = `${nameOfAgent(agent.record)} with ${tasks.total} ${tasks.total === 1 ? 'task' : 'tasks'}`;
+    const what = `${nameOfAgent(agent.record)} with ${counted(tasks.total, 'task')}`;
     const plan = await readDrain(request, agent.id);
     const change = { ...changeOf('drain', agent), tasks: tasks.total, ...(plan === null ? {} : { fates: plan.tasks }) };
     const fates = plan === null ? null : planText(plan, context);

@@ -2,6 +2,7 @@
  * `mete maintenance`: windows in which machines are maintained. Frameworks see them in offers, and should move their
  * tasks. `start` shuts down the agents of a machine, `stop` admits them again.
  */
+import { counted } from '../../base/counted.js';
 import { printDuration } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import type {
@@ -212,7 +213,7 @@ async function agentsOn(
   });
   let tasks = 0;
   for (const { id } of agents) tasks += (await searchTasks(request, 'active', { slave_id: id }, 0)).total;
-  return `${agents.length} ${agents.length === 1 ? 'agent' : 'agents'} with ${tasks} ${tasks === 1 ? 'task' : 'tasks'}`;
+  return `${counted(agents.length, 'agent')} with ${counted(tasks, 'task')}`;
 }
 
 /** Takes machines down: their agents are shut down, and their tasks killed. */

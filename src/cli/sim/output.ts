@@ -1,4 +1,5 @@
 /** Simulation results as tables: a comparison of policies, and the roles if there is one policy. */
+import { counted } from '../../base/counted.js';
 import { valueText } from '../../report/units.js';
 import type { GroupResult } from '../../sim/workloads/measure.js';
 import type { SimulationResult } from '../../sim/workloads/simulate-workload.js';
@@ -16,7 +17,7 @@ const percent = (share: number | null | undefined): string =>
 
 function sizeOf({ agents, frameworks }: Workload): string {
   const count = agents.reduce((sum, group) => sum + group.count, 0);
-  return `${count} agents, ${frameworks.length} frameworks`;
+  return `${counted(count, 'agent')}, ${counted(frameworks.length, 'framework')}`;
 }
 
 /** The terminal output. */

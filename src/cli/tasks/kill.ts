@@ -2,6 +2,7 @@
  * `mete kill`: kills tasks, stops jobs, and removes frameworks with all their tasks (TEARDOWN). Mesos has no operator
  * call for a single task; the master kills it as if its framework had asked.
  */
+import { counted } from '../../base/counted.js';
 import { MeteError } from '../../base/errors.js';
 import { hasEnded } from '../../columns/jobs.js';
 import { type Change, type ChangeFlags, type ReportChange, reportChanges } from '../changes.js';
@@ -39,7 +40,7 @@ function nameOf({ kind, id, name }: Target): string {
 function describe(target: Target): string {
   if (target.kind === 'task') return nameOf(target);
   const count = LIVE_STATES.reduce((sum, state) => sum + (target.record.tasks[state] ?? 0), 0);
-  return `${nameOf(target)} with ${count} ${count === 1 ? 'task' : 'tasks'}`;
+  return `${nameOf(target)} with ${counted(count, 'task')}`;
 }
 
 function changeOf(target: Target): Change {

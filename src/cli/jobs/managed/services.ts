@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { createBackoff } from '../../../base/backoff.js';
+import { counted } from '../../../base/counted.js';
 import { MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import { checkOutputs, writeOutput } from '../../../storage/output-file.js';
@@ -114,7 +115,7 @@ function publisherOf(render: Render, flags: ServicesFlags, context: CommandConte
       const failure = exec === undefined ? null : await failureOf(exec, signal);
       if (failure !== null) return `--exec has failed: ${failure}`;
       const count = services.reduce((sum, { instances }) => sum + instances.length, 0);
-      if (watch === true) context.err(`mete: wrote ${file}: ${count} healthy instance${count === 1 ? '' : 's'}`);
+      if (watch === true) context.err(`mete: wrote ${file}: ${counted(count, 'healthy instance')}`);
     }
     published = text;
     return incomplete;

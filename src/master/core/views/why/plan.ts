@@ -1,6 +1,7 @@
 /** The planned start of a framework's tasks: when it is, what it waits for, and what would make it earlier. */
 import type { ExplainedStart, PlanExplanation } from '../../../../allocator/planning/what-if.js';
 import { withPauses } from '../../../../allocator/why.js';
+import { counted } from '../../../../base/counted.js';
 import type { PlanJson } from '../../../../protocol/master-responses.js';
 import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';
 import type { Framework, MasterState } from '../../state.js';
@@ -62,10 +63,6 @@ function lengthText(ms: number): string {
     return `${Math.floor(count / size)}${large}${count % size === 0 ? '' : ` ${count % size}${small}`}`;
   };
   return minutes < 48 * 60 ? two(minutes, 60, 'h', 'm') : two(Math.ceil(minutes / 60), 24, 'd', 'h');
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 function startText(start: ExplainedStart | null, wanted: number, nowMs: number): string {

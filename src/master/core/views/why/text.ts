@@ -1,4 +1,5 @@
 /** The texts of explanations. Names given by users are not escaped; the output code must do that. */
+import { counted } from '../../../../base/counted.js';
 import { timeBetween } from '../../../../base/duration.js';
 import { fromMilli } from '../../../../resources/amount.js';
 import type { Framework } from '../../state.js';
@@ -60,7 +61,7 @@ export interface TextContext {
 function othersText({ others }: Obstacle, { isVisible }: TextContext): string {
   const named = [...others].find(isVisible);
   const more = others.size - (named === undefined ? 0 : 1);
-  const rest = `${more} other framework${more === 1 ? '' : 's'}`;
+  const rest = counted(more, 'other framework');
   if (named === undefined) return rest;
   return more === 0 ? nameOf(named) : `${nameOf(named)} and ${rest}`;
 }
