@@ -65,6 +65,15 @@ export class TimeLine {
     return this.startsMs.length;
   }
 
+  /** The number of last steps that another time line has, too. Their first steps do not count. */
+  commonSteps({ starts: other }: TimeLine): number {
+    const { starts } = this;
+    const most = Math.min(starts.length, other.length) - 1;
+    let steps = 0;
+    while (steps < most && starts.at(-1 - steps) === other.at(-1 - steps)) steps++;
+    return steps;
+  }
+
   /** The first step that starts at this time or later; `count` if none does. */
   firstFrom(ms: number): number {
     const { startsMs } = this;

@@ -76,10 +76,16 @@ function timeLine({ agents, clockMs }: AllocatorState): TimeLine {
   return line;
 }
 
+/** Releases the later starts from the space of a board that gets another space, or is dropped. */
+export function withoutSlots({ space, later }: Board): FreeAmounts {
+  for (const { request, slots } of later) space.release(request.work, slots);
+  return space.free;
+}
+
 /** Moves the board to the time line of the current step. Agents on which a task is late now count as changed. */
 export function moveToStep(state: AllocatorState, board: Board): void {
   const { agents, firstEndsMs } = board;
-  board.space = new PlanSpace(board.space.free.on(timeLine(state)));
+  board.space = new PlanSpace(withoutSlots(board).on(timeLine(state)));
   for (const { request, slots } of board.later) board.space.occupy(request.work, slots);
   const fromMs = stepStartMs(state.clockMs);
   for (let at = 0; at < agents.length; at++) {

@@ -143,7 +143,7 @@ export class PlanTable {
   readonly loads: (AgentLoads | undefined)[] = [];
   numbering: Numbering | null = null;
   board: Board | null = null;
-  /** The amounts of the board before, until the next one takes their memory. */
+  /** The amounts of the board before, without slots, until the next one takes them over. */
   former: FreeAmounts | null = null;
   /** The later starts while there is no board. */
   saved: readonly SavedStart[] = [];

@@ -5,7 +5,7 @@ import type { Client, RequestRecord } from '../model.js';
 import type { PlannedStart } from '../plan/plan-model.js';
 import { stepStartMs } from '../plan/time-line.js';
 import type { AllocatorState } from '../state.js';
-import { hasSamePools, moveToStep, newBoard, updateAgents } from './board.js';
+import { hasSamePools, moveToStep, newBoard, updateAgents, withoutSlots } from './board.js';
 import { updateEntries } from './entries.js';
 import { savedStarts, slotOn } from './saved-starts.js';
 import type { Board, Entry, SavedStart } from './table.js';
@@ -34,7 +34,7 @@ export function updateBoard(state: AllocatorState): Board | null {
 function dropBoard(state: AllocatorState): void {
   const { plan } = state;
   plan.saved = savedStarts(state);
-  plan.former = plan.board?.space.free ?? null;
+  plan.former = plan.board === null ? null : withoutSlots(plan.board);
   plan.board = null;
   plan.isOutdated = false;
   plan.changedAgents.clear();
