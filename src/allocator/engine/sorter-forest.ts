@@ -14,6 +14,9 @@ import { NodeState } from './opcodes.js';
 
 const NO_ORDER = new Int32Array(0);
 
+/** The first of more children is removed by shortening the array at its start, which is faster than a block move. */
+const LONG_ORDER = 1024;
+
 /** Maximum depth of a tree, since walks are recursive. */
 export const MAX_DEPTH = 1024;
 
@@ -264,11 +267,18 @@ export class SorterForest {
     return low;
   }
 
+  /** The position of an ordered child. Most changes are those of the first. */
+  private placeOf(parent: number, node: number): number {
+    const order = this.order[parent]!;
+    return order[0] === node ? 0 : this.lowerBound(order, 1, this.orderLength[parent]!, node);
+  }
+
   private takeOut(parent: number, node: number): void {
     const order = this.order[parent]!;
     const length = this.orderLength[parent]!;
-    const at = this.lowerBound(order, 0, length, node);
-    order.copyWithin(at, at + 1, length);
+    const at = this.placeOf(parent, node);
+    if (at === 0 && length > LONG_ORDER) this.order[parent] = order.subarray(1);
+    else order.copyWithin(at, at + 1, length);
     this.orderLength[parent] = length - 1;
     this.ordered[node] = 0;
   }
@@ -288,15 +298,19 @@ export class SorterForest {
   private reposition(parent: number, node: number): void {
     const order = this.order[parent]!;
     const length = this.orderLength[parent]!;
-    const from = this.lowerBound(order, 0, length, node);
+    const from = this.placeOf(parent, node);
     this.rekey(node);
-    if (from + 1 < length && this.before(order[from + 1]!, node)) {
+    if (from === 0 && length > LONG_ORDER && this.before(order[length >> 1]!, node)) {
+      this.takeOut(parent, node);
+      this.putIn(parent, node);
+    } else if (from + 1 < length && this.before(order[from + 1]!, node)) {
       // A node often becomes the last one: when equal frameworks are offered equal agents in turn.
       const isLast = this.before(order[length - 1]!, node);
       const to = isLast ? length - 1 : this.lowerBound(order, from + 1, length, node) - 1;
       order.copyWithin(from, from + 1, to + 1);
       order[to] = node;
     } else {
+      if (from === 0 || this.before(order[from - 1]!, node)) return;
       const to = this.lowerBound(order, 0, from, node);
       order.copyWithin(to + 1, to, from);
       order[to] = node;
@@ -325,7 +339,8 @@ export class SorterForest {
         this.putIn(parent, node);
       }
     }
-    stale.length = 0;
+    // Setting the length would release the storage of the array.
+    while (stale.length > 0) stale.pop();
   }
 
   /** Recomputes every key of a parent's children and sorts them. */
