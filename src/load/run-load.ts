@@ -64,7 +64,8 @@ export async function runLoad(options: LoadOptions): Promise<Measured> {
   const watch = createWatch(options);
   const before = await readAll();
   const { agents, frameworks } = await waitForAll(watch, options);
-  const joinedBytes = rssOf(await readAll());
+  // All metrics of 1,000 frameworks cost the master a second, and leave garbage for the test.
+  const joinedBytes = rssOf(await options.readMaster()) || rssOf(await readAll());
   watch.start();
   const startMs = performance.timeOrigin + performance.now();
   for (const worker of workers) worker.begin(startMs);
