@@ -131,6 +131,19 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     assert.equal(await stateOf(id), 'TASK_FAILED');
   });
 
+  test('the constraints and the time limit of a module reach its driver', async () => {
+    const { slaves } = JSON.parse(await mete('agents', '--json')) as { slaves: { hostname: string }[] };
+    const flags = ['--constraint', `hostname=${slaves[0]!.hostname}`, '--timeout', '300ms'];
+    const ofMaster = ['--env', `METE_CREDENTIAL=${access.at(-1)!}`];
+    for (const more of [[], ofMaster]) {
+      const id = await detach('run', ...flags, ...more, 'pi', '--points', '100000000000', '--tasks', '1');
+      const { code, stdout: log } = await ground.run(['logs', '-f', '--stderr', id, ...access]);
+      assert.equal(code, 1);
+      assert.match(log, /pi failed: it exceeded its time limit \(--timeout\)/);
+    }
+    await cluster.isIdle();
+  });
+
   test('errors in a job and its options are reported before it is launched', async () => {
     const run = (...args: string[]): ReturnType<Ground['run']> => ground.run(['run', '--detach', ...access, ...args]);
     const [unknown, input] = [await run('pi', '--dots', '5'), await run('wordcount')];

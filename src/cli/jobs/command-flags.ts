@@ -59,8 +59,8 @@ export function addCommandFlags(command: Command): void {
     .option('--file <path>', 'copy this file or directory into the sandbox; repeatable', collect)
     .option('--stdin <file>', 'standard input of the command; -: wait for that of mete, however long it takes')
     .option('--constraint <name=value>', 'attribute that the agent must have, or hostname; repeatable', collect)
-    .option('--gpus <n>', 'number of GPUs')
-    .option('--timeout <duration>', 'kill the command after this time')
+    .option('--gpus <n>', 'number of GPUs; of a module: for each task')
+    .option('--timeout <duration>', 'kill the command, or all tasks of a module, after this time')
     .option('--duration <duration>', 'the same, and the master plans with it; of a module: for each task')
     .optionsGroup('Options that make it a job of the master (docs/services.md):')
     .option('--after <job[=state]>', 'start after this job has succeeded, failed or ended; repeatable', collect)
@@ -79,6 +79,12 @@ export function invalidFlag(field: string, value: unknown, reason: string, hint:
 export function numberIn(flag: string, text: string): number {
   if (/^-?\d+(?:\.\d+)?$/.test(text.trim())) return Number(text);
   throw invalidFlag(flag, text, 'it is not a number', `write ${flag} 3`);
+}
+
+export function gpusIn(text: string | undefined): number {
+  const count = text === undefined ? 0 : numberIn('--gpus', text);
+  if (Number.isInteger(count) && count >= 0) return count;
+  throw invalidFlag('--gpus', text, 'it is not a whole number', 'write 1');
 }
 
 /** `NAME=value` of each use of a flag. */

@@ -8,6 +8,7 @@ import type { Masters } from '../../framework/shell/master-source.js';
 import { runJob, type RunJobOptions } from '../../framework/shell/run-job.js';
 import { DEFAULT_CONNECT_MS } from '../reach-master.js';
 import { ExitCode, type CommandContext } from '../context.js';
+import type { ModuleFlags } from './module-flags.js';
 
 /** A job with its options, inputs and output file. */
 export interface JobRequest {
@@ -16,6 +17,7 @@ export interface JobRequest {
   readonly inputs: readonly string[] | undefined;
   readonly copies: number | undefined;
   readonly out: string | undefined;
+  readonly flags?: ModuleFlags;
 }
 
 const MIB = 2 ** 20;
@@ -34,6 +36,8 @@ export function jobOptions(
     out: request.out,
     cpus: config.cpus,
     memMb: config.memBytes === undefined ? undefined : config.memBytes / MIB,
+    gpus: request.flags?.gpus,
+    constraints: request.flags?.constraints,
     taskTimeoutMs: config.taskTimeoutMs,
     taskDurationMs: config.taskDurationMs,
     name: config.name,

@@ -1,5 +1,6 @@
 /** `mete run`: runs a job on an existing cluster, or with `--local` on a temporary one. */
 import { MeteError } from '../../base/errors.js';
+import { startTimer } from '../../base/long-timer.js';
 import { loadConfig } from '../../config/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../config/run-settings.js';
 import { UP_SETTINGS } from '../../config/up-settings.js';
@@ -12,6 +13,7 @@ import { clientLog } from '../client-log.js';
 import { inContext } from '../contexts/choose-cluster.js';
 import { splitFlags, TIME_LIMIT } from './command-flags.js';
 import { describeJob } from './describe-job.js';
+import { moduleFlagsOf } from './module-flags.js';
 import { createJobProgress } from './progress.js';
 import { jobArguments } from './arguments.js';
 import { cancellable } from '../interrupts.js';
@@ -49,16 +51,6 @@ function wholeNumber(field: string, value: unknown): number {
   });
 }
 
-/** Throws MeteError INVALID_ARGUMENT. */
-function refuseCommandFlags(flags: Flags, names: readonly string[]): void {
-  for (const name of names) {
-    if (flags[name] === undefined) continue;
-    const reason = 'it applies to commands, not to jobs';
-    const hint = name === 'timeout' ? 'use --task-timeout' : 'write mete run [options] -- COMMAND';
-    throw new MeteError('INVALID_ARGUMENT', { field: `--${name}`, value: flags[name], reason, hint });
-  }
-}
-
 /** Returns the exit code of the job. */
 export async function runCommand(
   job: string,
@@ -71,13 +63,12 @@ export async function runCommand(
     return 0;
   }
   const { input: _input, copies: _copies, out: _out, agents, resources, ...others } = flags;
-  refuseCommandFlags(others, ['file', 'stdin', 'constraint', 'gpus', 'timeout']);
   const { fields: asked, command, others: { detach, driverResources, ...settings } } = splitFlags(others);
   const { env, duration } = command;
   const isDetached = detach === true;
-  const hasVariables = Object.keys(env).length > 0;
-  if (hasVariables && !isDetached && Object.keys(asked).length === 0) refuseCommandFlags(others, ['env']);
-  const fields = hasVariables ? { ...asked, env } : asked;
+  const hasDriver = isDetached || Object.keys(asked).length > 0;
+  const own = moduleFlagsOf(command, hasDriver);
+  const fields = Object.keys(env).length > 0 ? { ...asked, env } : asked;
   const planned = duration === undefined ? {} : { taskDurationMs: TIME_LIMIT.read(duration, '--duration') };
   const given = { ...configOf(RUN_SETTINGS, settings, context), ...planned };
   const config = given.local ? given : inContext(given, flags, context.environment);
@@ -85,12 +76,12 @@ export async function runCommand(
     throw new MeteError('INVALID_ARGUMENT', {
       field: '--image',
       value: config.image,
-      reason: 'it applies to commands, not to jobs',
+      reason: 'it applies to commands, not to modules',
       hint: 'write mete run --image IMAGE -- COMMAND',
     });
   }
-  const request = requestOf(job, rest, flags, context);
-  if (isDetached || Object.keys(fields).length > 0) {
+  const request = { ...requestOf(job, rest, flags, context), flags: own };
+  if (hasDriver) {
     const { detachJob } = await import('./detached/detach-job.js');
     return detachJob({ request, rest, config, driverResources, isDetached, fields, agents, resources }, context);
   }
@@ -137,6 +128,28 @@ function noteWaiting(notice: WaitNotice, state: JobProgress): void {
   else notice.start(frameworkId);
 }
 
+interface TimeLimit {
+  /** Only the first call counts. */
+  start(): void;
+  /** A job that the limit has cancelled has failed. */
+  end(outcome: JobOutcome): JobOutcome;
+}
+
+function timeLimit(timeoutMs: number | undefined, cancel: AbortController): TimeLimit {
+  const reason = 'it exceeded its time limit (--timeout)';
+  let timer: NodeJS.Timeout | undefined;
+  return {
+    start() {
+      if (timeoutMs !== undefined) timer ??= startTimer(() => cancel.abort(reason), timeoutMs).unref();
+    },
+    end(outcome) {
+      clearTimeout(timer);
+      if (outcome.status !== 'cancelled' || cancel.signal.reason !== reason) return outcome;
+      return { status: 'failed', stats: outcome.stats, unavailable: false, reasons: [reason] };
+    },
+  };
+}
+
 /** Runs a job on a cluster; aborting `cancel` cancels it. */
 async function runOn(
   masters: Masters,
@@ -149,9 +162,10 @@ async function runOn(
   const log = await clientLog('run', config, (line) => progress.say(line));
   let code = null as number | null;
   let notice = new WaitNotice(undefined);
+  const limit = timeLimit(request.flags?.timeoutMs, cancel);
   const deliver = (outcome: JobOutcome): number => {
     progress.close();
-    return (code = report(request.job, outcome, context));
+    return (code = report(request.job, limit.end(outcome), context));
   };
   try {
     const options: RunJobOptions = {
@@ -161,6 +175,7 @@ async function runOn(
       onProgress: (state) => {
         progress.update(request.job, state);
         noteWaiting(notice, state);
+        if (state.runningTasks + state.finishedTasks > 0) limit.start();
       },
       onLog: log.log,
     };

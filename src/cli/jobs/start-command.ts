@@ -12,7 +12,7 @@ import { quantitiesToRecord } from '../../resources/quantities.js';
 import { amountsFor, isPlain } from '../../resources/task-resources.js';
 import type { CommandContext } from '../context.js';
 import { generatedName } from '../lookup/job-tasks.js';
-import { invalidFlag, numberIn, type SplitFlags, TIME_LIMIT } from './command-flags.js';
+import { gpusIn, invalidFlag, type SplitFlags, TIME_LIMIT } from './command-flags.js';
 import type { DetachedJob } from './detached/detach.js';
 import type { PackedFile } from './detached/package.js';
 import { connectJobs, type Refusal, specOf, startDetached, submitJob, tooLarge, userOfJob } from './managed/submit.js';
@@ -32,8 +32,7 @@ function withFlags({ task, command: flags }: CommandRequest): Task {
   const { env, constraints, stdin, gpus, timeout } = flags;
   const words = typeof task.command === 'string' ? task.command.trim().split(/\s+/) : (task.command ?? []);
   const files = gatherFiles([...flags.files, ...(task.image === undefined ? scriptOf(words) : [])]);
-  const count = gpus === undefined ? 0 : numberIn('--gpus', gpus);
-  if (!Number.isInteger(count) || count < 0) throw invalidFlag('--gpus', gpus, 'it is not a whole number', 'write 1');
+  const count = gpusIn(gpus);
   const resources = count === 0 ? task.resources : task.resources.plus(parseResources(`gpus:${count}`));
   const durationMs = flags.duration === undefined ? task.durationMs : TIME_LIMIT.read(flags.duration, '--duration');
   const limits = [

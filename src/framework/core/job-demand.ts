@@ -4,6 +4,7 @@
  */
 import type { DemandMessage } from '../../protocol/messages/demand.js';
 import type { ExecutorInfo } from '../../protocol/messages/task.js';
+import { type RequiredAttributes, requiring } from './attributes.js';
 import { rolesOf, type SchedulerConfig } from './scheduler-state.js';
 import type { WorkSplitter } from './work-splitter.js';
 
@@ -11,7 +12,8 @@ import type { WorkSplitter } from './work-splitter.js';
 interface WaitingJob {
   readonly config: {
     readonly scheduler: Pick<SchedulerConfig, 'frameworkInfo'>;
-    readonly needs: { readonly cpus: number; readonly memMb: number };
+    readonly needs: { readonly cpus: number; readonly memMb: number; readonly gpus?: number };
+    readonly constraints?: RequiredAttributes;
     readonly executor: Pick<ExecutorInfo, 'resources'>;
     readonly priority?: number;
     readonly durationMs?: number;
@@ -33,13 +35,17 @@ function countTasks({ splitter, waiting, speculationWanted }: WaitingJob): numbe
 }
 
 export function jobDemand(state: WaitingJob): DemandMessage {
-  const { needs, executor, scheduler, priority, durationMs } = state.config;
+  const { needs, constraints, executor, scheduler, priority, durationMs } = state.config;
   const [role = '*'] = rolesOf(scheduler.frameworkInfo);
-  const task = new Map([['cpus', needs.cpus], ['mem', needs.memMb]]);
+  const task = new Map([['cpus', needs.cpus], ['mem', needs.memMb], ['gpus', needs.gpus ?? 0]]);
   const first = new Map(task);
   for (const { name, scalar = 0 } of executor.resources ?? []) first.set(name, (first.get(name) ?? 0) + scalar);
   const count = countTasks(state);
-  const more = { ...(priority === undefined ? {} : { priority }), ...(durationMs === undefined ? {} : { durationMs }) };
+  const more = {
+    ...requiring(constraints),
+    ...(priority === undefined ? {} : { priority }),
+    ...(durationMs === undefined ? {} : { durationMs }),
+  };
   const requests = [first, task].flatMap((amounts) => {
     const resources = Object.fromEntries([...amounts].filter(([, amount]) => amount > 0));
     return count === 0 || Object.keys(resources).length === 0 ? [] : [{ resources, count, ...more }];

@@ -6,6 +6,7 @@
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type { Label } from '../../protocol/messages/common.js';
 import type { ExecutorInfo } from '../../protocol/messages/task.js';
+import type { RequiredAttributes } from './attributes.js';
 import { jobDemand } from './job-demand.js';
 import { createScheduler, type SchedulerConfig, type SchedulerState } from './scheduler-state.js';
 import { createWorkSplitter, type Span, type WorkShape, type WorkSplitter } from './work-splitter.js';
@@ -15,7 +16,9 @@ export interface JobConfig {
   /** Name of the job. Task names contain it. */
   readonly name: string;
   /** Resources of one task. */
-  readonly needs: { readonly cpus: number; readonly memMb: number };
+  readonly needs: { readonly cpus: number; readonly memMb: number; readonly gpus?: number };
+  /** Tasks run only on agents with these attributes. */
+  readonly constraints?: RequiredAttributes;
   /** Priority of the tasks within the role; default 0. */
   readonly priority?: number;
   /** A task takes at most so long; the master plans with it. */

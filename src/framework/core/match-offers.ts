@@ -8,6 +8,7 @@ import type { UnmetRequest } from '../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId, OfferId, TaskId } from '../../protocol/schema/schema.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
+import { hasAttributes } from './attributes.js';
 import { call } from './calls.js';
 import { jobDemand } from './job-demand.js';
 import type { JobEffects } from './job-events.js';
@@ -34,11 +35,12 @@ interface OpenOffer {
 
 /** Accepts or declines every offer. */
 export function matchOffers(state: JobState, offers: readonly OfferMessage[], effects: JobEffects): void {
-  const { scheduler } = state;
+  const { scheduler, config } = state;
   if (state.awaitsOffers) effects.push({ type: 'ClearTimer', timer: JOB_TIMERS.offers });
   state.awaitsOffers = false;
-  const needs = milliNeeds(state.config.needs.cpus, state.config.needs.memMb);
-  const openOffers = wantsOffers(state) ? offers.map((offer) => toOpenOffer(state, offer, needs)) : [];
+  const needs = milliNeeds(config.needs.cpus, config.needs.memMb, config.needs.gpus);
+  const suitable = wantsOffers(state) ? offers.filter((offer) => hasAttributes(offer, config.constraints)) : [];
+  const openOffers = suitable.map((offer) => toOpenOffer(state, offer, needs));
   updateBlockedReason(state, openOffers, effects);
   fill(state, openOffers, needs);
   const unused = new Set<OfferId>(offers.map((offer) => offer.id));
@@ -99,10 +101,14 @@ export function offersTimerFired(state: JobState, effects: JobEffects): void {
   state.awaitsOffers = false;
   if (state.scheduler.phase !== 'SUBSCRIBED' || !wantsOffers(state)) return;
   if (state.attempts.size === 0 && state.launchedTasks === 0) {
-    const { cpus, memMb } = state.config.needs;
-    setBlockedReason(state, `a task needs cpus:${cpus}; mem:${memMb}, and no agent has offered that yet`, effects);
+    setBlockedReason(state, `a task needs ${needsText(state)}, and no agent has offered that yet`, effects);
   }
   revive(state, effects);
+}
+
+function needsText({ config: { needs: { cpus, memMb, gpus = 0 }, constraints = {} } }: JobState): string {
+  const attributes = Object.entries(constraints).map(([name, value]) => `; ${name}=${value}`);
+  return `cpus:${cpus}; mem:${memMb}${gpus === 0 ? '' : `; gpus:${gpus}`}${attributes.join('')}`;
 }
 
 function setBlockedReason(state: JobState, text: string, effects: JobEffects): void {
@@ -131,10 +137,9 @@ function updateBlockedReason(state: JobState, openOffers: readonly OpenOffer[], 
   const [first] = openOffers;
   if (first === undefined) return;
   const stuck = state.attempts.size === 0 && openOffers.every((openOffer) => openOffer.freeSlots === 0);
-  const { cpus, memMb } = state.config.needs;
   const needs = executorNeeds(state);
   const text = stuck
-    ? `a task needs cpus:${cpus}; mem:${memMb} and its executor cpus:${needs.cpus / 1000}; ` +
+    ? `a task needs ${needsText(state)} and its executor cpus:${needs.cpus / 1000}; ` +
       `mem:${needs.mem / 1000}, but only ${offeredText(offeredBy(first.offer))} is offered`
     : '';
   setBlockedReason(state, text, effects);

@@ -16,8 +16,8 @@ import { resourcesFromMessages, resourcesToMessages } from '../../resources/mess
 import { quantitiesToRecord } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor, isPlain, takeForTask } from '../../resources/task-resources.js';
+import { hasAttributes, requiring } from '../core/attributes.js';
 import { DRIVER_FAILOVER_SECONDS, leavingCall, OWN_CAPABILITIES } from '../core/calls.js';
-import { isSuitable, requestOf } from '../core/controller/needs.js';
 import type { Masters } from './master-source.js';
 import { basicAuthorization } from '../../config/credentials.js';
 import { INPUT_VARIABLE } from '../../containers/launch/command-variables.js';
@@ -281,12 +281,11 @@ function driverOptions(options: ExecuteOptions): SchedulerDriverOptions {
 export function demandOf(
   options: Pick<ExecuteOptions, 'role' | 'resources' | 'priority' | 'constraints' | 'durationMs'>,
 ): DemandMessage {
-  const { role, resources, priority, constraints = {}, durationMs } = options;
+  const { role, resources, priority, constraints, durationMs } = options;
   if (resources.isEmpty || !resources.lots.every(isPlain)) return {};
   const task = { resources: quantitiesToRecord(amountsFor(resources)), count: 1 };
-  const { constraints: conditions } = requestOf({ name: '', constraints }).message;
   const more = {
-    ...(conditions === undefined ? {} : { constraints: conditions }),
+    ...requiring(constraints),
     ...(priority === undefined ? {} : { priority }),
     ...(durationMs === undefined ? {} : { durationMs }),
   };
@@ -301,7 +300,7 @@ function launchOnFirst(
 ): OfferMessage | null {
   for (const offer of offers) {
     const resources = takeForTask(resourcesFromMessages(offer.resources), options.resources);
-    if (resources === null || !isSuitable({ name: '', constraints: options.constraints ?? {} }, offer)) continue;
+    if (resources === null || !hasAttributes(offer, options.constraints)) continue;
     driver.launchTasks([offer.id], [taskOf({ ...options, resources }, offer)]);
     return offer;
   }

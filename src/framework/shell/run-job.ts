@@ -7,13 +7,14 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import type { LogFields, LogLevel } from '../../base/core.js';
+import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import type { AnyJob, InputFile, Needs, OptionValue, Work } from '../../jobs/job.js';
 import { readOptions } from '../../jobs/job-module.js';
 import type { JobTask } from '../../jobs/job-task.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { NOT_PREEMPTIBLE } from '../../protocol/messages/preemption-labels.js';
+import type { RequiredAttributes } from '../core/attributes.js';
 import { createMasterSource, type Masters } from './master-source.js';
 import { pack } from '../../protocol/codec/pack.js';
 import { sendable } from '../../protocol/codec/sendable.js';
@@ -54,6 +55,9 @@ export interface RunJobOptions {
   /** Resources of one task; default: those in the job. */
   readonly cpus?: number;
   readonly memMb?: number;
+  readonly gpus?: number;
+  /** Tasks run only on agents with these attributes. */
+  readonly constraints?: RequiredAttributes;
   /** Timeout of a task; 0: none. */
   readonly taskTimeoutMs?: number;
   /** A timeout, too; the master plans with it. */
@@ -90,7 +94,7 @@ export interface RunJobOptions {
   readonly executorMemMb?: number;
   readonly onProgress?: (progress: JobProgress) => void;
   readonly progressMs?: number;
-  readonly onLog?: (level: LogLevel, text: string, fields?: LogFields) => void;
+  readonly onLog?: LogFunction;
   /** Aborting it cancels the job. */
   readonly signal?: AbortSignal;
   /** Takes over this framework, of which this process is a task. */
@@ -145,7 +149,7 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
       directory,
       expects: (taskId) => state?.attempts.has(taskId as TaskId) === true,
     });
-    const needs = { cpus: given.cpus ?? job.needs.cpus, memMb: given.memMb ?? job.needs.memMb };
+    const needs = { cpus: given.cpus ?? job.needs.cpus, memMb: given.memMb ?? job.needs.memMb, gpus: given.gpus ?? 0 };
     const encode = taskEncoder(bundle, options, work, inputs, server, {
       memoryMb: needs.memMb,
       timeoutMs: timeoutMsOf(given),
@@ -158,6 +162,7 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
       },
       name: job.name,
       needs,
+      constraints: given.constraints ?? {},
       executor: executorInfo(job, given.executorMemMb ?? DEFAULT_EXECUTOR_MEM_MB),
       work,
       encodeTask: encode,

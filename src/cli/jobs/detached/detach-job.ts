@@ -20,6 +20,7 @@ import { generatedName } from '../../lookup/job-tasks.js';
 import {
   connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge,
 } from '../managed/submit.js';
+import { END_OF_FLAGS, moduleArguments } from '../module-flags.js';
 import type { JobRequest } from '../run-job.js';
 import { packed } from '../sent-files.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
@@ -29,7 +30,7 @@ import type { PackedFile } from './package.js';
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface DetachedRequest {
-  readonly request: JobRequest;
+  readonly request: Required<JobRequest>;
   /** The options of the job, as given. */
   readonly rest: readonly string[];
   readonly config: RunConfiguration;
@@ -87,12 +88,16 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
   const { master, role, priority, preemptible, user = userInfo().username } = config;
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
+  const leading = moduleArguments(request.flags);
   // The master names only the leader. The address of an election may have a password.
   const hasMany = master !== undefined && (master.type === 'election' || master.addresses.length > 1);
   return {
     name: (Object.keys(fields).length > 0 ? config.name : undefined) ?? generatedName(config.name ?? name),
     module: code?.name ?? request.job,
-    args: [...settings, `--user=${user}`, ...flags, ...inputs.map((path) => `--input=${path}`), ...rest],
+    args: [
+      ...(leading.length === 0 ? [] : [...leading, END_OF_FLAGS]),
+      ...settings, `--user=${user}`, ...flags, ...inputs.map((path) => `--input=${path}`), ...rest,
+    ],
     resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
     role: role === '*' ? undefined : role,
     priority,
@@ -171,7 +176,7 @@ export async function detachJob(given: DetachedRequest, context: CommandContext)
         name: config.name ?? `mete ${job.name}`,
         settings: RUN_SETTINGS,
         config,
-        args: [...flags, code === null ? request.job : `./${code.name}`, ...rest],
+        args: [...moduleArguments(request.flags), ...flags, code === null ? request.job : `./${code.name}`, ...rest],
         inputs,
         files: code === null ? [] : [code],
         resources: driverResources,

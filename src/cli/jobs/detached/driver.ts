@@ -14,6 +14,7 @@ import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { CommandContext } from '../../context.js';
 import { fetchWith } from '../../../tls/fetch.js';
 import { pinnedIdentity } from '../../../tls/pinned.js';
+import { END_OF_FLAGS } from '../module-flags.js';
 import {
   INPUT_LIST_FILE, type InputList, type JobPackage, PACKAGE_FILE, type PackedFile, type SentCredential, urlAt,
 } from './package.js';
@@ -123,5 +124,7 @@ export async function runModuleDriver(words: readonly string[], context: Command
   const [module = '', ...args] = words;
   const path = builtInJobs().includes(module) ? module : resolve(module);
   const environment = { METE_FAILOVER_TIMEOUT: `${DRIVER_FAILOVER_SECONDS}secs`, ...context.environment };
-  return context.run!(['run', path, ...(await listedInputs()), ...args], { ...context, environment });
+  const end = args.indexOf(END_OF_FLAGS);
+  const [leading, rest] = [args.slice(0, Math.max(0, end)), args.slice(end + 1)];
+  return context.run!(['run', ...leading, path, ...(await listedInputs()), ...rest], { ...context, environment });
 }

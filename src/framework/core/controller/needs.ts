@@ -6,6 +6,7 @@ import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import { ranges } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
 import { takeForTask } from '../../../resources/task-resources.js';
+import { hasAttributes, requiring } from '../attributes.js';
 import { msOf } from './policies.js';
 
 const DEFAULTS = { cpus: 1, mem: 128 } as const;
@@ -44,29 +45,19 @@ export function requestOf(spec: JobSpec): Request {
 }
 
 function messageOf(spec: JobSpec): DemandRequestMessage {
-  const { ports = [], constraints = {}, priority = 0, duration } = spec;
-  const attributeConstraints = Object.entries(constraints).map(([attributeName, value]) => ({
-    selector: attributeName === 'hostname' ? { pseudoattributeType: 'HOSTNAME' as const } : { attributeName },
-    predicate: { textEquals: { value } },
-  }));
+  const { ports = [], constraints, priority = 0, duration } = spec;
   return {
     resources: amountsOf(spec, ports.length),
-    ...(attributeConstraints.length === 0 ? {} : { constraints: { groups: [{ attributeConstraints }] } }),
+    ...requiring(constraints),
     ...(priority === 0 ? {} : { priority }),
     ...(duration === undefined ? {} : { durationMs: msOf(duration) }),
   };
 }
 
-/**
- * A task on an offer for a request with a duration is killed after it, so other jobs must not use that offer. Numbers
- * are compared as text, because the master's constraints ignore them.
- */
-export function isSuitable(spec: JobSpec, { hostname, attributes = [], request }: OfferMessage): boolean {
-  if (request !== undefined && request !== requestOf(spec).message.id) return false;
-  return Object.entries(spec.constraints ?? {}).every(([wanted, value]) => {
-    if (wanted === 'hostname') return hostname === value;
-    return attributes.some(({ name, text, scalar }) => name === wanted && (text ?? String(scalar)) === value);
-  });
+/** A task on an offer for a request with a duration is killed after it, so other jobs must not use that offer. */
+export function isSuitable(spec: JobSpec, offer: OfferMessage): boolean {
+  if (offer.request !== undefined && offer.request !== requestOf(spec).message.id) return false;
+  return hasAttributes(offer, spec.constraints);
 }
 
 /** The first free ports of an offer; null if there are fewer. */
