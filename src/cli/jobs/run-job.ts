@@ -78,7 +78,7 @@ export function report(job: string, outcome: JobOutcome, context: CommandContext
       context.err(describeStats(job, outcome.stats));
       return ExitCode.OK;
     case 'cancelled':
-      context.err(`mete: ${job} was cancelled: ${outcome.reason}`);
+      context.err(`mete: ${job} was cancelled`);
       return ExitCode.CANCELLED;
     case 'failed':
       for (const reason of outcome.reasons) context.err(`mete: ${job} failed: ${reason}`);

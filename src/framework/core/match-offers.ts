@@ -100,7 +100,7 @@ export function awaitOffers(state: JobState, effects: JobEffects): void {
 export function offersTimerFired(state: JobState, effects: JobEffects): void {
   state.awaitsOffers = false;
   if (state.scheduler.phase !== 'SUBSCRIBED' || !wantsOffers(state)) return;
-  if (state.attempts.size === 0 && state.launchedTasks === 0) {
+  if (state.attempts.size === 0 && state.launchedTasks === 0 && state.blockedReason === '') {
     setBlockedReason(state, `a task needs ${needsText(state)}, and no agent has offered that yet`, effects);
   }
   revive(state, effects);
