@@ -1,4 +1,5 @@
 /** Stated demand as frameworks send it: its validation, which drivers share, and the allocator's format. */
+import { nameSalt } from '../base/mix32.js';
 import type { DemandMessage, DemandRequestMessage } from '../protocol/messages/demand.js';
 import { roleConstraints } from '../protocol/messages/framework.js';
 import type { MessageOf } from '../protocol/messages/messages.js';
@@ -9,7 +10,7 @@ import { invalid } from './basic-checks.js';
 import { checkDemand, type CompileConstraints } from './demand-checks.js';
 import type { DemandRequest } from './model.js';
 
-function requestOf(request: DemandRequestMessage, field: string): DemandRequest {
+export function requestFromMessage(request: DemandRequestMessage, field = 'request'): DemandRequest {
   // Only the master's preemption uses the name.
   const { resources, count = 1, constraints, name: _name, ...more } = request;
   return {
@@ -20,10 +21,15 @@ function requestOf(request: DemandRequestMessage, field: string): DemandRequest 
   };
 }
 
+/** What names a request in `/why`: its id, or else a hash of what its tasks need. */
+export function labelOf({ id, resources, constraints, priority = 0 }: DemandRequest): string {
+  return id ?? String(nameSalt(JSON.stringify([[...resources].sort(), constraints, priority])));
+}
+
 /** The requests by role. Throws MeteError for invalid amounts. */
 export function demandFromMessage(demand: DemandMessage): Map<string, DemandRequest[]> {
   return new Map(Object.entries(demand).map(([role, requests]) => {
-    return [role, requests.map((request, i) => requestOf(request, `demand.${role}[${i}]`))] as const;
+    return [role, requests.map((request, i) => requestFromMessage(request, `demand.${role}[${i}]`))] as const;
   }));
 }
 

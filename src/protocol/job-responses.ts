@@ -65,8 +65,8 @@ export interface InstanceView {
 
 export interface JobView extends JobSummary {
   readonly framework_id: string | null;
-  /** With a duration: the id of its request in the demand of that framework, for `/why`. */
-  readonly request_id?: string;
+  /** Names its request in the demand of that framework, for `/why`. */
+  readonly request_id: string;
   readonly spec: JobSpec;
   readonly previous: JobSpec | null;
   /** The first ones, those that have succeeded last; `instances_total` counts all. */

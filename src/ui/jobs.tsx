@@ -167,7 +167,7 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
       </p>
       {waitsForOffers ? (
         <WhyPanel
-          of={{ framework, request: job.request_id ?? '', request_role: job.role }}
+          of={{ framework, request: job.request_id, request_role: job.role }}
           title="Why instances wait"
         />
       ) : null}

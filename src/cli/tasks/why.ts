@@ -90,9 +90,9 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
   }
   const object = await findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
   const query = queryOf(object);
-  // Jobs share a framework: the plan of another job is of no interest.
+  // Jobs share a framework: what another job waits for is of no interest.
   if (job !== null) {
-    query.set('request', job.request_id ?? '');
+    query.set('request', job.request_id);
     query.set('request_role', job.role);
   }
   const explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;

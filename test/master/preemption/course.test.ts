@@ -1,10 +1,13 @@
 /** The course of a preemption: notice, kill, held room, and what users see of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { labelOf, requestFromMessage } from '../../../src/allocator/demand-message.js';
+import { requiring } from '../../../src/framework/core/attributes.js';
 import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { preemptionMetrics } from '../../../src/master/core/preemption/views.js';
 import { printWhy } from '../../../src/master/core/views/why/index.js';
 import type { ExplanationJson } from '../../../src/protocol/master-responses.js';
+import type { DemandRequestMessage } from '../../../src/protocol/messages/demand.js';
 import { nextMaster } from '../failover-fixtures.js';
 import { type AgentPeer, asTask, resources, task, World } from '../harness.js';
 import { Cluster, labels, NOTICE_MS, type Tenant, UNTIL_NOTICE_MS, WAIT_MS } from './fixtures.js';
@@ -37,6 +40,30 @@ test('without the setting nothing is preempted, and tasks get no labels', () => 
   world.advance(10 * WAIT_MS);
   assert.equal(agent.takeOne('RUN_TASK').task.labels, undefined);
   assert.deepEqual([agent.take('KILL_TASK'), world.timers.has('preemption')], [[], false]);
+});
+
+test('the explanation of one request leaves out what the others need and preempt', () => {
+  const { cluster, world } = contended();
+  const huge = { resources: { cpus: 64 } };
+  const placed = { resources: { mem: 64, cpus: 1 }, ...requiring({ hostname: 'elsewhere' }) };
+  const urgent = { ...URGENT, priority: 20 };
+  cluster.tenant('jobs').want(urgent, huge, placed);
+  const explain = (message: DemandRequestMessage): ExplanationJson => {
+    const request = labelOf(requestFromMessage(message));
+    const context = { state: world.state, nowMs: world.nowMs, visibility: null, request };
+    return JSON.parse([...printWhy({ framework: 'jobs', task: null, role: null }, context)].join('')) as ExplanationJson;
+  };
+  const preemptionOf = (message: DemandRequestMessage): string | undefined =>
+    explain(message).reasons.find(({ reason }) => reason === 'preemption')?.text;
+  for (const [ms, expected] of [[WAIT_MS - 1, /^it may preempt tasks in/], [6000, /^2 tasks are preempted/]] as const) {
+    world.advance(ms);
+    assert.match(preemptionOf(urgent)!, expected);
+    assert.equal(preemptionOf(huge), 'it preempts nothing while another request comes first');
+  }
+  assert.doesNotMatch(explain(urgent).summary, /64/);
+  assert.match(explain(huge).summary, /needs 64 cpus/);
+  assert.match(explain(placed).summary, /constraints/);
+  assert.deepEqual(explain(huge).demand!.map(({ resources: { cpus } }) => cpus), [64]);
 });
 
 test('waits, sends an inverse offer with the deadline, then kills with a grace period', () => {

@@ -1,4 +1,5 @@
 /** Jobs as the HTTP API shows them. */
+import { labelOf, requestFromMessage } from '../../../allocator/demand-message.js';
 import type {
   InstanceView, JobState, JobSummary, JobView, RunView, ServiceView,
 } from '../../../protocol/job-responses.js';
@@ -113,14 +114,13 @@ function viewInstance(instance: Instance): InstanceView {
 /** Instances that need attention come before those that have succeeded. */
 export function viewJob(state: ControllerState, job: Job, limit: number): JobView {
   const { stored, instances } = job;
-  const requestId = requestOf(stored.spec).message.id;
   const sorted = limit === 0 ? [] : [...instances.values()].sort((a, b) => {
     const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
     return isDone !== 0 ? isDone : a.index - b.index;
   });
   return {
     ...summarizeJob(state, job),
-    ...(requestId === undefined ? {} : { request_id: requestId }),
+    request_id: labelOf(requestFromMessage(requestOf(stored.spec).message)),
     framework_id: state.scheduler.frameworkId,
     spec: stored.spec,
     previous: stored.previous?.spec ?? null,

@@ -1,4 +1,6 @@
 /** Preemption in metrics and in the explanations of `mete why`. */
+import { labelOf } from '../../../allocator/demand-message.js';
+import type { DemandRequest } from '../../../allocator/model.js';
 import { timeBetween } from '../../../base/duration.js';
 import type { ReasonJson } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState, Task } from '../state.js';
@@ -54,15 +56,26 @@ function claimantText(own: PreemptionState, framework: Framework, role: string, 
   return 'it may preempt nothing: no task of its role has a lower priority, and it has no claim on other roles';
 }
 
-/** What preemption does for a framework that waits in these roles. */
+/** Whether the preemption of a claimant, or its wait, is for another request. */
+function isBehind({ running, waits }: PreemptionState, key: string, request: DemandRequest): boolean {
+  const claimed = running.get(key)?.claim.request;
+  if (claimed !== undefined) return labelOf(claimed) !== labelOf(request);
+  return (request.priority ?? 0) < (waits.get(key)?.priority ?? -Infinity);
+}
+
+/** What preemption does for a framework that waits in these roles; with `request`, for that one. */
 export function preemptionReasons(
   { preemption: own }: MasterState,
   framework: Framework,
   roles: readonly string[],
   nowMs: number,
+  request: DemandRequest | null,
 ): ReasonJson[] {
   if (own === null) return [];
   return roles.flatMap((role) => {
+    if (request !== null && isBehind(own, claimantKey({ frameworkId: framework.id, role }), request)) {
+      return [{ reason: 'preemption', role, text: 'it preempts nothing while another request comes first' }];
+    }
     const text = claimantText(own, framework, role, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];
   });

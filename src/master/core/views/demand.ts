@@ -1,4 +1,5 @@
 /** Stated demand in /state, /frameworks and the overview. */
+import { labelOf } from '../../../allocator/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState } from '../state.js';
@@ -15,14 +16,16 @@ export function demandOf(
 
 /**
  * The field `demand`, absent if the framework states none. `waiting` is the number of tasks without an offer; 0 in
- * roles where the framework has suppressed offers, since it waits for none until it states its demand again.
+ * roles where the framework has suppressed offers, since it waits for none until it states its demand again. With
+ * a `label`, it has only that request.
  */
-export function demandFields(state: MasterState, framework: Framework): Pick<FrameworkFields, 'demand'> {
+export function demandFields(state: MasterState, framework: Framework, label?: string): Pick<FrameworkFields, 'demand'> {
   const demand = demandOf(state, framework);
   if (demand.size === 0) return {};
   const requests = [...demand].flatMap(([role, ofRole]) => {
     const isSuppressed = framework.suppressedRoles.has(role);
-    return ofRole.map((request, index): DemandJson => {
+    return ofRole.flatMap((request, index): DemandJson | [] => {
+      if (label !== undefined && labelOf(request) !== label) return [];
       const json = requestJson(role, isSuppressed ? { ...request, wanted: 0 } : request);
       const start = request.durationMs === undefined ? null : state.allocator.plannedStart(framework.id, role, index);
       return start === null ? json : { ...json, planned_start: seconds(start.startMs), promised: start.isPromised };

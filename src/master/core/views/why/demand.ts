@@ -1,4 +1,5 @@
 /** What a framework waits for according to its stated demand. */
+import { labelOf } from '../../../../allocator/demand-message.js';
 import type { DemandState } from '../../../../allocator/model.js';
 import type { Quantities } from '../../../../resources/quantities.js';
 import { unmetText } from '../../frameworks/unmet-demand.js';
@@ -11,34 +12,42 @@ export interface StatedNeed {
   readonly need: Quantities;
   /** Why no agent could run it even if the cluster were idle; null if one could. */
   readonly impossible: string | null;
+  /** The request that was asked for, if it waits. */
+  readonly named: DemandState | null;
 }
 
 function waitingIn(requests: readonly DemandState[]): DemandState | undefined {
   return requests.find(({ wanted }) => wanted > 0);
 }
 
-/** The first request that waits in these roles, impossible ones first; null if there is none. `id` selects one. */
+/** The first request that waits in these roles, impossible ones first; null if there is none. `label` selects one. */
 export function statedNeed(
   state: MasterState,
   framework: Framework,
   roles: readonly string[],
-  id?: string,
+  label?: string,
 ): StatedNeed | null {
   const stated = [...demandOf(state, framework)].filter(([role]) => roles.includes(role));
-  const isNamed = (request: DemandState): boolean => request.wanted > 0 && id !== undefined && request.id === id;
-  const hasNamed = stated.some(([, requests]) => requests.some(isNamed));
-  const isMeant = (request: DemandState): boolean => (hasNamed ? isNamed(request) : request.wanted > 0);
+  const isNamed = (request: DemandState): boolean => request.wanted > 0 && labelOf(request) === label;
+  const named = label === undefined ? null : (stated.flatMap(([, requests]) => requests).find(isNamed) ?? null);
+  const isMeant = (request: DemandState): boolean => (named === null ? request.wanted > 0 : isNamed(request));
   let first: StatedNeed | null = null;
   for (const [role, requests] of stated) {
     const waiting = requests.find(isMeant);
     if (waiting === undefined) continue;
-    first ??= { need: waiting.resources, impossible: null };
+    first ??= { need: waiting.resources, impossible: null, named };
     const { unmet } = state.allocator.demand(framework.id, role).compare();
     const [found] = unmet.filter(({ index }) => isMeant(requests[index]!));
     if (found === undefined) continue;
-    return { need: found.request.resources, impossible: unmetText(found, state.agents.size) };
+    return { need: found.request.resources, impossible: unmetText(found, state.agents.size), named };
   }
   return first;
+}
+
+/** Whether only one request waits in these roles. */
+export function isOnlyRequest(state: MasterState, framework: Framework, roles: readonly string[]): boolean {
+  const demand = demandOf(state, framework);
+  return roles.flatMap((role) => demand.get(role) ?? []).filter(({ wanted }) => wanted > 0).length === 1;
 }
 
 /** Why the framework needs no offers: it has been offered all that it stated in these roles. Null if it waits. */

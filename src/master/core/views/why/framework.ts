@@ -10,7 +10,7 @@ import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
 import { amountMap, seconds } from '../json.js';
 import type { Visibility } from '../visibility.js';
-import { demandMet, statedNeed } from './demand.js';
+import { demandMet, isOnlyRequest, statedNeed } from './demand.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
 import { amountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
 import { decliningText, failingText } from './past.js';
@@ -21,7 +21,7 @@ export interface WhyContext {
   readonly state: MasterState;
   readonly nowMs: number;
   readonly visibility: Visibility;
-  /** The id of the request of which the planned start is explained; absent: the first. */
+  /** The label of the request that is explained; absent: the first. */
   readonly request?: string | undefined;
   /** The only role in which a framework is explained; absent: all. */
   readonly requestRole?: string | undefined;
@@ -54,6 +54,7 @@ export function* explainFramework(
   }
   const stated = statedNeed(state, framework, waiting, context.request);
   const need = stated === null ? needOf(framework, waiting) : stated.need;
+  const named = stated?.named ?? null;
   const measure = need ?? state.counters.total.nonRevocable;
   const count = new ObstacleCount(state, framework, measure, need !== null);
   const refusedUntil = new Map<string, number>();
@@ -74,13 +75,14 @@ export function* explainFramework(
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
   const reasons: ReasonJson[] = obstacles.map((obstacle) => reasonJson(obstacle, texts));
   if (isContended) reasons.push(...fairness(context, framework, waiting));
-  reasons.push(...preemptionReasons(state, framework, waiting, nowMs));
+  reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named));
   const failing = failingText(framework);
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());
   const plan = (stated?.impossible ?? null) === null ? yield* planOf(context, framework, waiting) : null;
-  const when =
-    plan === null ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : { plan };
+  // A forecast is for any task of the framework.
+  const hasForecast = plan === null && (named === null || isOnlyRequest(state, framework, waiting));
+  const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
     reasons.push({ reason: 'suppressed', text: `it has suppressed offers in ${rolesText(suppressed)}` });
@@ -90,8 +92,8 @@ export function* explainFramework(
     framework: about,
     ...lastOffer,
     ...(need === null ? {} : { needs: amountMap(need) }),
-    ...demandFields(state, framework),
-    ...when,
+    ...demandFields(state, framework, named === null ? undefined : context.request),
+    ...(plan === null ? when : { plan }),
     reasons,
     agents: count.nearest().map((near) => agentJson(near, need !== null, nowMs)),
   };
