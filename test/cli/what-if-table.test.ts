@@ -4,7 +4,7 @@ import test from 'node:test';
 import { whatIfTable } from '../../src/cli/sim/what-if-table.js';
 
 const amounts = (cpus: number): Float64Array => Float64Array.of(cpus, cpus * 4096, 0);
-const nightly = { name: 'nightly\u001b[2J', role: 'batch', now: amounts(120), offered: amounts(0), later: amounts(120) };
+const nightly = { name: 'etl\u001b[2J', role: 'batch', now: amounts(120), offered: amounts(0), later: amounts(120) };
 const before = [nightly];
 const after = [
   { ...nightly, later: amounts(80) },

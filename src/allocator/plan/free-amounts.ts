@@ -38,8 +38,8 @@ export class FreeAmounts {
   private readonly changes: Float64Array;
 
   /**
-   * Takes over the memory of `former`, which must not be used afterwards. As time passes, only the first steps of a time
-   * line change. So a row with the same load as before keeps its later steps.
+   * Takes over the memory of `former`, which must not be used afterwards. As time passes, only the first steps of a
+   * time line change. So a row with the same load as before keeps its later steps.
    *
    * REQUIRES: no load has a negative amount; `former` has no slots.
    */

@@ -35,7 +35,7 @@ export function whatIfTable(
   const changed = after === null ? [] : ['changed: offered', `changed: ${time}`];
   const wide = formatTable(
     ['framework', 'role', 'allocated', 'offered', time, ...changed],
-    frameworks.map(({ name, role, now, runs }) => [name, role, now, ...runs.flatMap((run) => [run.offered, run.later])]),
+    frameworks.map(({ name, role, now, runs }) => [name, role, now, ...runs.flatMap((of) => [of.offered, of.later])]),
   );
   if (!terminal.isTerminal || wide.split('\n').every((line) => stringWidth(line) <= terminal.columns)) return wide;
   const head = after === null ? ['framework', 'resources'] : ['framework', 'unchanged', 'changed'];

@@ -51,7 +51,8 @@ test('the explanation of one request leaves out what the others need and preempt
   const explain = (message: DemandRequestMessage): ExplanationJson => {
     const request = labelOf(requestFromMessage(message));
     const context = { state: world.state, nowMs: world.nowMs, visibility: null, request };
-    return JSON.parse([...printWhy({ framework: 'jobs', task: null, role: null }, context)].join('')) as ExplanationJson;
+    const chunks = printWhy({ framework: 'jobs', task: null, role: null }, context);
+    return JSON.parse([...chunks].join('')) as ExplanationJson;
   };
   const preemptionOf = (message: DemandRequestMessage): string | undefined =>
     explain(message).reasons.find(({ reason }) => reason === 'preemption')?.text;

@@ -16,10 +16,14 @@ export function demandOf(
 
 /**
  * The field `demand`, absent if the framework states none. `waiting` is the number of tasks without an offer; 0 in
- * roles where the framework has suppressed offers, since it waits for none until it states its demand again. With
- * a `label`, it has only that request.
+ * roles where the framework has suppressed offers, since it waits for none until it states its demand again.
+ * With a `label`, it has only that request.
  */
-export function demandFields(state: MasterState, framework: Framework, label?: string): Pick<FrameworkFields, 'demand'> {
+export function demandFields(
+  state: MasterState,
+  framework: Framework,
+  label?: string,
+): Pick<FrameworkFields, 'demand'> {
   const demand = demandOf(state, framework);
   if (demand.size === 0) return {};
   const requests = [...demand].flatMap(([role, ofRole]) => {
