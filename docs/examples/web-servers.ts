@@ -2,7 +2,7 @@
  * A framework that keeps three web servers running, each in a container with a port and a volume.
  * Run it with: node --import tsx docs/examples/web-servers.ts 127.0.0.1:5050 busybox:1.36
  */
-import { type Scheduler, SchedulerDriver } from 'mete';
+import { type OfferMessage, type Scheduler, SchedulerDriver, type TaskInfo } from 'mete';
 
 const [master = '127.0.0.1:5050', image = 'busybox:1.36'] = process.argv.slice(2);
 const WANTED = 3;
@@ -14,17 +14,14 @@ const ENDED = ['TASK_FINISHED', 'TASK_FAILED', 'TASK_KILLED', 'TASK_LOST', 'TASK
 const servers = new Map<string, string>();
 let started = 0;
 
-type Offer = Parameters<Scheduler['resourceOffers']>[1][number];
-type Task = Parameters<SchedulerDriver['launchTasks']>[1][number];
-
 /** The offered ports, up to a number. */
-function portsIn({ resources }: Offer, most: number): number[] {
+function portsIn({ resources }: OfferMessage, most: number): number[] {
   const ranges = resources.flatMap((resource) => (resource.name === 'ports' ? (resource.ranges ?? []) : []));
   const ports = ranges.flatMap(({ begin, end }) => Array.from({ length: end - begin + 1 }, (_, i) => begin + i));
   return ports.slice(0, most);
 }
 
-function serverOn({ agentId }: Offer, port: number): Task {
+function serverOn({ agentId }: OfferMessage, port: number): TaskInfo {
   const name = `web-${++started}`;
   return {
     name,

@@ -110,7 +110,11 @@ export interface AgentOptions extends AgentUpdate {
   readonly active?: boolean;
 }
 
-export interface Offer {
+/** The short name in the allocator's own code. */
+export type Offer = AllocatorOffer;
+
+/** What an allocator offers. The callbacks of a framework get an `OfferMessage`. */
+export interface AllocatorOffer {
   readonly frameworkId: string;
   readonly role: string;
   readonly agentId: string;
@@ -135,13 +139,13 @@ export interface PlannedOffer {
 }
 
 /** Resources that a framework holds. */
-export type HeldResources = Pick<Offer, 'frameworkId' | 'agentId' | 'role' | 'resources'>;
+export type HeldResources = Pick<AllocatorOffer, 'frameworkId' | 'agentId' | 'role' | 'resources'>;
 
 /** When a task without a limit is likely to end. */
 export type ExpectedEnd = HeldResources & { readonly endMs: number };
 
 /** A declined offer, or the unused part of an accepted one. */
-export type ReturnedOffer = HeldResources & Pick<Offer, 'planned'>;
+export type ReturnedOffer = HeldResources & Pick<AllocatorOffer, 'planned'>;
 
 export interface InverseOffer {
   readonly frameworkId: string;
@@ -151,7 +155,7 @@ export interface InverseOffer {
 
 /** The offers of one call of `run` or `allocate`, in order of allocation. */
 export interface Allocation {
-  readonly offers: Offer[];
+  readonly offers: AllocatorOffer[];
   readonly inverseOffers: InverseOffer[];
 }
 

@@ -4,8 +4,9 @@
  */
 import { HierarchicalAllocator as Core } from '../allocator/hierarchical-allocator.js';
 import type {
-  Client as OwnClient, FrameworkRecord as OwnFrameworkRecord, Gang as OwnGang, InverseFilter as OwnInverseFilter,
-  Maintenance as OwnMaintenance, RequestRecord as OwnRequestRecord, RoleClients as OwnRoleClients,
+  AllocatorOffer, Client as OwnClient, FrameworkRecord as OwnFrameworkRecord, Gang as OwnGang,
+  InverseFilter as OwnInverseFilter, Maintenance as OwnMaintenance, RequestRecord as OwnRequestRecord,
+  RoleClients as OwnRoleClients,
 } from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot-format.js';
 import {
@@ -49,6 +50,9 @@ export type { Quantities } from '../resources/quantities.js';
 export { popReservation, pushReservation, toUnreserved } from '../resources/transform.js';
 export { Resources } from '../resources/resources.js';
 export { validateRole } from '../resources/role-name.js';
+
+/** @deprecated Use `AllocatorOffer`; in the callbacks of a framework, `OfferMessage`. */
+export type Offer = AllocatorOffer;
 
 // Records of the allocator that released versions exported. No function takes or returns them.
 /** @deprecated Internal. */
