@@ -45,6 +45,11 @@ export function formatTable(head: Cells, rows: readonly Cells[]): string {
   return [line(head), line(widths.map((width) => '-'.repeat(width))), ...rows.map(line)].join('\n');
 }
 
+/** Whether no line of a text is wider than the terminal, if there is one. */
+export function fitsTerminal(text: string, { isTerminal, columns }: TerminalSize): boolean {
+  return !isTerminal || text.split('\n').every((line) => stringWidth(line) <= columns);
+}
+
 export { printableCell };
 
 /** Breaks a text at spaces; further lines start with `indent`. Words that are too long are not broken. */

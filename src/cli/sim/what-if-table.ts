@@ -1,8 +1,7 @@
 /** What frameworks hold and are offered in a simulated cluster, with and without changes. */
-import stringWidth from 'string-width';
 import { valueText } from '../../report/units.js';
 import type { Forecast } from '../../sim/workloads/what-if.js';
-import { formatTable, printableCell, type TerminalSize } from '../table.js';
+import { fitsTerminal, formatTable, printableCell, type TerminalSize } from '../table.js';
 
 const UNITS = ['cpus', 'MB', 'gpus'];
 
@@ -37,7 +36,7 @@ export function whatIfTable(
     ['framework', 'role', 'allocated', 'offered', time, ...changed],
     frameworks.map(({ name, role, now, runs }) => [name, role, now, ...runs.flatMap((of) => [of.offered, of.later])]),
   );
-  if (!terminal.isTerminal || wide.split('\n').every((line) => stringWidth(line) <= terminal.columns)) return wide;
+  if (fitsTerminal(wide, terminal)) return wide;
   const head = after === null ? ['framework', 'resources'] : ['framework', 'unchanged', 'changed'];
   return formatTable(head, frameworks.flatMap(({ name, role, now, runs }) => [
     [`${name} (${role})`],
