@@ -9,7 +9,7 @@ import type { Attribute } from '../resources/attributes.js';
 import { Resources } from '../resources/resources.js';
 import type { EncodedResources } from './encoding.js';
 import { grown } from './engine/grown.js';
-import type { Client, FaultDomain, Maintenance, Offer, Used } from './model.js';
+import type { AllocatorOffer, Client, FaultDomain, Maintenance, Used } from './model.js';
 
 const NOTHING_USED: readonly Used[] = [];
 
@@ -41,7 +41,7 @@ export class AgentColumns {
   offeredRun = new Float64Array(0);
   firstOffer = new Int32Array(0);
   /** Other offers of agents in the last run that made any. */
-  readonly moreOffers = new Map<number, Offer[]>();
+  readonly moreOffers = new Map<number, AllocatorOffer[]>();
 
   add(index: number, id: string): void {
     if (index >= this.grantee.length) {
@@ -89,7 +89,7 @@ export class AgentColumns {
   }
 
   /** Records a further offer of an agent in a run. */
-  noteMore(index: number, offer: Offer): void {
+  noteMore(index: number, offer: AllocatorOffer): void {
     const known = this.moreOffers.get(index);
     if (known === undefined) this.moreOffers.set(index, [offer]);
     else known.push(offer);
