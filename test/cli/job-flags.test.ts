@@ -91,6 +91,15 @@ test('a detached module passes what its tasks need on to its driver', async () =
   assert.match(err, /--retries .*unknown option of this job/);
 });
 
+test('flags that only commands have are rejected for a module, with a hint', async () => {
+  for (const [flag, hint] of [['--file=a', /--input/], ['--stdin=a', /--input/], ['--env=A=b', /options/]] as const) {
+    const { code, err } = await mete('run', '--master', master, flag, 'pi');
+    assert.equal(code, 64, err);
+    assert.match(err, /it applies to commands, not to modules/);
+    assert.match(err, hint);
+  }
+});
+
 test('the script, files and input travel with the command', async () => {
   const long = 'a line\n'.repeat(100_000);
   mkdirSync('data');

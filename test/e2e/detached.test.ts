@@ -131,7 +131,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     assert.equal(await stateOf(id), 'TASK_FAILED');
   });
 
-  test('the constraints and the time limit of a module reach its driver', async () => {
+  test('the driver of a module accepts a constraint, and enforces the time limit', async () => {
     const { slaves } = JSON.parse(await mete('agents', '--json')) as { slaves: { hostname: string }[] };
     const flags = ['--constraint', `hostname=${slaves[0]!.hostname}`, '--timeout', '300ms'];
     const ofMaster = ['--env', `METE_CREDENTIAL=${access.at(-1)!}`];

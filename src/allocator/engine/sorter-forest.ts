@@ -14,7 +14,7 @@ import { NodeState } from './opcodes.js';
 
 const NO_ORDER = new Int32Array(0);
 
-/** The first of more children is removed by shortening the array at its start, which is faster than a block move. */
+/** Above this number of children, `subarray` removes the first one faster than `copyWithin` does. */
 const LONG_ORDER = 1024;
 
 /** Maximum depth of a tree, since walks are recursive. */

@@ -10,7 +10,7 @@ export interface ModuleFlags {
   readonly timeoutMs: number | undefined;
 }
 
-/** In the `args` of a job with a module, the flags before this word precede the module. */
+/** Separator in the `args` of a module job: flags of `mete run` come before it, options of the module after it. */
 export const END_OF_FLAGS = '--';
 
 /** `hasDriver`: the job is detached. Throws MeteError INVALID_ARGUMENT. */

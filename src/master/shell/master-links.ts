@@ -85,7 +85,7 @@ export function entryOf(
   };
 }
 
-/** Tells a framework that its rate limit dropped a message. */
+/** Sends ERROR to a framework if its rate limit has dropped the message. */
 function reportLimit(links: MasterLinks, event: Incoming, result: Entered): PushResult {
   if (typeof result !== 'object') return result;
   if (event.type !== 'MessageReceived') return 'accepted';

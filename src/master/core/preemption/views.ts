@@ -56,7 +56,7 @@ function claimantText(own: PreemptionState, framework: Framework, role: string, 
   return 'it may preempt nothing: no task of its role has a lower priority, and it has no claim on other roles';
 }
 
-/** Whether the preemption of a claimant, or its wait, is for another request. */
+/** Whether the claimant preempts, or waits to preempt, for another request than this one. */
 function isBehind({ running, waits }: PreemptionState, key: string, request: DemandRequest): boolean {
   const claimed = running.get(key)?.claim.request;
   if (claimed !== undefined) return labelOf(claimed) !== labelOf(request);
