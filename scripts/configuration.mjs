@@ -1,9 +1,9 @@
 /**
- * `npm run configuration` writes docs/configuration.md from the tables of settings; with --check (a step of `npm run
- * check`) it only checks whether the file is up to date.
+ * `npm run configuration` writes docs/reference/configuration.md from the tables of settings; with --check (a step of
+ * `npm run check`) it only checks whether the file is up to date.
  */
 import { ensureModules } from './lib/modules.mjs';
 import { runTypeScript } from './lib/run-typescript.mjs';
 
 await ensureModules();
-await runTypeScript('test/config/write-page.ts', process.argv.slice(2));
+await runTypeScript('test/daemon/settings/write-page.ts', process.argv.slice(2));

@@ -14,7 +14,7 @@ const { claimsOf, featuresDocument, unknownClaims } = await import('./lib/featur
 const DOCUMENT = join(ROOT, 'docs/FEATURES.md');
 const rows = readJson('test/features/rows.json');
 /** Also the checks of `npm run test:clients`. @param {string} path */
-const hasTests = (path) => path.endsWith('.test.ts') || /^test\/clients\/real\/[^/]+\.ts$/.test(path);
+const hasTests = (path) => path.endsWith('.test.ts') || /^test\/mesos-clients\/real\/[^/]+\.ts$/.test(path);
 const tests = filesBelow('test').filter(hasTests);
 const claims = tests.flatMap((path) => claimsOf(path, readFileSync(join(ROOT, path), 'utf8')));
 const unknown = unknownClaims(rows, claims);

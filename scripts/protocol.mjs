@@ -1,6 +1,6 @@
 /**
- * `npm run protocol` writes docs/protocol.md from the schemas; with --check (a step of `npm run check`) it only checks
- * whether the file is up to date.
+ * `npm run protocol` writes docs/reference/protocol.md from the schemas; with --check (a step of `npm run check`) it
+ * only checks whether the file is up to date.
  */
 import { ensureModules } from './lib/modules.mjs';
 import { runTypeScript } from './lib/run-typescript.mjs';

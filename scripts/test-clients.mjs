@@ -11,4 +11,4 @@ import { runTypeScript } from './lib/run-typescript.mjs';
 await ensureModules();
 await ensureDist();
 ensureAddon();
-await runTypeScript('test/clients/real/run.ts', process.argv.slice(2));
+await runTypeScript('test/mesos-clients/real/run.ts', process.argv.slice(2));

@@ -21,8 +21,10 @@ const WITH_VALUE = ['--test-name-pattern', '--test-reporter', '--test-reporter-d
   '--test-timeout', '--test-shard'];
 
 /** Folders with a process per file: these tests run long, or start programs that exit with the process. */
-const SEPARATE =
-  /^test\/(agent\/shell|allocator|bench|clients|containers|e2e|examples|faults|jobs|scripts|sim|ui|vectors)$/;
+const SEPARATE = new Set([
+  'agent/shell', 'allocator', 'bench', 'clients/ui', 'containers', 'e2e', 'examples', 'faults', 'mesos-clients',
+  'modules', 'scripts', 'sim', 'vectors',
+].map((folder) => `test/${folder}`));
 /** The tests as JavaScript. */
 const TREE = `build-tests-${process.pid}`;
 
@@ -75,7 +77,7 @@ function inGroups(chosen) {
   const groups = new Map();
   for (const file of chosen) {
     const folder = dirname(file);
-    const name = SEPARATE.test(folder) ? file : folder;
+    const name = SEPARATE.has(folder) ? file : folder;
     groups.set(name, [...(groups.get(name) ?? []), file]);
   }
   return [...groups].map(([name, members]) => {

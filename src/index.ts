@@ -3,10 +3,12 @@
  * program, and FairGate.
  */
 export * from './library/allocator.js';
-export { type Driver, type DriverEnd, type Scheduler, SchedulerDriver } from './framework/shell/scheduler-driver.js';
-export type { Demand, ReviveOptions, SchedulerDriverOptions } from './framework/shell/scheduler-options.js';
+export {
+  type Driver, type DriverEnd, type Scheduler, SchedulerDriver,
+} from './framework/driver/shell/scheduler-driver.js';
+export type { Demand, ReviveOptions, SchedulerDriverOptions } from './framework/driver/shell/scheduler-options.js';
 export type { LogFields, LogLevel } from './base/core.js';
-export type { TlsFiles } from './tls/tls.js';
+export type { TlsFiles } from './platform/tls/tls.js';
 export type { CommandInfo, FiltersMessage, Resource as ResourceMessage } from './protocol/messages/common.js';
 export type { DemandRequestMessage, UnmetRequest } from './protocol/messages/demand.js';
 export type { SchedulerCall } from './protocol/messages/messages.js';
@@ -26,4 +28,4 @@ export type {
   AgentService, ClusterEvent, LogListener, MasterListeners, MasterService, RunningService, ServiceOptions,
   StartAgentOptions, StartMasterOptions,
 } from './library/service-types.js';
-export * from './jobs/job-api.js';
+export * from './modules/job-api.js';

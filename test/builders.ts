@@ -4,12 +4,12 @@
  */
 import type { Exchange } from '../src/base/exchange.js';
 import type { Link } from '../src/base/link.js';
-import type { CommandContext } from '../src/cli/context.js';
+import type { CommandContext } from '../src/clients/cli/context.js';
 import type { AgentJson, TaskJson } from '../src/protocol/master-responses.js';
 import type { OfferMessage } from '../src/protocol/messages/offer.js';
 import type { TaskInfo, TaskStatus } from '../src/protocol/messages/task.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../src/protocol/schema/schema.js';
-import { hashPassword, type PasswordHash, readDerivation, readHash } from '../src/tls/password-hash.js';
+import { hashPassword, type PasswordHash, readDerivation, readHash } from '../src/platform/tls/password-hash.js';
 
 export function taskInfo(id: string, more: Partial<TaskInfo> = {}): TaskInfo {
   return { name: 't', taskId: id as TaskId, agentId: 'a1' as AgentId, resources: [], ...more };

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isReadyMessage } from '../../src/cli/services/service.js';
+import { isReadyMessage } from '../../src/daemon/lifecycle.js';
 import { compiled } from '../cluster/compiled.js';
 
 export interface Service {

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { OfferMessage, OperationMessage } from '../../src/protocol/messages/offer.js';
 import type { ExecutorId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../src/protocol/messages/task.js';

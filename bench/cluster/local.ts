@@ -1,9 +1,9 @@
 /** Contender `cluster`: master and agents in separate processes, frameworks in this one. */
 import { availableParallelism } from 'node:os';
 import { compiled } from './compiled.js';
-import { type LocalCluster, startLocalCluster } from '../../src/cli/services/local-cluster.js';
-import type { JobStats } from '../../src/framework/shell/job-outcome.js';
-import { runJob, type RunJobOptions } from '../../src/framework/shell/run-job.js';
+import { type LocalCluster, startLocalCluster } from '../../src/daemon/local-cluster.js';
+import type { JobStats } from '../../src/framework/modules/shell/job-outcome.js';
+import { runJob, type RunJobOptions } from '../../src/framework/modules/shell/run-job.js';
 
 const AGENTS = 2;
 

@@ -1,5 +1,5 @@
 /** A job whose tasks do nothing, to measure the overhead of a task. One unit of work is one task. */
-import { defineJob } from '../../src/jobs/job.js';
+import { defineJob } from '../../src/modules/job.js';
 
 export default defineJob({
   name: 'no-op',

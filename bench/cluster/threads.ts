@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { compiled } from './compiled.js';
-import { countInside } from '../../src/jobs/pi.js';
+import { countInside } from '../../src/modules/pi.js';
 
 interface Share {
   readonly streams: readonly number[];

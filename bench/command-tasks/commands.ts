@@ -1,7 +1,7 @@
 /** A framework that runs shell commands on one agent, many at a time. */
 import { userInfo } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { ContainerInfo } from '../../src/protocol/messages/container.js';
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import { isTerminal, type TaskInfo } from '../../src/protocol/messages/task.js';

@@ -12,7 +12,7 @@ import { Gpus } from '../../src/containers/oci/gpus.js';
 import { OciContainers } from '../../src/containers/oci/oci-containerizer.js';
 import { findRuntime } from '../../src/containers/oci/runtime.js';
 import { withProcess } from '../../src/containers/oci/spec.js';
-import { openImageStore } from '../../src/images/store/image-store.js';
+import { openImageStore } from '../../src/containers/images/store/image-store.js';
 import { memoryMb } from '../command-tasks/processes.js';
 import type { ContainerInfo } from '../../src/protocol/messages/container.js';
 import { hasOutput, writtenMs } from './output.js';

@@ -8,7 +8,7 @@ import type { AgentCall, Message, SchedulerCall } from '../../src/protocol/messa
 import { decodeEach, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { applyToRegistry, emptyRegistry } from '../../src/protocol/stored/registry.js';
 import type { RegistrySnapshot } from '../../src/protocol/stored/registry-snapshot.js';
-import { groupEffects, type LinkBatch } from '../../src/runner/runner.js';
+import { groupEffects, type LinkBatch } from '../../src/platform/runner/runner.js';
 import type { MasterEffect, MasterEvent } from '../../src/master/core/events.js';
 import type { MasterConfig } from '../../src/master/core/config.js';
 import { reduceMaster } from '../../src/master/core/reduce.js';

@@ -3,7 +3,7 @@ import type { Message } from '../../src/protocol/messages/messages.js';
 import type { AgentId, ExecutorId, FrameworkId, TaskId } from '../../src/protocol/schema/schema.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import { snapshotRegistry } from '../../src/protocol/stored/registry-snapshot.js';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { type Benchmark, ms, problem } from '../harness/problem.js';
 import { BenchMaster } from './master.js';
 

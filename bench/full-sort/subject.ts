@@ -1,5 +1,5 @@
 /** The sorter interface of the contenders, and mete's fair sorter behind it. */
-import { DRFSorter } from '../../src/allocator/sorter.js';
+import { DRFSorter } from '../../src/allocator/roles/sorter.js';
 import type { Quantities } from '../../src/resources/quantities.js';
 import type { Resources } from '../../src/resources/resources.js';
 import { engineFactory } from '../harness/contenders.js';

@@ -9,8 +9,8 @@ import { existsSync } from 'node:fs';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
-import { chooseTransport } from '../../src/transport/choose-transport.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
+import { chooseTransport } from '../../src/platform/transport/choose-transport.js';
 import type { Benchmark, ContenderName, EngineContender, Size } from './problem.js';
 import type { Run } from './run.js';
 

@@ -1,6 +1,6 @@
 /** Shared by the quota benchmarks: one quota per role, and a cluster set up as in Mesos' benchmarks. */
 import type { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import type { Quota } from '../../src/allocator/role-tree.js';
+import type { Quota } from '../../src/allocator/roles/role-tree.js';
 import { limitsFromRecord } from '../../src/resources/limits.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import { quantitiesFromRecord } from '../../src/resources/quantities.js';

@@ -1,6 +1,6 @@
 /** The benchmark report as one HTML file, with a chart and a table of ratios per case. */
-import { reportPage } from '../../src/report/page.js';
-import type { Bar, BarChart, BarGroup, Cell, Part, Section, Table } from '../../src/report/report.js';
+import { reportPage } from '../../src/sim/report/page.js';
+import type { Bar, BarChart, BarGroup, Cell, Part, Section, Table } from '../../src/sim/report/report.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
 import { digits, duration, times } from './numbers.js';

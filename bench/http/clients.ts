@@ -1,6 +1,6 @@
 /** Frameworks that use Mesos' v1 API over HTTP, and agents whose tasks finish immediately. */
 import { Agent, request } from 'node:http';
-import { createRecordReader } from '../../src/http/record-io.js';
+import { createRecordReader } from '../../src/platform/http/record-io.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { AgentEvent, MessageOf, SchedulerCall, SchedulerEvent } from '../../src/protocol/messages/messages.js';
 import { callToProtobuf, eventFromProtobuf } from '../../src/protocol/protobuf/calls.js';
@@ -8,8 +8,8 @@ import type { AgentId, FrameworkId, TaskId } from '../../src/protocol/schema/sch
 import { callToV1, eventFromV1 } from '../../src/protocol/v1/calls.js';
 import { resourcesToMessages } from '../../src/resources/message-form.js';
 import { parseResources } from '../../src/resources/parse-text.js';
-import { linkUrl } from '../../src/transport/transport.js';
-import { wsTransport } from '../../src/transport/ws-transport.js';
+import { linkUrl } from '../../src/platform/transport/transport.js';
+import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 
 export type Form = 'json' | 'protobuf';
 

@@ -2,9 +2,9 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { startMaster } from '../../src/master/shell/start-master.js';
-import { chooseTransport } from '../../src/transport/choose-transport.js';
+import { chooseTransport } from '../../src/platform/transport/choose-transport.js';
 import { cpuMs } from '../transport/echo-server.js';
 
 const SCRIPT = fileURLToPath(import.meta.url);

@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { respondPieces } from '../../src/http/json-stream.js';
-import { frameRecord, frameText } from '../../src/http/record-io.js';
+import { respondPieces } from '../../src/platform/http/json-stream.js';
+import { frameRecord, frameText } from '../../src/platform/http/record-io.js';
 import type { MasterState } from '../../src/master/core/state.js';
 import * as views from '../../src/master/core/views/index.js';
 import { respondMessages } from '../../src/master/shell/v1/operator-protobuf.js';

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openImageStore } from '../../src/images/store/image-store.js';
+import { openImageStore } from '../../src/containers/images/store/image-store.js';
 import { type Benchmark, ms, problem } from '../harness/problem.js';
 import { run as runProgram, withRegistry } from './local-registry.js';
 

@@ -2,7 +2,7 @@
  * π: the inner loop of its tasks in one thread, compared with a loop that uses Math.random. The points differ, so the
  * results cannot be compared: there is one contender with two metrics.
  */
-import { countInside } from '../../src/jobs/pi.js';
+import { countInside } from '../../src/modules/pi.js';
 import { ns, problem } from '../harness/problem.js';
 
 function countByMathRandom(points: number): number {

@@ -1,20 +1,20 @@
 /** Simulated agents and frameworks, each with its own connection to a master. Tasks run until they are finished. */
 import type { Link } from '../../src/base/link.js';
-import { createDialer, type Dialer } from '../../src/load/dialer.js';
-import { createMeasures } from '../../src/load/measures.js';
-import { createMessageBatcher, type Outbox } from '../../src/load/message-batcher.js';
+import { createDialer, type Dialer } from '../../src/sim/load/dialer.js';
+import { createMeasures } from '../../src/sim/load/measures.js';
+import { createMessageBatcher, type Outbox } from '../../src/sim/load/message-batcher.js';
 import { decodeColumns } from '../../src/protocol/codec/codec.js';
 import type { AgentEvent, Message, SchedulerEvent } from '../../src/protocol/messages/messages.js';
 import { resourcesToMessages } from '../../src/resources/message-form.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import {
   type AgentOutlet, agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
-} from '../../src/workload/simulated-agent.js';
+} from '../../src/sim/workloads/model/simulated-agent.js';
 import {
   createSimulatedFramework, type FrameworkOutlet, type SimulatedFramework,
-} from '../../src/workload/framework-state.js';
-import { frameworkReceives, submit, subscription } from '../../src/workload/simulated-framework.js';
-import { DEFAULT_BEHAVIOR, type Need } from '../../src/workload/workload.js';
+} from '../../src/sim/workloads/model/framework-state.js';
+import { frameworkReceives, submit, subscription } from '../../src/sim/workloads/model/simulated-framework.js';
+import { DEFAULT_BEHAVIOR, type Need } from '../../src/sim/workloads/model/workload.js';
 
 const ignore = (): void => undefined;
 

@@ -2,8 +2,8 @@
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { checkIntervalMs, PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { createSimulation } from '../../src/sim/workloads/simulation.js';
-import type { LaunchedTask } from '../../src/workload/framework-state.js';
-import type { Workload } from '../../src/workload/workload.js';
+import type { LaunchedTask } from '../../src/sim/workloads/model/framework-state.js';
+import type { Workload } from '../../src/sim/workloads/model/workload.js';
 import { WEEK_MS } from './philly-trace.js';
 import type { Run } from './runs.js';
 import { Textbook } from './textbook.js';

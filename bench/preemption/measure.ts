@@ -4,7 +4,7 @@
  */
 import {
   createDurationHistogram, type Percentiles, percentilesOf, recordDuration,
-} from '../../src/workload/duration-histogram.js';
+} from '../../src/sim/workloads/model/duration-histogram.js';
 import { GPUS_PER_AGENT, type Job, tasksOf, WEEK_MS } from './philly-trace.js';
 import type { Run } from './runs.js';
 

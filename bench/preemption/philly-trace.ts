@@ -1,5 +1,5 @@
 /** Microsoft's Philly trace as a workload: one role for each group, machines with 8 GPUs. */
-import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/workload/workload.js';
+import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/sim/workloads/model/workload.js';
 
 export const WEEK_MS = 7 * 86_400_000;
 export const GPUS_PER_AGENT = 8;

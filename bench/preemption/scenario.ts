@@ -1,5 +1,5 @@
 /** Preemption: the time of one check of the master on a full cluster. */
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { reduceMaster } from '../../src/master/core/reduce.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { encodeFrame } from '../../src/protocol/codec/codec.js';

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnsembleUrl } from '../../src/base/ensemble-url.js';
 import type { RegistryBackend } from '../../src/base/registry-backend.js';
-import { openRegistryAt } from '../../src/ha/open-registry.js';
+import { openRegistryAt } from '../../src/platform/ha/open-registry.js';
 import type { AgentInfo } from '../../src/protocol/messages/framework.js';
 import type { AgentId } from '../../src/protocol/schema/schema.js';
-import { lmdbPlaces, openLmdbBackend } from '../../src/storage/lmdb-backend.js';
-import { createMemoryBackend, emptyStore } from '../../src/storage/memory-backend.js';
-import { openRegistrar, type Registrar } from '../../src/storage/registrar.js';
+import { lmdbPlaces, openLmdbBackend } from '../../src/platform/storage/lmdb-backend.js';
+import { createMemoryBackend, emptyStore } from '../../src/platform/storage/memory-backend.js';
+import { openRegistrar, type Registrar } from '../../src/platform/storage/registrar.js';
 import { type Benchmark, ms, problem, type RegistryContender, us } from '../harness/problem.js';
 import { startEtcdServer, startZooKeeperServer } from './servers.js';
 

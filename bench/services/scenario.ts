@@ -10,11 +10,11 @@ import type { JobSpec } from '../../src/protocol/messages/job.js';
 import type { AgentCall, AgentEvent } from '../../src/protocol/messages/messages.js';
 import { resourcesToMessages } from '../../src/resources/message-form.js';
 import { parseResources } from '../../src/resources/parse-text.js';
-import { linkUrl } from '../../src/transport/transport.js';
-import { wsTransport } from '../../src/transport/ws-transport.js';
+import { linkUrl } from '../../src/platform/transport/transport.js';
+import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 import {
   agentReceives, createSimulatedAgent, registration, type SimulatedAgent,
-} from '../../src/workload/simulated-agent.js';
+} from '../../src/sim/workloads/model/simulated-agent.js';
 import { cpuMsOf, POLL_MS, requestJson, startService } from '../agent-restart/processes.js';
 import { type Benchmark, ms, problem } from '../harness/problem.js';
 

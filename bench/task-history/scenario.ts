@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { TaskHistory } from '../../src/master/shell/history/history.js';
 import { UsageReader } from '../../src/master/shell/history/usage.js';
 import { BenchMaster } from '../failover/master.js';

@@ -1,5 +1,5 @@
 /** CPU time of a master per task, from the offer to the last acknowledgement. */
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { BenchMaster } from '../failover/master.js';
 import { type Benchmark, problem, us } from '../harness/problem.js';
 import { SimulatedPeers } from './simulated-peers.js';

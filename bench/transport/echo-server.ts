@@ -5,8 +5,8 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { chooseTransport, type TransportChoice } from '../../src/transport/choose-transport.js';
-import type { ListenOptions, TransportLimits } from '../../src/transport/transport.js';
+import { chooseTransport, type TransportChoice } from '../../src/platform/transport/choose-transport.js';
+import type { ListenOptions, TransportLimits } from '../../src/platform/transport/transport.js';
 
 const SCRIPT = fileURLToPath(import.meta.url);
 const HOST = '127.0.0.1';

@@ -4,9 +4,9 @@
  * works only within one process. Nothing is encoded: the codec has its own benchmark.
  */
 import type { Link } from '../../src/base/link.js';
-import { chooseTransport } from '../../src/transport/choose-transport.js';
-import { memoryTransport } from '../../src/transport/memory-transport.js';
-import { linkUrl, type Transport } from '../../src/transport/transport.js';
+import { chooseTransport } from '../../src/platform/transport/choose-transport.js';
+import { memoryTransport } from '../../src/platform/transport/memory-transport.js';
+import { linkUrl, type Transport } from '../../src/platform/transport/transport.js';
 import { type Benchmark, ns, problem, type TransportContender } from '../harness/problem.js';
 import { cpuMs, ECHO, type EchoServer, LIMITS, startEchoServer } from './echo-server.js';
 

@@ -2,7 +2,7 @@
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { Message } from '../../src/protocol/messages/messages.js';
-import type { LinkBatch } from '../../src/runner/runner.js';
+import type { LinkBatch } from '../../src/platform/runner/runner.js';
 import { compiled } from '../cluster/compiled.js';
 import type { BenchMaster } from '../failover/master.js';
 import { BatchReader, BatchWriter } from './batch.js';

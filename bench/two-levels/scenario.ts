@@ -1,6 +1,6 @@
 /** A master in one thread, and one whose core leaves decoding, validation and encoding to front threads. */
 import { createHash } from 'node:crypto';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import type { BenchMaster, LinkFrame } from '../failover/master.js';
 import { type Benchmark, problem, us } from '../harness/problem.js';
 import { playWithFronts } from './core.js';

@@ -1,9 +1,9 @@
 /** Contender `worker` of wordcount: the code of tasks in one thread, which reads the file as executors do. */
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
-import { wordCounts } from '../../src/jobs/word-order.js';
-import { WordScanner } from '../../src/jobs/word-scanner.js';
-import { WordTable } from '../../src/jobs/word-table.js';
-import { countRange } from '../../src/jobs/wordcount.js';
+import { wordCounts } from '../../src/modules/word-order.js';
+import { WordScanner } from '../../src/modules/word-scanner.js';
+import { WordTable } from '../../src/modules/word-table.js';
+import { countRange } from '../../src/modules/wordcount.js';
 import type { Workspace } from './text.js';
 
 const CHUNK_BYTES = 1024 * 1024;

@@ -1,4 +1,4 @@
-/** A program that uses a cluster: see docs/connect.md. */
+/** A program that uses a cluster: see docs/node/connect.md. */
 import { connect } from 'mete';
 import { resize } from './resize.mjs';
 

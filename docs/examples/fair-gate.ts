@@ -1,4 +1,4 @@
-/** Two tenants share one process: see docs/fair-gate.md. */
+/** Two tenants share one process: see docs/node/fair-gate.md. */
 import { setTimeout } from 'node:timers/promises';
 import { FairGate } from 'mete';
 

@@ -1,4 +1,4 @@
-/** A BullMQ worker behind a FairGate: see docs/fair-gate.md. */
+/** A BullMQ worker behind a FairGate: see docs/node/fair-gate.md. */
 import { Worker } from 'bullmq';
 import { FairGate } from 'mete';
 import { resize } from './resize.mjs';

@@ -1,4 +1,4 @@
-/** An Express handler behind a FairGate: see docs/fair-gate.md. */
+/** An Express handler behind a FairGate: see docs/node/fair-gate.md. */
 import express from 'express';
 import { FairGate, MeteError } from 'mete';
 import { resize } from './resize.mjs';

@@ -1,4 +1,4 @@
-/** A Piscina pool behind a FairGate: see docs/fair-gate.md. */
+/** A Piscina pool behind a FairGate: see docs/node/fair-gate.md. */
 import { FairGate } from 'mete';
 import { Piscina } from 'piscina';
 

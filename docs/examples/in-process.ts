@@ -1,4 +1,4 @@
-/** A cluster inside one program: see docs/in-process.md. */
+/** A cluster inside one program: see docs/node/in-process.md. */
 import { EventEmitter, once } from 'node:events';
 import { startAgent, startMaster } from 'mete';
 

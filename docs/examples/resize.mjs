@@ -1,4 +1,4 @@
-/** Stands for work on a photo, in the examples of docs/fair-gate.md. */
+/** Stands for work on a photo, in the examples of docs/node/fair-gate.md. */
 import { setTimeout } from 'node:timers/promises';
 
 /** @param {string} photo */

@@ -1,4 +1,4 @@
-/** The second example of docs/testing.md. */
+/** The second example of docs/node/testing.md. */
 import { testCluster } from 'mete/testing';
 import { resize } from './resize.mjs';
 

@@ -1,4 +1,4 @@
-/** A test of a framework without a server: see docs/testing.md. */
+/** A test of a framework without a server: see docs/node/testing.md. */
 import assert from 'node:assert/strict';
 import { type OfferMessage, type Scheduler, SchedulerDriver, type TaskId, type TaskInfo, type TaskStatus } from 'mete';
 import { testCluster } from 'mete/testing';

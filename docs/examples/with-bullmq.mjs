@@ -1,4 +1,4 @@
-/** The program of docs/from-bullmq.md with BullMQ. */
+/** The program of docs/node/from-bullmq.md with BullMQ. */
 import { Queue, QueueEvents, Worker } from 'bullmq';
 import { resize } from './resize.mjs';
 

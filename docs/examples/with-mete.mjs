@@ -1,4 +1,4 @@
-/** The program of docs/from-bullmq.md with mete. */
+/** The program of docs/node/from-bullmq.md with mete. */
 import { connect, startAgent, startMaster } from 'mete';
 import { resize } from './resize.mjs';
 

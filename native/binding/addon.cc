@@ -1,6 +1,6 @@
 /**
- * The exports of the Node addon. No other folder includes Node's headers. src/native declares the exports and their
- * types.
+ * The exports of the Node addon. No other folder includes Node's headers. src/allocator/native declares the exports and
+ * their types.
  *
  * The module uses node-addon-api, but the methods of an engine use plain Node-API (see call.h): a worker may be
  * terminated during a call, and calls must be cheap.

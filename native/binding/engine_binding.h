@@ -1,4 +1,4 @@
-/** The JavaScript interface of the engine; src/native/load-addon.ts declares its types. */
+/** The JavaScript interface of the engine; src/allocator/native/load-addon.ts declares its types. */
 #pragma once
 
 #include <node_api.h>

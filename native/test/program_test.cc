@@ -1,6 +1,7 @@
 /**
  * Replays programs recorded with the TypeScript engine (data/<name>.program, written by `npm run golden`) and expects
- * the same grants, orders, states, error messages and counters. test/native/golden-programs.ts describes the format.
+ * the same grants, orders, states, error messages and counters. test/allocator/native/golden-programs.ts describes the
+ * format.
  */
 #include <cmath>
 #include <cstdlib>

@@ -1,6 +1,7 @@
 /**
- * docs/api.md: the declarations that the library exports, with their comments. It parses only the files that declare
- * them, without a type checker, so it takes a second. Types that derive from a schema link to docs/protocol.md.
+ * docs/reference/api.md: the declarations that the library exports, with their comments. It parses only the files that
+ * declare them, without a type checker, so it takes a second. Types that derive from a schema link to
+ * docs/reference/protocol.md.
  */
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
@@ -9,15 +10,15 @@ import { ROOT } from './process.mjs';
 
 /** A declaration belongs to the first section that matches its file. */
 const SECTIONS = [
-  { title: 'Calls', page: 'connect.md', files: /library\/(connect|cluster-types|remote-function)|tls\// },
-  { title: 'Fair gate', page: 'fair-gate.md', files: /library\/fair-gate/ },
-  { title: 'Masters and agents', page: 'in-process.md', files: /library\/service|base\/core/ },
-  { title: 'Testing', page: 'testing.md', files: /library\/test/, from: 'mete/testing' },
-  { title: 'Frameworks', page: 'frameworks.md', files: /src\/(framework|protocol)\// },
-  { title: 'Jobs', page: 'jobs.md', files: /src\/jobs\// },
-  { title: 'Resources and attributes', page: 'resources.md', files: /src\/resources\//, from: 'mete/allocator' },
-  { title: 'Errors', page: 'library.md', files: /base\/errors/, from: 'mete/allocator' },
-  { title: 'Allocator', page: 'library.md', files: /./, from: 'mete/allocator' },
+  { title: 'Calls', page: 'node/connect.md', files: /library\/(connect|cluster-types|remote-function)|tls\// },
+  { title: 'Fair gate', page: 'node/fair-gate.md', files: /library\/fair-gate/ },
+  { title: 'Masters and agents', page: 'node/in-process.md', files: /library\/service|base\/core/ },
+  { title: 'Testing', page: 'node/testing.md', files: /library\/test/, from: 'mete/testing' },
+  { title: 'Frameworks', page: 'mesos/frameworks.md', files: /src\/(framework|protocol)\// },
+  { title: 'Jobs', page: 'run/modules.md', files: /src\/modules\// },
+  { title: 'Resources', page: 'reference/resources.md', files: /src\/resources\//, from: 'mete/allocator' },
+  { title: 'Errors', page: 'node/allocator.md', files: /base\/errors/, from: 'mete/allocator' },
+  { title: 'Allocator', page: 'node/allocator.md', files: /./, from: 'mete/allocator' },
 ];
 
 /** @typedef {ts.DeclarationStatement | ts.VariableStatement} Declared */
@@ -156,7 +157,7 @@ export function apiPage() {
     const link = `[${section.title}](#${section.title.toLowerCase().replaceAll(' ', '-')})`;
     return {
       row: `| ${link} | ${values.map(([name]) => `\`${name}\``).join(', ')} |`,
-      text: [`## ${section.title}`, `Import from ${from}. Manual: [${section.page}](${section.page}).`, ...entries],
+      text: [`## ${section.title}`, `Import from ${from}. Manual: [${section.page}](../${section.page}).`, ...entries],
     };
   });
   const table = ['| section | functions and classes |', '| --- | --- |', ...sections.map(({ row }) => row)].join('\n');

@@ -20,7 +20,7 @@ export const CLIENT_COMMANDS = [
 
 /** Modules that are bundled although they are imported on demand. */
 const FOLDERS = 'jobs/managed|tasks|history|views|operators|contexts|completion';
-const BUNDLED = new RegExp(`^src/cli/(?:program|jobs/(?:commands|execute)|(?:${FOLDERS})/[\\w-]+)\\.js$`);
+const BUNDLED = new RegExp(`^src/clients/cli/(?:program|jobs/(?:commands|execute)|(?:${FOLDERS})/[\\w-]+)\\.js$`);
 
 /** Leaves other imports on demand to dist/src. @type {import('esbuild').Plugin} */
 const onDemand = {

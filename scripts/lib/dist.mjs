@@ -32,7 +32,7 @@ await import(bundle === null ? '../src/bin/mete.js' : \`../\${bundle}/main.js\`)
 async function translate(outdir) {
   // Loaded here because it may not be installed when this file is loaded.
   const { build } = await import('esbuild');
-  const isModule = (/** @type {string} */ path) => path.endsWith('.ts') && !path.startsWith('src/ui/');
+  const isModule = (/** @type {string} */ path) => path.endsWith('.ts') && !path.startsWith('src/clients/ui/');
   await build({
     absWorkingDir: ROOT,
     entryPoints: ['src', 'bench'].flatMap(filesBelow).filter(isModule),

@@ -23,7 +23,7 @@ const paths = {
     onResolve({ filter: APART }, ({ path }) => ({ path: `../${vendorFile(path)}`, external: true }));
     onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
       const file = relative(ROOT, resolve(resolveDir, path));
-      const isOther = /^(?:bench|src\/cli\/(?!program|services|jobs|operators\/agents))/.test(file);
+      const isOther = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|operators\/agents))/.test(file);
       return kind === 'dynamic-import' && isOther ? { path: `../${file}`, external: true } : undefined;
     });
   },

@@ -16,7 +16,7 @@ const PRINTED =
 const NOTICE = '/** The types of mete, collected from its modules when it was built. */\n';
 
 /** Modules whose declarations would be far larger than their sources. */
-const SCHEMAS = /\/src\/(?:protocol|config)\//;
+const SCHEMAS = /\/src\/(?:protocol|daemon\/settings)\//;
 const PORT_DOC = 'port to listen on; 0: any free port';
 
 /** The documentation of settings by name, from their tables: `port: setting(PORT, 5050, 'port to listen on')`. */
@@ -42,8 +42,8 @@ function docsOfSettings() {
     }
     ts.forEachChild(node, visit);
   };
-  for (const name of readdirSync(join(ROOT, 'src/config'))) {
-    const text = readFileSync(join(ROOT, 'src/config', name), 'utf8');
+  for (const name of readdirSync(join(ROOT, 'src/daemon/settings'))) {
+    const text = readFileSync(join(ROOT, 'src/daemon/settings', name), 'utf8');
     visit(ts.createSourceFile(name, text, ts.ScriptTarget.ES2023, true));
   }
   return docs;

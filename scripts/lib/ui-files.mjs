@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 import { licencesOf } from './licences.mjs';
 import { ROOT } from './process.mjs';
 
-const FOLDER = 'src/ui';
+const FOLDER = 'src/clients/ui';
 
 /** Writes the files to a directory. @param {string} outdir */
 export async function buildUiFiles(outdir) {

@@ -1,25 +1,25 @@
 /** The methods of HierarchicalAllocator that only read its state: views, explanations, metrics and snapshots. */
 import { validateRole } from '../resources/role-name.js';
-import { agentOf, frameworkOf } from './checks.js';
+import { agentOf, frameworkOf } from './checks/checks.js';
 import type { EngineCounters } from './engine/engine.js';
-import * as frameworks from './frameworks.js';
-import * as inverse from './inverse-offers.js';
+import * as frameworks from './roles/frameworks.js';
+import * as inverse from './offers/inverse-offers.js';
 import { collectMetrics, collectRunTimes } from './metrics.js';
 import type { InverseOfferResponse } from './model.js';
-import { isPlanning, plannedStartOf, type PlannedStartView } from './planning/view.js';
-import { explainPlan, type PlanExplanation } from './planning/what-if.js';
-import { type Precedence, precedenceOf } from './precedence.js';
+import { isPlanning, plannedStartOf, type PlannedStartView } from './planner/state/view.js';
+import { explainPlan, type PlanExplanation } from './planner/state/what-if.js';
+import { type Precedence, precedenceOf } from './explain/precedence.js';
 import * as runs from './run.js';
-import type { AllocatorSnapshot } from './snapshot-format.js';
-import { takeSnapshot } from './snapshot.js';
+import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
+import { takeSnapshot } from './snapshot/snapshot.js';
 import type { AllocatorState } from './state.js';
-import { demandIn, type StatedDemand } from './stated-demand.js';
-import { usageOfRoles } from './usage.js';
-import type { RoleUsage } from './usage-table.js';
+import { demandIn, type StatedDemand } from './demand/stated-demand.js';
+import { usageOfRoles } from './roles/usage.js';
+import type { RoleUsage } from './roles/usage-table.js';
 import { type AgentView, type FrameworkView, type RoleView, viewAgent, viewFramework, viewRole } from './views.js';
-import { viewWaitingClient, type WaitingClientView } from './waiting-client.js';
-import { sampleWaiting, type WaitingClient, type WaitSample } from './waiting-sample.js';
-import { explainWaiting, type WaitVerdict } from './why.js';
+import { viewWaitingClient, type WaitingClientView } from './explain/waiting-client.js';
+import { sampleWaiting, type WaitingClient, type WaitSample } from './explain/waiting-sample.js';
+import { explainWaiting, type WaitVerdict } from './explain/why.js';
 
 export abstract class AllocatorQueries {
   protected constructor(protected readonly state: AllocatorState) {}

@@ -10,38 +10,38 @@
 import { MeteError } from '../base/errors.js';
 import type { Conversion, Operation } from '../resources/operations.js';
 import type { Resources } from '../resources/resources.js';
-import { checkAgentOptions, checkAgentUpdate, checkUses } from './agent-checks.js';
-import * as agents from './agents.js';
-import * as operations from './allocated-resources.js';
+import { checkAgentOptions, checkAgentUpdate, checkUses } from './checks/agent-checks.js';
+import * as agents from './agents/agents.js';
+import * as operations from './offers/allocated-resources.js';
 import { AllocatorQueries } from './allocator-queries.js';
-import { CallChecks } from './call-checks.js';
-import { checkId, checkTime } from './checks.js';
+import { CallChecks } from './checks/call-checks.js';
+import { checkId, checkTime } from './checks/checks.js';
 import type { Verdict } from './engine/explaining-visit.js';
-import { explainingEngine, type Explanation, nameVerdicts } from './explain.js';
-import * as frameworks from './frameworks.js';
+import { explainingEngine, type Explanation, nameVerdicts } from './explain/explain.js';
+import * as frameworks from './roles/frameworks.js';
 import {
   checkConversions, checkFilters, checkForce, checkFrameworkOptions, checkFrameworkUpdate, checkOperations, checkQuotas,
   checkQuotaShape, checkRequests, checkRoleUsages, checkText, checkUnavailability, checkWeights, listOfHostnames,
-} from './input-checks.js';
-import * as inverse from './inverse-offers.js';
+} from './checks/input-checks.js';
+import * as inverse from './offers/inverse-offers.js';
 import type {
   AgentOptions, AgentUpdate, Allocation, DemandRequest, ExpectedEnd, Filters, FrameworkOptions, FrameworkUpdate,
   HeldResources, InverseOfferResponse, PlainDemandRequest, ReturnedOffer, Unavailability, Used,
 } from './model.js';
-import { checkEnd, checkExpectedEnds, checkHeld } from './planning/checks.js';
-import { expectEnds, moveEnd } from './planning/ends.js';
+import { checkEnd, checkExpectedEnds, checkHeld } from './planner/state/checks.js';
+import { expectEnds, moveEnd } from './planner/state/ends.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
-import * as quota from './quota.js';
-import type { Quota } from './role-tree.js';
-import { recoverOffers } from './returned-offers.js';
+import * as quota from './roles/quota.js';
+import type { Quota } from './roles/role-tree.js';
+import { recoverOffers } from './offers/returned-offers.js';
 import * as runs from './run.js';
-import type { AllocatorSnapshot } from './snapshot-format.js';
-import { restoreInto } from './snapshot.js';
+import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
+import { restoreInto } from './snapshot/snapshot.js';
 import { type AllocatorOptions, createState } from './state.js';
-import type { OfferedResources } from './unanswered-offers.js';
-import { setUsage } from './usage.js';
-import type { RoleUsage } from './usage-table.js';
-import type { AwaitedFrameworks } from './windows.js';
+import type { OfferedResources } from './demand/unanswered-offers.js';
+import { setUsage } from './roles/usage.js';
+import type { RoleUsage } from './roles/usage-table.js';
+import type { AwaitedFrameworks } from './filters/windows.js';
 
 function closed(): never {
   const detail = { field: 'allocator', value: 'closed', reason: 'close() was called', hint: 'create a new allocator' };
@@ -151,7 +151,10 @@ export class HierarchicalAllocator extends AllocatorQueries {
     frameworks.requestResources(this.state, frameworkId, requests);
   }
 
-  /** Applies conversions to resources that the framework holds (docs/allocator.md). Throws NOT_HELD, NOT_AVAILABLE. */
+  /**
+   * Applies conversions to resources that the framework holds (docs/internals/allocator.md). Throws NOT_HELD,
+   * NOT_AVAILABLE.
+   */
   updateAllocation(
     frameworkId: string,
     agentId: string,
@@ -290,7 +293,7 @@ export class HierarchicalAllocator extends AllocatorQueries {
     runs.resume(this.state);
   }
 
-  /** Pauses allocation after a failover until enough agents are back; see docs/allocator.md. */
+  /** Pauses allocation after a failover until enough agents are back; see docs/internals/allocator.md. */
   recover(expectedAgentCount: number, quotas: ReadonlyMap<string, Quota>): void {
     checkQuotas(quotas);
     quota.recover(this.state, expectedAgentCount, quotas);

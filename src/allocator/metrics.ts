@@ -1,8 +1,8 @@
 /** The allocator's metrics under Mesos' names, computed when they are read. Percentiles are of the latest runs. */
 import { fromMilli } from '../resources/amount.js';
 import { Resources } from '../resources/resources.js';
-import { isDefaultQuota } from './role-tree.js';
-import { sendTotals } from './send.js';
+import { isDefaultQuota } from './roles/role-tree.js';
+import { sendTotals } from './program/send.js';
 import type { AllocatorState } from './state.js';
 
 const PREFIX = 'allocator/mesos';

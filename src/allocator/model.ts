@@ -2,10 +2,10 @@
 import type { Attribute } from '../resources/attributes.js';
 import type { Quantities } from '../resources/quantities.js';
 import type { Resources } from '../resources/resources.js';
-import type { ChainHead } from './filter-pool.js';
-import type { ConstrainedAgent, OfferConstraintsFilter } from './offer-constraints.js';
-import type { SorterTree, TreeNode } from './sorter-tree.js';
-import type { WindowedClient } from './windows.js';
+import type { ChainHead } from './filters/filter-pool.js';
+import type { ConstrainedAgent, OfferConstraintsFilter } from './filters/offer-constraints.js';
+import type { SorterTree, TreeNode } from './roles/sorter-tree.js';
+import type { WindowedClient } from './filters/windows.js';
 
 export interface FaultDomain {
   readonly region: string;
@@ -53,7 +53,7 @@ export interface DemandRequest {
   readonly near?: string;
   /** Within the role; requests with a higher priority are met first. Default 0. */
   readonly priority?: number;
-  /** A task takes at most so long. Such requests are planned (docs/plan.md). */
+  /** A task takes at most so long. Such requests are planned (docs/run/plan.md). */
   readonly durationMs?: number;
   /** With a duration: a name that is unique in the demand. Offers for the request have it. */
   readonly id?: string;

@@ -6,11 +6,11 @@
  */
 import { type Lot, scalarLot } from '../resources/lot.js';
 import { Resources } from '../resources/resources.js';
-import type { AgentRecord } from './agent-record.js';
-import type { AgentSet } from './agent-set.js';
-import { checkTime, invalid } from './checks.js';
-import { countOffered, sendAwaiting, sendDemand } from './demand.js';
-import { thingsIn } from './encoding.js';
+import type { AgentRecord } from './agents/agent-record.js';
+import type { AgentSet } from './agents/agent-set.js';
+import { checkTime, invalid } from './checks/checks.js';
+import { countOffered, sendAwaiting, sendDemand } from './demand/demand.js';
+import { thingsIn } from './program/encoding.js';
 import { GRANT_STRIDE, GRANT_WHOLE } from './engine/engine.js';
 import {
   completeGangs,
@@ -20,18 +20,18 @@ import {
   refreshGang,
   returnPieces,
   startGangs,
-} from './gangs.js';
-import { addHeld } from './holdings.js';
-import { makeInverseOffers } from './inverse-offers.js';
+} from './demand/gangs.js';
+import { addHeld } from './offers/holdings.js';
+import { makeInverseOffers } from './offers/inverse-offers.js';
 import type { Allocation, Client, Offer, Unavailability } from './model.js';
-import { runPlan } from './planning/run.js';
-import { priorityOf, sendRanks } from './priorities.js';
-import { compactIfWorthwhile } from './rebuild.js';
-import { sendTotals } from './send.js';
+import { runPlan } from './planner/state/run.js';
+import { priorityOf, sendRanks } from './demand/priorities.js';
+import { compactIfWorthwhile } from './program/rebuild.js';
+import { sendTotals } from './program/send.js';
 import type { AllocatorState } from './state.js';
 import { triggerAgent, triggerAll } from './triggers.js';
-import { advanceUsage } from './usage.js';
-import type { AwaitedFrameworks, Due } from './windows.js';
+import { advanceUsage } from './roles/usage.js';
+import type { AwaitedFrameworks, Due } from './filters/windows.js';
 
 /** Maximum number of durations kept for metrics. */
 const TIMES_KEPT = 1000;

@@ -1,25 +1,25 @@
 /** The state of the allocator: records by name, an engine with integers, and the mapping between them. */
 import { MeteError } from '../base/errors.js';
 import { quantitiesFromRecord, type Quantities } from '../resources/quantities.js';
-import { CapabilitySets } from './agent-fields.js';
-import { AgentColumns, type AgentRecord } from './agent-record.js';
-import { AgentSet } from './agent-set.js';
-import { CachedArithmetic } from './cached-arithmetic.js';
-import { Encoding } from './encoding.js';
+import { CapabilitySets } from './agents/agent-fields.js';
+import { AgentColumns, type AgentRecord } from './agents/agent-record.js';
+import { AgentSet } from './agents/agent-set.js';
+import { CachedArithmetic } from './agents/cached-arithmetic.js';
+import { Encoding } from './program/encoding.js';
 import type { EngineFactory } from './engine/engine.js';
-import { type GangTable, noGangs } from './gang-table.js';
-import { checkOptions } from './input-checks.js';
+import { type GangTable, noGangs } from './demand/gang-table.js';
+import { checkOptions } from './checks/input-checks.js';
 import type { Client, FaultDomain, FrameworkRecord, RequestRecord, RoleClients } from './model.js';
-import type { OfferConstraintLimits } from './offer-constraints.js';
-import { OfferFilters } from './offer-filters.js';
-import { PLAN_ORDERS, type PlanOrder } from './plan/plan-model.js';
-import { PlanTable } from './planning/table.js';
-import { EngineProgram } from './program.js';
-import { RoleTree } from './role-tree.js';
-import { Ids, SorterTree } from './sorter-tree.js';
-import { ClusterTotals } from './totals.js';
-import { newUsageTable, type UsageTable } from './usage-table.js';
-import { MAX_FIRST_OFFERS, OfferWindows } from './windows.js';
+import type { OfferConstraintLimits } from './filters/offer-constraints.js';
+import { OfferFilters } from './filters/offer-filters.js';
+import { PLAN_ORDERS, type PlanOrder } from './planner/search/plan-model.js';
+import { PlanTable } from './planner/state/table.js';
+import { EngineProgram } from './program/program.js';
+import { RoleTree } from './roles/role-tree.js';
+import { Ids, SorterTree } from './roles/sorter-tree.js';
+import { ClusterTotals } from './agents/totals.js';
+import { newUsageTable, type UsageTable } from './roles/usage-table.js';
+import { MAX_FIRST_OFFERS, OfferWindows } from './filters/windows.js';
 
 /** Orders of roles: dominant share, that of scaled sums (H-DRF), that with past use, weighted random. */
 export const ROLE_SORTERS = ['drf', 'hdrf', 'usage', 'random'] as const;
@@ -51,7 +51,7 @@ export interface AllocatorOptions {
   readonly frameworkSorter?: FrameworkSorter;
   /** With the role sorter `usage`: the time after which past use counts half. */
   readonly usageHalfLifeMs?: number;
-  /** The order of requests with a duration and equal priority in a role (docs/plan.md). */
+  /** The order of requests with a duration and equal priority in a role (docs/run/plan.md). */
   readonly planOrder?: PlanOrder;
   /** The master's own fault domain. */
   readonly domain?: FaultDomain | null;

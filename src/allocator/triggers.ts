@@ -2,7 +2,7 @@
  * Triggers: the events that cause a run before the next batch, and the agents of that run. While the allocator is
  * paused they are dropped: the next batch does the work.
  */
-import type { AgentRecord } from './agent-record.js';
+import type { AgentRecord } from './agents/agent-record.js';
 import type { AllocatorState } from './state.js';
 
 function noteTrigger(state: AllocatorState): void {

@@ -2,11 +2,11 @@
 import type { Limits } from '../resources/limits.js';
 import type { Quantities } from '../resources/quantities.js';
 import type { Resources } from '../resources/resources.js';
-import type { AgentRecord } from './agent-record.js';
-import { stateOf } from './demand.js';
-import { heldBy } from './holdings.js';
+import type { AgentRecord } from './agents/agent-record.js';
+import { stateOf } from './demand/demand.js';
+import { heldBy } from './offers/holdings.js';
 import type { DemandState, FrameworkRecord, Unavailability } from './model.js';
-import { isWhitelisted, sendTotals } from './send.js';
+import { isWhitelisted, sendTotals } from './program/send.js';
 import type { AllocatorState } from './state.js';
 
 /** The holding of a framework on an agent in one role. */

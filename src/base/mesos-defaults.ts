@@ -6,3 +6,7 @@ export const REFUSE_SECONDS = 5;
 /** The master marks an agent unreachable after this number of consecutive ping timeouts. */
 export const PING_TIMEOUT_MS = 15_000;
 export const MAX_PING_TIMEOUTS = 5;
+
+/** The port of a master, and the master that clients and agents use if none is named. */
+export const DEFAULT_MASTER_PORT = 5050;
+export const DEFAULT_MASTER = `127.0.0.1:${DEFAULT_MASTER_PORT}`;

@@ -42,7 +42,7 @@ export function packageFolder(): string {
   throw new MeteError('NOT_FOUND', { field: 'package', value: 'mete', reason, hint: 'install it with the bundle' });
 }
 
-/** The path of a module in src, as `jobs/pi`: TypeScript if this code runs from sources, else the compiled file. */
+/** The path of a module in src, as `modules/pi`: TypeScript if this code runs from sources, else the compiled file. */
 export function modulePath(name: string): string {
   const isSource = OWN_URL?.endsWith('/package-folder.ts') === true;
   return join(packageFolder(), isSource ? `src/${name}.ts` : `dist/src/${name}.js`);
@@ -66,4 +66,10 @@ export function requireInPackage(name: string, otherwise?: string): unknown {
       throw new MeteError('NOT_AVAILABLE', { field: 'package', value: otherwise, reason, hint, cause: error });
     }
   }
+}
+
+/** The version in package.json. */
+export function packageVersion(): string {
+  const manifest = requireInPackage('./package.json') as { version: string };
+  return manifest.version;
 }

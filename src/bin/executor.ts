@@ -2,8 +2,8 @@
  * Entry point of `mete executor`, which the build bundles into one file: agents start many executors, and their load
  * time delays the first task of a job. When running from sources, the `mete executor` command is used instead.
  */
-import { printError } from '../cli/report-error.js';
-import { runExecutor } from '../executor/run-executor.js';
+import { printError } from '../clients/cli/report-error.js';
+import { runExecutor } from '../agent/executor/run-executor.js';
 
 // Ignore write errors, as on a full disk: the tasks keep running.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);

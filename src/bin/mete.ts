@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /** Entry point of the `mete` program. */
 import { once } from 'node:events';
-import { rawArguments } from '../cli/raw-arguments.js';
-import { ExitCode } from '../cli/report-error.js';
-import { openInput } from '../cli/standard-input.js';
-import { describeVersion } from '../cli/version.js';
+import { rawArguments } from '../clients/cli/raw-arguments.js';
+import { ExitCode } from '../clients/cli/report-error.js';
+import { openInput } from '../clients/cli/standard-input.js';
+import { describeVersion } from '../clients/cli/version.js';
 
 /** Loads the benchmarks on demand; they are outside of src/. */
 async function bench(args: string[]): Promise<number> {
@@ -38,7 +38,7 @@ else process.exitCode = await run();
 if (args[0] === '__complete') process.exit();
 
 async function run(): Promise<number> {
-  const { runCli } = await import('../cli/program.js');
+  const { runCli } = await import('../clients/cli/program.js');
   return runCli(args, {
     out: (line) => process.stdout.write(`${line}\n`),
     err: (line) => process.stderr.write(`${line}\n`),

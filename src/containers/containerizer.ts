@@ -1,11 +1,12 @@
 /**
  * The interface between the agent and its containerizers, which start executors and command tasks in containers.
  *
- * To add one: implement this interface, allow its name in `--containerizers` (src/config/container-settings.ts), and
- * open it in src/cli/services/containerizers.ts. Each container goes to the first containerizer, in the order of that
- * setting, whose `refusalOf` returns null. Command tasks are started by the command host, another process: `prepare`
- * resolves to the data that it needs, and `launcherFor` (launch/container-launcher.ts) turns that data into a launcher
- * whose processes run in the container. Add the new type of data there, too.
+ * To add one: implement this interface, allow its name in `--containerizers`
+ * (src/daemon/settings/container-settings.ts), and open it in src/daemon/containerizers.ts. Each container goes to the
+ * first containerizer, in the order of that setting, whose `refusalOf` returns null. Command tasks are started by the
+ * command host, another process: `prepare` resolves to the data that it needs, and `launcherFor`
+ * (launch/container-launcher.ts) turns that data into a launcher whose processes run in the container. Add the new type
+ * of data there, too.
  */
 import type { CommandInfo, Resource } from '../protocol/messages/common.js';
 import type { ContainerInfo } from '../protocol/messages/container.js';

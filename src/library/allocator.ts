@@ -8,34 +8,34 @@ import type {
   InverseFilter as OwnInverseFilter, Maintenance as OwnMaintenance, RequestRecord as OwnRequestRecord,
   RoleClients as OwnRoleClients,
 } from '../allocator/model.js';
-import type { AllocatorSnapshot } from '../allocator/snapshot-format.js';
+import type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
 import {
   DRFSorter as DRFCore,
   HDRFSorter as HDRFCore,
   RandomSorter as RandomCore,
   type SorterOptions,
-} from '../allocator/sorter.js';
+} from '../allocator/roles/sorter.js';
 import type { AllocatorOptions } from '../allocator/state.js';
 import type { EngineFactory } from '../allocator/engine/engine.js';
-import type { EngineChoice } from '../engine/create-engine.js';
+import type { EngineChoice } from '../allocator/native/create-engine.js';
 import { engineOfProgram } from './engine-of-program.js';
 
 export * from '../allocator/model.js';
-export { compileOfferConstraints, type OfferConstraintLimits } from '../allocator/offer-constraints.js';
-export type { OfferConstraintsFilter } from '../allocator/offer-constraints.js';
-export { RoleTree, type Quota } from '../allocator/role-tree.js';
-export type { AllocatorSnapshot } from '../allocator/snapshot-format.js';
-export { weightedShuffle } from '../allocator/sorter.js';
-export type { Asked, Explanation } from '../allocator/explain.js';
-export type { WaitReason, WaitVerdict } from '../allocator/why.js';
-export type { PlanOrder } from '../allocator/plan/plan-model.js';
-export type { PlannedStartView } from '../allocator/planning/view.js';
-export type { PlanExplanation } from '../allocator/planning/what-if.js';
-export type { Precedence } from '../allocator/precedence.js';
+export { compileOfferConstraints, type OfferConstraintLimits } from '../allocator/filters/offer-constraints.js';
+export type { OfferConstraintsFilter } from '../allocator/filters/offer-constraints.js';
+export { RoleTree, type Quota } from '../allocator/roles/role-tree.js';
+export type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
+export { weightedShuffle } from '../allocator/roles/sorter.js';
+export type { Asked, Explanation } from '../allocator/explain/explain.js';
+export type { WaitReason, WaitVerdict } from '../allocator/explain/why.js';
+export type { PlanOrder } from '../allocator/planner/search/plan-model.js';
+export type { PlannedStartView } from '../allocator/planner/state/view.js';
+export type { PlanExplanation } from '../allocator/planner/state/what-if.js';
+export type { Precedence } from '../allocator/explain/precedence.js';
 export type { AgentView, FrameworkView, Holding, RoleView } from '../allocator/views.js';
 export type { AllocationEngine, EngineCounters, EngineFactory, EngineOptions } from '../allocator/engine/engine.js';
 export { ERRORS, type ErrorCode, MeteError } from '../base/errors.js';
-export { chooseEngine, type ChosenEngine, type EngineChoice } from '../engine/create-engine.js';
+export { chooseEngine, type ChosenEngine, type EngineChoice } from '../allocator/native/create-engine.js';
 export { type Attribute, attributesFromJson, attributesToJson, parseAttributes } from '../resources/attributes.js';
 export { describe, type Description, type Descriptor, type Reservation } from '../resources/descriptor.js';
 export { type Limits, limitsContain, limitsFromRecord, limitsToRecord, NO_LIMITS } from '../resources/limits.js';
@@ -80,7 +80,7 @@ function factoryOf(engine: EngineOption | undefined): EngineFactory {
   return typeof engine === 'function' ? engine : engineOfProgram(engine).factory;
 }
 
-/** Mesos' two-stage hierarchical allocator; see docs/allocator.md. */
+/** Mesos' two-stage hierarchical allocator; see docs/internals/allocator.md. */
 export class HierarchicalAllocator extends Core {
   /** Throws MeteError: INVALID_ARGUMENT for options out of range, ENGINE_UNAVAILABLE if 'native' cannot be loaded. */
   constructor(options: HierarchicalAllocatorOptions = {}) {

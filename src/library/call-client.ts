@@ -1,10 +1,10 @@
 /** Runs the functions of a program as tasks: what a real cluster and a test cluster have in common. */
 import { parseDuration } from '../base/duration.js';
 import { MeteError } from '../base/errors.js';
-import { noMasterError } from '../framework/shell/execute-errors.js';
-import type { Masters } from '../framework/shell/master-source.js';
-import type { StackMapper } from '../framework/shell/stack-mapper.js';
-import type { JobCode } from '../jobs/job-task.js';
+import { noMasterError } from '../framework/task/shell/execute-errors.js';
+import type { Masters } from '../framework/driver/shell/master-source.js';
+import type { StackMapper } from '../framework/modules/shell/stack-mapper.js';
+import type { JobCode } from '../modules/job-task.js';
 import { sendable } from '../protocol/codec/sendable.js';
 import { CallBatches } from './call-batches.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';

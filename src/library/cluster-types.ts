@@ -1,6 +1,6 @@
 /** Types of the client that `connect` returns. */
 import type { RemoteContext } from './remote-function.js';
-import type { TlsFiles } from '../tls/tls.js';
+import type { TlsFiles } from '../platform/tls/tls.js';
 import type { LogListener } from './service-types.js';
 
 export interface ConnectOptions {

@@ -1,5 +1,5 @@
 /** The allocation engine in a user's program. */
-import { chooseEngine, type ChosenEngine, type EngineChoice } from '../engine/create-engine.js';
+import { chooseEngine, type ChosenEngine, type EngineChoice } from '../allocator/native/create-engine.js';
 
 let hasWarned = false;
 

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { transform } from 'esbuild';
 import { MeteError } from '../base/errors.js';
 import { modulePath } from '../base/package-folder.js';
-import { bundleText, type JobBundle } from '../framework/shell/bundle.js';
+import { bundleText, type JobBundle } from '../framework/modules/shell/bundle.js';
 import { type AnyFunction, type Place, placeOf } from './function-place.js';
 import { nameOfFunction } from './remote-function.js';
 

@@ -1,8 +1,8 @@
 /** Finds or starts the cluster of a client. */
 import { MeteError } from '../base/errors.js';
-import { DEFAULT_MASTER } from '../cli/master-client.js';
-import { MASTERS } from '../config/cluster-types.js';
-import { Tls } from '../tls/tls.js';
+import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
+import { MASTERS } from '../daemon/settings/cluster-types.js';
+import { Tls } from '../platform/tls/tls.js';
 import { ClusterClient, type ClusterPlace } from './cluster.js';
 import type { Cluster, ConnectOptions } from './cluster-types.js';
 import { openAgent, openMaster } from './open-services.js';

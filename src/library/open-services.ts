@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { modulePath, packageFolder } from '../base/package-folder.js';
-import { startAgentProcess } from '../cli/services/agent.js';
-import { startMasterProcess } from '../cli/services/master.js';
-import { type Service, urlOf } from '../cli/services/service.js';
-import { AGENT_SETTINGS } from '../config/agent-settings.js';
-import { LOG_LEVELS } from '../config/common-settings.js';
-import { readSettings } from '../config/given-settings.js';
-import { MASTER_SETTINGS } from '../config/master-settings.js';
+import { startAgentProcess } from '../daemon/agent.js';
+import { startMasterProcess } from '../daemon/master.js';
+import { type Service, urlOf } from '../daemon/lifecycle.js';
+import { AGENT_SETTINGS } from '../daemon/settings/agent-settings.js';
+import { LOG_LEVELS } from '../daemon/settings/common-settings.js';
+import { readSettings } from '../daemon/settings/given-settings.js';
+import { MASTER_SETTINGS } from '../daemon/settings/master-settings.js';
 import type { OperatorEvent } from '../protocol/messages/operator.js';
-import { createLogger, type Logger, type LogOptions } from '../telemetry/logger.js';
+import { createLogger, type Logger, type LogOptions } from '../platform/telemetry/logger.js';
 import { engineOfProgram } from './engine-of-program.js';
 import type {
   AgentService, MasterService, RunningService, StartAgentOptions, StartMasterOptions,

@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { MeteError } from '../base/errors.js';
-import { OWN_CAPABILITIES } from '../framework/core/calls.js';
-import { executorInfo } from '../framework/shell/run-job.js';
-import { thrownText } from '../framework/shell/stack-mapper.js';
-import { type Scheduler, SchedulerDriver } from '../framework/shell/scheduler-driver.js';
-import type { SchedulerDriverOptions } from '../framework/shell/scheduler-options.js';
-import { asTaskProgress, type JobTask } from '../jobs/job-task.js';
+import { OWN_CAPABILITIES } from '../framework/driver/core/calls.js';
+import { executorInfo } from '../framework/modules/shell/run-job.js';
+import { thrownText } from '../framework/modules/shell/stack-mapper.js';
+import { type Scheduler, SchedulerDriver } from '../framework/driver/shell/scheduler-driver.js';
+import type { SchedulerDriverOptions } from '../framework/driver/shell/scheduler-options.js';
+import { asTaskProgress, type JobTask } from '../modules/job-task.js';
 import { pack, unpack } from '../protocol/codec/pack.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
 import { isTerminal, type Reason, type TaskInfo, type TaskStatus } from '../protocol/messages/task.js';

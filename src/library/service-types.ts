@@ -1,8 +1,8 @@
 /** Types of the services that a program starts. */
 import type { LogFields, LogLevel } from '../base/core.js';
-import type { AGENT_SETTINGS } from '../config/agent-settings.js';
-import type { GivenSettings } from '../config/given-settings.js';
-import type { MASTER_SETTINGS } from '../config/master-settings.js';
+import type { AGENT_SETTINGS } from '../daemon/settings/agent-settings.js';
+import type { GivenSettings } from '../daemon/settings/given-settings.js';
+import type { MASTER_SETTINGS } from '../daemon/settings/master-settings.js';
 import type { OperatorEvent } from '../protocol/messages/operator.js';
 
 export type LogListener = (level: LogLevel, text: string, fields?: LogFields) => void;
@@ -22,12 +22,12 @@ export interface MasterListeners extends ServiceOptions {
   readonly onEvent?: (event: ClusterEvent) => void;
 }
 
-/** The settings of `mete master` (docs/configuration.md). Defaults differ in `ip`: 127.0.0.1. */
+/** The settings of `mete master` (docs/reference/configuration.md). Defaults differ in `ip`: 127.0.0.1. */
 export type StartMasterOptions = MasterListeners & GivenSettings<typeof MASTER_SETTINGS>;
 
 /**
- * The settings of `mete agent` (docs/configuration.md). Defaults differ: `ip` is 127.0.0.1, `port` any free port,
- * `workDir` a temporary directory that `close` removes, and the agent registers without delay.
+ * The settings of `mete agent` (docs/reference/configuration.md). Defaults differ: `ip` is 127.0.0.1, `port` any free
+ * port, `workDir` a temporary directory that `close` removes, and the agent registers without delay.
  */
 export type StartAgentOptions = ServiceOptions & GivenSettings<typeof AGENT_SETTINGS>;
 

@@ -3,7 +3,7 @@
  * its function runs in this process.
  */
 import { MeteError } from '../base/errors.js';
-import type { VirtualMasters } from '../framework/shell/virtual-masters.js';
+import type { VirtualMasters } from '../framework/driver/shell/virtual-masters.js';
 import { pack, unpack } from '../protocol/codec/pack.js';
 import { sendable } from '../protocol/codec/sendable.js';
 import { CallClient, type CallHost, invalid } from './call-client.js';

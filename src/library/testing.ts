@@ -4,18 +4,18 @@
  */
 import { parseDuration } from '../base/duration.js';
 import { MeteError } from '../base/errors.js';
-import { chooseEngine } from '../engine/create-engine.js';
-import type { SchedulerEffect, SchedulerInput } from '../framework/core/events.js';
-import { reduceScheduler } from '../framework/core/reduce-scheduler.js';
-import type { SchedulerState } from '../framework/core/scheduler-state.js';
-import type { Drive, SchedulerCore, VirtualMasters } from '../framework/shell/virtual-masters.js';
+import { chooseEngine } from '../allocator/native/create-engine.js';
+import type { SchedulerEffect, SchedulerInput } from '../framework/driver/core/events.js';
+import { reduceScheduler } from '../framework/driver/core/reduce-scheduler.js';
+import type { SchedulerState } from '../framework/driver/core/scheduler-state.js';
+import type { Drive, SchedulerCore, VirtualMasters } from '../framework/driver/shell/virtual-masters.js';
 import type { SchedulerCall } from '../protocol/messages/messages.js';
 import type { TaskInfo } from '../protocol/messages/task.js';
-import { Cluster as SimulatedCluster } from '../sim/faults/cluster.js';
-import { Network } from '../sim/faults/network.js';
-import { type Process, startProcess } from '../sim/faults/process.js';
-import { type Ending, planLabels } from '../sim/faults/task-plan.js';
-import { createWorld, type World } from '../sim/world.js';
+import { Cluster as SimulatedCluster } from '../sim/cluster/cluster.js';
+import { Network } from '../sim/cluster/network.js';
+import { type Process, startProcess } from '../sim/cluster/process.js';
+import { type Ending, planLabels } from '../sim/cluster/task-behavior.js';
+import { createWorld, type World } from '../sim/cluster/world.js';
 import type { Cluster } from './cluster-types.js';
 import { connectInTest, type TestConnectOptions, type VirtualTime } from './test-calls.js';
 

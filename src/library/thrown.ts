@@ -1,6 +1,6 @@
 /** The errors that remote functions threw. */
 import type { ThrownError, ThrownValue } from './remote-function.js';
-import type { StackMapper } from '../framework/shell/stack-mapper.js';
+import type { StackMapper } from '../framework/modules/shell/stack-mapper.js';
 
 const TYPES = { EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
 

@@ -1,4 +1,4 @@
-/** Responses of `/history/tasks` and `/history/usage` (docs/history.md). Times are in seconds since 1970. */
+/** Responses of `/history/tasks` and `/history/usage` (docs/run/history.md). Times are in seconds since 1970. */
 import type { TaskState } from './messages/task.js';
 
 export type Grouping = 'role' | 'user' | 'job' | 'framework' | 'agent';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { Allocation, DemandRequest } from '../../src/allocator/model.js';
-import type { AllocatorSnapshot } from '../../src/allocator/snapshot-format.js';
+import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
 import { MeteError } from '../../src/base/errors.js';
 import { parseAttributes } from '../../src/resources/attributes.js';

@@ -4,7 +4,7 @@
  */
 import { MeteError } from '../../src/base/errors.js';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 
 export interface NamedEngine {
   readonly name: 'native' | 'typescript';

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
-import type { AllocatorSnapshot } from '../../src/allocator/snapshot-format.js';
+import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
 import { MeteError } from '../../src/base/errors.js';
 import { limitsFromRecord } from '../../src/resources/limits.js';
 import { scalar } from '../../src/resources/lot.js';

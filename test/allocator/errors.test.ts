@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ErrorCode, MeteError } from '../../src/base/errors.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import { DRFSorter } from '../../src/allocator/sorter.js';
+import { DRFSorter } from '../../src/allocator/roles/sorter.js';
 import { limitsFromRecord, NO_LIMITS } from '../../src/resources/limits.js';
 import { scalar } from '../../src/resources/lot.js';
 import { parseResources } from '../../src/resources/parse-text.js';

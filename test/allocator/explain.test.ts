@@ -9,15 +9,15 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { HierarchicalAllocator, parseResources, quantitiesFromRecord } from '../../src/index.js';
 import type { Allocation } from '../../src/allocator/model.js';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import type { MasterEvent } from '../../src/master/core/events.js';
-import { createJournal } from '../../src/runner/journal.js';
-import { masterConfigOf } from '../../src/sim/faults/cluster.js';
-import { openReplay } from '../../src/sim/journals/journal-replay.js';
+import { createJournal } from '../../src/platform/runner/journal.js';
+import { masterConfigOf } from '../../src/sim/cluster/cluster.js';
+import { openReplay } from '../../src/sim/replay/journal-replay.js';
 import { createPlan } from '../../src/sim/faults/plan.js';
 import { runPlan } from '../../src/sim/faults/run-plan.js';
-import { recordableConfig } from '../../src/sim/journals/replay-cores.js';
-import { createWorld } from '../../src/sim/world.js';
+import { recordableConfig } from '../../src/sim/replay/replay-cores.js';
+import { createWorld } from '../../src/sim/cluster/world.js';
 
 const CAPABILITIES = ['MULTI_ROLE'];
 

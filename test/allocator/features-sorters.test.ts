@@ -1,6 +1,6 @@
 /** Features of the sorters: order by dominant share, trees of roles, and weighted random order. */
 import assert from 'node:assert/strict';
-import { DRFSorter, HDRFSorter, RandomSorter, weightedShuffle } from '../../src/allocator/sorter.js';
+import { DRFSorter, HDRFSorter, RandomSorter, weightedShuffle } from '../../src/allocator/roles/sorter.js';
 import { countByFirst, onEngines, quantities, res, scenario, volume } from './fixtures.js';
 
 /** Adds clients and activates them. */

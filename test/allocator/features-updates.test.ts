@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import type { Quota } from '../../src/allocator/role-tree.js';
+import type { Quota } from '../../src/allocator/roles/role-tree.js';
 import { MeteError } from '../../src/base/errors.js';
 import { limitsFromRecord } from '../../src/resources/limits.js';
 import { parseResources } from '../../src/resources/parse-text.js';

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { AgentOptions, Filters, FrameworkOptions, Offer } from '../../src/allocator/model.js';
-import type { Quota } from '../../src/allocator/role-tree.js';
+import type { Quota } from '../../src/allocator/roles/role-tree.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
 import { limitsFromRecord } from '../../src/resources/limits.js';
 import { type Extras, scalar } from '../../src/resources/lot.js';

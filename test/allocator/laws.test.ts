@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import type { Offer } from '../../src/allocator/model.js';
-import { DRFSorter } from '../../src/allocator/sorter.js';
+import { DRFSorter } from '../../src/allocator/roles/sorter.js';
 import { mix32, uniform } from '../../src/base/mix32.js';
 import { type Limits, limitsFromRecord } from '../../src/resources/limits.js';
 import { parseResources } from '../../src/resources/parse-text.js';

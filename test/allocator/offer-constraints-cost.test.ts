@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RE2JS } from 're2js';
-import { DEFAULT_RE2_MAX_PROGRAM_SIZE as BOUND } from '../../src/allocator/offer-constraints.js';
-import { instructionBudget, programSize } from '../../src/allocator/offer-constraints-cost.js';
+import { DEFAULT_RE2_MAX_PROGRAM_SIZE as BOUND } from '../../src/allocator/filters/offer-constraints.js';
+import { instructionBudget, programSize } from '../../src/allocator/filters/offer-constraints-cost.js';
 
 /** Expression and size of its program. */
 const MEASURED: [string, number][] = [

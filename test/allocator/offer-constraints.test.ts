@@ -10,7 +10,7 @@ import {
   compileOfferConstraints,
   type ConstrainedAgent,
   type OfferConstraintLimits,
-} from '../../src/allocator/offer-constraints.js';
+} from '../../src/allocator/filters/offer-constraints.js';
 
 type Constraint = { selector: object; predicate: object };
 

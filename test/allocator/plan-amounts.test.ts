@@ -1,11 +1,11 @@
 /** Free amounts that take over those of the time line before, and their index, in clusters of many blocks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FreeAmounts } from '../../src/allocator/plan/free-amounts.js';
-import { addUse, type Load } from '../../src/allocator/plan/load.js';
-import type { PlannedWork } from '../../src/allocator/plan/plan-model.js';
-import { PlanSpace } from '../../src/allocator/plan/plan-space.js';
-import { TimeLine } from '../../src/allocator/plan/time-line.js';
+import { FreeAmounts } from '../../src/allocator/planner/search/free-amounts.js';
+import { addUse, type Load } from '../../src/allocator/planner/search/load.js';
+import type { PlannedWork } from '../../src/allocator/planner/search/plan-model.js';
+import { PlanSpace } from '../../src/allocator/planner/search/plan-space.js';
+import { TimeLine } from '../../src/allocator/planner/search/time-line.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 
 const KINDS = 2;

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type {
   Plan, PlanInput, PlannedStart, PlanOptions, PlanQuota, PlanRequest, RunningWork, Slot,
-} from '../../src/allocator/plan/plan-model.js';
-import { makePlan, waitingOf } from '../../src/allocator/plan/planner.js';
-import { TimeLine } from '../../src/allocator/plan/time-line.js';
+} from '../../src/allocator/planner/search/plan-model.js';
+import { makePlan, waitingOf } from '../../src/allocator/planner/search/planner.js';
+import { TimeLine } from '../../src/allocator/planner/search/time-line.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { referencePlan } from '../oracle/plan/numbers.js';
 import { boundaries } from '../oracle/plan/space.js';

@@ -1,14 +1,14 @@
 /**
  * The plan inside the allocator, on random clusters with frameworks that state durations and others that do not. Both
  * engines, a board that is made again in each run, an allocator that is restored from snapshots, and the oracle make
- * the same offers; and the invariants of docs/plan.md hold.
+ * the same offers; and the invariants of docs/run/plan.md hold.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { DemandRequest, Offer } from '../../src/allocator/model.js';
-import { PLAN_ORDERS } from '../../src/allocator/plan/plan-model.js';
-import type { AllocatorSnapshot } from '../../src/allocator/snapshot-format.js';
+import { PLAN_ORDERS } from '../../src/allocator/planner/search/plan-model.js';
+import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
 import type { AllocatorOptions } from '../../src/allocator/state.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { parseAttributes } from '../../src/resources/attributes.js';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import type { AllocatorSnapshot } from '../../src/allocator/snapshot-format.js';
+import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
 import { MeteError } from '../../src/base/errors.js';
 import { ENGINES } from './engines.js';
 import { checkPlays } from './model/check.js';

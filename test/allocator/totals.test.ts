@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MeteError } from '../../src/base/errors.js';
-import { ClusterTotals } from '../../src/allocator/totals.js';
+import { ClusterTotals } from '../../src/allocator/agents/totals.js';
 import { MAX_MILLI } from '../../src/resources/amount.js';
 import { NO_QUANTITIES, type Quantities } from '../../src/resources/quantities.js';
 

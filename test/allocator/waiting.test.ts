@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import {
   type DemandRequest, HierarchicalAllocator, parseResources, quantitiesFromRecord, type Resources,
 } from '../../src/index.js';
-import type { AllocatorSnapshot } from '../../src/allocator/snapshot-format.js';
-import { WAIT_REASONS, type WaitReason, type WaitVerdict } from '../../src/allocator/why.js';
+import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
+import { WAIT_REASONS, type WaitReason, type WaitVerdict } from '../../src/allocator/explain/why.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { limitsFromRecord } from '../../src/resources/limits.js';
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { type Cron, parseCron, timesAfter } from '../../src/base/cron.js';
 import { MeteError } from '../../src/base/errors.js';
 import { createRandom } from '../../src/base/random.js';
-import { timeZones } from '../../src/runner/time-zones.js';
+import { timeZones } from '../../src/platform/runner/time-zones.js';
 import { refuses } from '../resources/refuses.js';
 
 const MINUTE_MS = 60_000;

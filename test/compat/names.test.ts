@@ -1,7 +1,7 @@
 /** Public names of released versions still exist, so that programs of users keep working. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { runCli } from '../../src/cli/program.js';
+import { runCli } from '../../src/clients/cli/program.js';
 import * as library from '../../src/index.js';
 import { type Cluster, PORTABLE, startCluster } from '../e2e/cluster.js';
 import { type Ground, openGround } from '../e2e/ground.js';

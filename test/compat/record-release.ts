@@ -8,7 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { glob } from 'tinyglobby';
-import { runCli } from '../../src/cli/program.js';
+import { runCli } from '../../src/clients/cli/program.js';
 import * as library from '../../src/index.js';
 import { openGround, PROGRAM } from '../e2e/ground.js';
 import { recordRelease } from '../protocol/released.js';

@@ -3,7 +3,7 @@
  * commands of both versions work together at every step.
  */
 import { after, before, describe, test } from 'node:test';
-import { NO_ZOOKEEPER, startZooKeeper, type ZooKeeperServers } from '../ha/zookeeper-servers.js';
+import { NO_ZOOKEEPER, startZooKeeper, type ZooKeeperServers } from '../platform/ha/zookeeper-servers.js';
 import { type Ground, openGround, PROGRAM } from '../e2e/ground.js';
 import { MixedCluster } from './mixed-cluster.js';
 import { FIRST_RELEASE, releasedProgram } from './released-program.js';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { HOST_VARIABLE } from '../../src/executor/protocol/messages.js';
+import { HOST_VARIABLE } from '../../src/agent/executor/protocol/messages.js';
 import { type AgentProcess, type Cluster, PORTABLE, startCluster, type TaskView } from './cluster.js';
 import { endOf, type Ground, NOVEL, openGround, type Running, waitFor } from './ground.js';
 import { countedBySystem } from './words.js';

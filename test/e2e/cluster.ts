@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { availableEngines } from '../allocator/engines.js';
-import { whyNoUws } from '../transport/uws-here.js';
+import { whyNoUws } from '../platform/transport/uws-here.js';
 import { type Ground, type LivingProcess, type Running, type SpawnOptions, waitFor } from './ground.js';
 
 /** The engine and network driver of a cluster; `missing` is the reason if one is unavailable. */

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { ExecutorId, TaskId } from '../../src/protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskStatus } from '../../src/protocol/messages/task.js';
 import { type Cluster, FAST, PORTABLE, startCluster } from './cluster.js';

@@ -1,17 +1,17 @@
 /**
- * The recorded session of a new operator in docs/operations.md, on a real cluster. `METE_REWRITE=1` records it again.
- * Ids, ports, times and the width of columns may differ.
+ * The recorded session of a new operator in docs/operate/operations.md, on a real cluster. `METE_REWRITE=1` records it
+ * again. Ids, ports, times and the width of columns may differ.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../scripts/lib/process.mjs';
-import { splitLine } from '../../src/cli/completion/shell-words.js';
-import { meteIn } from '../cli/run-mete.js';
+import { splitLine } from '../../src/clients/cli/completion/shell-words.js';
+import { meteIn } from '../clients/cli/run-mete.js';
 import { openGround, waitFor } from './ground.js';
 
-const PAGE = join(ROOT, 'docs', 'operations.md');
+const PAGE = join(ROOT, 'docs', 'operate/operations.md');
 const SESSION = /(## The first five minutes[^]*?`(mete up [^`]*)`[^]*?```console\n)([^]*?)```/;
 const DOCUMENTED = '127.0.0.1:5050';
 const READS = /^mete (?:agents|tasks|logs|status)\b/;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { HistoryTasksJson, HistoryUsageJson } from '../../src/protocol/history-responses.js';
-import { NO_ETCD, startEtcd } from '../ha/etcd-server.js';
+import { NO_ETCD, startEtcd } from '../platform/ha/etcd-server.js';
 import { PORTABLE, startCluster } from './cluster.js';
 import { openGround, waitFor } from './ground.js';
 import { startMasters } from './masters.js';

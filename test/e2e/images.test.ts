@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { SKIP } from '../containers/oci/busybox.js';
-import { buildBusybox, lacks } from '../images/fixtures.js';
+import { buildBusybox, lacks } from '../containers/images/fixtures.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { endOf, type Ground, openGround, waitFor } from './ground.js';
 

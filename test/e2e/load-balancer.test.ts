@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobView } from '../../src/protocol/job-responses.js';
-import { createServerProcess, freePorts, hasProgram, missing } from '../ha/server-process.js';
+import { createServerProcess, freePorts, hasProgram, missing } from '../platform/ha/server-process.js';
 import { PORTABLE, startCluster } from './cluster.js';
 import { openGround, waitFor } from './ground.js';
 

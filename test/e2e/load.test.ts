@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parseEnsembleUrl } from '../../src/base/ensemble-url.js';
-import { openZooKeeper } from '../../src/ha/zookeeper-session.js';
-import type { LoadResult } from '../../src/load/result.js';
-import { NO_ZOOKEEPER, startZooKeeper } from '../ha/zookeeper-servers.js';
+import { openZooKeeper } from '../../src/platform/ha/zookeeper-session.js';
+import type { LoadResult } from '../../src/sim/load/result.js';
+import { NO_ZOOKEEPER, startZooKeeper } from '../platform/ha/zookeeper-servers.js';
 import { type Ground, openGround, waitFor } from './ground.js';
 
 let ground: Ground;

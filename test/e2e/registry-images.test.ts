@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { ContainerInfo } from '../../src/protocol/messages/container.js';
 import type { Secret } from '../../src/protocol/messages/secret.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';
@@ -15,8 +15,8 @@ import { NO_CGROUPS } from '../containers/cgroups/no-cgroups.js';
 import { SKIP } from '../containers/oci/busybox.js';
 import {
   type DockerRegistry, loginFor, NO_REGISTRY, pushImage, startDockerRegistry,
-} from '../images/docker-registry.js';
-import { buildBusybox } from '../images/fixtures.js';
+} from '../containers/images/docker-registry.js';
+import { buildBusybox } from '../containers/images/fixtures.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { type Ground, openGround, waitFor } from './ground.js';
 

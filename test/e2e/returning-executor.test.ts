@@ -5,7 +5,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { ExecutorId, TaskId } from '../../src/protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskStatus } from '../../src/protocol/messages/task.js';
 import { resourcesToMessages } from '../../src/resources/message-form.js';

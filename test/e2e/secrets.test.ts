@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { CommandInfo } from '../../src/protocol/messages/common.js';
 import type { OperationMessage } from '../../src/protocol/messages/offer.js';
 import type { ExecutorId, TaskId } from '../../src/protocol/schema/schema.js';

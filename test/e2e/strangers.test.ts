@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { test } from 'node:test';
-import { DEFAULT_LIMITS } from '../../src/transport/transport.js';
+import { DEFAULT_LIMITS } from '../../src/platform/transport/transport.js';
 import { openGround, waitFor } from './ground.js';
 
 const CLIENTS = 1000;

@@ -10,7 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { obstacleTo } from '../../src/containers/launch/start-failure.js';
 import { canSwitchUser, findUser } from '../../src/containers/launch/users.js';
 import { SKIP } from '../containers/oci/busybox.js';
-import { buildBusybox, lacks } from '../images/fixtures.js';
+import { buildBusybox, lacks } from '../containers/images/fixtures.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { type Ground, openGround, PROGRAM, waitFor } from './ground.js';
 

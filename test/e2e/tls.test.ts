@@ -1,4 +1,4 @@
-/** The walk-through of docs/deploy.md, as it is written: three machines are three addresses of this one. */
+/** The walk-through of docs/operate/deploy.md, as it is written: three machines are three addresses of this one. */
 import assert from 'node:assert/strict';
 import { chmodSync, copyFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,8 @@ import { blocksOf } from './page.js';
 
 /** The commands of a section, with continued lines joined. */
 function commandsOf(heading: string): string[] {
-  return blocksOf('deploy.md', heading).join('').replaceAll('\\\n', ' ').split('\n').filter((line) => line !== '');
+  const text = blocksOf('operate/deploy.md', heading).join('');
+  return text.replaceAll('\\\n', ' ').split('\n').filter((line) => line !== '');
 }
 
 test('[B95] a cluster of three machines with TLS, as in the documentation', async (t) => {

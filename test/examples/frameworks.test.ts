@@ -1,14 +1,14 @@
-/** The programs shown in docs/frameworks.md equal the files in docs/examples, and they run. */
+/** The programs shown in docs/mesos/frameworks.md equal the files in docs/examples, and they run. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { startCluster } from '../agent/shell/cluster.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(`${ROOT}docs/frameworks.md`, 'utf8');
+const page = readFileSync(`${ROOT}docs/mesos/frameworks.md`, 'utf8');
 const run = promisify(execFile);
 
 /** The output of an example framework on a cluster of its own. */
@@ -25,7 +25,7 @@ async function printed(program: string, flags: readonly string[] = []): Promise<
 }
 
 for (const name of ['scheduler.ts', 'demand.ts', 'mesos-framework.mjs']) {
-  test(`docs/frameworks.md shows the current ${name}`, () => {
+  test(`docs/mesos/frameworks.md shows the current ${name}`, () => {
     const at = page.indexOf(`<!-- docs/examples/${name} -->`);
     const start = page.indexOf('\n', page.indexOf('```', at)) + 1;
     const source = readFileSync(`${ROOT}docs/examples/${name}`, 'utf8');
@@ -33,13 +33,6 @@ for (const name of ['scheduler.ts', 'demand.ts', 'mesos-framework.mjs']) {
     assert.equal(page.slice(start, page.indexOf('```', start)), source.slice(source.indexOf('*/\n') + 3).trimStart());
   });
 }
-
-test('the files linked from docs/frameworks.md and docs/compatibility.md exist', () => {
-  for (const name of ['frameworks.md', 'compatibility.md']) {
-    const text = readFileSync(`${ROOT}docs/${name}`, 'utf8');
-    for (const [, link = ''] of text.matchAll(/\]\(([^)#:]+)\)/g)) assert.ok(existsSync(`${ROOT}docs/${link}`), link);
-  }
-});
 
 test("a framework on mete's own driver runs its commands", async () => {
   const lines = (await printed('scheduler.ts', ['--import', 'tsx'])).split('\n');

@@ -1,6 +1,6 @@
 /**
  * The programs shown in the documentation equal the files in docs/examples and print the documented output. (Those of
- * docs/jobs.md are tested in test/framework/job-docs.test.ts.)
+ * docs/run/modules.md are tested in test/framework/job-docs.test.ts.)
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -21,12 +21,12 @@ function blockAfter(page: string, marker: string): string {
 
 /** Pages with a program and its output. */
 const PAGES = [
-  ['connect.md', 'connect.ts'],
-  ['fair-gate.md', 'fair-gate.ts'],
-  ['in-process.md', 'in-process.ts'],
-  ['library.md', 'library.ts'],
-  ['testing.md', 'testing.ts'],
-  ['testing.md', 'testing-calls.ts'],
+  ['node/connect.md', 'connect.ts'],
+  ['node/fair-gate.md', 'fair-gate.ts'],
+  ['node/in-process.md', 'in-process.ts'],
+  ['node/allocator.md', 'library.ts'],
+  ['node/testing.md', 'testing.ts'],
+  ['node/testing.md', 'testing-calls.ts'],
 ];
 
 for (const [name, program] of PAGES) {

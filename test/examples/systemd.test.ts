@@ -1,6 +1,6 @@
 /**
- * The systemd units and the settings shown in docs/deploy.md: referenced files and settings exist, and tasks survive a
- * restart.
+ * The systemd units and the settings shown in docs/operate/deploy.md: referenced files and settings exist, and tasks
+ * survive a restart.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../scripts/lib/process.mjs';
-import { AGENT_SETTINGS } from '../../src/config/agent-settings.js';
-import { loadConfig } from '../../src/config/config.js';
-import { MASTER_SETTINGS } from '../../src/config/master-settings.js';
+import { AGENT_SETTINGS } from '../../src/daemon/settings/agent-settings.js';
+import { loadConfig } from '../../src/daemon/settings/config.js';
+import { MASTER_SETTINGS } from '../../src/daemon/settings/master-settings.js';
 
 type Unit = ReadonlyMap<string, string>;
 
@@ -32,9 +32,9 @@ function readUnit(name: string): Unit {
   return unit;
 }
 
-/** The settings of a process as docs/deploy.md shows them. */
+/** The settings of a process as docs/operate/deploy.md shows them. */
 function settingsWith(key: string): string {
-  const blocks = readFileSync(join(ROOT, 'docs/deploy.md'), 'utf8').matchAll(/^```json\n([^]*?)^```$/gm);
+  const blocks = readFileSync(join(ROOT, 'docs/operate/deploy.md'), 'utf8').matchAll(/^```json\n([^]*?)^```$/gm);
   const found = [...blocks].map(([, json]) => json!).find((json) => key in (JSON.parse(json) as object));
   assert.ok(found !== undefined, `deploy.md has no settings with ${key}`);
   return found;

@@ -1,4 +1,4 @@
-/** The framework of docs/containers.md keeps its web servers running in containers. */
+/** The framework of docs/run/containers.md keeps its web servers running in containers. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { RegistrySnapshot } from '../../src/protocol/stored/registry-snapshot.js';
 import type { AgentView, StateView } from '../e2e/cluster.js';
 import { type Ground, openGround, waitFor } from '../e2e/ground.js';
-import { startZooKeeper, type ZooKeeperServers } from '../ha/zookeeper-servers.js';
+import { startZooKeeper, type ZooKeeperServers } from '../platform/ha/zookeeper-servers.js';
 import { type Network, openNetwork } from './network.js';
 import { createService, type Service } from './service.js';
 

@@ -1,6 +1,6 @@
 /**
- * Executes the commands of docs/deploy.md for clusters without TLS and for election servers with TLS, on machines with
- * the documented addresses. Of Debian's services, only what starts the server is imitated.
+ * Executes the commands of docs/operate/deploy.md for clusters without TLS and for election servers with TLS, on
+ * machines with the documented addresses. Of Debian's services, only what starts the server is imitated.
  */
 import assert from 'node:assert/strict';
 import { chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,12 +10,12 @@ import { test, type TestContext } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { waitFor } from '../e2e/ground.js';
 import { blocksOf, sectionOf } from '../e2e/page.js';
-import { NO_ETCD } from '../ha/etcd-server.js';
-import { NO_ZOOKEEPER } from '../ha/zookeeper-servers.js';
+import { NO_ETCD } from '../platform/ha/etcd-server.js';
+import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { NO_NETWORK, openNetwork } from './network.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
-const PAGE = 'deploy.md';
+const PAGE = 'operate/deploy.md';
 const MACHINES = 2;
 
 /** A copy of /etc that the commands may change, and the directories that the packages of the servers make. */

@@ -3,7 +3,7 @@
  * task must get exactly one terminal status; long tasks end only with their agent or executor.
  */
 import { userInfo } from 'node:os';
-import { SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
+import { SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import type { TaskId } from '../../src/protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskStatus } from '../../src/protocol/messages/task.js';

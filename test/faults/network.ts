@@ -3,7 +3,7 @@
  * host to some ports, can be dropped silently, as by a broken switch. Needs root.
  */
 import { spawnSync } from 'node:child_process';
-import { hasProgram, missing } from '../ha/server-process.js';
+import { hasProgram, missing } from '../platform/ha/server-process.js';
 
 function tryRun(command: readonly string[]): string | null {
   const { status, stderr, error } = spawnSync(command[0]!, command.slice(1), { encoding: 'utf8' });

@@ -1,6 +1,6 @@
 /**
- * Executes the commands of docs/operations.md on three machines with the documented addresses: ZooKeeper, masters,
- * agents, a job, and the registry.
+ * Executes the commands of docs/operate/operations.md on three machines with the documented addresses: ZooKeeper,
+ * masters, agents, a job, and the registry.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,11 +10,11 @@ import { after, before, describe, test } from 'node:test';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { waitFor } from '../e2e/ground.js';
 import { blocksOf } from '../e2e/page.js';
-import { NO_ZOOKEEPER } from '../ha/zookeeper-servers.js';
+import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { type Network, NO_NETWORK, openNetwork } from './network.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
-const PAGE = 'operations.md';
+const PAGE = 'operate/operations.md';
 const SUBNET = '10.77.0';
 const MACHINES = [1, 2, 3];
 
@@ -30,7 +30,7 @@ const ZOOKEEPER = `java -Xmx128m -cp ${JARS} -Dzookeeper.admin.enableServer=fals
 
 const skip = NO_ZOOKEEPER === false ? NO_NETWORK : NO_ZOOKEEPER;
 
-describe('docs/operations.md', { skip }, () => {
+describe('docs/operate/operations.md', { skip }, () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-operations-'));
   const terminals: Terminal[] = [];
   let network: Network;

@@ -4,7 +4,7 @@
  */
 import { after, before, describe, test } from 'node:test';
 import { mix32 } from '../../src/base/mix32.js';
-import { NO_ZOOKEEPER } from '../ha/zookeeper-servers.js';
+import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { allFaults, type Fault } from './faults.js';
 import { NO_NETWORK } from './network.js';
 import { type Play, startPlay } from './play.js';

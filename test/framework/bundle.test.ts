@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { SAVED_FORMS, WINDOWS_1252 } from '../base/saved-forms.js';
-import { builtInJobs, bundleJob } from '../../src/framework/shell/bundle.js';
+import { builtInJobs, bundleJob } from '../../src/framework/modules/shell/bundle.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-bundle-'));
 after(() => rmSync(root, { recursive: true, force: true }));

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SchedulerEffect, SchedulerInput } from '../../src/framework/core/events.js';
-import { reduceScheduler } from '../../src/framework/core/reduce-scheduler.js';
-import { createScheduler, type SchedulerState, TIMERS } from '../../src/framework/core/scheduler-state.js';
+import type { SchedulerEffect, SchedulerInput } from '../../src/framework/driver/core/events.js';
+import { reduceScheduler } from '../../src/framework/driver/core/reduce-scheduler.js';
+import { createScheduler, type SchedulerState, TIMERS } from '../../src/framework/driver/core/scheduler-state.js';
 import type { SchedulerCall, SchedulerEvent } from '../../src/protocol/messages/messages.js';
 import type { FrameworkId } from '../../src/protocol/schema/schema.js';
 import { taskInfo, taskStatus } from '../builders.js';

@@ -1,8 +1,8 @@
 /** `mete execute`, and the driver of a detached job: one task, launched on the first sufficient offer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { executeCommand } from '../../src/framework/shell/execute.js';
-import { launchDriver } from '../../src/framework/shell/launch-driver.js';
+import { executeCommand } from '../../src/framework/task/shell/execute.js';
+import { launchDriver } from '../../src/framework/task/shell/launch-driver.js';
 import type { Message } from '../../src/protocol/messages/messages.js';
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';

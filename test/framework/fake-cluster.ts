@@ -10,9 +10,9 @@ import type { SchedulerCall, SchedulerEvent } from '../../src/protocol/messages/
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { Reason, TaskInfo, TaskState, TaskStatus } from '../../src/protocol/messages/task.js';
-import type { JobEffect, JobEnd, JobInput } from '../../src/framework/core/job-events.js';
-import type { JobState } from '../../src/framework/core/job-state.js';
-import { reduceJob } from '../../src/framework/core/reduce-job.js';
+import type { JobEffect, JobEnd, JobInput } from '../../src/framework/modules/core/job-events.js';
+import type { JobState } from '../../src/framework/modules/core/job-state.js';
+import { reduceJob } from '../../src/framework/modules/core/reduce-job.js';
 import {
   type AgentRun, EXECUTOR_MEM, type FakeAgent, type FakeJob, fakeJob, type Faults, type RunningTask, type Tally,
 } from './fake-setup.js';

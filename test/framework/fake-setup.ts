@@ -1,7 +1,7 @@
 /** Configuration, injected faults and counters of a fake cluster. */
 import type { OfferId } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';
-import { createJob, type JobConfig, type JobState } from '../../src/framework/core/job-state.js';
+import { createJob, type JobConfig, type JobState } from '../../src/framework/modules/core/job-state.js';
 
 export interface FakeAgent {
   readonly id: string;

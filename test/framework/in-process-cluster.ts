@@ -10,13 +10,13 @@ import { pathToFileURL } from 'node:url';
 import type { Link } from '../../src/base/link.js';
 import { pack, unpack } from '../../src/protocol/codec/pack.js';
 import { sendable } from '../../src/protocol/codec/sendable.js';
-import type { AnyJob } from '../../src/jobs/job.js';
-import { checkJobTask, INLINE_RESULT_BYTES, type JobTask, type TaskInput } from '../../src/jobs/job-task.js';
+import type { AnyJob } from '../../src/modules/job.js';
+import { checkJobTask, INLINE_RESULT_BYTES, type JobTask, type TaskInput } from '../../src/modules/job-task.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { Message, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId, OfferId } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskState, TaskStatus } from '../../src/protocol/messages/task.js';
-import { chooseTransport } from '../../src/transport/choose-transport.js';
+import { chooseTransport } from '../../src/platform/transport/choose-transport.js';
 
 export interface InProcessCluster {
   readonly address: string;

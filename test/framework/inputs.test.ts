@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { gatherInputs } from '../../src/framework/shell/inputs.js';
+import { gatherInputs } from '../../src/framework/modules/shell/inputs.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-inputs-'));
 after(() => rmSync(root, { recursive: true, force: true }));

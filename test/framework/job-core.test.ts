@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../property.js';
-import type { JobEffect, JobInput } from '../../src/framework/core/job-events.js';
-import { reduceJob } from '../../src/framework/core/reduce-job.js';
+import type { JobEffect, JobInput } from '../../src/framework/modules/core/job-events.js';
+import { reduceJob } from '../../src/framework/modules/core/reduce-job.js';
 import type { SchedulerEvent } from '../../src/protocol/messages/messages.js';
 import { FakeCluster } from './fake-cluster.js';
 import { type FakeAgent, fakeJob, type Faults } from './fake-setup.js';

@@ -1,8 +1,8 @@
 /** The demand that a job states. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { jobDemand } from '../../src/framework/core/job-demand.js';
-import { matchOffers } from '../../src/framework/core/match-offers.js';
+import { jobDemand } from '../../src/framework/modules/core/job-demand.js';
+import { matchOffers } from '../../src/framework/modules/core/match-offers.js';
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import { resourcesToMessages } from '../../src/resources/message-form.js';
 import { parseResources } from '../../src/resources/parse-text.js';

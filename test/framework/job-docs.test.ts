@@ -1,17 +1,17 @@
-/** The jobs shown in docs/jobs.md equal the files in docs/examples, and they run. */
+/** The jobs shown in docs/run/modules.md equal the files in docs/examples, and they run. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { runJob } from '../../src/framework/shell/run-job.js';
+import { runJob } from '../../src/framework/modules/shell/run-job.js';
 import { startInProcessCluster } from './in-process-cluster.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const NOVEL = `${ROOT}data/anna-karenina.txt`;
-const page = readFileSync(`${ROOT}docs/jobs.md`, 'utf8');
+const page = readFileSync(`${ROOT}docs/run/modules.md`, 'utf8');
 
 for (const name of ['longest-line.js', 'primes.ts']) {
-  test(`docs/jobs.md shows the current ${name}`, () => {
+  test(`docs/run/modules.md shows the current ${name}`, () => {
     const at = page.indexOf(`<!-- docs/examples/${name} -->`);
     const start = page.indexOf('\n', page.indexOf('```', at)) + 1;
     const source = readFileSync(`${ROOT}docs/examples/${name}`, 'utf8');

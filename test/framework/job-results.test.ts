@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { JobOutcome } from '../../src/framework/shell/job-outcome.js';
-import { runJob } from '../../src/framework/shell/run-job.js';
+import type { JobOutcome } from '../../src/framework/modules/shell/job-outcome.js';
+import { runJob } from '../../src/framework/modules/shell/run-job.js';
 import { type InProcessCluster, startInProcessCluster } from './in-process-cluster.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'mete-results-'));

@@ -5,9 +5,9 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { localAddressTowards, parseMaster } from '../../src/framework/shell/addresses.js';
-import { startJobServer } from '../../src/framework/shell/job-server.js';
-import { wsTransport } from '../../src/transport/ws-transport.js';
+import { localAddressTowards, parseMaster } from '../../src/framework/driver/shell/addresses.js';
+import { startJobServer } from '../../src/framework/modules/shell/job-server.js';
+import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-server-'));
 after(() => rmSync(root, { recursive: true, force: true }));

@@ -4,7 +4,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { runJob } from '../../src/framework/shell/run-job.js';
+import { runJob } from '../../src/framework/modules/shell/run-job.js';
 
 const UNREACHABLE = ['127.0.0.1:1'];
 

@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { FinishedJob, JobOutcome } from '../../src/framework/shell/job-outcome.js';
-import { runJob, type RunJobOptions } from '../../src/framework/shell/run-job.js';
-import type { PiResult } from '../../src/jobs/pi.js';
+import type { FinishedJob, JobOutcome } from '../../src/framework/modules/shell/job-outcome.js';
+import { runJob, type RunJobOptions } from '../../src/framework/modules/shell/run-job.js';
+import type { PiResult } from '../../src/modules/pi.js';
 import { programArguments } from '../base/child-program.js';
-import { whyNoUws } from '../transport/uws-here.js';
+import { whyNoUws } from '../platform/transport/uws-here.js';
 import { type ClusterOptions, startInProcessCluster } from './in-process-cluster.js';
 
 const NOVEL = fileURLToPath(new URL('../../data/anna-karenina.txt', import.meta.url));

@@ -1,11 +1,11 @@
 /** The scheduler core: subscription, reconnects, heartbeats, calls, reconciliation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SchedulerEffect, SchedulerInput } from '../../src/framework/core/events.js';
-import { reduceScheduler } from '../../src/framework/core/reduce-scheduler.js';
+import type { SchedulerEffect, SchedulerInput } from '../../src/framework/driver/core/events.js';
+import { reduceScheduler } from '../../src/framework/driver/core/reduce-scheduler.js';
 import {
   createScheduler, type SchedulerConfig, type SchedulerState,
-} from '../../src/framework/core/scheduler-state.js';
+} from '../../src/framework/driver/core/scheduler-state.js';
 import type { FrameworkInfo } from '../../src/protocol/messages/framework.js';
 import type { SchedulerCall, SchedulerEvent } from '../../src/protocol/messages/messages.js';
 import { offerMessage, taskInfo } from '../builders.js';

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
-import { type Scheduler, SchedulerDriver } from '../../src/framework/shell/scheduler-driver.js';
-import type { Demand } from '../../src/framework/shell/scheduler-options.js';
+import { type Scheduler, SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
+import type { Demand } from '../../src/framework/driver/shell/scheduler-options.js';
 import type { DemandRequestMessage } from '../../src/protocol/messages/demand.js';
 import type { SchedulerCall } from '../../src/protocol/messages/messages.js';
 import { LIMITS } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';
-import { wsTransport } from '../../src/transport/ws-transport.js';
+import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 import { refuses } from '../resources/refuses.js';
 import { scripted } from './scripted-master.js';
 import { offerMessage, taskStatus } from '../builders.js';

@@ -1,7 +1,7 @@
 /** A master that answers calls as a test says. */
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { Message, SchedulerCall } from '../../src/protocol/messages/messages.js';
-import { wsTransport } from '../../src/transport/ws-transport.js';
+import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 
 export async function scripted(answer: (call: SchedulerCall) => Message[]): Promise<{
   address: string;

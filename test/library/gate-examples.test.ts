@@ -14,14 +14,14 @@ import { promisify } from 'node:util';
 import type * as BullMq from 'bullmq';
 import { createExampleProject, startRedis } from '../../scripts/lib/example-project.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
-import { hasProgram, missing } from '../ha/server-process.js';
+import { hasProgram, missing } from '../platform/ha/server-process.js';
 
 const PAGES = {
-  'gate-express.mjs': 'fair-gate.md',
-  'gate-bullmq.mjs': 'fair-gate.md',
-  'gate-piscina.mjs': 'fair-gate.md',
-  'with-bullmq.mjs': 'from-bullmq.md',
-  'with-mete.mjs': 'from-bullmq.md',
+  'gate-express.mjs': 'node/fair-gate.md',
+  'gate-bullmq.mjs': 'node/fair-gate.md',
+  'gate-piscina.mjs': 'node/fair-gate.md',
+  'with-bullmq.mjs': 'node/from-bullmq.md',
+  'with-mete.mjs': 'node/from-bullmq.md',
 };
 
 let directory = '';
@@ -152,7 +152,7 @@ test('the ten lines with BullMQ and those with mete print the same', { skip: noR
 test('the photo service makes the right thumbnails with each backend', { skip: noRedis }, async () => {
   const printed = await outputOf('photo-service/compare.mjs', '--seconds', '0.5', '--backlog', '10', '--json');
   const rows = printed.trim().split('\n').map((line) => JSON.parse(line) as { name: string; requests: number });
-  const page = readFileSync(join(ROOT, 'docs/photo-service.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/node/photo-service.md'), 'utf8');
   assert.deepEqual(rows.map(({ requests }) => requests), [5, 5, 5, 5, 5]);
   for (const { name } of rows) assert.ok(page.includes(`| ${name} |`), name);
 });

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { runJob } from '../../src/framework/shell/run-job.js';
+import { runJob } from '../../src/framework/modules/shell/run-job.js';
 import { MeteError } from '../../src/base/errors.js';
 import { startAgent, startMaster } from '../../src/library/services.js';
 import { parseResources } from '../../src/resources/parse-text.js';

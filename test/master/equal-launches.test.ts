@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../property.js';
-import { shareEqualTasks } from '../../src/framework/core/equal-tasks.js';
+import { shareEqualTasks } from '../../src/framework/driver/core/equal-tasks.js';
 import { decodeFrame, encodeFrames } from '../../src/protocol/codec/codec.js';
 import { intoRows } from '../../src/protocol/codec/columns.js';
 import type { MessageOf } from '../../src/protocol/messages/messages.js';

@@ -1,4 +1,4 @@
-/** Every message handler of Mesos' master has a counterpart here, as listed in docs/protocol.md. */
+/** Every message handler of Mesos' master has a counterpart here, as listed in docs/reference/protocol.md. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AGENT_CALLS } from '../../src/protocol/messages/agent.js';

@@ -1,4 +1,4 @@
-/** The plan in a master: promised starts, lent gaps, time limits of tasks, and estimates (docs/plan.md). */
+/** The plan in a master: promised starts, lent gaps, time limits of tasks, and estimates (docs/run/plan.md). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { printWhy } from '../../src/master/core/views/index.js';

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addSums, emptySums } from '../../src/master/core/resource-sums.js';
 import { printMessage, printOffers, printRoles, viewFrameworkLists } from '../../src/master/core/views/index.js';
-import { createAccess } from '../../src/http/access.js';
-import { createFiles, fixedRoots } from '../../src/http/virtual-files.js';
+import { createAccess } from '../../src/platform/http/access.js';
+import { createFiles, fixedRoots } from '../../src/platform/http/virtual-files.js';
 import { OPERATOR_READS, type ReadContext } from '../../src/master/shell/v1/operator-reads.js';
 import type { OperatorRequest } from '../../src/protocol/v1/operator-json.js';
 import { parseResources } from '../../src/resources/parse-text.js';
-import { createLoggingLevel } from '../../src/telemetry/logging-level.js';
+import { createLoggingLevel } from '../../src/platform/telemetry/logging-level.js';
 import { task, World } from './harness.js';
 
 const AGENTS = 40;

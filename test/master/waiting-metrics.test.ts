@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewMetrics } from '../../src/master/core/views/index.js';
-import { snapshotMaster } from '../../src/sim/journals/replay-cores.js';
-import { prometheusPieces } from '../../src/telemetry/prometheus.js';
+import { snapshotMaster } from '../../src/sim/replay/replay-cores.js';
+import { prometheusPieces } from '../../src/platform/telemetry/prometheus.js';
 import { type FrameworkPeer, task, World } from './harness.js';
 
 const PREFIX = 'master/waiting_frameworks/';

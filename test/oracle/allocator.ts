@@ -1,11 +1,11 @@
 /**
- * The oracle: a second, simple implementation of the allocator of docs/allocator.md.
+ * The oracle: a second, simple implementation of the allocator of docs/internals/allocator.md.
  *
  * It has the public methods of HierarchicalAllocator. Every run visits all agents and sorts again, and filters are
  * lists. If it differs from the product, one of them has a bug. The methods only call functions in the file of their
  * topic. Snapshots and forks are not supported.
  */
-import type { OfferConstraintLimits } from '../../src/allocator/offer-constraints.js';
+import type { OfferConstraintLimits } from '../../src/allocator/filters/offer-constraints.js';
 import type { Conversion, Operation } from '../../src/resources/operations.js';
 import type { Resources } from '../../src/resources/resources.js';
 import * as agents from './agents.js';

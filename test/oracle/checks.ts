@@ -9,7 +9,7 @@ import type { OracleState } from './state.js';
 import type { Attributes, Quota } from './types.js';
 
 export function refuse(code: ErrorCode, field: string, value: unknown, reason: string): never {
-  throw new MeteError(code, { field, value, reason, hint: 'see docs/allocator.md' });
+  throw new MeteError(code, { field, value, reason, hint: 'see docs/internals/allocator.md' });
 }
 
 export function knownAgent(state: OracleState, agentId: string): OracleAgent {

@@ -1,5 +1,5 @@
 /** Stated demand: the tasks that a framework waits for in a role, counted one by one. */
-import { compileRoleConstraints, type ConstrainedAgent } from '../../src/allocator/offer-constraints.js';
+import { compileRoleConstraints, type ConstrainedAgent } from '../../src/allocator/filters/offer-constraints.js';
 import { type Lot, makeLot } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';
 import type { Amounts } from './amounts.js';

@@ -1,5 +1,5 @@
 /** A framework: its roles, capabilities and filters. */
-import type { ConstrainedAgent, OfferConstraintsFilter } from '../../src/allocator/offer-constraints.js';
+import type { ConstrainedAgent, OfferConstraintsFilter } from '../../src/allocator/filters/offer-constraints.js';
 import type { Resources } from '../../src/resources/resources.js';
 import type { Amounts } from './amounts.js';
 import { demandOf, type OracleDemand } from './demand.js';

@@ -3,7 +3,7 @@ import {
   compileOfferConstraints,
   type OfferConstraintLimits,
   type OfferConstraintsFilter,
-} from '../../src/allocator/offer-constraints.js';
+} from '../../src/allocator/filters/offer-constraints.js';
 import type { Lot } from '../../src/resources/lot.js';
 import { Resources } from '../../src/resources/resources.js';
 import type { OracleAgent } from './agent.js';

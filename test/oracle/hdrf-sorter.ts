@@ -1,6 +1,6 @@
 /**
- * Dynamic hierarchical DRF as specified in docs/allocator.md: the allocations below a path are scaled to the smallest
- * share; exhausted kinds do not count; blocked clients are added unscaled. Everything is recomputed on demand.
+ * Dynamic hierarchical DRF as specified in docs/internals/allocator.md: the allocations below a path are scaled to the
+ * smallest share; exhausted kinds do not count; blocked clients are added unscaled. Everything is recomputed on demand.
  */
 import { NOTHING, plus, type Amounts } from './amounts.js';
 import { OracleDrfSorter, type SorterNode } from './sorter.js';

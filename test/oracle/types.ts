@@ -2,9 +2,9 @@
 import type {
   ConstrainedAgent,
   OfferConstraintLimits,
-} from '../../src/allocator/offer-constraints.js';
+} from '../../src/allocator/filters/offer-constraints.js';
 import type { PlannedOffer } from '../../src/allocator/model.js';
-import type { PlanOrder } from '../../src/allocator/plan/plan-model.js';
+import type { PlanOrder } from '../../src/allocator/planner/search/plan-model.js';
 import type { Resources } from '../../src/resources/resources.js';
 import type { Amounts } from './amounts.js';
 import type { Witness } from './witness.js';

@@ -1,6 +1,6 @@
 /**
- * DRF with past use as specified in docs/allocator.md. Usages are kept by role, also of roles that are no clients any
- * more.
+ * DRF with past use as specified in docs/internals/allocator.md. Usages are kept by role, also of roles that are no
+ * clients any more.
  */
 import { decayOver, stepsAt } from '../../src/base/half-life.js';
 import { OracleDrfSorter, type SorterNode, type SorterOptions } from './sorter.js';

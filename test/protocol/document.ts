@@ -1,6 +1,6 @@
 /**
- * Generates docs/protocol.md from the schemas: every message with its opcode, direction, fields with types, units and
- * v1 JSON format, and the corresponding message of Mesos.
+ * Generates docs/reference/protocol.md from the schemas: every message with its opcode, direction, fields with types,
+ * units and v1 JSON format, and the corresponding message of Mesos.
  */
 import * as agent from '../../src/protocol/messages/agent.js';
 import * as authentication from '../../src/protocol/messages/authentication.js';
@@ -18,7 +18,7 @@ import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT } from 
 import * as scheduler from '../../src/protocol/messages/scheduler.js';
 import { FIRST_VERSION, LIMITS } from '../../src/protocol/schema/schema.js';
 import { MAP_ENTRIES, type Node, nodeOf, sinceOf } from '../../src/protocol/schema/shape.js';
-import { VERSION_HEADER } from '../../src/transport/transport.js';
+import { VERSION_HEADER } from '../../src/platform/transport/transport.js';
 import * as task from '../../src/protocol/messages/task.js';
 import { snakeCase } from '../../src/protocol/v1/fields.js';
 import { PROTOCOL_VERSION } from '../../src/protocol/versions.js';

@@ -1,6 +1,6 @@
 /**
  * Maps our messages to those of Apache Mesos, and the handlers of Mesos 1.1's master and agent to our messages, for
- * docs/protocol.md.
+ * docs/reference/protocol.md.
  */
 import type { MessageType } from '../../src/protocol/messages/messages.js';
 

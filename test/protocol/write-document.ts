@@ -1,6 +1,6 @@
 /**
- * Writes docs/protocol.md, and the fields of jobs in docs/services.md; with --check it only reports whether the files
- * are up to date.
+ * Writes docs/reference/protocol.md, and the fields of jobs in docs/run/services.md; with --check it only reports
+ * whether the files are up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { jobSpec } from '../../src/protocol/messages/job.js';
@@ -23,8 +23,8 @@ function withJobFields(page: string): string {
 }
 
 const PAGES = {
-  'docs/protocol.md': protocolDocument,
-  'docs/services.md': withJobFields,
+  'docs/reference/protocol.md': protocolDocument,
+  'docs/run/services.md': withJobFields,
 } as const;
 
 for (const [path, write] of Object.entries(PAGES)) {

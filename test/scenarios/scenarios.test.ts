@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { chooseEngine } from '../../src/engine/create-engine.js';
-import { runScript } from '../../src/sim/faults/script.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
+import { runScript } from '../../src/sim/scenarios/script.js';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 

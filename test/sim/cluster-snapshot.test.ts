@@ -1,8 +1,8 @@
 /** Simulation of a running master's cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeImportedSettings, importSettings } from '../../src/cli/sim/imported-settings.js';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { describeImportedSettings, importSettings } from '../../src/clients/cli/sim/imported-settings.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import type { OperatorFramework } from '../../src/protocol/messages/operator-shapes.js';
 import { type ClusterSnapshot, simulateSnapshot } from '../../src/sim/workloads/cluster-snapshot.js';
 import { createSimulation } from '../../src/sim/workloads/simulation.js';

@@ -1,10 +1,10 @@
 /** Connections of simulated agents: they behave like those of a real agent's driver. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseEngine } from '../../src/engine/create-engine.js';
-import { Cluster } from '../../src/sim/faults/cluster.js';
-import { Network } from '../../src/sim/faults/network.js';
-import { createWorld } from '../../src/sim/world.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
+import { Cluster } from '../../src/sim/cluster/cluster.js';
+import { Network } from '../../src/sim/cluster/network.js';
+import { createWorld } from '../../src/sim/cluster/world.js';
 
 test('an agent uses only the last of several concurrent connections, so that no old registration arrives later', () => {
   const world = createWorld();

@@ -1,8 +1,8 @@
 /** Offers for frameworks that launch one task at a time on a nearly full cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseEngine } from '../../src/engine/create-engine.js';
-import { findScenario, workloadOf } from '../../src/load/scenarios.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
+import { findScenario, workloadOf } from '../../src/sim/load/scenarios.js';
 import { createSimulation, type OfferCounts } from '../../src/sim/workloads/simulation.js';
 
 const { factory: engine } = chooseEngine('typescript');

@@ -1,13 +1,13 @@
 /** Tests of the invariants: each one corrupts the state and expects a certain violation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import type { Agent, MasterState, Offer, Task } from '../../src/master/core/state.js';
 import type { TaskId } from '../../src/protocol/schema/schema.js';
 import type { Reason, Source, TaskInfo, TaskState, TaskStatus } from '../../src/protocol/messages/task.js';
-import type { Scenario } from '../../src/sim/faults/scenario.js';
+import type { Scenario } from '../../src/sim/scenarios/scenario.js';
 import { checkAgents, checkFrameworks, checkMaster, pendingWork, tasksOf } from '../../src/sim/faults/invariants.js';
-import { runScript } from '../../src/sim/faults/script.js';
+import { runScript } from '../../src/sim/scenarios/script.js';
 import { isSettled, recordLaunch, recordStatus, type TaskRecord } from '../../src/sim/faults/task-record.js';
 
 const SCRIPT = `agent a1 cpus:4;mem:4096

@@ -1,12 +1,12 @@
-/** The guarantees of docs/services.md, checked during a play against what really runs and what the registry has. */
-import { minHealthyOf, shutdownDelayMsOf } from '../../src/framework/core/controller/policies.js';
-import type { ControllerState } from '../../src/framework/core/controller/state.js';
+/** The guarantees of docs/run/services.md, checked during a play against what really runs and what the registry has. */
+import { minHealthyOf, shutdownDelayMsOf } from '../../src/jobs/core/policies.js';
+import type { ControllerState } from '../../src/jobs/core/state.js';
 import { isTerminal, type TaskInfo } from '../../src/protocol/messages/task.js';
 import type { AgentId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { StoredJob, StoredNotification } from '../../src/protocol/stored/jobs.js';
-import type { Cluster } from '../../src/sim/faults/cluster.js';
-import { healthOf } from '../../src/sim/faults/task-plan.js';
-import type { World } from '../../src/sim/world.js';
+import type { Cluster } from '../../src/sim/cluster/cluster.js';
+import { healthOf } from '../../src/sim/cluster/task-behavior.js';
+import type { World } from '../../src/sim/cluster/world.js';
 
 /** Schedules of plays are due every minute. */
 const PERIOD_MS = 60_000;

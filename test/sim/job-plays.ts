@@ -4,17 +4,17 @@
  */
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { createRandom, type Random } from '../../src/base/random.js';
-import { obstacleFor } from '../../src/framework/core/controller/after.js';
-import { checkJob } from '../../src/framework/core/controller/check-job.js';
-import type { JobCall } from '../../src/framework/core/controller/events.js';
-import { countOf, isService } from '../../src/framework/core/controller/policies.js';
-import { isBetweenRuns, isOver, type Job } from '../../src/framework/core/controller/state.js';
+import { obstacleFor } from '../../src/jobs/core/after.js';
+import { checkJob } from '../../src/jobs/core/check-job.js';
+import type { JobCall } from '../../src/jobs/core/events.js';
+import { countOf, isService } from '../../src/jobs/core/policies.js';
+import { isBetweenRuns, isOver, type Job } from '../../src/jobs/core/state.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
 import type { Message } from '../../src/protocol/messages/messages.js';
-import { Cluster } from '../../src/sim/faults/cluster.js';
-import { Network } from '../../src/sim/faults/network.js';
-import { HEALTHS, planLabels } from '../../src/sim/faults/task-plan.js';
-import { createWorld, type World } from '../../src/sim/world.js';
+import { Cluster } from '../../src/sim/cluster/cluster.js';
+import { Network } from '../../src/sim/cluster/network.js';
+import { HEALTHS, planLabels } from '../../src/sim/cluster/task-behavior.js';
+import { createWorld, type World } from '../../src/sim/cluster/world.js';
 import { type Coverage, JobInvariants } from './job-invariants.js';
 
 const NAMES = ['web', 'sweep', 'db', 'report', 'cron'] as const;

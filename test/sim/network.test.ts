@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { Message } from '../../src/protocol/messages/messages.js';
 import type { TaskId } from '../../src/protocol/schema/schema.js';
 import { createRandom } from '../../src/base/random.js';
-import { type Endpoint, type LinkEnd, Network, type NetworkOptions } from '../../src/sim/faults/network.js';
-import { createWorld, type World } from '../../src/sim/world.js';
+import { type Endpoint, type LinkEnd, Network, type NetworkOptions } from '../../src/sim/cluster/network.js';
+import { createWorld, type World } from '../../src/sim/cluster/world.js';
 
 interface Peer extends Endpoint {
   readonly heard: string[];

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { PLAN_ORDERS } from '../../src/allocator/plan/plan-model.js';
+import { PLAN_ORDERS } from '../../src/allocator/planner/search/plan-model.js';
 import { createRandom } from '../../src/base/random.js';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import {
   combined, overstated, sampled, simulatePlan, simulateWithMaster,
 } from '../../src/sim/workloads/plan-simulation.js';
-import { inRacks } from '../../src/workload/agent-groups.js';
-import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/workload/workload.js';
-import { mete } from '../cli/run-mete.js';
+import { inRacks } from '../../src/sim/workloads/model/agent-groups.js';
+import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/sim/workloads/model/workload.js';
+import { mete } from '../clients/cli/run-mete.js';
 
 const MINUTE_MS = 60_000;
 
@@ -79,7 +79,7 @@ test('samples, overstated durations and jobs that never fit', () => {
 });
 
 test('prints a table of orders; rejects flags without effect', async () => {
-  const file = fileURLToPath(new URL('../workload/samples/log.swf', import.meta.url));
+  const file = fileURLToPath(new URL('./workloads/samples/log.swf', import.meta.url));
   const plan = ['sim', 'trace', file, '--policy', 'plan'];
   const { out, code } = await mete(...plan, '--agents', '1*cpus:64;mem:65536');
   assert.equal(code, 0);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRandom } from '../../src/base/random.js';
-import { createEngineFactory } from '../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { MAX_PREEMPTIONS } from '../../src/master/core/preemption/candidates.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { JOBS_FRAMEWORK } from '../../src/protocol/messages/job.js';
@@ -13,7 +13,7 @@ import type { Preempted } from '../../src/sim/workloads/preemption-preview.js';
 import { simulateWorkload } from '../../src/sim/workloads/simulate-workload.js';
 import { createSimulation } from '../../src/sim/workloads/simulation.js';
 import { forecast } from '../../src/sim/workloads/what-if.js';
-import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/workload/workload.js';
+import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/sim/workloads/model/workload.js';
 import { agentOf, frameworkOf, snapshotOf, taskOf } from './snapshot-parts.js';
 
 const engine = createEngineFactory('typescript');

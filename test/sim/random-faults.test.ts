@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import { createPlan, type FaultType } from '../../src/sim/faults/plan.js';
 import { runPlan } from '../../src/sim/faults/run-plan.js';
 import { describeBreach, failureKind, runSeeds, shrinkPlan, traceRun } from '../../src/sim/faults/seeds.js';

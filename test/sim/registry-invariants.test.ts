@@ -1,15 +1,15 @@
 /** The invariants of the registry, and its simulated disk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import { applyToRegistry, emptyRegistry, type RegistryOperation } from '../../src/protocol/stored/registry.js';
 import type { AgentId } from '../../src/protocol/schema/schema.js';
 import { createPlan, type Plan } from '../../src/sim/faults/plan.js';
 import { runPlan } from '../../src/sim/faults/run-plan.js';
 import { missingOnDisk } from '../../src/sim/faults/operator-plan.js';
-import { DiskRegistrar, RegistryDisk } from '../../src/sim/faults/registry-disk.js';
+import { DiskRegistrar, RegistryDisk } from '../../src/sim/cluster/registry-disk.js';
 import { checkAdmissions, checkRegistry } from '../../src/sim/faults/registry-invariants.js';
-import { runScript } from '../../src/sim/faults/script.js';
+import { runScript } from '../../src/sim/scenarios/script.js';
 
 const engine = chooseEngine('typescript').factory;
 const SCRIPT = 'agent a1 cpus:1;mem:512\nweight ads=2\nadvance 3s\n';

@@ -6,18 +6,18 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import type { MasterConfig } from '../../src/master/core/config.js';
 import type { MasterEvent } from '../../src/master/core/events.js';
-import { createJournal, type Journal } from '../../src/runner/journal.js';
-import { openJournal } from '../../src/runner/journal-reader.js';
-import { type Replay, replay } from '../../src/runner/replay.js';
-import { masterConfigOf } from '../../src/sim/faults/cluster.js';
+import { createJournal, type Journal } from '../../src/platform/runner/journal.js';
+import { openJournal } from '../../src/platform/runner/journal-reader.js';
+import { type Replay, replay } from '../../src/platform/runner/replay.js';
+import { masterConfigOf } from '../../src/sim/cluster/cluster.js';
 import { createPlan } from '../../src/sim/faults/plan.js';
 import { runPlan } from '../../src/sim/faults/run-plan.js';
-import { masterTarget, recordableConfig } from '../../src/sim/journals/replay-cores.js';
-import { runScript } from '../../src/sim/faults/script.js';
-import { createWorld } from '../../src/sim/world.js';
+import { masterTarget, recordableConfig } from '../../src/sim/replay/replay-cores.js';
+import { runScript } from '../../src/sim/scenarios/script.js';
+import { createWorld } from '../../src/sim/cluster/world.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'mete-replay-'));
 after(() => {

@@ -1,12 +1,12 @@
 /** Workloads with different policies, on master, allocator, agents and frameworks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import { checkForecasts } from '../../src/sim/workloads/forecast-check.js';
 import { simulateWorkload } from '../../src/sim/workloads/simulate-workload.js';
 import type { PolicyName } from '../../src/sim/workloads/policies.js';
-import { PRESETS } from '../../src/workload/presets.js';
-import type { OfferBehavior, TaskBatch, Workload } from '../../src/workload/workload.js';
+import { PRESETS } from '../../src/sim/workloads/model/presets.js';
+import type { OfferBehavior, TaskBatch, Workload } from '../../src/sim/workloads/model/workload.js';
 
 const { factory: engine } = chooseEngine('typescript');
 const STEADY: OfferBehavior = { tasksPerOffer: 10, refuseSeconds: 5, holdMs: 0, suppresses: true, killShare: 0 };

@@ -10,14 +10,14 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { createRandom } from '../../src/base/random.js';
-import { tarOf } from '../archive/make-tar.js';
+import { tarOf } from '../containers/archive/make-tar.js';
 import { SAVED_FORMS } from '../base/saved-forms.js';
 import { createSpool } from '../../src/sim/workloads/trace-spool.js';
 import { openTrace, type Trace, type TraceOptions } from '../../src/sim/workloads/trace-workload.js';
-import { inRacks } from '../../src/workload/agent-groups.js';
-import type { TraceFormatName } from '../../src/workload/trace-formats.js';
+import { inRacks } from '../../src/sim/workloads/model/agent-groups.js';
+import type { TraceFormatName } from '../../src/sim/workloads/model/trace-formats.js';
 
-const SAMPLES = fileURLToPath(new URL('../workload/samples/', import.meta.url));
+const SAMPLES = fileURLToPath(new URL('./workloads/samples/', import.meta.url));
 const AGENTS = [{ count: 2, resources: 'cpus:16;mem:16000' }];
 
 function open(file: string, more: Partial<TraceOptions> = {}): Promise<Trace> {

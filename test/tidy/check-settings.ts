@@ -9,7 +9,7 @@ import ts from 'typescript';
 const TABLE = /^(MASTER|AGENT|RUN|EXECUTE|UP|LOAD|SIMULATED_LOAD)_SETTINGS$/;
 
 /** Files that read complete configurations. */
-const COMMANDS = /\/src\/(cli\/|config\/warnings)/;
+const COMMANDS = /\/src\/(clients\/cli\/|daemon\/(?!settings\/)|daemon\/settings\/warnings)/;
 
 type Unread = Readonly<Record<string, readonly string[]>>;
 

@@ -40,14 +40,14 @@ test('entries are read from the commands of a manifest', () => {
 
 test('all files of src, bench, scripts and test are used', () => {
   const files = projectFiles(/^(src|bench|scripts|test)\/.*\.(tsx?|mjs)$/);
-  const entryPattern = /^src\/(bin\/[^/]+\.ts|index\.ts|ui\/main\.tsx)$/;
+  const entryPattern = /^src\/(bin\/[^/]+\.ts|index\.ts|clients\/ui\/main\.tsx)$/;
   const entryPoints = files.map((file) => file.path).filter((path) => entryPattern.test(path));
   const tests = files.map((file) => file.path).filter((path) => path.endsWith('.test.ts'));
   const programs = ['bench/run.ts', 'test/vectors/run.ts', 'test/protocol/write-document.ts', 'test/e2e/large.ts'];
   programs.push('bench/cluster/no-op.ts', 'bench/command-tasks/peers/measure.ts', 'bench/preemption/philly.ts');
-  programs.push('test/config/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
-  programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/clients/real/run.ts');
-  programs.push('test/clients/mesos-framework-executor.mjs', 'test/clients/seed-executor.mjs');
+  programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
+  programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
+  programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');
   programs.push('test/e2e/returning-executor.mjs', 'test/compat/record-release.ts');
   programs.push('test/compat/allocator-snapshot.mjs', 'test/compat/held-tasks.mjs', 'test/install/matrix.ts');
   const manifest = projectFiles(/^package\.json$/)[0]?.text ?? '{}';

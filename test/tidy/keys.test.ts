@@ -1,4 +1,4 @@
-/** Each statement of the table "Who may do what" in docs/security.md has a test that proves it. */
+/** Each statement of the table "Who may do what" in docs/operate/security.md has a test that proves it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { projectFiles } from './sources.js';
@@ -6,9 +6,9 @@ import { projectFiles } from './sources.js';
 const KEYS = 'test/agent/shell/keys.test.ts';
 const TOKENS = 'test/agent/shell/v1/authentication.test.ts';
 const MASTER = 'test/master/authorization.test.ts';
-const OPERATORS = 'test/http/operator-tokens.test.ts';
-const UI = 'test/ui/agent-tokens.test.ts';
-const TLS = 'test/transport/tls.test.ts';
+const OPERATORS = 'test/platform/http/operator-tokens.test.ts';
+const UI = 'test/clients/ui/agent-tokens.test.ts';
+const TLS = 'test/platform/transport/tls.test.ts';
 
 type Proof = readonly [file: string, title: string];
 
@@ -18,7 +18,7 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     'read `/health` and `/version`': [TOKENS, 'reads and the operator API require authentication'],
     'read the state, run commands, or register': [TOKENS, 'reads and the operator API require authentication'],
     'use up the memory of a master, or keep operators out': [
-      'test/transport/strangers.test.ts', 'idle strangers give way, clients with credentials stay',
+      'test/platform/transport/strangers.test.ts', 'idle strangers give way, clients with credentials stay',
     ],
   },
   'the token of an executor, which its tasks can read': {
@@ -33,7 +33,9 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
       'test/master/agent-principals.test.ts', 'another principal cannot take over an agent',
     ],
     'register a framework': [MASTER, 'a certificate for agents registers no framework'],
-    'use the HTTP APIs of masters and agents': ['test/http/access.test.ts', 'a certificate for agents authenticates'],
+    'use the HTTP APIs of masters and agents': [
+      'test/platform/http/access.test.ts', 'a certificate for agents authenticates',
+    ],
   },
   'a token of the web UI for an agent': {
     'for ten minutes, read from this agent what the ACLs permit to its user': [
@@ -50,7 +52,9 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     ],
   },
   'the hashes of passwords in the files of a master': {
-    'sign in': ['test/http/password-checks.test.ts', 'a password is checked against its hash; the hash is no password'],
+    'sign in': [
+      'test/platform/http/password-checks.test.ts', 'a password is checked against its hash; the hash is no password',
+    ],
   },
   'the certificate of a master, or `ca.key`': {
     everything: [MASTER, 'a certificate for agents registers no framework'],
@@ -66,7 +70,7 @@ function rowsBelow(heading: string, text: string): string[][] {
 }
 
 test('each statement about the holder of a key has a test', () => {
-  const [page] = projectFiles(/^docs\/security\.md$/);
+  const [page] = projectFiles(/^docs\/operate\/security\.md$/);
   const rows = rowsBelow('## Who may do what', page!.text);
   const stated = Object.fromEntries(rows.map(([holder = '', ...cells]) => {
     return [holder, cells.flatMap((cell) => cell.split('; ')).filter((statement) => statement !== '')];

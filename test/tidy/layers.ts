@@ -5,6 +5,8 @@
 export interface SourceModule {
   /** A folder (or file) below src/; the longest match counts. */
   readonly path: string;
+  /** Further folders of the module. */
+  readonly also?: readonly string[];
   readonly layer: number;
   /** No node:* modules, clocks, randomness, timers, console or promises: the same input gives the same output. */
   readonly pure: boolean;
@@ -29,51 +31,62 @@ function moduleAt(
   return { path, layer, pure: layer <= 4, packages, ...more };
 }
 
+const IMPURE = { pure: false };
+
 export const MODULES: readonly SourceModule[] = [
   moduleAt('base', 0),
   // Only types: the interface of registry backends, which is asynchronous.
-  moduleAt('base/registry-backend.ts', 0, {}, { pure: false }),
+  moduleAt('base/registry-backend.ts', 0, {}, IMPURE),
   // Names of files as bytes.
-  moduleAt('base/file-names.ts', 0, {}, { pure: false }),
-  moduleAt('base/package-folder.ts', 1, {}, { pure: false }),
+  moduleAt('base/file-names.ts', 0, {}, IMPURE),
+  moduleAt('base/package-folder.ts', 1, {}, IMPURE),
   // Above pure modules, so that only shells use it.
-  moduleAt('base/long-timer.ts', 4, {}, { pure: false }),
+  moduleAt('base/long-timer.ts', 4, {}, IMPURE),
   moduleAt('protocol', 1, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
-  moduleAt('authorizer', 1),
-  moduleAt('report', 1),
-  moduleAt('archive', 1, { zstddec: 'zstd' }, { pure: false }),
+  moduleAt('master/authorizer', 1),
+  moduleAt('sim/report', 1),
+  moduleAt('containers/archive', 1, { zstddec: 'zstd' }, IMPURE),
   moduleAt('resources', 2),
-  moduleAt('jobs', 2),
-  moduleAt('columns', 2),
-  moduleAt('tls', 2, {}, { pure: false }),
+  moduleAt('modules', 2),
+  moduleAt('clients/columns', 2),
+  moduleAt('platform/tls', 2, {}, IMPURE),
   moduleAt('allocator', 3, { re2js: 'offer-constraints' }),
-  moduleAt('images', 3, {}, { pure: false }),
+  moduleAt('containers/images', 3, {}, IMPURE),
   moduleAt('master/core', 4),
   moduleAt('agent/core', 4),
-  moduleAt('framework/core', 4),
-  moduleAt('workload', 4, { 'hdr-histogram-js': 'duration-histogram' }),
-  moduleAt('native', 4, {}, { pure: false, importedOnlyBy: ['engine', 'storage', 'bin'] }),
-  moduleAt('containers', 4, {}, { pure: false }),
-  moduleAt('engine', 5),
-  moduleAt('runner', 5, { msgpackr: 'journal' }),
-  moduleAt('transport', 5, { ws: '', 'uWebSockets.js': '' }),
-  moduleAt('http', 5),
-  moduleAt('ha', 5, { 'node-zookeeper-client': '', etcd3: '' }),
-  moduleAt('storage', 5, { lmdb: '' }),
+  moduleAt('framework/driver/core', 4, {}, { also: ['framework/task/core', 'framework/modules/core'] }),
+  moduleAt('sim/workloads/model', 4, { 'hdr-histogram-js': 'duration-histogram' }),
+  moduleAt('allocator/native', 4, {}, {
+    pure: false,
+    importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'bin'],
+  }),
+  moduleAt('containers', 4, {}, IMPURE),
+  moduleAt('jobs/core', 5, {}, { pure: true }),
+  moduleAt('allocator/native/create-engine.ts', 5),
+  moduleAt('platform/runner', 5, { msgpackr: 'journal' }),
+  moduleAt('platform/transport', 5, { ws: '', 'uWebSockets.js': '' }),
+  moduleAt('platform/http', 5),
+  moduleAt('platform/ha', 5, { 'node-zookeeper-client': '', etcd3: '' }),
+  moduleAt('platform/storage', 5, { lmdb: '' }),
+  moduleAt('platform/telemetry', 5, { pino: '' }),
   // Between agent and command host.
-  moduleAt('executor/protocol', 5),
-  moduleAt('telemetry', 5, { pino: '' }),
-  moduleAt('config', 5),
-  moduleAt('master/shell', 6),
+  moduleAt('agent/executor/protocol', 5),
+  moduleAt('daemon/settings', 5),
+  // The job controllers run in the master's process.
+  moduleAt('master/shell', 6, {}, { also: ['jobs/shell'] }),
+  moduleAt('jobs/files', 6),
   moduleAt('agent/shell', 6),
-  moduleAt('executor', 6, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
-  moduleAt('framework/shell', 6, { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' }),
+  moduleAt('agent/executor', 6, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
+  moduleAt('framework/driver/shell', 6, { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' }, {
+    also: ['framework/task/shell', 'framework/modules/shell'],
+  }),
   moduleAt('sim', 6),
-  moduleAt('load', 6),
-  moduleAt('cli', 7, { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' }),
-  moduleAt('ui', 7, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['columns'] }),
-  moduleAt('bin', 8, {}, { otherFolders: ['bench/'] }),
+  moduleAt('sim/load', 6),
+  moduleAt('daemon', 7),
+  moduleAt('clients/cli', 8, { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' }),
+  moduleAt('clients/ui', 8, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
   moduleAt('library', 8, { esbuild: 'function-code' }),
+  moduleAt('bin', 9, {}, { otherFolders: ['bench/'] }),
   moduleAt('index.ts', 9),
 ];
 
@@ -94,6 +107,7 @@ export const NATIVE_FOLDERS: readonly { path: string; mayInclude: readonly strin
 
 export function moduleOf(path: string): SourceModule | null {
   const below = path.replace(/^src\//, '');
-  const matches = MODULES.filter((candidate) => below === candidate.path || below.startsWith(`${candidate.path}/`));
-  return matches.sort((a, b) => b.path.length - a.path.length)[0] ?? null;
+  const matches = MODULES.flatMap((module) => [module.path, ...(module.also ?? [])].map((at) => ({ at, module })))
+    .filter(({ at }) => below === at || below.startsWith(`${at}/`));
+  return matches.sort((a, b) => b.at.length - a.at.length)[0]?.module ?? null;
 }

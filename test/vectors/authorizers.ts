@@ -1,5 +1,5 @@
 /** Authorizers of vectors: a list of responses, or lists of permissions. */
-import type { Action, Authorizer } from '../../src/http/access.js';
+import type { Action, Authorizer } from '../../src/platform/http/access.js';
 import { listOf, Reader, SchemaError } from './reader.js';
 
 /** The responses in the order of requests, then always yes; 'allow': always yes. */

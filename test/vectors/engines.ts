@@ -1,5 +1,5 @@
 /** The engines on which vectors can run. An engine that cannot be loaded has a reason instead of an error. */
-import { chooseEngine } from '../../src/engine/create-engine.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import { oracleSubjects } from './oracle-subjects.js';
 import { productSubjects } from './product-subjects.js';
 import { messageOf } from './schema.js';

@@ -5,13 +5,13 @@
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import type { Exchange, ExchangeHandler } from '../../src/base/exchange.js';
 import type { Link, LinkHandlers } from '../../src/base/link.js';
-import type { AccessOptions, Authorizer } from '../../src/http/access.js';
+import type { AccessOptions, Authorizer } from '../../src/platform/http/access.js';
 import { type RunningMaster, startMaster } from '../../src/master/shell/start-master.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { Message } from '../../src/protocol/messages/messages.js';
-import type { Clock } from '../../src/runner/clock.js';
-import { createMemoryRegistrar } from '../../src/storage/memory-registrar.js';
-import type { Transport } from '../../src/transport/transport.js';
+import type { Clock } from '../../src/platform/runner/clock.js';
+import { createMemoryRegistrar } from '../../src/platform/storage/memory-registrar.js';
+import type { Transport } from '../../src/platform/transport/transport.js';
 
 const START_MS = 1_700_000_000_000;
 

@@ -1,6 +1,6 @@
 /** Runs vectors on the oracle. Its random orders depend on salts; each sort gets a new one here. */
 import { drawSalt, stageSalt } from '../../src/base/mix32.js';
-import { compileOfferConstraints } from '../../src/allocator/offer-constraints.js';
+import { compileOfferConstraints } from '../../src/allocator/filters/offer-constraints.js';
 import { OracleAllocator } from '../oracle/allocator.js';
 import { OracleRandomSorter, weightedShuffle } from '../oracle/random-sorter.js';
 import { OracleRoleTree } from '../oracle/role-tree.js';

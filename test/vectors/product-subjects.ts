@@ -2,9 +2,9 @@
 import { performance } from 'node:perf_hooks';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import { compileOfferConstraints } from '../../src/allocator/offer-constraints.js';
-import { RoleTree } from '../../src/allocator/role-tree.js';
-import { DRFSorter, RandomSorter, weightedShuffle } from '../../src/allocator/sorter.js';
+import { compileOfferConstraints } from '../../src/allocator/filters/offer-constraints.js';
+import { RoleTree } from '../../src/allocator/roles/role-tree.js';
+import { DRFSorter, RandomSorter, weightedShuffle } from '../../src/allocator/roles/sorter.js';
 import type { Subjects } from './subjects.js';
 
 const SEED = 0;

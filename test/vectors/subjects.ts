@@ -7,7 +7,7 @@ import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import type {
   ConstrainedAgent,
   OfferConstraintsFilter,
-} from '../../src/allocator/offer-constraints.js';
+} from '../../src/allocator/filters/offer-constraints.js';
 import type { Attribute } from '../../src/resources/attributes.js';
 import type { Limits } from '../../src/resources/limits.js';
 import type { Conversion, Operation } from '../../src/resources/operations.js';

@@ -3,7 +3,7 @@ import { hostname as machineName } from 'node:os';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
 import { attributesToMessages } from '../../resources/message-form.js';
 import type { Attribute } from '../../resources/attributes.js';
-import { externalAddress } from '../../transport/external-address.js';
+import { externalAddress } from '../../platform/transport/external-address.js';
 
 /** The addresses, attributes and fault domain of an agent. */
 export interface AgentPlace {

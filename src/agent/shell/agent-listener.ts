@@ -6,11 +6,11 @@ import { refusedConnection } from '../../base/audit.js';
 import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
-import type { AccessOptions } from '../../http/access.js';
-import { respondText } from '../../http/responses.js';
-import { FULL_WARNING } from '../../transport/connections.js';
-import { createLinkAdmission } from '../../transport/link-admission.js';
-import { LINK_PATH, type Listener, type Transport, type TransportLimits } from '../../transport/transport.js';
+import type { AccessOptions } from '../../platform/http/access.js';
+import { respondText } from '../../platform/http/responses.js';
+import { FULL_WARNING } from '../../platform/transport/connections.js';
+import { createLinkAdmission } from '../../platform/transport/link-admission.js';
+import { LINK_PATH, type Listener, type Transport, type TransportLimits } from '../../platform/transport/transport.js';
 import type { AgentDriver } from './drive-agent.js';
 import type { FormerRun } from './recover-containers.js';
 

@@ -1,11 +1,11 @@
 /** The settings with which an agent starts. */
 import type { LogFunction } from '../../base/core.js';
-import type { AccessOptions } from '../../http/access.js';
+import type { AccessOptions } from '../../platform/http/access.js';
 import type { Resources } from '../../resources/resources.js';
-import type { Transport, TransportLimits } from '../../transport/transport.js';
+import type { Transport, TransportLimits } from '../../platform/transport/transport.js';
 import type { CgroupsOptions } from '../../containers/cgroups/cgroups.js';
 import type { Containerizer } from '../../containers/containerizer.js';
-import type { MasterWatch } from '../../ha/master-watch.js';
+import type { MasterWatch } from '../../platform/ha/master-watch.js';
 import type { AgentConfig } from '../core/config.js';
 import type { AgentPlace } from './agent-info.js';
 import type { Recover } from './recover-containers.js';

@@ -5,8 +5,8 @@
  */
 import { join } from 'node:path';
 import { formOf, RUN_LOG_FORM } from '../../protocol/stored/checkpoint.js';
-import { type AgentStore, type CheckpointWrite, openAgentStore } from '../../storage/agent-store.js';
-import { RunLog } from '../../storage/run-log.js';
+import { type AgentStore, type CheckpointWrite, openAgentStore } from '../../platform/storage/agent-store.js';
+import { RunLog } from '../../platform/storage/run-log.js';
 import { KEYS } from '../core/checkpoint.js';
 import { ProcessRecordFiles } from './runtime-dir.js';
 

@@ -5,9 +5,9 @@
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Acls, readAcls } from '../../authorizer/acls.js';
-import { ACTIONS } from '../../authorizer/actions.js';
-import { type Authorizer, bothApprove, createAuthorizer } from '../../authorizer/authorizer.js';
+import { type Acls, readAcls } from '../../master/authorizer/acls.js';
+import { ACTIONS } from '../../master/authorizer/actions.js';
+import { type Authorizer, bothApprove, createAuthorizer } from '../../master/authorizer/authorizer.js';
 import type { LogFunction } from '../../base/core.js';
 
 const EVERYTHING: Acls = { permissive: true, lists: {} };

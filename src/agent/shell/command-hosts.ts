@@ -1,7 +1,7 @@
 /**
  * Manages the command hosts of an agent: processes that run the executors of its command tasks
- * (src/executor/host/command-host.ts). One host is started with the first command. After an upgrade the host of the
- * former release keeps its commands and gets no new ones. A crashed host is restarted and adopts its commands.
+ * (src/agent/executor/host/command-host.ts). One host is started with the first command. After an upgrade the host of
+ * the former release keeps its commands and gets no new ones. A crashed host is restarted and adopts its commands.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -12,7 +12,7 @@ import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import {
   HOST_VARIABLE, type HostedContainer, type HostedProcess, type MessageFromHost, type MessageToHost,
-} from '../../executor/protocol/messages.js';
+} from '../executor/protocol/messages.js';
 import { endOomProtection } from '../../containers/processes/oom-score.js';
 import { survivesHost } from '../../containers/launch/container-launcher.js';
 import type { ContainerSetup } from '../../containers/containerizer.js';

@@ -2,13 +2,13 @@
  * Authentication of executors. The agent gives each executor a token with its framework, executor and container ids,
  * and only accepts the token of its current container. Texts are those of Mesos' agent.
  */
-import type { Subject } from '../../authorizer/authorizer.js';
+import type { Subject } from '../../master/authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { LinkHandlers } from '../../base/link.js';
-import { readToken, signToken } from '../../http/json-web-token.js';
+import { readToken, signToken } from '../../platform/http/json-web-token.js';
 import type { ExecutorCall, MessageOf } from '../../protocol/messages/messages.js';
 import type { ContainerId, ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
-import { createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS } from '../../transport/link-authenticator.js';
+import { createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS } from '../../platform/transport/link-authenticator.js';
 import type { LaunchExecutor } from '../core/events.js';
 import type { AgentState } from '../core/state.js';
 

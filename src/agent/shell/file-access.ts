@@ -3,12 +3,12 @@
  * its executor. The sandbox of a forgotten executor has no particular user.
  */
 import { posix } from 'node:path';
-import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
+import type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
 import type { Exchange } from '../../base/exchange.js';
-import type { FileEndpoint } from '../../http/file-routes.js';
-import { respondText } from '../../http/responses.js';
-import { type Access, authorizeRequest, REFUSED } from '../../http/access.js';
-import { cleanPath } from '../../http/virtual-files.js';
+import type { FileEndpoint } from '../../platform/http/file-routes.js';
+import { respondText } from '../../platform/http/responses.js';
+import { type Access, authorizeRequest, REFUSED } from '../../platform/http/access.js';
+import { cleanPath } from '../../platform/http/virtual-files.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { AgentState } from '../core/state.js';
 import { userOf } from './visible-state.js';

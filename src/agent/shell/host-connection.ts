@@ -1,9 +1,9 @@
 /** The connection of an agent to one of its command hosts. */
 import { connect } from 'node:net';
 import type { Link, LinkHandlers } from '../../base/link.js';
-import type { HostedProcess, MessageFromHost, MessageToHost } from '../../executor/protocol/messages.js';
-import { SharedSocket } from '../../executor/protocol/shared-socket.js';
-import { HOST_SOCKET, socketPath } from '../../executor/protocol/socket-path.js';
+import type { HostedProcess, MessageFromHost, MessageToHost } from '../executor/protocol/messages.js';
+import { SharedSocket } from '../executor/protocol/shared-socket.js';
+import { HOST_SOCKET, socketPath } from '../executor/protocol/socket-path.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 
 export interface HostConnection {

@@ -5,7 +5,7 @@
 import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Link, LinkHandlers } from '../../base/link.js';
-import type { HostedContainer, HostedProcess } from '../../executor/protocol/messages.js';
+import type { HostedContainer, HostedProcess } from '../executor/protocol/messages.js';
 import type { ContainerGroup } from '../../containers/cgroups/cgroups.js';
 import type { Container } from '../../containers/container.js';
 import { type Containerizer, containerizerFor, type ContainerSetup, setupOf } from '../../containers/containerizer.js';

@@ -1,7 +1,7 @@
 /** Who may use the HTTP endpoints of an agent: its own settings, and operators with a token of the master. */
 import { randomBytes } from 'node:crypto';
-import { type Access, type AccessOptions, createAccess } from '../../http/access.js';
-import { operatorTokens } from '../../http/operator-tokens.js';
+import { type Access, type AccessOptions, createAccess } from '../../platform/http/access.js';
+import { operatorTokens } from '../../platform/http/operator-tokens.js';
 import type { AgentCall, ExecutorEvent } from '../../protocol/messages/messages.js';
 import type { AgentState } from '../core/state.js';
 

@@ -11,7 +11,7 @@ import { endContainers, findContainers, type FoundContainer, STANDALONE } from '
 import { type Containerizer, setupOf } from '../../containers/containerizer.js';
 import { isAlive } from '../../containers/processes/process-watch.js';
 import type { AgentInfo } from '../../protocol/messages/framework.js';
-import type { CheckpointWrite } from '../../storage/agent-store.js';
+import type { CheckpointWrite } from '../../platform/storage/agent-store.js';
 import { KEYS, processKey } from '../core/checkpoint.js';
 import type { ReconfigurationPolicy } from '../core/config.js';
 import { reconfigurationRefusal } from '../core/reconfiguration.js';

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import type { CheckpointOf } from '../../protocol/stored/checkpoint.js';
-import type { CheckpointWrite } from '../../storage/agent-store.js';
+import type { CheckpointWrite } from '../../platform/storage/agent-store.js';
 import { KEYS, processKey } from '../core/checkpoint.js';
 import type { CheckpointEntry } from '../core/recovered.js';
 

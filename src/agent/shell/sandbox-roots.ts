@@ -7,7 +7,7 @@
  */
 import { dirname, join } from 'node:path';
 import { volumeDirectories } from '../../containers/sandbox/persistent-volumes.js';
-import type { Root, Roots } from '../../http/virtual-files.js';
+import type { Root, Roots } from '../../platform/http/virtual-files.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { AgentState, Executor } from '../core/state.js';
 

@@ -3,10 +3,10 @@
  * response, when the command can take more, has the position after the data, so that a client can repeat a request.
  * `last=true`: no data follows.
  */
-import { authorizeRequest, type Access } from '../../http/access.js';
-import { readBody } from '../../http/body.js';
-import { respondJson, respondText } from '../../http/responses.js';
-import type { Route } from '../../http/router.js';
+import { authorizeRequest, type Access } from '../../platform/http/access.js';
+import { readBody } from '../../platform/http/body.js';
+import { respondJson, respondText } from '../../platform/http/responses.js';
+import type { Route } from '../../platform/http/router.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { AgentState } from '../core/state.js';
 import { userOf } from './visible-state.js';

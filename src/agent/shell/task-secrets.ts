@@ -7,7 +7,7 @@ import { variablesOf } from '../../containers/launch/command-variables.js';
 import { SecretFiles, secretFilesPath } from '../../containers/sandbox/secret-files.js';
 import { createSecretResolver, type ResolveSecret, type SecretResolver } from '../../containers/sandbox/secrets.js';
 import type { User } from '../../containers/launch/users.js';
-import type { Access } from '../../http/access.js';
+import type { Access } from '../../platform/http/access.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { mapSecrets, revealed } from '../../protocol/messages/hidden-secrets.js';

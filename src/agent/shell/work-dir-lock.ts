@@ -1,7 +1,7 @@
 /** Locks a work directory, so that only one agent uses it. */
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import { lockProcess, type ProcessLock } from '../../storage/process-lock.js';
+import { lockProcess, type ProcessLock } from '../../platform/storage/process-lock.js';
 
 export type WorkDirLock = ProcessLock;
 

@@ -3,7 +3,7 @@
  * batched into the next one: the slower the disk, the larger the commits. The order is preserved: a turn without
  * records waits for earlier turns.
  */
-import type { CheckpointWrite } from '../../storage/agent-store.js';
+import type { CheckpointWrite } from '../../platform/storage/agent-store.js';
 
 export interface GateOptions<Turn> {
   readonly writesOf: (turn: Turn) => readonly CheckpointWrite[];

@@ -3,7 +3,7 @@
  * native/core/cycle.
  *
  * Skipping is exact: an agent is closed only when a complete visit granted nothing, and every change that could create
- * demand opens it again (docs/allocator.md, section 13). With no open agents a cycle does nothing.
+ * demand opens it again (docs/internals/allocator.md, section 13). With no open agents a cycle does nothing.
  */
 import { stageSalt } from '../../base/mix32.js';
 import type { EngineCounters, EngineOptions } from './engine.js';

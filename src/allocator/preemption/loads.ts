@@ -1,7 +1,7 @@
 /** What roles hold and consume, and what is free, as amounts by name. */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { quotaLoadOf } from '../framework-engine.js';
+import { quotaLoadOf } from '../explain/framework-engine.js';
 import type { AllocatorState } from '../state.js';
 
 export interface QuotaAmounts {

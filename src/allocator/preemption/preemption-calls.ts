@@ -1,21 +1,21 @@
 /**
- * What the master needs from the allocator to preempt tasks (docs/preemption.md). The allocator knows no tasks, so the
- * master chooses the victims. These calls do not check their arguments.
+ * What the master needs from the allocator to preempt tasks (docs/run/preemption.md). The allocator knows no tasks, so
+ * the master chooses the victims. These calls do not check their arguments.
  */
 import type { Quantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { attributeValue } from '../constraint-rows.js';
-import { countTasks, sendDemand, stateOf } from '../demand.js';
-import { refreshGang, stopGang } from '../gangs.js';
-import { recountAvailable, trackUsed } from '../holdings.js';
+import { attributeValue } from '../filters/constraint-rows.js';
+import { countTasks, sendDemand, stateOf } from '../demand/demand.js';
+import { refreshGang, stopGang } from '../demand/gangs.js';
+import { recountAvailable, trackUsed } from '../offers/holdings.js';
 import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js';
-import { addEnd } from '../planning/ends.js';
-import { plannedAmounts } from '../planning/pools.js';
-import type { Quota } from '../role-tree.js';
+import { addEnd } from '../planner/state/ends.js';
+import { plannedAmounts } from '../planner/state/pools.js';
+import type { Quota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
-import { viewWaitingClient } from '../waiting-client.js';
+import { viewWaitingClient } from '../explain/waiting-client.js';
 import { heldByRoles, quotaAmountsOf } from './loads.js';
 import { runTrial, type Trial, type TrialResult } from './trial.js';
 

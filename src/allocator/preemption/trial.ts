@@ -9,15 +9,15 @@ import {
 import { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { addAgent } from '../agents.js';
-import { countTasks, stateOf } from '../demand.js';
-import { addFramework } from '../frameworks.js';
+import { addAgent } from '../agents/agents.js';
+import { countTasks, stateOf } from '../demand/demand.js';
+import { addFramework } from '../roles/frameworks.js';
 import type { Client, Offer } from '../model.js';
-import { updateQuota } from '../quota.js';
-import { ensureKindsOf } from '../rebuild.js';
-import { isDefaultQuota } from '../role-tree.js';
+import { updateQuota } from '../roles/quota.js';
+import { ensureKindsOf } from '../program/rebuild.js';
+import { isDefaultQuota } from '../roles/role-tree.js';
 import { allocate } from '../run.js';
-import { isOfferable } from '../send.js';
+import { isOfferable } from '../program/send.js';
 import { type AllocatorState, createState } from '../state.js';
 import { governed, quotaAmountsOf } from './loads.js';
 

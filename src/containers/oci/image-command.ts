@@ -1,5 +1,5 @@
 /** Merges the command and the environment of a task with the configuration of its image, as Mesos does. */
-import type { ImageConfig } from '../../images/images.js';
+import type { ImageConfig } from '../images/images.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import { type Command, commandOf } from '../launch/command.js';
 

@@ -2,7 +2,7 @@
  * HEALTHCHECK of an image as the health check of a task. Defaults and times are those of Docker (`daemon/health.go` of
  * Moby); what a failure means is up to the executor.
  */
-import type { ImageConfig } from '../../images/images.js';
+import type { ImageConfig } from '../images/images.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import type { HealthCheck } from '../../protocol/messages/container.js';
 

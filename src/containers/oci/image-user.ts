@@ -4,7 +4,7 @@
  */
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { MeteError } from '../../base/errors.js';
-import { ImageFiles } from '../../images/layers/image-files.js';
+import { ImageFiles } from '../images/layers/image-files.js';
 
 export interface ContainerUser {
   readonly uid: number;

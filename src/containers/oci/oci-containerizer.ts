@@ -4,7 +4,7 @@
  */
 import { chownSync, copyFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { ImageConfig, ImageStore, PreparedImage } from '../../images/images.js';
+import type { ImageConfig, ImageStore, PreparedImage } from '../images/images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { JoinedNetwork } from '../cni/networks.js';
 import { ownerOf } from '../container-names.js';

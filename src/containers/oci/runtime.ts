@@ -6,7 +6,7 @@ import { availableParallelism } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { MeteError } from '../../base/errors.js';
-import { Semaphore } from '../../images/store/concurrency.js';
+import { Semaphore } from '../images/store/concurrency.js';
 import type { Child } from '../launch/child.js';
 import { parseMounts, readMountInfo } from '../processes/mounts.js';
 

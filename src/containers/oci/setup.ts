@@ -1,5 +1,5 @@
 /** How a process is started in the container of an OCI runtime: plain data, which the command host gets. */
-import type { ImageConfig } from '../../images/images.js';
+import type { ImageConfig } from '../images/images.js';
 import type { NetworkInfos } from '../../protocol/messages/container.js';
 import type { ContainerSetup } from '../containerizer.js';
 import type { ImageHealthCheck } from './image-health-check.js';

@@ -2,8 +2,8 @@
 import { open } from 'node:fs/promises';
 import { get as getOverHttp, type IncomingMessage } from 'node:http';
 import { MeteError, type ErrorCode } from '../../base/errors.js';
-import { pinOptions } from '../../tls/pinned.js';
-import { routeTo } from '../../tls/proxy.js';
+import { pinOptions } from '../../platform/tls/pinned.js';
+import { routeTo } from '../../platform/tls/proxy.js';
 
 export interface DownloadLimits {
   readonly maxBytes: number;

@@ -1,6 +1,6 @@
 /**
  * Resolves the secrets of tasks. A reference names a file in the directory of `--secret-dir`: `name`, or `name/key`.
- * To add another back end, implement `SecretResolver`, and choose it in src/cli/services/agent.ts.
+ * To add another back end, implement `SecretResolver`, and choose it in src/daemon/agent.ts.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /** Quotas of the registry in the allocator's format. */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
-import type { Quota } from '../../allocator/role-tree.js';
+import type { Quota } from '../../allocator/roles/role-tree.js';
 import type { QuotaEntry } from '../../protocol/stored/registry.js';
 import { limitsFromRecord } from '../../resources/limits.js';
 import { quantitiesFromRecord } from '../../resources/quantities.js';

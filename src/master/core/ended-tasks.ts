@@ -1,4 +1,6 @@
-/** Hands ended tasks to the history on disk, each once (docs/history.md). Without a history it costs a comparison. */
+/**
+ * Hands ended tasks to the history on disk, each once (docs/run/history.md). Without a history it costs a comparison.
+ */
 import type { Agent, MasterState, Task } from './state.js';
 
 export function recordEnd({ endedTasks }: MasterState, task: Task, agent: Agent): void {

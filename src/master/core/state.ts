@@ -7,7 +7,7 @@
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { PlannedOffer } from '../../allocator/model.js';
-import type { Authorizer } from '../../authorizer/authorizer.js';
+import type { Authorizer } from '../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo, OfferConstraintsMessage } from '../../protocol/messages/framework.js';

@@ -3,11 +3,11 @@
  * beside the core, so they are in no journal, snapshot or response.
  */
 import type { LinkId } from '../../base/core.js';
-import { type Access, authenticatePrincipal, REFUSED } from '../../http/access.js';
-import { signOperatorToken } from '../../http/operator-tokens.js';
-import { respondJson, respondText } from '../../http/responses.js';
-import type { Route } from '../../http/router.js';
-import { isOfUi } from '../../http/sessions.js';
+import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
+import { signOperatorToken } from '../../platform/http/operator-tokens.js';
+import { respondJson, respondText } from '../../platform/http/responses.js';
+import type { Route } from '../../platform/http/router.js';
+import { isOfUi } from '../../platform/http/sessions.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { MasterEvent } from '../core/events.js';
 import type { MasterState } from '../core/state.js';

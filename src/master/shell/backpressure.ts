@@ -1,13 +1,13 @@
 /**
  * When the event queue is long, calls of frameworks are buffered per connection and processed round-robin, their HTTP
- * responses are delayed, and connections with many unanswered requests are not read (src/transport/pipelines.ts). Most
- * messages of agents result from new tasks, so they become fewer when calls are held back. They are throttled only at a
- * much longer queue, and are served before frameworks then.
+ * responses are delayed, and connections with many unanswered requests are not read
+ * (src/platform/transport/pipelines.ts). Most messages of agents result from new tasks, so they become fewer when calls
+ * are held back. They are throttled only at a much longer queue, and are served before frameworks then.
  */
 import { countRows } from '../../protocol/codec/columns.js';
 import type { AgentCall, SchedulerCall } from '../../protocol/messages/messages.js';
-import type { CoreLinks, Pressure } from '../../runner/core-links.js';
-import type { Runner } from '../../runner/runner.js';
+import type { CoreLinks, Pressure } from '../../platform/runner/core-links.js';
+import type { Runner } from '../../platform/runner/runner.js';
 import type { MasterEvent } from '../core/events.js';
 import { tasksOf } from '../core/offers/accept.js';
 import type { MasterState } from '../core/state.js';

@@ -4,7 +4,7 @@ import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { isKnownAgent, moveDeadlineMs, movesItself } from '../core/agents/drain.js';
 import type { MasterState, Task } from '../core/state.js';
-import type { JobService } from './job-service.js';
+import type { JobService } from '../../jobs/shell/job-service.js';
 
 type Jobs = Pick<JobService, 'find'> | null;
 

@@ -1,7 +1,7 @@
 /** The leadership status of a master, and its HTTP responses while it is not the leader. */
 import type { Exchange } from '../../base/exchange.js';
-import { respondText } from '../../http/responses.js';
-import { hostPort } from '../../transport/transport.js';
+import { respondText } from '../../platform/http/responses.js';
+import { hostPort } from '../../platform/transport/transport.js';
 
 export type LeadershipStatus =
   | { readonly type: 'leading' }

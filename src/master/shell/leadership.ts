@@ -6,7 +6,7 @@
  * `mayAct` first.
  */
 import type { LogFunction } from '../../base/core.js';
-import type { Candidacy, Election } from '../../ha/election.js';
+import type { Candidacy, Election } from '../../platform/ha/election.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import type { LeadershipStatus } from './leadership-status.js';
 

@@ -8,12 +8,12 @@ import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { type AgentCall, type MessageType, OPCODES, type SchedulerCall } from '../../protocol/messages/messages.js';
 import { SCHEDULER_CALLS } from '../../protocol/messages/scheduler.js';
 import { commonVersion, PROTOCOL_VERSION } from '../../protocol/versions.js';
-import { createCoreLinks, type LinkEvent, type MessageLink } from '../../runner/core-links.js';
-import type { PushResult } from '../../runner/runner.js';
-import type { Credentials } from '../../tls/password-hash.js';
+import { createCoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
+import type { PushResult } from '../../platform/runner/runner.js';
+import type { Credentials } from '../../platform/tls/password-hash.js';
 import {
   createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS, type LinkAuthenticator,
-} from '../../transport/link-authenticator.js';
+} from '../../platform/transport/link-authenticator.js';
 import type { MasterEvent } from '../core/events.js';
 import type { MasterState } from '../core/state.js';
 import type { AgentKeys } from './agent-keys.js';

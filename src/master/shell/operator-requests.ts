@@ -4,14 +4,14 @@
  */
 import { auditable } from '../../base/audit.js';
 import type { Exchange } from '../../base/exchange.js';
-import { respondText } from '../../http/responses.js';
+import { respondText } from '../../platform/http/responses.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { type Permission, requiredPermissions } from '../core/authorization.js';
 import type { ExternalCall, OperatorCall } from '../core/events.js';
 import { refusalOf } from '../core/operators/operator-calls.js';
 import { operationOf, type ResourceCall } from '../core/operators/resources.js';
 import type { MasterState } from '../core/state.js';
-import type { Access, Action } from '../../http/access.js';
+import type { Access, Action } from '../../platform/http/access.js';
 import type { MasterDriver } from './drive-master.js';
 
 export interface OperatorRequests {

@@ -2,7 +2,7 @@
  * What happened in the last hour, for the charts of the web UI: use by role, waiting frameworks, offers and ended
  * tasks, in samples. Memory is bounded by the number of samples and of roles in each.
  */
-import { gather } from '../../http/time-slices.js';
+import { gather } from '../../platform/http/time-slices.js';
 import { fromMilli } from '../../resources/amount.js';
 import type { HistoryJson } from '../../protocol/master-responses.js';
 import type { Resources } from '../../resources/resources.js';

@@ -5,10 +5,10 @@
 import { parseDuration } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
-import { respondText } from '../../http/responses.js';
-import { respondPieces } from '../../http/json-stream.js';
-import { numify } from '../../http/query-number.js';
-import type { Route } from '../../http/router.js';
+import { respondText } from '../../platform/http/responses.js';
+import { respondPieces } from '../../platform/http/json-stream.js';
+import { numify } from '../../platform/http/query-number.js';
+import type { Route } from '../../platform/http/router.js';
 import { MESOS_VERSION } from '../../protocol/mesos-version.js';
 import {
   clusterStatus,
@@ -17,10 +17,14 @@ import {
   weightInfos,
 } from '../../protocol/messages/operator-shapes.js';
 import { printV1Json } from '../../protocol/v1/json.js';
-import { type Metrics, PROMETHEUS_TYPE, prometheusPieces, snapshotPieces } from '../../telemetry/prometheus.js';
-import { hostPort } from '../../transport/transport.js';
+import {
+  type Metrics, PROMETHEUS_TYPE, prometheusPieces, snapshotPieces,
+} from '../../platform/telemetry/prometheus.js';
+import { hostPort } from '../../platform/transport/transport.js';
 import * as views from '../core/views/index.js';
-import { type Action, authorizeRequest, authenticatePrincipal, type Realm, REFUSED } from '../../http/access.js';
+import {
+  type Action, authorizeRequest, authenticatePrincipal, type Realm, REFUSED,
+} from '../../platform/http/access.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 import type { RecentUse } from './recent-use.js';
 import { quotaStatusOf, type ReadContext, scheduleOf, statusOf, weightsOf } from './v1/operator-reads.js';

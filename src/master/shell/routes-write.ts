@@ -5,11 +5,11 @@
 import { parseDuration } from '../../base/duration.js';
 import { MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
-import { respondText } from '../../http/responses.js';
-import { readBody } from '../../http/body.js';
-import { utf8Body } from '../../http/body-text.js';
-import { parseJsonBody } from '../../http/json-body.js';
-import type { PathParameters, Route } from '../../http/router.js';
+import { respondText } from '../../platform/http/responses.js';
+import { readBody } from '../../platform/http/body.js';
+import { utf8Body } from '../../platform/http/body-text.js';
+import { parseJsonBody } from '../../platform/http/json-body.js';
+import type { PathParameters, Route } from '../../platform/http/router.js';
 import { type Resource, resource } from '../../protocol/messages/common.js';
 import {
   type MachineId, machines, maintenanceSchedule, quotaRequest, weightInfos,
@@ -19,7 +19,7 @@ import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.
 import { fromV1Json } from '../../protocol/v1/json.js';
 import type { ExternalCall } from '../core/events.js';
 import { validateResourceList } from '../core/validation/index.js';
-import { type Access, authenticatePrincipal, REFUSED } from '../../http/access.js';
+import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import type { OperatorRequests } from './operator-requests.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 

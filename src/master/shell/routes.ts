@@ -1,29 +1,31 @@
 /** The HTTP routes of the master. Reads are views of its state; writes go through the core as operator calls. */
 import type { LogFunction } from '../../base/core.js';
 import type { Exchange, ExchangeHandler } from '../../base/exchange.js';
-import { endpointRoutes } from '../../http/endpoints.js';
-import { type FileEndpoint, fileRoutes } from '../../http/file-routes.js';
-import { processRoutes } from '../../http/process-routes.js';
-import { createRouter, type Route } from '../../http/router.js';
-import { sessionRoutes } from '../../http/session-routes.js';
-import { withSameOrigin } from '../../http/same-origin.js';
-import { createFiles, fixedRoots } from '../../http/virtual-files.js';
-import { webRoutes } from '../../http/web-routes.js';
-import type { LoggingLevel } from '../../telemetry/logging-level.js';
-import type { ProcessMetrics } from '../../telemetry/process-metrics.js';
-import type { MetricGroups, Metrics } from '../../telemetry/prometheus.js';
-import type { TransportLimits } from '../../transport/transport.js';
+import { endpointRoutes } from '../../platform/http/endpoints.js';
+import { type FileEndpoint, fileRoutes } from '../../platform/http/file-routes.js';
+import { processRoutes } from '../../platform/http/process-routes.js';
+import { createRouter, type Route } from '../../platform/http/router.js';
+import { sessionRoutes } from '../../platform/http/session-routes.js';
+import { withSameOrigin } from '../../platform/http/same-origin.js';
+import { createFiles, fixedRoots } from '../../platform/http/virtual-files.js';
+import { webRoutes } from '../../platform/http/web-routes.js';
+import type { LoggingLevel } from '../../platform/telemetry/logging-level.js';
+import type { ProcessMetrics } from '../../platform/telemetry/process-metrics.js';
+import type { MetricGroups, Metrics } from '../../platform/telemetry/prometheus.js';
+import type { TransportLimits } from '../../platform/transport/transport.js';
 import type { MasterState } from '../core/state.js';
 import * as views from '../core/views/index.js';
-import { type AccessOptions, createAccess, authorizeRequest, mayToggleLevel, REFUSED } from '../../http/access.js';
+import {
+  type AccessOptions, createAccess, authorizeRequest, mayToggleLevel, REFUSED,
+} from '../../platform/http/access.js';
 import { agentTokenRoute } from './agent-keys.js';
 import type { MasterDriver } from './drive-master.js';
 import type { TaskHistory } from './history/history.js';
 import { historyRoutes } from './history/routes.js';
 import { createOperatorRequests } from './operator-requests.js';
-import type { JobService } from './job-service.js';
+import type { JobService } from '../../jobs/shell/job-service.js';
 import type { RecentUse } from './recent-use.js';
-import { jobRoutes } from './routes-jobs.js';
+import { jobRoutes } from '../../jobs/shell/routes.js';
 import { readRoutes } from './routes-read.js';
 import { writeRoutes } from './routes-write.js';
 import { STANDALONE, canServeWebUi, type LeadershipStatus } from './leadership-status.js';

@@ -354,7 +354,7 @@ function unpack(bytes: Uint8Array): unknown {
 }
 
 function invalidFrame(bytes: Uint8Array, reason: string, cause?: unknown): MeteError {
-  const hint = 'see docs/protocol.md for the format of frames';
+  const hint = 'see docs/reference/protocol.md for the format of frames';
   return new MeteError('INVALID_MESSAGE', { field: 'frame', value: `${bytes.length} bytes`, reason, hint, cause });
 }
 
@@ -370,7 +370,7 @@ function checkCounts(bytes: Uint8Array): void {
 }
 
 function unknownOpcode(opcode: unknown): MeteError {
-  const hint = 'use an opcode listed in docs/protocol.md; the sender may run a newer version';
+  const hint = 'use an opcode listed in docs/reference/protocol.md; the sender may run a newer version';
   const reason = 'unknown opcode';
   return new MeteError('UNKNOWN_MESSAGE', { field: 'opcode', value: opcode, reason, hint });
 }

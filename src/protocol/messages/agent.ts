@@ -1,6 +1,6 @@
 /**
  * Messages between agents and the master: the internal messages of Mesos 1.11, with names in the style of the v1 API.
- * docs/protocol.md lists the corresponding message of Mesos.
+ * docs/reference/protocol.md lists the corresponding message of Mesos.
  */
 import { executorRunInfo, executorInfo, killPolicy, statusUpdate, task, taskInfo, taskState } from './task.js';
 import { resourceList } from './common.js';

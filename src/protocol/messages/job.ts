@@ -1,6 +1,6 @@
 /**
- * A job: what a user wants to run on the cluster, and how the master looks after it (docs/services.md). Job files, the
- * flags of `mete run`, the HTTP API, the registry and the TypeScript type have these fields.
+ * A job: what a user wants to run on the cluster, and how the master looks after it (docs/run/services.md). Job files,
+ * the flags of `mete run`, the HTTP API, the registry and the TypeScript type have these fields.
  */
 import type { Type } from 'typebox';
 import { flag, integer, list, map, number, object, oneOf, optional, text } from '../schema/schema.js';
@@ -67,7 +67,7 @@ export const jobSpec = object(
     args: optional(list(text('An argument.'), 'Program and arguments, started without a shell; instead of `command`.')),
     image: optional(text('Container image, as in docker pull; without a command, the command of the image.')),
     module: optional(
-      text('[Job module](jobs.md): a built-in one or one of `files`. The instance is its driver, `args` its options.'),
+      text('[Module](../run/modules.md): built in, or one of `files`. The instance is its driver, `args` its options.'),
     ),
     count: optional(integer('Number of instances, each with an index from 0 in `METE_INDEX`; default: 1.')),
     restart: optional(

@@ -1,6 +1,6 @@
 /**
- * Labels of tasks and statuses that control preemption (docs/preemption.md). Agents report labels to a new leader, so
- * they survive a failover.
+ * Labels of tasks and statuses that control preemption (docs/run/preemption.md). Agents report labels to a new leader,
+ * so they survive a failover.
  */
 import type { Label } from './common.js';
 

@@ -1,8 +1,8 @@
 /**
  * The functions that build schemas. A schema is a TypeBox object, which defines the static type, the validator, the
- * msgpack format, the Mesos v1 JSON format and the page docs/protocol.md. The keyword `v1` (see `V1`) has what JSON
- * Schema cannot express about the v1 format: a JSON name that is not the snake_case of ours, and how a value is
- * wrapped.
+ * msgpack format, the Mesos v1 JSON format and the page docs/reference/protocol.md. The keyword `v1` (see `V1`) has
+ * what JSON Schema cannot express about the v1 format: a JSON name that is not the snake_case of ours, and how a value
+ * is wrapped.
  */
 // By name, so that bundles leave out the rest of the package, which is most of it.
 import {

@@ -37,6 +37,6 @@ function refusalOf(type: MessageType, value: unknown): MeteError {
 }
 
 function unknownType(type: unknown): MeteError {
-  const hint = 'use a message type listed in docs/protocol.md; the sender may run a newer version';
+  const hint = 'use a message type listed in docs/reference/protocol.md; the sender may run a newer version';
   return new MeteError('UNKNOWN_MESSAGE', { field: 'type', value: type, reason: 'unknown message type', hint });
 }

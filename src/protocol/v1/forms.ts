@@ -129,7 +129,8 @@ export function completeCall(api: V1Api, { form, type, caller, body }: ReadCall)
 /** The error for a missing or unknown type. */
 export function absentType(type: unknown): MeteError {
   if (type === undefined || type === null) return absent('type');
-  const detail = { field: 'type', value: type, reason: "Expecting 'type' to be present", hint: 'see docs/protocol.md' };
+  const reason = "Expecting 'type' to be present";
+  const detail = { field: 'type', value: type, reason, hint: 'see docs/reference/protocol.md' };
   return new MeteError('UNKNOWN_MESSAGE', detail);
 }
 

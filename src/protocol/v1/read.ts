@@ -105,7 +105,7 @@ function readFields(
 }
 
 function unknownWord(word: string, path: string): MeteError {
-  return refusal(path, word, `Failed to find enum for '${word}'`, 'use a value listed in docs/protocol.md');
+  return refusal(path, word, `Failed to find enum for '${word}'`, 'use a value listed in docs/reference/protocol.md');
 }
 
 function readList(item: Node, list: readonly unknown[], path: string, reading: Reading): unknown[] {
@@ -139,7 +139,8 @@ function kindOf(json: unknown): string {
 
 function unexpected(json: unknown, path: string): MeteError {
   const field = path.slice(path.lastIndexOf('.') + 1).replace(/\[\d+\]$/, '');
-  return refusal(path, json, `Not expecting a JSON ${kindOf(json)} for field '${field}'`, 'see docs/protocol.md');
+  const reason = `Not expecting a JSON ${kindOf(json)} for field '${field}'`;
+  return refusal(path, json, reason, 'see docs/reference/protocol.md');
 }
 
 function readObject(json: unknown, path: string): Readonly<Record<string, unknown>> {

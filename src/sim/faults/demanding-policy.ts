@@ -13,7 +13,7 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import {
   accept, call, type FrameworkEffects, type FrameworkModelConfig, type FrameworkModelState,
 } from './framework-state.js';
-import { KILL_MANNERS, planLabels } from './task-plan.js';
+import { KILL_MANNERS, planLabels } from '../cluster/task-behavior.js';
 
 interface Job {
   readonly name: string;

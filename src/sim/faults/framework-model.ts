@@ -12,7 +12,7 @@ import {
   call, type FrameworkEffects, type FrameworkModelEvent, type FrameworkModelState, leave,
 } from './framework-state.js';
 import { isSettled, recordStatus, type TaskRecord } from './task-record.js';
-import { shortUuid } from './uuid.js';
+import { shortUuid } from '../cluster/uuid.js';
 
 const RECONNECT_MS = 1000;
 const RECONCILE_MS = 30_000;

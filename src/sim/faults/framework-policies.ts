@@ -9,7 +9,7 @@ import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.j
 import type { ExecutorInfo, TaskInfo } from '../../protocol/messages/task.js';
 import { nextRound, useOffers } from './demanding-policy.js';
 import { accept, call, type FrameworkEffects, type FrameworkModelState, type PolicyName } from './framework-state.js';
-import { ENDINGS, KILL_MANNERS, planLabels, type TaskPlan } from './task-plan.js';
+import { ENDINGS, KILL_MANNERS, planLabels, type TaskPlan } from '../cluster/task-behavior.js';
 
 interface Policy {
   offers(state: FrameworkModelState, at: number, effects: FrameworkEffects): void;

@@ -8,8 +8,8 @@ import type { Agent, Framework, MasterState } from '../../master/core/state.js';
 import { hasReleasedResources } from '../../master/core/tasks/tasks.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import { Resources } from '../../resources/resources.js';
-import type { Cluster } from './cluster.js';
-import { printResources } from '../names.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { printResources } from '../scenarios/names.js';
 import { isSettled } from './task-record.js';
 
 /** Checks the master's state against that of its allocator; O(agents × tasks and executors per agent). */

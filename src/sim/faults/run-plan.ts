@@ -6,20 +6,20 @@ import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { TaskState } from '../../protocol/messages/task.js';
-import { createDigest, digestOf } from '../../runner/journal-digest.js';
-import type { EventSink } from '../../runner/runner.js';
-import { Cluster } from './cluster.js';
-import type { ExecutorFate } from './hosts.js';
+import { createDigest, digestOf } from '../../platform/runner/journal-digest.js';
+import type { EventSink } from '../../platform/runner/runner.js';
+import { Cluster } from '../cluster/cluster.js';
+import type { ExecutorFate } from '../cluster/hosts.js';
 import { createRandom, type Random } from '../../base/random.js';
 import { checkAgents, checkFrameworks, checkMaster, pendingWork } from './invariants.js';
-import { Network, type NetworkWatch } from './network.js';
+import { Network, type NetworkWatch } from '../cluster/network.js';
 import { missingOnDisk, operatorCall } from './operator-plan.js';
 import type { Fault, FaultType, Plan } from './plan.js';
 import { PreemptionChecks } from './preemption-invariants.js';
-import type { RegistryDisk } from './registry-disk.js';
+import type { RegistryDisk } from '../cluster/registry-disk.js';
 import { checkAdmissions, checkRegistry } from './registry-invariants.js';
-import { snapshotMaster } from '../journals/replay-cores.js';
-import { createWorld, type World } from '../world.js';
+import { snapshotMaster } from '../replay/replay-cores.js';
+import { createWorld, type World } from '../cluster/world.js';
 
 export interface RunOptions {
   readonly engine: EngineFactory;

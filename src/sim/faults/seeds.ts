@@ -2,10 +2,10 @@
  * Runs many seeds and reports the first violation: its seed, how to reproduce it, and a minimal plan that still fails.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
-import type { Names } from '../names.js';
+import type { Names } from '../scenarios/names.js';
 import { createPlan, type Plan } from './plan.js';
 import { runPlan, type RunResult } from './run-plan.js';
-import { summarize } from '../summaries.js';
+import { summarize } from '../scenarios/summaries.js';
 
 export interface SeedsOptions {
   readonly firstSeed: number;

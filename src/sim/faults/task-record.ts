@@ -7,7 +7,7 @@
  */
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.js';
-import { shortUuid } from './uuid.js';
+import { shortUuid } from '../cluster/uuid.js';
 
 export interface TaskRecord {
   readonly id: TaskId;

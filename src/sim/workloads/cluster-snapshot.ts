@@ -11,11 +11,11 @@ import type { Resource } from '../../protocol/messages/common.js';
 import type { OPERATOR_RESPONSES, OperatorResponseBody } from '../../protocol/messages/operator.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
-import { amountsOfMessages } from '../../workload/amounts.js';
-import { createSimulatedAgent, type SimulatedAgent } from '../../workload/simulated-agent.js';
-import { createSimulatedFramework, type SimulatedFramework } from '../../workload/framework-state.js';
-import { sleepCommand } from '../../workload/sleep-task.js';
-import { DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch } from '../../workload/workload.js';
+import { amountsOfMessages } from './model/amounts.js';
+import { createSimulatedAgent, type SimulatedAgent } from './model/simulated-agent.js';
+import { createSimulatedFramework, type SimulatedFramework } from './model/framework-state.js';
+import { sleepCommand } from './model/sleep-task.js';
+import { DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch } from './model/workload.js';
 
 /** The response to GET_STATE and its time. */
 export interface ClusterSnapshot {

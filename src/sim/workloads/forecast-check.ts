@@ -5,9 +5,9 @@
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import { type Forecast, forecastWait } from '../../master/core/forecast/index.js';
 import type { MasterState } from '../../master/core/state.js';
-import type { SimulatedFramework } from '../../workload/framework-state.js';
-import type { Workload } from '../../workload/workload.js';
-import { createWorld } from '../world.js';
+import type { SimulatedFramework } from './model/framework-state.js';
+import type { Workload } from './model/workload.js';
+import { createWorld } from '../cluster/world.js';
 import { POLICIES } from './policies.js';
 import { createSimulation } from './simulation.js';
 

@@ -1,5 +1,5 @@
 /** How long jobs wait. A job is a batch of tasks; its wait ends when its last task is launched. */
-import type { TaskBatch } from '../../workload/workload.js';
+import type { TaskBatch } from './model/workload.js';
 import { type Amounts, dominantShare } from './usage-ledger.js';
 
 /** The slowdown of shorter jobs is that of a job of this length, as in the literature. */

@@ -1,9 +1,9 @@
 /** Measures what preemption costs and gains in a simulation: lost work, and waiting times by priority. */
 import {
   createDurationHistogram, type DurationHistogram, type Percentiles, percentilesOf, recordDuration,
-} from '../../workload/duration-histogram.js';
-import type { LaunchedTask, TaskStep } from '../../workload/framework-state.js';
-import type { TaskBatch } from '../../workload/workload.js';
+} from './model/duration-histogram.js';
+import type { LaunchedTask, TaskStep } from './model/framework-state.js';
+import type { TaskBatch } from './model/workload.js';
 import type { Simulation } from './simulation.js';
 
 export interface LostWork {

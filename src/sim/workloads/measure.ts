@@ -4,16 +4,16 @@
  */
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
-import { amountsOfMessages } from '../../workload/amounts.js';
-import type { LaunchedTask, TaskStep } from '../../workload/framework-state.js';
+import { amountsOfMessages } from './model/amounts.js';
+import type { LaunchedTask, TaskStep } from './model/framework-state.js';
 import {
   createDurationHistogram,
   type DurationHistogram,
   type Percentiles,
   percentilesOf,
   recordDuration,
-} from '../../workload/duration-histogram.js';
-import type { Workload } from '../../workload/workload.js';
+} from './model/duration-histogram.js';
+import type { Workload } from './model/workload.js';
 import {
   type Amounts, createUsageLedger, dominantShare, fairness, KINDS, recordTask, strandedShares, type UsageLedger,
   waitingNeeds,

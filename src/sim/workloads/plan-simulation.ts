@@ -2,12 +2,14 @@
  * Simulates a workload whose jobs state how long they take: the planner of the allocator decides when and where they
  * start. There are no offers; a job starts as soon as its planned start is due.
  */
-import type { PlanInput, PlannedStart, PlanOrder, PlanRequest, RunningWork } from '../../allocator/plan/plan-model.js';
-import { makePlan } from '../../allocator/plan/planner.js';
+import type {
+  PlanInput, PlannedStart, PlanOrder, PlanRequest, RunningWork,
+} from '../../allocator/planner/search/plan-model.js';
+import { makePlan } from '../../allocator/planner/search/planner.js';
 import { Heap } from '../../base/heap.js';
 import { mix32, uniform } from '../../base/mix32.js';
-import { amountsOf } from '../../workload/amounts.js';
-import type { AgentGroup, TaskBatch, Workload } from '../../workload/workload.js';
+import { amountsOf } from './model/amounts.js';
+import type { AgentGroup, TaskBatch, Workload } from './model/workload.js';
 import { addJobs, type JobResult, jobResult, NO_JOBS } from './job-times.js';
 import { type SimulateOptions, simulateWorkload } from './simulate-workload.js';
 

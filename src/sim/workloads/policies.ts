@@ -1,6 +1,6 @@
 /** Sharing policies for simulations: the sorters of the allocator, and the size of offers. */
 import type { AllocatorOptions } from '../../allocator/state.js';
-import { withBehavior, type Workload } from '../../workload/workload.js';
+import { withBehavior, type Workload } from './model/workload.js';
 import type { ToMaster } from './virtual-master.js';
 import { addMarker, WHOLE_AGENTS } from './exclusive-agents.js';
 

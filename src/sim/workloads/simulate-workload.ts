@@ -2,12 +2,12 @@
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
-import type { Workload } from '../../workload/workload.js';
+import type { Workload } from './model/workload.js';
 import { type LostWork, LostWorkMeasure } from './lost-work.js';
 import { createMeasure, type Measured } from './measure.js';
 import { createSimulation, type OfferCounts } from './simulation.js';
 import { POLICIES, type Policy, type PolicyName } from './policies.js';
-import { createWorld } from '../world.js';
+import { createWorld } from '../cluster/world.js';
 
 export interface SimulateOptions {
   readonly engine: EngineFactory;

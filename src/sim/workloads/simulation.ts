@@ -12,18 +12,18 @@ import type { QuotaConfig } from '../../master/core/events.js';
 import { parseAttributes } from '../../resources/attributes.js';
 import { attributesToMessages, resourcesToMessages } from '../../resources/message-form.js';
 import { parseResources } from '../../resources/parse-text.js';
-import { quotasOfWorkload } from '../../workload/amounts.js';
+import { quotasOfWorkload } from './model/amounts.js';
 import {
   agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
-} from '../../workload/simulated-agent.js';
+} from './model/simulated-agent.js';
 import {
   createSimulatedFramework, type FrameworkOutlet, type LaunchedTask, type SimulatedFramework, type TaskStep,
-} from '../../workload/framework-state.js';
-import { frameworkReceives, onFrameworkTimer, submit, subscription } from '../../workload/simulated-framework.js';
-import { sleepMs } from '../../workload/sleep-task.js';
-import type { TaskBatch, Workload } from '../../workload/workload.js';
+} from './model/framework-state.js';
+import { frameworkReceives, onFrameworkTimer, submit, subscription } from './model/simulated-framework.js';
+import { sleepMs } from './model/sleep-task.js';
+import type { TaskBatch, Workload } from './model/workload.js';
 import { createVirtualMaster, type ToMaster, type VirtualMaster } from './virtual-master.js';
-import { createWorld, type World } from '../world.js';
+import { createWorld, type World } from '../cluster/world.js';
 
 export interface SimulationOptions {
   readonly workload: Workload;

@@ -1,5 +1,5 @@
 /** Streams the files of a tar archive, because some traces are published as archives. */
-import { tarEntries } from '../../archive/tar-entries.js';
+import { tarEntries } from '../../containers/archive/tar-entries.js';
 
 /** A chunk of one file. */
 export interface TarPiece {

@@ -5,10 +5,10 @@ import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { MeteError } from '../../base/errors.js';
 import { createTextReader } from '../../base/text-decoder.js';
-import type { TraceFormat, TraceShape } from '../../workload/trace-formats.js';
-import { cellsOf, cellsOfObject, hasOpenQuote, publishedHeader, type TraceLine } from '../../workload/trace-line.js';
-import type { DecimalSign } from '../../workload/trace-number.js';
-import { createStartFinder, type TraceStart, widthOf } from '../../workload/trace-start.js';
+import type { TraceFormat, TraceShape } from './model/trace-formats.js';
+import { cellsOf, cellsOfObject, hasOpenQuote, publishedHeader, type TraceLine } from './model/trace-line.js';
+import type { DecimalSign } from './model/trace-number.js';
+import { createStartFinder, type TraceStart, widthOf } from './model/trace-start.js';
 import { tarFiles, type TarPiece } from './tar-files.js';
 
 /** Maximum line length. */

@@ -6,7 +6,7 @@ import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import type { OrderedRows } from '../../workload/trace-reader.js';
+import type { OrderedRows } from './model/trace-reader.js';
 
 /** The first number of a row is its sort key. */
 export interface Spool extends OrderedRows {

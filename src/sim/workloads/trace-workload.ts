@@ -6,15 +6,15 @@
 import { MeteError } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import { roleRefusal } from '../../resources/role-name.js';
-import { amountsOf } from '../../workload/amounts.js';
-import { gangRoomOf } from '../../workload/job-traits.js';
-import { formatOf, TRACE_FORMATS, type TraceFormat, type TraceFormatName } from '../../workload/trace-formats.js';
-import { copyText, type TraceLine } from '../../workload/trace-line.js';
-import type { DecimalSign } from '../../workload/trace-number.js';
-import type { TraceTasks } from '../../workload/trace-reader.js';
+import { amountsOf } from './model/amounts.js';
+import { gangRoomOf } from './model/job-traits.js';
+import { formatOf, TRACE_FORMATS, type TraceFormat, type TraceFormatName } from './model/trace-formats.js';
+import { copyText, type TraceLine } from './model/trace-line.js';
+import type { DecimalSign } from './model/trace-number.js';
+import type { TraceTasks } from './model/trace-reader.js';
 import {
   type AgentGroup, DEFAULT_BEHAVIOR, isGang, type Need, type TaskBatch, type Workload,
-} from '../../workload/workload.js';
+} from './model/workload.js';
 import { detectShape, fileSize, readTrace } from './trace-file.js';
 import { createSpool, type Spool } from './trace-spool.js';
 

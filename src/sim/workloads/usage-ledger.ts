@@ -3,9 +3,9 @@
  * steps. Computes dominant shares, fairness, and stranded resources (free, but too small for any waiting task).
  */
 import type { AgentId } from '../../protocol/schema/schema.js';
-import { amountsOf } from '../../workload/amounts.js';
-import type { LaunchedTask, SimulatedFramework } from '../../workload/framework-state.js';
-import type { Need, Workload } from '../../workload/workload.js';
+import { amountsOf } from './model/amounts.js';
+import type { LaunchedTask, SimulatedFramework } from './model/framework-state.js';
+import type { Need, Workload } from './model/workload.js';
 
 export const KINDS = ['cpus', 'mem', 'gpus'] as const;
 

@@ -9,8 +9,8 @@ import { reduceMaster } from '../../master/core/reduce.js';
 import { createMaster } from '../../master/core/create-master.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { AgentCall, AgentEvent, SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
-import { createRunner } from '../../runner/runner.js';
-import type { World } from '../world.js';
+import { createRunner } from '../../platform/runner/runner.js';
+import type { World } from '../cluster/world.js';
 
 export type ToMaster = SchedulerCall | AgentCall;
 export type FromMaster = SchedulerEvent | AgentEvent;

@@ -6,18 +6,18 @@ import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import type { QuotaConfig } from '../../master/core/events.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
-import { amountsOf } from '../../workload/amounts.js';
-import type { SimulatedAgent } from '../../workload/simulated-agent.js';
-import { createSimulatedFramework, type SimulatedFramework } from '../../workload/framework-state.js';
+import { amountsOf } from './model/amounts.js';
+import type { SimulatedAgent } from './model/simulated-agent.js';
+import { createSimulatedFramework, type SimulatedFramework } from './model/framework-state.js';
 import {
   type AgentGroup, DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch, type Workload,
-} from '../../workload/workload.js';
+} from './model/workload.js';
 import { type Amounts, createUsageLedger, recordTask } from './usage-ledger.js';
 import { type ClusterSnapshot, needOf, type SimulatedCluster, simulateSnapshot } from './cluster-snapshot.js';
 import { type Preempted, preemptedBy, withPast } from './preemption-preview.js';
 import { agentsOf, createSimulation, type Simulation, type SimulationOptions } from './simulation.js';
 import { POLICIES, type Policy, type PolicyName } from './policies.js';
-import { createWorld } from '../world.js';
+import { createWorld } from '../cluster/world.js';
 
 /** An additional framework with long-running tasks. */
 export interface NewFramework {

@@ -4,7 +4,7 @@
  */
 import { startAgent } from '../../../src/agent/shell/start-agent.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
-import { wsTransport } from '../../../src/transport/ws-transport.js';
+import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 
 const [workDir = '', master = '', executor = '', port = '0', dieAt = '0'] = process.argv.slice(2);
 let steps = 0;

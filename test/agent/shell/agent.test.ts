@@ -8,7 +8,7 @@ import { readProcess } from '../../../src/containers/processes/proc.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
-import { CODE, jobTask, partOf, startFramework, type TestFramework } from '../../executor/jobs.js';
+import { CODE, jobTask, partOf, startFramework, type TestFramework } from '../executor/jobs.js';
 import { defaultExecutorOf, executorOf, startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 
 let cluster: TestCluster;

@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test';
 import { type CheckpointFiles, openCheckpointFiles, RUN_LOG_FILE } from '../../../src/agent/shell/checkpoint-files.js';
 import { forgetRun } from '../../../src/agent/shell/recover-containers.js';
 import type { CheckpointRecord } from '../../../src/protocol/stored/checkpoint.js';
-import { openAgentStore } from '../../../src/storage/agent-store.js';
+import { openAgentStore } from '../../../src/platform/storage/agent-store.js';
 
 const boot = (bootId: string): CheckpointRecord => ({ type: 'BOOT', bootId });
 

@@ -12,11 +12,11 @@ import type { Message, MessageOf, SchedulerCall } from '../../../src/protocol/me
 import type { AgentId, ExecutorId, FrameworkId, TaskId } from '../../../src/protocol/schema/schema.js';
 import { isTerminal, type ExecutorInfo, type TaskInfo, type TaskStatus } from '../../../src/protocol/messages/task.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
-import { linkUrl } from '../../../src/transport/transport.js';
-import { wsTransport } from '../../../src/transport/ws-transport.js';
+import { linkUrl } from '../../../src/platform/transport/transport.js';
+import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 import { programArguments } from '../../base/child-program.js';
 
-const EXECUTOR_PROGRAM = programArguments(new URL('../../executor/executor-main.ts', import.meta.url));
+const EXECUTOR_PROGRAM = programArguments(new URL('../executor/executor-main.ts', import.meta.url));
 
 export const logs: string[] = [];
 const log = (level: string, text: string, fields?: object): void =>

@@ -7,7 +7,7 @@ import { ensureDist } from '../../../scripts/lib/dist.mjs';
 import { ROOT } from '../../../scripts/lib/process.mjs';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
-import { HOST_VARIABLE } from '../../../src/executor/protocol/messages.js';
+import { HOST_VARIABLE } from '../../../src/agent/executor/protocol/messages.js';
 import { environmentOf, listProcesses, readProcess } from '../../../src/containers/processes/proc.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { parseResources } from '../../../src/resources/parse-text.js';

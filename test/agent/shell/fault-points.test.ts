@@ -15,7 +15,7 @@ import { findContainers } from '../../../src/containers/processes/adopt.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { isTerminal } from '../../../src/protocol/messages/task.js';
 import { waitFor } from '../../e2e/ground.js';
-import { freePorts } from '../../ha/server-process.js';
+import { freePorts } from '../../platform/ha/server-process.js';
 import { startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 
 /** Upper bound of the number of steps. */

@@ -11,9 +11,9 @@ import { startAgent } from '../../../src/agent/shell/start-agent.js';
 import { codeDirectoryOf, prepareWorkDir } from '../../../src/agent/shell/work-dir.js';
 import { MeteError } from '../../../src/base/errors.js';
 import { parseAttributes } from '../../../src/resources/attributes.js';
-import { NAMED_RESOURCES } from '../../../src/config/cluster-types.js';
+import { NAMED_RESOURCES } from '../../../src/daemon/settings/cluster-types.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
-import { wsTransport } from '../../../src/transport/ws-transport.js';
+import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-agent-unit-'));
 after(() => rmSync(root, { recursive: true, force: true }));

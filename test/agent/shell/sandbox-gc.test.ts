@@ -13,7 +13,7 @@ import { createSandboxGc, diskUsage } from '../../../src/agent/shell/sandbox-gc.
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { waitFor } from '../../e2e/ground.js';
-import { cannotMount } from '../../images/fixtures.js';
+import { cannotMount } from '../../containers/images/fixtures.js';
 import { startCluster } from './cluster.js';
 
 const DAY_MS = 24 * 3600 * 1000;

@@ -5,14 +5,14 @@ import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { mayReadPath } from '../../../src/agent/shell/file-access.js';
 import { sandboxRoots } from '../../../src/agent/shell/sandbox-roots.js';
-import { readAcls } from '../../../src/authorizer/acls.js';
-import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
+import { readAcls } from '../../../src/master/authorizer/acls.js';
+import { createAuthorizer } from '../../../src/master/authorizer/authorizer.js';
 import { linkVolumes, openVolumes } from '../../../src/containers/sandbox/persistent-volumes.js';
-import { printMode } from '../../../src/http/file-routes.js';
-import { createFiles } from '../../../src/http/virtual-files.js';
+import { printMode } from '../../../src/platform/http/file-routes.js';
+import { createFiles } from '../../../src/platform/http/virtual-files.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
-import { folderFor } from '../../http/fixtures.js';
+import { folderFor } from '../../platform/http/fixtures.js';
 import { FRAMEWORK, frameworkInfo, Harness } from '../core/harness.js';
 
 function volume(id: string): Resource {

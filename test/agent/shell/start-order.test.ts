@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import { startAgent } from '../../../src/agent/shell/start-agent.js';
-import { wsTransport } from '../../../src/transport/ws-transport.js';
+import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 
 function options(port: number, master: string, workDir: string): AgentOptions {
   return {

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { createMesosContainerizer } from '../../../src/containers/mesos-containerizer.js';
-import { openSession } from '../../../src/cli/tasks/agent-session.js';
+import { openSession } from '../../../src/clients/cli/tasks/agent-session.js';
 import { findLauncher } from '../../../src/containers/launch/program.js';
 import type { ContainerInfo } from '../../../src/protocol/messages/container.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';

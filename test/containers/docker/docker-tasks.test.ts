@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { rotateLogs } from '../../../src/agent/shell/log-rotation.js';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
-import { openSession } from '../../../src/cli/tasks/agent-session.js';
+import { openSession } from '../../../src/clients/cli/tasks/agent-session.js';
 import type { Containerizer } from '../../../src/containers/containerizer.js';
-import { HOST_VARIABLE } from '../../../src/executor/protocol/messages.js';
+import { HOST_VARIABLE } from '../../../src/agent/executor/protocol/messages.js';
 import { createMesosContainerizer } from '../../../src/containers/mesos-containerizer.js';
 import { environmentOf, listProcesses } from '../../../src/containers/processes/proc.js';
 import { type DockerOptions, openDockerContainerizer } from '../../../src/containers/docker/containerizer.js';
@@ -19,7 +19,7 @@ import type { ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js'
 import type { ExecutorInfo, TaskInfo } from '../../../src/protocol/messages/task.js';
 import type { AgentJson } from '../../../src/protocol/master-responses.js';
 import { EXECUTOR, startCluster, type TestCluster, type TestScheduler } from '../../agent/shell/cluster.js';
-import { startRegistry } from '../../images/mock-registry.js';
+import { startRegistry } from '../images/mock-registry.js';
 import { type DockerDaemon, IMAGE, missing, startDocker } from './docker-daemon.js';
 
 const skip = missing;

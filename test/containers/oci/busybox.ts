@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ImageConfig, ImageStore } from '../../../src/images/images.js';
+import type { ImageConfig, ImageStore } from '../../../src/containers/images/images.js';
 
 const BUSYBOX = '/bin/busybox';
 

@@ -6,7 +6,7 @@ import { CniNetworks } from '../../../src/containers/cni/networks.js';
 import { DEFAULT_CAPABILITIES } from '../../../src/containers/oci/capabilities.js';
 import { Gpus } from '../../../src/containers/oci/gpus.js';
 import { OciContainers, type OciOptions } from '../../../src/containers/oci/oci-containerizer.js';
-import type { ImageStore } from '../../../src/images/images.js';
+import type { ImageStore } from '../../../src/containers/images/images.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
 import { SKIP } from './busybox.js';
 

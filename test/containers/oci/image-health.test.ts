@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { healthCheckOf } from '../../../src/containers/oci/image-health-check.js';
 import { createMesosContainerizer } from '../../../src/containers/mesos-containerizer.js';
-import type { ImageHealthcheck } from '../../../src/images/images.js';
+import type { ImageHealthcheck } from '../../../src/containers/images/images.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { defaultExecutorOf, startCluster, type TestCluster, type TestScheduler } from '../../agent/shell/cluster.js';

@@ -14,7 +14,7 @@ import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import {
   defaultExecutorOf, EXECUTOR, startCluster, type TestCluster, type TestScheduler,
 } from '../../agent/shell/cluster.js';
-import { meteIn } from '../../cli/run-mete.js';
+import { meteIn } from '../../clients/cli/run-mete.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
 import { busyboxLayer, SKIP as skip, storeOf } from './busybox.js';
 import { openContainers } from './containers.js';

@@ -1,8 +1,8 @@
 /** The course of a preemption: notice, kill, held room, and what users see of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { labelOf, requestFromMessage } from '../../../src/allocator/demand-message.js';
-import { requiring } from '../../../src/framework/core/attributes.js';
+import { labelOf, requestFromMessage } from '../../../src/allocator/demand/demand-message.js';
+import { requiring } from '../../../src/framework/task/core/attributes.js';
 import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { preemptionMetrics } from '../../../src/master/core/preemption/views.js';
 import { printWhy } from '../../../src/master/core/views/why/index.js';

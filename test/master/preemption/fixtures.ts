@@ -1,6 +1,6 @@
 /** A master with preemption, whose frameworks state demand and whose agents run tasks until they are killed. */
 import assert from 'node:assert/strict';
-import { createEngineFactory } from '../../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import type { MasterConfig } from '../../../src/master/core/config.js';
 import { PREEMPTION_DEFAULTS, type PreemptionSettings } from '../../../src/master/core/preemption/settings.js';
 import type { DemandRequestMessage } from '../../../src/protocol/messages/demand.js';

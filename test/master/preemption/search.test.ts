@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../../src/allocator/hierarchical-allocator.js';
 import { createRandom, type Random } from '../../../src/base/random.js';
-import { createEngineFactory } from '../../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import { limitsFromRecord } from '../../../src/resources/limits.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import { quantitiesFromRecord } from '../../../src/resources/quantities.js';

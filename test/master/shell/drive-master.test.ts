@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
-import { createEngineFactory } from '../../../src/engine/create-engine.js';
+import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
 import type { MasterConfig } from '../../../src/master/core/config.js';
 import { createMaster } from '../../../src/master/core/create-master.js';
 import { driveMaster, type MasterDriver } from '../../../src/master/shell/drive-master.js';
@@ -10,7 +10,7 @@ import { decodeFrame, encodeFrame } from '../../../src/protocol/codec/codec.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId } from '../../../src/protocol/schema/schema.js';
 import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/registry.js';
-import { type Clock, createRealClock } from '../../../src/runner/clock.js';
+import { type Clock, createRealClock } from '../../../src/platform/runner/clock.js';
 
 const AGENTS = 200;
 

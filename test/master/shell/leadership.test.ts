@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
-import type { Candidacy } from '../../../src/ha/election.js';
+import type { Candidacy } from '../../../src/platform/ha/election.js';
 import type { MasterInfo } from '../../../src/protocol/messages/framework.js';
-import { createMemoryRegistrar } from '../../../src/storage/memory-registrar.js';
-import { FakeElection, leaderAt } from '../../ha/fake-election.js';
+import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
+import { FakeElection, leaderAt } from '../../platform/ha/fake-election.js';
 import { ask, master, NativePeer } from './v1/fixtures.js';
 
 interface End {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RequestLimit } from '../../../src/base/request-limit.js';
-import { RATE_LIMITS } from '../../../src/config/rate-types.js';
+import { RATE_LIMITS } from '../../../src/daemon/settings/rate-types.js';
 import { MessageLimit } from '../../../src/master/shell/message-limit.js';
 
 const LIMITS = RATE_LIMITS.read(

@@ -1,4 +1,4 @@
-/** Known ends of holdings (docs/allocator.md, section 16). */
+/** Known ends of holdings (docs/internals/allocator.md, section 16). */
 import type { OracleState } from '../state.js';
 import type { Used } from '../types.js';
 import { type Holder, minusParts, partsOf, plusParts } from './records.js';

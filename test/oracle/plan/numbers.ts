@@ -1,5 +1,7 @@
 /** The reference plan for an input of the planner, which has numbers instead of names. */
-import type { PlanInput, PlannedStart, PlanOptions, PlanRequest } from '../../../src/allocator/plan/plan-model.js';
+import type {
+  PlanInput, PlannedStart, PlanOptions, PlanRequest,
+} from '../../../src/allocator/planner/search/plan-model.js';
 import { type Amounts, NOTHING, plus } from '../amounts.js';
 import { boundaries, OracleSpace, type Parts, type Request, UNRESERVED } from './space.js';
 import { OracleTurns, type Role, type Start } from './turns.js';

@@ -1,6 +1,6 @@
 /**
- * The time line of docs/plan.md, as simply as possible: it remembers every use of resources with its times, and adds up
- * all of them for every question.
+ * The time line of docs/run/plan.md, as simply as possible: it remembers every use of resources with its times, and
+ * adds up all of them for every question.
  */
 import { type Amounts, minus, NOTHING } from '../amounts.js';
 import type { Quota } from '../types.js';

@@ -1,5 +1,5 @@
-/** The order of roles and requests, and how a plan is made and its gaps are filled (docs/plan.md). */
-import type { PlanOrder } from '../../../src/allocator/plan/plan-model.js';
+/** The order of roles and requests, and how a plan is made and its gaps are filled (docs/run/plan.md). */
+import type { PlanOrder } from '../../../src/allocator/planner/search/plan-model.js';
 import { type Amounts, plus } from '../amounts.js';
 import { countOf, type OracleSpace, type Request, type Slot } from './space.js';
 

@@ -4,10 +4,10 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { parseJsonBody } from '../../../http/json-body.js';
-import { createRecordReader } from '../../../http/record-io.js';
-import { respondText } from '../../../http/responses.js';
-import { JSON_TYPE } from '../../../http/v1-call.js';
+import { parseJsonBody } from '../../../platform/http/json-body.js';
+import { createRecordReader } from '../../../platform/http/record-io.js';
+import { respondText } from '../../../platform/http/responses.js';
+import { JSON_TYPE } from '../../../platform/http/v1-call.js';
 import type { AgentOperatorCallBody, AgentOperatorRequest } from '../../../protocol/messages/agent-operator.js';
 import { agentOperatorCallFromProtobuf } from '../../../protocol/protobuf/agent-operator.js';
 import { agentOperatorCallFromV1 } from '../../../protocol/v1/operator-json.js';

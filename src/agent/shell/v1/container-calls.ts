@@ -4,9 +4,9 @@
  */
 import type { Exchange } from '../../../base/exchange.js';
 import { refuseContainer } from '../../../containers/refuse-container.js';
-import type { Action, Subject } from '../../../http/access.js';
-import { negotiate } from '../../../http/negotiation.js';
-import { JSON_TYPE, PROTOBUF_TYPE } from '../../../http/v1-call.js';
+import type { Action, Subject } from '../../../platform/http/access.js';
+import { negotiate } from '../../../platform/http/negotiation.js';
+import { JSON_TYPE, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import type { AgentOperatorRequest } from '../../../protocol/messages/agent-operator.js';
 import { processIoToProtobuf } from '../../../protocol/protobuf/agent-operator.js';
 import type { ContainerId } from '../../../protocol/schema/schema.js';

@@ -1,5 +1,5 @@
 /** Encodings of the executor API. */
-import { type CallCodec, jsonCalls, PROTOBUF_TYPE } from '../../../http/v1-call.js';
+import { type CallCodec, jsonCalls, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import type { ExecutorCall, ExecutorEvent } from '../../../protocol/messages/messages.js';
 import { callFromProtobuf, eventToProtobuf } from '../../../protocol/protobuf/calls.js';
 import { callFromV1, printEventV1, type V1Call } from '../../../protocol/v1/calls.js';

@@ -4,8 +4,8 @@
  */
 import type { LinkId } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { createRecordQueue } from '../../../http/record-queue.js';
-import { openRecordStream } from '../../../http/record-stream.js';
+import { createRecordQueue } from '../../../platform/http/record-queue.js';
+import { openRecordStream } from '../../../platform/http/record-stream.js';
 import type { ExecutorEvent } from '../../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { AgentDriver } from '../drive-agent.js';

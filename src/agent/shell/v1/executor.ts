@@ -3,11 +3,11 @@
  * becomes a connection of the core; other calls become messages on it. Facts: `Http::executor` of Mesos' agent.
  */
 import type { LinkId } from '../../../base/core.js';
-import { type Access, REFUSED } from '../../../http/access.js';
-import { respondText } from '../../../http/responses.js';
-import { accepts } from '../../../http/negotiation.js';
-import type { RouteHandler } from '../../../http/router.js';
-import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../http/v1-call.js';
+import { type Access, REFUSED } from '../../../platform/http/access.js';
+import { respondText } from '../../../platform/http/responses.js';
+import { accepts } from '../../../platform/http/negotiation.js';
+import type { RouteHandler } from '../../../platform/http/router.js';
+import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../platform/http/v1-call.js';
 import { validateExecutorStatus } from '../../../master/core/validation/index.js';
 import type { ExecutorCall } from '../../../protocol/messages/messages.js';
 import { LIMITS } from '../../../protocol/schema/schema.js';

@@ -1,11 +1,11 @@
 /** Read calls of the agents' operator API, computed from the current state. */
-import type { Access, Subject } from '../../../http/access.js';
-import type { VirtualFiles } from '../../../http/virtual-files.js';
+import type { Access, Subject } from '../../../platform/http/access.js';
+import type { VirtualFiles } from '../../../platform/http/virtual-files.js';
 import type {
   AgentOperatorRequest, AgentOperatorResponseBody, AgentOperatorResponseType,
 } from '../../../protocol/messages/agent-operator.js';
 import { MESOS_VERSION } from '../../../protocol/mesos-version.js';
-import type { LoggingLevel } from '../../../telemetry/logging-level.js';
+import type { LoggingLevel } from '../../../platform/telemetry/logging-level.js';
 import { describeExecutors, describeFrameworks, describeOperations, describeTasks } from '../../core/operator-views.js';
 import { describeContainers, type FiguresOptions } from '../container-statistics.js';
 import { visibleState } from '../visible-state.js';

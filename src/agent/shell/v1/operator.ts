@@ -4,13 +4,13 @@
  * `Http::api`, `Http::_api` of Mesos' agent.
  */
 import type { Exchange } from '../../../base/exchange.js';
-import { REFUSED, type Subject } from '../../../http/access.js';
-import { respondText } from '../../../http/responses.js';
-import { respondPieces } from '../../../http/json-stream.js';
-import { contentTypeOf, negotiate } from '../../../http/negotiation.js';
-import type { RouteHandler } from '../../../http/router.js';
-import { type CallRules, JSON_TYPE, jsonCalls, PROTOBUF_TYPE, readCall } from '../../../http/v1-call.js';
-import { FileRefusal } from '../../../http/virtual-files.js';
+import { REFUSED, type Subject } from '../../../platform/http/access.js';
+import { respondText } from '../../../platform/http/responses.js';
+import { respondPieces } from '../../../platform/http/json-stream.js';
+import { contentTypeOf, negotiate } from '../../../platform/http/negotiation.js';
+import type { RouteHandler } from '../../../platform/http/router.js';
+import { type CallRules, JSON_TYPE, jsonCalls, PROTOBUF_TYPE, readCall } from '../../../platform/http/v1-call.js';
+import { FileRefusal } from '../../../platform/http/virtual-files.js';
 import {
   type AgentOperatorRequest, type AgentOperatorResponseType, NOT_SERVED_CALLS,
 } from '../../../protocol/messages/agent-operator.js';

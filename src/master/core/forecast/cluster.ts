@@ -3,7 +3,7 @@
  * they hold, and what frameworks wait for. It is taken from the master's state in steps, so that the caller can pause;
  * then nothing refers to that state any more except by id.
  */
-import { priorityOf } from '../../../allocator/priorities.js';
+import { priorityOf } from '../../../allocator/demand/priorities.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';

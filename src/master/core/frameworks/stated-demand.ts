@@ -1,6 +1,6 @@
 /** Stated demand: what frameworks wait for in their roles. The allocator has the records. */
-import { checkDemandCall, type DemandCall, demandFromMessage } from '../../../allocator/demand-message.js';
-import { constraintCompiler } from '../../../allocator/offer-constraints.js';
+import { checkDemandCall, type DemandCall, demandFromMessage } from '../../../allocator/demand/demand-message.js';
+import { constraintCompiler } from '../../../allocator/filters/offer-constraints.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';

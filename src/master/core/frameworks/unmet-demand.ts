@@ -4,7 +4,7 @@
  * other, and not at all if a recent example shows that their tasks fit.
  */
 import type { DemandRequest } from '../../../allocator/model.js';
-import type { UnmetRequest } from '../../../allocator/stated-demand.js';
+import type { UnmetRequest } from '../../../allocator/demand/stated-demand.js';
 import { standardNameFor } from '../../../resources/usual-names.js';
 import type { MasterEffect } from '../events.js';
 import { info, toFramework } from '../send.js';

@@ -1,8 +1,8 @@
 /**
  * Frameworks that have yet to respond to offers. While a response is on its way, or queued in a busy master, further
- * first offers would only be declined, so the allocator makes none (src/allocator/windows.ts).
+ * first offers would only be declined, so the allocator makes none (src/allocator/filters/windows.ts).
  */
-import type { AwaitedFrameworks } from '../../../allocator/windows.js';
+import type { AwaitedFrameworks } from '../../../allocator/filters/windows.js';
 import type { Framework, MasterState, Offer } from '../state.js';
 
 /** A framework that has not responded to its latest offers for this time holds them, and may wait for more. */

@@ -1,5 +1,5 @@
 /**
- * Time limits of tasks, for the plan (docs/plan.md). Tasks on a planned offer get the stated duration as their
+ * Time limits of tasks, for the plan (docs/run/plan.md). Tasks on a planned offer get the stated duration as their
  * `max_completion_time`, and in a lent gap at most its end. The allocator learns the latest end of each task with one.
  */
 import type { Filters, HeldResources } from '../../../allocator/model.js';

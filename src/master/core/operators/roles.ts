@@ -3,7 +3,7 @@
  * new limit or block a new guarantee. SET_QUOTA and REMOVE_QUOTA are the older calls. They take effect when the call is
  * accepted, not when it is stored, so that the second of two concurrent calls is rejected.
  */
-import { checkWeight } from '../../../allocator/checks.js';
+import { checkWeight } from '../../../allocator/checks/checks.js';
 import {
   addQuantities, containsQuantities, NO_QUANTITIES, type Quantities, quantitiesFromRecord, subtractQuantities,
 } from '../../../resources/quantities.js';

@@ -1,4 +1,4 @@
-/** Who may preempt, for how many tasks, and whose tasks (docs/preemption.md, "When"). */
+/** Who may preempt, for how many tasks, and whose tasks (docs/run/preemption.md, "When"). */
 import { governed } from '../../../allocator/preemption/loads.js';
 import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
 import type { Resources } from '../../../resources/resources.js';

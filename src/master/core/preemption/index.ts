@@ -1,4 +1,4 @@
-/** Preemption (docs/preemption.md): what the rest of the master calls. Without the setting, nothing here runs. */
+/** Preemption (docs/run/preemption.md): what the rest of the master calls. Without the setting, nothing here runs. */
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { MasterEffect } from '../events.js';
 import { allocate } from '../offers/offers.js';

@@ -1,5 +1,5 @@
 /** Preemption in metrics and in the explanations of `mete why`. */
-import { labelOf } from '../../../allocator/demand-message.js';
+import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandRequest } from '../../../allocator/model.js';
 import { timeBetween } from '../../../base/duration.js';
 import type { ReasonJson } from '../../../protocol/master-responses.js';

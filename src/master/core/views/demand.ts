@@ -1,5 +1,5 @@
 /** Stated demand in /state, /frameworks and the overview. */
-import { labelOf } from '../../../allocator/demand-message.js';
+import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState } from '../state.js';

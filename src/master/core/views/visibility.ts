@@ -3,7 +3,7 @@
  * means that everything is visible, so that views have no extra cost without ACLs. Facts: `ObjectApprovers` in Mesos'
  * read-only handlers and its subscribers.
  */
-import type { Authorizer, Subject } from '../../../authorizer/authorizer.js';
+import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';

@@ -12,7 +12,7 @@
  */
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
-import { crc32 } from '../../../storage/checksum.js';
+import { crc32 } from '../../../platform/storage/checksum.js';
 import { type Gap, type HistoryRecord, memoized, type Owner, type Place } from './record.js';
 
 /** Not valid in UTF-8, so no text contains it. */

@@ -10,7 +10,7 @@
  */
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { flushData, flushDirectory } from '../../../storage/flush-file.js';
+import { flushData, flushDirectory } from '../../../platform/storage/flush-file.js';
 import { type Block, NO_TIMES, type Times } from './block.js';
 import type { Gap } from './record.js';
 

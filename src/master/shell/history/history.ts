@@ -3,7 +3,7 @@
  * whatever reads the files, one thing at a time.
  */
 import { MeteError } from '../../../base/errors.js';
-import type { Prices } from '../../../config/prices.js';
+import type { Prices } from '../../../daemon/settings/prices.js';
 import type { MasterState, Task } from '../../core/state.js';
 import type { Times } from './block.js';
 import { type Gap, type HistoryRecord, type Place, recordOf } from './record.js';

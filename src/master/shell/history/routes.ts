@@ -1,14 +1,14 @@
-/** `GET /history/tasks` and `GET /history/usage` (docs/history.md). */
+/** `GET /history/tasks` and `GET /history/usage` (docs/run/history.md). */
 import { closestName } from '../../../base/closest-name.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { GROUPINGS } from '../../../columns/history.js';
-import { PRICES } from '../../../config/prices.js';
-import { rejectValue, type ValueType } from '../../../config/setting.js';
-import { integer, number, oneOf, TEXT } from '../../../config/value-types.js';
-import { type Access, authenticatePrincipal, REFUSED } from '../../../http/access.js';
-import { respondPieces } from '../../../http/json-stream.js';
-import { respondText } from '../../../http/responses.js';
-import type { Route } from '../../../http/router.js';
+import { GROUPINGS } from '../../../clients/columns/history.js';
+import { PRICES } from '../../../daemon/settings/prices.js';
+import { rejectValue, type ValueType } from '../../../daemon/settings/setting.js';
+import { integer, number, oneOf, TEXT } from '../../../daemon/settings/value-types.js';
+import { type Access, authenticatePrincipal, REFUSED } from '../../../platform/http/access.js';
+import { respondPieces } from '../../../platform/http/json-stream.js';
+import { respondText } from '../../../platform/http/responses.js';
+import type { Route } from '../../../platform/http/router.js';
 import type { PeriodJson } from '../../../protocol/history-responses.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
 import { printViews, printWithLists } from '../../core/views/print.js';

@@ -1,5 +1,5 @@
 /** Reads the blocks of a history, one file at a time and with pauses, so that the master keeps responding. */
-import { pause } from '../../../http/time-slices.js';
+import { pause } from '../../../platform/http/time-slices.js';
 import { type Block, blocksIn, type Times, type Visitor } from './block.js';
 import { type HistoryFile, isMissing, readBody } from './files.js';
 

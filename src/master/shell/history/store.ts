@@ -1,6 +1,6 @@
 /**
- * The history on disk: appends records, and keeps the files within their bounds (docs/history.md). Errors of the disk
- * never reach the master: records wait in memory, up to a limit, and the write is retried.
+ * The history on disk: appends records, and keeps the files within their bounds (docs/run/history.md). Errors of the
+ * disk never reach the master: records wait in memory, up to a limit, and the write is retried.
  *
  * Appending may overlap with everything. Of `load`, `trim` and the scans of snapshots, only one may run at a time.
  */

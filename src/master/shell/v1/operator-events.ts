@@ -5,11 +5,11 @@
  */
 import type { LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { type ResponseBudget, RESPONSES, type ResponseShare } from '../../../http/response-budget.js';
-import { IDLE_TIMEOUT_MS } from '../../../http/drain.js';
-import { collectPieces } from '../../../http/json-stream.js';
-import { openRecordStream, type RecordStream } from '../../../http/record-stream.js';
-import { JSON_TYPE, PROTOBUF_TYPE } from '../../../http/v1-call.js';
+import { type ResponseBudget, RESPONSES, type ResponseShare } from '../../../platform/http/response-budget.js';
+import { IDLE_TIMEOUT_MS } from '../../../platform/http/drain.js';
+import { collectPieces } from '../../../platform/http/json-stream.js';
+import { openRecordStream, type RecordStream } from '../../../platform/http/record-stream.js';
+import { JSON_TYPE, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import type { OperatorEvent } from '../../../protocol/messages/operator.js';
 import { printOperatorEventV1 } from '../../../protocol/v1/operator-json.js';
 import { operatorEventToProtobuf } from '../../../protocol/protobuf/operator.js';

@@ -4,11 +4,11 @@
  * that each read has one implementation.
  */
 import type { Exchange, ExchangeStream } from '../../../base/exchange.js';
-import { type ResponseShare, RESPONSES } from '../../../http/response-budget.js';
-import { createDrain, type Drain, IDLE_TIMEOUT_MS } from '../../../http/drain.js';
-import { collectPieces } from '../../../http/json-stream.js';
-import { gather, pause, SLICE_MS } from '../../../http/time-slices.js';
-import { PROTOBUF_TYPE } from '../../../http/v1-call.js';
+import { type ResponseShare, RESPONSES } from '../../../platform/http/response-budget.js';
+import { createDrain, type Drain, IDLE_TIMEOUT_MS } from '../../../platform/http/drain.js';
+import { collectPieces } from '../../../platform/http/json-stream.js';
+import { gather, pause, SLICE_MS } from '../../../platform/http/time-slices.js';
+import { PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import {
   OPERATOR_EVENTS, OPERATOR_RESPONSES, type OperatorForm, type OperatorResponseType,
 } from '../../../protocol/messages/operator.js';

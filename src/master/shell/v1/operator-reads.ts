@@ -2,7 +2,7 @@
  * The reads of the operator API. Large responses are generated in chunks. Roles that the principal may not view are
  * omitted.
  */
-import type { VirtualFiles } from '../../../http/virtual-files.js';
+import type { VirtualFiles } from '../../../platform/http/virtual-files.js';
 import type { OperatorResponseBody, OperatorResponseType } from '../../../protocol/messages/operator.js';
 import { type OperatorRequest, printResponseV1 } from '../../../protocol/v1/operator-json.js';
 import {
@@ -15,13 +15,13 @@ import type { Resource } from '../../../protocol/messages/common.js';
 import { printV1Json } from '../../../protocol/v1/json.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { MESOS_VERSION } from '../../../protocol/mesos-version.js';
-import type { LoggingLevel } from '../../../telemetry/logging-level.js';
-import type { MetricGroups } from '../../../telemetry/prometheus.js';
+import type { LoggingLevel } from '../../../platform/telemetry/logging-level.js';
+import type { MetricGroups } from '../../../platform/telemetry/prometheus.js';
 import { endpointForm } from '../../core/views/describe.js';
 import { countHeldResources, knownRoles } from '../../core/frameworks/roles.js';
 import type { MasterState } from '../../core/state.js';
 import * as views from '../../core/views/index.js';
-import type { Access } from '../../../http/access.js';
+import type { Access } from '../../../platform/http/access.js';
 
 export interface ReadContext {
   readonly state: MasterState;

@@ -3,19 +3,19 @@
  * master's current state; writes go through the core as operator calls.
  */
 import type { Exchange } from '../../../base/exchange.js';
-import { respondText } from '../../../http/responses.js';
-import { respondPieces } from '../../../http/json-stream.js';
-import { negotiate } from '../../../http/negotiation.js';
-import type { AuditedRequest } from '../../../http/request-audit.js';
-import type { RouteHandler } from '../../../http/router.js';
+import { respondText } from '../../../platform/http/responses.js';
+import { respondPieces } from '../../../platform/http/json-stream.js';
+import { negotiate } from '../../../platform/http/negotiation.js';
+import type { AuditedRequest } from '../../../platform/http/request-audit.js';
+import type { RouteHandler } from '../../../platform/http/router.js';
 import {
   type CallRules, JSON_TYPE, jsonCalls, NOT_ACCEPTABLE, PROTOBUF_TYPE, readCall,
-} from '../../../http/v1-call.js';
-import { FileRefusal } from '../../../http/virtual-files.js';
+} from '../../../platform/http/v1-call.js';
+import { FileRefusal } from '../../../platform/http/virtual-files.js';
 import { operatorCallFromV1, type OperatorRequest } from '../../../protocol/v1/operator-json.js';
 import { operatorCallFromProtobuf } from '../../../protocol/protobuf/operator.js';
 import * as views from '../../core/views/index.js';
-import { authenticatePrincipal, REFUSED } from '../../../http/access.js';
+import { authenticatePrincipal, REFUSED } from '../../../platform/http/access.js';
 import type { OperatorRequests } from '../operator-requests.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import type { Subscribers } from './operator-events.js';

@@ -1,5 +1,5 @@
 /** The encodings of the scheduler API: JSON and protobuf. */
-import { type CallCodec, jsonCalls, PROTOBUF_TYPE } from '../../../http/v1-call.js';
+import { type CallCodec, jsonCalls, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import { callFromProtobuf, eventToProtobuf } from '../../../protocol/protobuf/calls.js';
 import { callFromV1, printEventV1, type V1Call } from '../../../protocol/v1/calls.js';
 import type { SchedulerCall, SchedulerEvent } from '../../../protocol/messages/messages.js';

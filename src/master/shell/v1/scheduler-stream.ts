@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import type { LinkId, LogFunction } from '../../../base/core.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { openRecordStream } from '../../../http/record-stream.js';
+import { openRecordStream } from '../../../platform/http/record-stream.js';
 import type { Message, SchedulerEvent } from '../../../protocol/messages/messages.js';
 import type { MasterState } from '../../core/state.js';
 import type { MasterDriver } from '../drive-master.js';

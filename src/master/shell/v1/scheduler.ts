@@ -6,12 +6,12 @@
 import type { LinkId, LogFunction } from '../../../base/core.js';
 import { MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { respondText } from '../../../http/responses.js';
-import { type Access, authenticatePrincipal, REFUSED, respondTooMany } from '../../../http/access.js';
-import { parseJsonBody } from '../../../http/json-body.js';
-import { accepts } from '../../../http/negotiation.js';
-import type { RouteHandler } from '../../../http/router.js';
-import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../http/v1-call.js';
+import { respondText } from '../../../platform/http/responses.js';
+import { type Access, authenticatePrincipal, REFUSED, respondTooMany } from '../../../platform/http/access.js';
+import { parseJsonBody } from '../../../platform/http/json-body.js';
+import { accepts } from '../../../platform/http/negotiation.js';
+import type { RouteHandler } from '../../../platform/http/router.js';
+import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../platform/http/v1-call.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import { type FrameworkId, LIMITS, type OfferId } from '../../../protocol/schema/schema.js';
 import type { V1Call } from '../../../protocol/v1/calls.js';

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskUsersBy } from '../../../../src/agent/core/config.js';
 import { nestedRefusal } from '../../../../src/agent/shell/v1/container-permissions.js';
-import { readAcls } from '../../../../src/authorizer/acls.js';
-import { createAuthorizer } from '../../../../src/authorizer/authorizer.js';
-import { createAccess } from '../../../../src/http/access.js';
+import { readAcls } from '../../../../src/master/authorizer/acls.js';
+import { createAuthorizer } from '../../../../src/master/authorizer/authorizer.js';
+import { createAccess } from '../../../../src/platform/http/access.js';
 import type { ContainerId } from '../../../../src/protocol/schema/schema.js';
 import { frameworkInfo, Harness, task } from '../../core/harness.js';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EXECUTOR_CODECS, type ExecutorCodec } from '../../../../src/agent/shell/v1/executor-codec.js';
 import { openExecutorStream } from '../../../../src/agent/shell/v1/executor-stream.js';
-import { createRecordReader } from '../../../../src/http/record-io.js';
-import type { MessageLink } from '../../../../src/runner/core-links.js';
+import { createRecordReader } from '../../../../src/platform/http/record-io.js';
+import type { MessageLink } from '../../../../src/platform/runner/core-links.js';
 import { exchangeOf } from '../../../builders.js';
 
 interface Opened {

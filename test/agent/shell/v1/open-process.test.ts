@@ -8,7 +8,7 @@ import type { Executor } from '../../../../src/agent/core/state.js';
 import { nestedRefusal } from '../../../../src/agent/shell/v1/container-permissions.js';
 import { openProcess } from '../../../../src/agent/shell/v1/open-process.js';
 import type { DockerSetup } from '../../../../src/containers/docker/setup.js';
-import { type Access, createAccess } from '../../../../src/http/access.js';
+import { type Access, createAccess } from '../../../../src/platform/http/access.js';
 import type { TaskInfo } from '../../../../src/protocol/messages/task.js';
 import type { ContainerId } from '../../../../src/protocol/schema/schema.js';
 import { taskStatus } from '../../../builders.js';

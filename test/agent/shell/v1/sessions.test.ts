@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { RunningAgent } from '../../../../src/agent/shell/start-agent.js';
 import { readProcess } from '../../../../src/containers/processes/proc.js';
-import { createRecordReader, frameRecord } from '../../../../src/http/record-io.js';
+import { createRecordReader, frameRecord } from '../../../../src/platform/http/record-io.js';
 import { findLauncher } from '../../../../src/containers/launch/program.js';
 import { attachInput } from '../../../../src/agent/shell/v1/attach-input.js';
 import type { TaskId } from '../../../../src/protocol/schema/schema.js';
-import { wsTransport } from '../../../../src/transport/ws-transport.js';
-import { untilRequestsTimeOut } from '../../../transport/fixtures.js';
+import { wsTransport } from '../../../../src/platform/transport/ws-transport.js';
+import { untilRequestsTimeOut } from '../../../platform/transport/fixtures.js';
 import { startCluster, type TestCluster } from '../cluster.js';
 import type { Json } from './fixtures.js';
 

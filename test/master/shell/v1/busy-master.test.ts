@@ -1,7 +1,7 @@
 /** Backpressure on a v1 framework that sends calls without waiting for responses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Clock, createRealClock } from '../../../../src/runner/clock.js';
+import { type Clock, createRealClock } from '../../../../src/platform/runner/clock.js';
 import { ask, JSON_LINE, master, PATH, TestFramework } from './fixtures.js';
 import { RawConnection, request } from './raw-http.js';
 

@@ -13,8 +13,8 @@ import type { AgentId, FrameworkId } from '../../../../src/protocol/schema/schem
 import type { TaskState, TaskStatus } from '../../../../src/protocol/messages/task.js';
 import { resourcesToMessages } from '../../../../src/resources/message-form.js';
 import { parseResources } from '../../../../src/resources/parse-text.js';
-import { linkUrl } from '../../../../src/transport/transport.js';
-import { wsTransport } from '../../../../src/transport/ws-transport.js';
+import { linkUrl } from '../../../../src/platform/transport/transport.js';
+import { wsTransport } from '../../../../src/platform/transport/ws-transport.js';
 import { beforeClosing, leaveAll, RawConnection, request, type RawAnswer, type RawHead } from './raw-http.js';
 import { openLink } from '../../../builders.js';
 

@@ -1,12 +1,12 @@
 /** Event streams that start while many events happen: real sockets and a mock driver. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { ResponseBudget } from '../../../../src/http/response-budget.js';
-import { JSON_TYPE } from '../../../../src/http/v1-call.js';
+import { ResponseBudget } from '../../../../src/platform/http/response-budget.js';
+import { JSON_TYPE } from '../../../../src/platform/http/v1-call.js';
 import { createSubscribers, type SubscriberOptions } from '../../../../src/master/shell/v1/operator-events.js';
 import type { OperatorEvent } from '../../../../src/protocol/messages/operator.js';
 import type { AgentId } from '../../../../src/protocol/schema/schema.js';
-import { serving } from '../../../http/fixtures.js';
+import { serving } from '../../../platform/http/fixtures.js';
 import { World } from '../../harness.js';
 import { Watching } from './operator-fixtures.js';
 import { leaveAll, RawConnection, request } from './raw-http.js';

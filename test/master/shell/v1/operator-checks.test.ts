@@ -1,7 +1,7 @@
 /** Validation of the operator endpoint: order, status codes and texts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeElection, leaderAt } from '../../../ha/fake-election.js';
+import { FakeElection, leaderAt } from '../../../platform/ha/fake-election.js';
 import { ask, JSON_LINE, master } from './fixtures.js';
 import { operate, OPERATOR } from './operator-fixtures.js';
 

@@ -1,7 +1,7 @@
 /** The master's APIs with protobuf bodies: subscription, reads and errors. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { createRecordReader } from '../../../../src/http/record-io.js';
+import { createRecordReader } from '../../../../src/platform/http/record-io.js';
 import { callToProtobuf, eventFromProtobuf } from '../../../../src/protocol/protobuf/calls.js';
 import { operatorCallToProtobuf, responseFromProtobuf } from '../../../../src/protocol/protobuf/operator.js';
 import type { SchedulerCall } from '../../../../src/protocol/messages/messages.js';

@@ -1,7 +1,7 @@
 /** Validation of the scheduler endpoint, over real sockets: order, status codes and texts. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { FakeElection, leaderAt } from '../../../ha/fake-election.js';
+import { FakeElection, leaderAt } from '../../../platform/ha/fake-election.js';
 import { ask, type Json, JSON_LINE, master, NativePeer, PATH, TestFramework } from './fixtures.js';
 import { RawConnection, request } from './raw-http.js';
 

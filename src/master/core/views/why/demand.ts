@@ -1,5 +1,5 @@
 /** What a framework waits for according to its stated demand. */
-import { labelOf } from '../../../../allocator/demand-message.js';
+import { labelOf } from '../../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../../allocator/model.js';
 import type { Quantities } from '../../../../resources/quantities.js';
 import { unmetText } from '../../frameworks/unmet-demand.js';

@@ -2,7 +2,7 @@
  * Why agents are not offered to a framework, counted by reason. The allocator gives a reason for each agent; the master
  * refines it: why an agent is inactive, and to which framework its resources are offered.
  */
-import type { WaitReason, WaitVerdict } from '../../../../allocator/why.js';
+import type { WaitReason, WaitVerdict } from '../../../../allocator/explain/why.js';
 import type { AgentId } from '../../../../protocol/schema/schema.js';
 import { hasMaxExecutors } from '../../offers/offers.js';
 import type { Agent, Framework, MasterState } from '../../state.js';

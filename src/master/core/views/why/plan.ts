@@ -1,6 +1,6 @@
 /** The planned start of a framework's tasks: when it is, what it waits for, and what would make it earlier. */
-import type { ExplainedStart, PlanExplanation } from '../../../../allocator/planning/what-if.js';
-import { withPauses } from '../../../../allocator/why.js';
+import type { ExplainedStart, PlanExplanation } from '../../../../allocator/planner/state/what-if.js';
+import { withPauses } from '../../../../allocator/explain/why.js';
 import { counted } from '../../../../base/counted.js';
 import type { PlanJson } from '../../../../protocol/master-responses.js';
 import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';

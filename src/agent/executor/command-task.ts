@@ -1,0 +1,139 @@
+/**
+ * Runs command tasks: start, kill and the report of the exit. Directory, environment and user come from the executor:
+ * one with its own process (sandbox-commands.ts), or one in the command host (hosted-command.ts).
+ * Facts: Mesos' command executor.
+ */
+import { startTimer } from '../../base/long-timer.js';
+import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
+import { TASK_VARIABLE } from '../../containers/processes/members.js';
+import { variablesOf } from '../../containers/launch/command-variables.js';
+import { describeWaitStatus, isSuccess } from '../../containers/launch/wait-status.js';
+import { type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS } from '../../containers/launch/launcher.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
+import type { TaskEvents, TaskHandle } from './task-handle.js';
+import type { TaskReport } from './updates.js';
+
+export interface CommandContext {
+  readonly launcher: Launcher;
+  /** The container of the task; absent: that of its executor. */
+  readonly containerId?: string;
+  /** Prepares the launch. Rejects with MeteError on failure; `signal` is aborted if the task is killed. */
+  readonly prepare: (info: TaskInfo, kill: Pick<AbortController, 'signal'>) => Promise<Launch>;
+  /** The process could not be started after `prepare`. */
+  readonly failed?: () => void;
+  /** The process was started. */
+  readonly started: (process: LaunchedProcess) => void;
+  /** The process and all its descendants have exited. */
+  readonly ended: (process: LaunchedProcess) => void;
+}
+
+/** The environment of a command: the inherited variables, those of the task, and those of the command. */
+export function environmentOfTask(
+  info: TaskInfo,
+  given: Readonly<Record<string, string>>,
+  containerId: string,
+  directory: string,
+): Record<string, string> {
+  const environment = { ...given };
+  const role = info.resources?.find((resource) => resource.allocationInfo !== undefined)?.allocationInfo?.role;
+  if (role !== undefined) environment['MESOS_ALLOCATION_ROLE'] = role;
+  environment['MESOS_TASK_ID'] = info.taskId;
+  environment['MESOS_SANDBOX'] = directory;
+  Object.assign(environment, variablesOf(info.command));
+  environment[TASK_VARIABLE] = `${containerId}/${info.taskId}`;
+  return environment;
+}
+
+/**
+ * The final report for a wait status, or for a limit that the command has exceeded. `missing`: bytes of output that
+ * could not be written; the command cannot know, so its success is not one.
+ */
+export function reportOf(status: number, excess: Excess | null = null, missing: number | 'some' = 0): TaskReport {
+  if (excess !== null) {
+    const message = describeExcess(excess);
+    return { state: 'TASK_FAILED', reason: 'REASON_CONTAINER_LIMITATION_MEMORY', message };
+  }
+  if (status === UNKNOWN_STATUS) return { state: 'TASK_FAILED', message: 'Failed to get exit status for Command' };
+  const state = isSuccess(status) && missing === 0 ? 'TASK_FINISHED' : 'TASK_FAILED';
+  const loss = `${missing} bytes of its output are missing, since the disk of the agent was full`;
+  return { state, message: `Command ${describeWaitStatus(status)}${missing === 0 ? '' : `, but ${loss}`}` };
+}
+
+class CommandTask implements TaskHandle {
+  private process: LaunchedProcess | null = null;
+  private killAtMs: number | null = null;
+  private timer: NodeJS.Timeout | null = null;
+  private readonly giveUp = new AbortController();
+
+  constructor(
+    private readonly context: CommandContext,
+    private readonly events: TaskEvents,
+  ) {}
+
+  async run(info: TaskInfo): Promise<void> {
+    const { context, events } = this;
+    // Node creates a signal when it is first read, which is slow.
+    const launch = await context.prepare(info, this.giveUp);
+    const process = await context.launcher.start(launch).catch((error: unknown) => {
+      context.failed?.();
+      throw error;
+    });
+    context.started(process);
+    const { networkInfos = [], healthCheck } = process;
+    const { launcher, containerId } = context;
+    const place = { launch, launcher, networkInfos, healthCheck };
+    events.running(containerId === undefined ? place : { ...place, containerId });
+    await this.follow(process);
+  }
+
+  /** Follows the command until no process of it is left. */
+  async follow(process: LaunchedProcess): Promise<void> {
+    this.process = process;
+    if (this.killAtMs !== null) {
+      process.signal('SIGTERM');
+      this.armKill();
+    }
+    const status = await process.ended;
+    await this.leaveTime(process);
+    await process.destroy();
+    this.process = null;
+    if (this.timer !== null) clearTimeout(this.timer);
+    this.context.ended(process);
+    this.events.ended(reportOf(status, await process.exceeded?.(), process.missingOutput?.()));
+  }
+
+  kill(graceMs: number): void {
+    const atMs = performance.now() + graceMs;
+    if (this.killAtMs !== null && this.killAtMs <= atMs) return;
+    const isFirst = this.killAtMs === null;
+    this.killAtMs = atMs;
+    this.giveUp.abort();
+    if (this.process === null) return;
+    if (isFirst && graceMs > 0) this.process.signal('SIGTERM');
+    this.armKill();
+  }
+
+  /** The process has exited. During a kill its descendants get the rest of the grace period. */
+  private async leaveTime(process: LaunchedProcess): Promise<void> {
+    const leftMs = (this.killAtMs ?? 0) - performance.now();
+    if (leftMs <= 0) return;
+    let timer: NodeJS.Timeout | undefined;
+    await Promise.race([process.gone, new Promise<void>((resolve) => (timer = startTimer(resolve, leftMs)))]);
+    clearTimeout(timer);
+  }
+
+  private armKill(): void {
+    if (this.timer !== null) clearTimeout(this.timer);
+    const leftMs = Math.max(0, this.killAtMs! - performance.now());
+    this.timer = startTimer(() => void this.process?.destroy(), leftMs);
+  }
+}
+
+/** Starts the command and reports its states to `events`. */
+export function startCommandTask(info: TaskInfo, context: CommandContext, events: TaskEvents): TaskHandle {
+  const task = new CommandTask(context, events);
+  task.run(info).catch((error: Error) => {
+    events.ended({ state: 'TASK_FAILED', reason: 'REASON_CONTAINER_LAUNCH_FAILED', message: error.message });
+  });
+  return task;
+}

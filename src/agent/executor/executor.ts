@@ -1,0 +1,382 @@
+/**
+ * The executor: handles events of the agent, runs tasks, and reports their status. It exits when it is shut down or has
+ * lost its agent. A killed task is reported as TASK_KILLED however it ended, as in Mesos; one that exceeded its maximum
+ * completion time as TASK_FAILED.
+ *
+ * As Mesos' default executor (ExecutorInfo of type DEFAULT) it also manages task groups: when a task of a group fails
+ * or is killed, the others are killed, each by its own kill policy; other groups continue. It exits when its last task
+ * has ended and the agent has acknowledged all updates. Facts: `default_executor.cpp`, which gives the other tasks
+ * three seconds regardless of their kill policy.
+ */
+import { startTimer } from '../../base/long-timer.js';
+import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
+import type { ContainerId } from '../../protocol/schema/schema.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
+import type { TaskEvents, TaskHandle } from './task-handle.js';
+import { createUpdates, type TaskReport, type Updates } from './updates.js';
+import type { ExecutorEnvironment } from './environment.js';
+import type { ProbePlace } from './probe.js';
+import { type CheckStatus, noCheckStatus, type TaskWatch, watchTask } from './task-watch.js';
+
+export interface ExecutorOptions {
+  readonly environment: ExecutorEnvironment;
+  readonly send: (call: ExecutorCall) => void;
+  /** Starts a command task or a job task. `alone`: the executor was launched for this task only. */
+  readonly startTask: (info: TaskInfo, alone: boolean, events: TaskEvents) => TaskHandle;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+  readonly log: (text: string) => void;
+  /** The executor has ended; no task is running. */
+  readonly done: (code: number) => void;
+}
+
+export interface Executor {
+  readonly linkUp: () => void;
+  readonly linkDown: (reason: string) => void;
+  readonly event: (event: ExecutorEvent) => void;
+  /** Adopts a task that a former process of this executor has started; `isReported`: the agent has TASK_RUNNING. */
+  readonly adopt: (info: TaskInfo, isReported: boolean) => void;
+  /** Kills all tasks, then ends the executor. */
+  readonly shutdown: (reason: string, graceMs: number, code: number) => void;
+  /** Stops all timers and checks without reporting to the agent: the container was destroyed. */
+  readonly close: () => void;
+}
+
+/** Default grace period between SIGTERM and SIGKILL. */
+const KILL_GRACE_MS = 3000;
+/** Part of the shutdown grace period reserved for the last updates. */
+const SHUTDOWN_MARGIN_MS = 1000;
+/** How long a terminating executor waits for the acknowledgement of its last updates. */
+const LAST_ACKNOWLEDGEMENTS_MS = 1000;
+/** The same for the default executor: as long as a restarted agent may need. */
+const DEFAULT_LAST_ACKNOWLEDGEMENTS_MS = 60_000;
+
+/** A task group: if one task fails, all are killed. */
+interface Group {
+  readonly tasks: RunningTask[];
+  /** A task failed or was killed. */
+  broken: boolean;
+}
+
+interface RunningTask {
+  readonly info: TaskInfo;
+  /** Null for a single task. */
+  readonly group: Group | null;
+  handle: TaskHandle | null;
+  killed: boolean;
+  timedOut: boolean;
+  timer: NodeJS.Timeout | null;
+  /** The running checks. */
+  watch: TaskWatch | null;
+  healthy: boolean | undefined;
+  checkStatus: CheckStatus | undefined;
+  /** What only the executor knows of its container. */
+  containerStatus: NonNullable<TaskReport['containerStatus']>;
+  /** It was killed by its health check. */
+  unhealthy: boolean;
+}
+
+function containerStatusOf({ containerId, networkInfos = [] }: ProbePlace): RunningTask['containerStatus'] {
+  return {
+    ...(containerId === undefined ? {} : { containerId: containerId as ContainerId }),
+    ...(networkInfos.length === 0 ? {} : { networkInfos }),
+  };
+}
+
+export function createExecutor(options: ExecutorOptions): Executor {
+  return new TaskExecutor(options);
+}
+
+class TaskExecutor implements Executor {
+  private readonly options: ExecutorOptions;
+  private readonly updates: Updates;
+  private readonly tasks = new Map<string, RunningTask>();
+  /** Whether the framework has the capability TASK_KILLING_STATE. */
+  private supportsTaskKilling = false;
+  /** Whether the executor was launched for one command. */
+  private alone = false;
+  /** Whether it is Mesos' default executor. */
+  private isDefault = false;
+  /** The exit code once the executor is terminating. */
+  private ending: number | null = null;
+  private over = false;
+  private isLinked = false;
+  /** Whether a shutdown was requested. */
+  private isAsked = false;
+  private recoveryTimer: NodeJS.Timeout | null = null;
+  /** Timeout of the last acknowledgements. */
+  private lastTimer: NodeJS.Timeout | null = null;
+
+  constructor(options: ExecutorOptions) {
+    this.options = options;
+    this.updates = createUpdates(options.environment.executorId);
+  }
+
+  readonly linkUp = (): void => {
+    this.isLinked = true;
+    const { frameworkId, executorId } = this.options.environment;
+    const unacknowledgedTasks = [...this.updates.tasks.values()];
+    const unacknowledgedUpdates = [...this.updates.pending.values()].map((status) => ({ status }));
+    const type = 'EXECUTOR_SUBSCRIBE';
+    this.options.send({ type, frameworkId, executorId, unacknowledgedTasks, unacknowledgedUpdates });
+    if (this.updates.pending.size > 0) this.leaveIfDone();
+  };
+
+  readonly linkDown = (reason: string): void => {
+    this.isLinked = false;
+    // Without an agent the reason for a kill could not be reported.
+    if (this.isDefault) for (const { watch } of this.tasks.values()) watch?.pause();
+    if (this.over) return;
+    if (this.ending !== null && this.tasks.size === 0 && !this.waitsForAgent()) {
+      this.leave(this.ending);
+      return;
+    }
+    if (this.recoveryTimer !== null) return;
+    const { checkpoint, recoveryTimeoutMs } = this.options.environment;
+    this.options.log(`disconnected from the agent: ${reason}`);
+    const giveUp = (): void => this.shutdown('no connection to the agent within the recovery timeout', 0, 1);
+    this.recoveryTimer = startTimer(giveUp, checkpoint ? recoveryTimeoutMs : 0);
+  };
+
+  readonly event = (event: ExecutorEvent): void => {
+    const { environment, log } = this.options;
+    switch (event.type) {
+      case 'EXECUTOR_SUBSCRIBED':
+        // Not before: another program may listen at the former address of the agent.
+        this.stopWaiting();
+        this.isDefault = event.executorInfo.type === 'DEFAULT';
+        for (const { watch } of this.tasks.values()) watch?.resume();
+        this.supportsTaskKilling =
+          event.frameworkInfo.capabilities?.some(({ type }) => type === 'TASK_KILLING_STATE') ?? false;
+        return;
+      case 'LAUNCH':
+        if (this.isDefault) return this.shutdown('the default executor does not support LAUNCH', KILL_GRACE_MS, 0);
+        return this.launch([event.task], null);
+      case 'LAUNCH_GROUP':
+        return this.launch(event.taskGroup.tasks, this.isDefault ? { tasks: [], broken: false } : null);
+      case 'EXECUTOR_KILL':
+        return this.killTask(event);
+      case 'ACKNOWLEDGED':
+        this.updates.acknowledged(event.taskId, event.uuid);
+        return this.leaveIfDone();
+      case 'EXECUTOR_SHUTDOWN':
+        return this.shutdown('requested by the agent', environment.shutdownGracePeriodMs, 0);
+      case 'EXECUTOR_ERROR':
+        return this.shutdown(`error from the agent: ${event.message}`, 0, 1);
+      case 'FRAMEWORK_MESSAGE':
+        return log('ignored a framework message: not supported by this executor');
+    }
+  };
+
+  readonly adopt = (info: TaskInfo, isReported: boolean): void => {
+    const task = this.enter(info, null);
+    if (task !== null) this.start(task, isReported);
+  };
+
+  readonly shutdown = (reason: string, graceMs: number, code: number): void => {
+    if (this.ending === null) this.options.log(`shutting down: ${reason}`);
+    this.isAsked = true;
+    this.ending ??= code;
+    for (const task of [...this.tasks.values()]) {
+      this.kill(task, Math.max(0, Math.min(graceOf(task), graceMs - SHUTDOWN_MARGIN_MS)));
+    }
+    this.leaveIfDone();
+  };
+
+  /**
+   * Launches tasks together: all are registered, and reported as TASK_STARTING if they are a group, before the first
+   * one starts.
+   */
+  private launch(infos: readonly TaskInfo[], group: Group | null): void {
+    if (group !== null && this.ending !== null) {
+      this.options.log('ignored a task group: shutting down');
+      return;
+    }
+    this.stopLeaving();
+    const tasks = infos.map((info) => this.enter(info, group)).filter((task) => task !== null);
+    if (group !== null) for (const { info } of tasks) this.sendUpdate(info.taskId, { state: 'TASK_STARTING' });
+    for (const task of tasks) this.start(task);
+  }
+
+  private enter(info: TaskInfo, group: Group | null): RunningTask | null {
+    if (this.tasks.has(info.taskId)) {
+      this.options.log(`ignored a duplicate launch of task ${info.taskId}`);
+      return null;
+    }
+    this.updates.launched(info);
+    const flags = { killed: false, timedOut: false, unhealthy: false };
+    const checks = { watch: null, healthy: undefined, checkStatus: noCheckStatus(info), containerStatus: {} };
+    const task: RunningTask = { info, group, handle: null, timer: null, ...flags, ...checks };
+    this.tasks.set(info.taskId, task);
+    group?.tasks.push(task);
+    return task;
+  }
+
+  private start(task: RunningTask, isReported = false): void {
+    const { info } = task;
+    this.alone = info.executor === undefined && info.command !== undefined;
+    if (info.maxCompletionTimeMs !== undefined) {
+      task.timer = startTimer(() => endOverdue(task), info.maxCompletionTimeMs);
+    }
+    task.handle = this.options.startTask(info, this.alone, {
+      running: (place) => {
+        if (place === undefined) return this.sendUpdate(info.taskId, { state: 'TASK_RUNNING' });
+        task.containerStatus = containerStatusOf(place);
+        if (!isReported) this.sendRunning(task, {});
+        this.watch(task, place);
+      },
+      ended: (report) => this.ended(task, report),
+    });
+    // It was killed before it started.
+    if (task.killed) task.handle.kill(graceOf(task));
+  }
+
+  private watch(task: RunningTask, place: ProbePlace): void {
+    const { info } = task;
+    if ([info.healthCheck, info.check, place.healthCheck].every((check) => check === undefined)) return;
+    task.watch = watchTask({
+      info,
+      place,
+      onHealth: (healthy, kill, message) => {
+        task.healthy = healthy;
+        const reason = 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED';
+        this.sendRunning(task, { reason, ...(message === '' ? {} : { message }) });
+        if (!kill || task.killed) return;
+        task.unhealthy = true;
+        this.kill(task, graceOf(task));
+      },
+      onCheck: (status) => {
+        task.checkStatus = status;
+        this.sendRunning(task, { reason: 'REASON_TASK_CHECK_STATUS_UPDATED' });
+      },
+    });
+  }
+
+  /** Reports TASK_RUNNING with the latest results of the checks. */
+  private sendRunning({ info, healthy, checkStatus, containerStatus }: RunningTask, more: Partial<TaskReport>): void {
+    const found = {
+      ...(healthy === undefined ? {} : { healthy }),
+      ...(checkStatus === undefined ? {} : { checkStatus }),
+      ...(Object.keys(containerStatus).length === 0 ? {} : { containerStatus }),
+    };
+    this.sendUpdate(info.taskId, { state: 'TASK_RUNNING', ...found, ...more });
+  }
+
+  private ended(task: RunningTask, report: TaskReport): void {
+    const { taskId } = task.info;
+    if (this.tasks.get(taskId) !== task) return;
+    this.tasks.delete(taskId);
+    task.watch?.end();
+    if (task.timer !== null) clearTimeout(task.timer);
+    const judged = finalReport(task, report);
+    this.sendUpdate(taskId, judged);
+    if (task.group !== null && judged.state !== 'TASK_FINISHED') this.killGroup(task.group);
+    if (this.alone) this.ending ??= 0;
+    this.leaveIfDone();
+  }
+
+  /** Kills the remaining tasks of a group, once. */
+  private killGroup(group: Group): void {
+    if (group.broken) return;
+    group.broken = true;
+    for (const task of group.tasks) {
+      const isHere = this.tasks.get(task.info.taskId) === task;
+      if (isHere && !task.killed) this.kill(task, graceOf(task));
+    }
+  }
+
+  private sendUpdate(taskId: TaskInfo['taskId'], report: TaskReport): void {
+    const status = this.updates.make(taskId, report, this.options.now());
+    this.options.send({ type: 'EXECUTOR_UPDATE', status });
+  }
+
+  private killTask(event: MessageOf<'EXECUTOR_KILL'>): void {
+    const task = this.tasks.get(event.taskId);
+    if (task === undefined) {
+      this.options.log(`cannot kill unknown task ${event.taskId}`);
+      return;
+    }
+    this.kill(task, event.killPolicy?.gracePeriodMs ?? graceOf(task));
+  }
+
+  private kill(task: RunningTask, graceMs: number): void {
+    if (!task.killed) {
+      task.killed = true;
+      task.watch?.end();
+      if (this.supportsTaskKilling) this.sendUpdate(task.info.taskId, { state: 'TASK_KILLING' });
+    }
+    task.handle?.kill(graceMs);
+  }
+
+  /** Exits if all tasks have ended and all updates are acknowledged. */
+  private leaveIfDone(): void {
+    // The default executor exits by itself unless another group is launched first.
+    const code = this.ending ?? (this.isDefault ? 0 : null);
+    if (code === null || this.tasks.size > 0) return;
+    if (this.updates.pending.size === 0) {
+      this.leave(code);
+      return;
+    }
+    const timeoutMs = this.ending === null ? DEFAULT_LAST_ACKNOWLEDGEMENTS_MS : LAST_ACKNOWLEDGEMENTS_MS;
+    this.stopLeaving();
+    this.lastTimer = setTimeout(() => {
+      if (!this.waitsForAgent()) this.leave(code);
+    }, timeoutMs);
+  }
+
+  /**
+   * Whether to wait for a disconnected agent to deliver final updates. After a shutdown request the executor does not
+   * wait.
+   */
+  private waitsForAgent(): boolean {
+    const { checkpoint } = this.options.environment;
+    return checkpoint && !this.isAsked && !this.isLinked && this.updates.pending.size > 0;
+  }
+
+  readonly close = (): void => {
+    for (const { watch, timer } of this.tasks.values()) {
+      watch?.end();
+      if (timer !== null) clearTimeout(timer);
+    }
+    this.tasks.clear();
+    this.leave(0);
+  };
+
+  private leave(code: number): void {
+    if (this.over) return;
+    this.over = true;
+    this.stopWaiting();
+    this.stopLeaving();
+    this.options.done(code);
+  }
+
+  private stopLeaving(): void {
+    if (this.lastTimer !== null) clearTimeout(this.lastTimer);
+    this.lastTimer = null;
+  }
+
+  private stopWaiting(): void {
+    if (this.recoveryTimer !== null) clearTimeout(this.recoveryTimer);
+    this.recoveryTimer = null;
+  }
+}
+
+function graceOf({ info }: RunningTask): number {
+  return info.killPolicy?.gracePeriodMs ?? KILL_GRACE_MS;
+}
+
+function endOverdue(task: RunningTask): void {
+  if (task.killed) return;
+  task.timedOut = true;
+  task.handle?.kill(0);
+}
+
+/** Adjusts a report: the reason for a kill takes precedence over the exit status. */
+function finalReport(task: RunningTask, report: TaskReport): TaskReport {
+  if (task.timedOut) return { ...report, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
+  if (!task.killed) return report;
+  const { reason: _reason, ...rest } = report;
+  if (!task.unhealthy) return { ...rest, state: 'TASK_KILLED' };
+  const message = `Its health check failed too often. ${report.message ?? ''}`.trimEnd();
+  return { ...rest, state: 'TASK_KILLED', healthy: false, message };
+}

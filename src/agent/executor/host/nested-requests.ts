@@ -1,0 +1,44 @@
+/** Asks the agent to prepare the containers of a group's tasks. */
+import type { MessageFromHost, MessageToHost } from '../protocol/messages.js';
+import type { ContainerSetup } from '../../../containers/containerizer.js';
+import type { TaskInfo } from '../../../protocol/messages/task.js';
+import type { NestedContainers } from './nested-commands.js';
+
+type Answer = Extract<MessageToHost, { type: 'PREPARED' }>;
+
+interface Waiting {
+  readonly request: Extract<MessageFromHost, { type: 'PREPARE' }>;
+  readonly take: (answer: Answer) => void;
+}
+
+export class NestedRequests implements NestedContainers {
+  private readonly waiting = new Map<string, Waiting>();
+
+  constructor(private readonly post: (message: MessageFromHost) => void) {}
+
+  prepare(containerId: string, nestedId: string, task: TaskInfo, directory: string): Promise<ContainerSetup | null> {
+    return new Promise((resolve, reject) => {
+      const request = { type: 'PREPARE', containerId, nestedId, task, directory } as const;
+      const take = ({ setup, error }: Answer): void => {
+        if (error === undefined) resolve(setup);
+        else reject(new Error(error));
+      };
+      this.waiting.set(nestedId, { request, take });
+      this.post(request);
+    });
+  }
+
+  /** Asks a restarted agent for what the former one has not answered. */
+  resend(containerId: string): void {
+    for (const { request } of this.waiting.values()) if (request.containerId === containerId) this.post(request);
+  }
+
+  release(containerId: string, nestedId: string): void {
+    this.post({ type: 'RELEASE', containerId, nestedId });
+  }
+
+  answered(answer: Answer): void {
+    this.waiting.get(answer.nestedId)?.take(answer);
+    this.waiting.delete(answer.nestedId);
+  }
+}

@@ -1,0 +1,25 @@
+/** Retries requests to a framework, which may be overloaded or restarting. */
+import { ERRORS, MeteError } from '../../base/errors.js';
+
+const MAX_ATTEMPTS = 4;
+const FIRST_BACKOFF_MS = 100;
+
+export function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+export function mayRetry(error: unknown): boolean {
+  return error instanceof MeteError && ERRORS[error.code].retry;
+}
+
+/** Calls until it succeeds, with exponential backoff. Errors that are not transient are thrown at once. */
+export async function retrying<T>(call: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await call();
+    } catch (error) {
+      if (attempt === MAX_ATTEMPTS || !mayRetry(error)) throw error;
+    }
+    await pause(FIRST_BACKOFF_MS * 2 ** attempt);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Keeps unacknowledged state: updates without ACKNOWLEDGED, and tasks without an acknowledged update.
+ * EXECUTOR_SUBSCRIBE resends both after a disconnect. The UUID of an update is ten random bytes of this process and a
+ * counter, which is unique without random numbers for each update.
+ */
+import { randomBytes } from 'node:crypto';
+import type { ExecutorId } from '../../protocol/schema/schema.js';
+import {
+  type Reason, type TaskInfo, type TaskState, type TaskStatus, UUID_BYTES,
+} from '../../protocol/messages/task.js';
+
+/** A status report of a task. */
+export interface TaskReport {
+  readonly state: TaskState;
+  readonly message?: string;
+  readonly reason?: Reason;
+  readonly data?: Uint8Array;
+  /** Latest result of the health check. */
+  readonly healthy?: boolean;
+  /** Latest result of the check. */
+  readonly checkStatus?: TaskStatus['checkStatus'];
+  /** Networks of the container. */
+  readonly containerStatus?: TaskStatus['containerStatus'];
+}
+
+/** Maximum length of a status message in characters. */
+const MESSAGE_LENGTH = 4096;
+
+export interface Updates {
+  /** Tasks without an acknowledged update. */
+  readonly tasks: ReadonlyMap<string, TaskInfo>;
+  readonly pending: ReadonlyMap<number, TaskStatus>;
+  launched(task: TaskInfo): void;
+  /** Creates the status of a report and keeps it until it is acknowledged. `atMs` is since 1970. */
+  make(taskId: TaskInfo['taskId'], report: TaskReport, atMs: number): TaskStatus;
+  /** Removes an acknowledged status and returns it; null for an unknown UUID. */
+  acknowledged(taskId: string, uuid: Uint8Array): TaskStatus | null;
+}
+
+const COUNTER_AT = 10;
+
+/** Of all executors in this process. */
+const prefix = randomBytes(COUNTER_AT);
+let counter = 0;
+
+/** The counter in a UUID of this process; -1 for others. */
+function counterOf(uuid: Uint8Array): number {
+  if (uuid.length !== UUID_BYTES) return -1;
+  for (let i = 0; i < COUNTER_AT; i++) if (uuid[i] !== prefix[i]) return -1;
+  let number = 0;
+  for (let i = COUNTER_AT; i < UUID_BYTES; i++) number = number * 256 + uuid[i]!;
+  return number;
+}
+
+export function createUpdates(executorId: ExecutorId): Updates {
+  const tasks = new Map<string, TaskInfo>();
+  const pending = new Map<number, TaskStatus>();
+  const nextUuid = (): Uint8Array => {
+    // Every byte is written below.
+    const uuid = Buffer.allocUnsafe(UUID_BYTES);
+    uuid.set(prefix);
+    uuid.writeUIntBE(counter, COUNTER_AT, UUID_BYTES - COUNTER_AT);
+    return uuid;
+  };
+  return {
+    tasks,
+    pending,
+    launched: (task) => void tasks.set(task.taskId, task),
+    make: (taskId, report, atMs) => {
+      const status: TaskStatus = {
+        taskId,
+        state: report.state,
+        source: 'SOURCE_EXECUTOR',
+        executorId,
+        timestamp: atMs / 1000,
+        uuid: nextUuid(),
+        ...(report.message === undefined ? {} : { message: report.message.slice(0, MESSAGE_LENGTH) }),
+        ...(report.reason === undefined ? {} : { reason: report.reason }),
+        ...(report.data === undefined ? {} : { data: report.data }),
+        ...(report.healthy === undefined ? {} : { healthy: report.healthy }),
+        ...(report.checkStatus === undefined ? {} : { checkStatus: report.checkStatus }),
+        ...(report.containerStatus === undefined ? {} : { containerStatus: report.containerStatus }),
+      };
+      pending.set(counter++, status);
+      return status;
+    },
+    acknowledged: (taskId, uuid) => {
+      const key = counterOf(uuid);
+      const status = pending.get(key);
+      if (status?.taskId !== taskId) return null;
+      pending.delete(key);
+      tasks.delete(taskId);
+      return status;
+    },
+  };
+}

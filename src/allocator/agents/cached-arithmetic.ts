@@ -1,0 +1,105 @@
+/**
+ * Arithmetic on the resources of agents, with cached results. Most agents of a cluster are equal, but each registers
+ * with its own values. Here equal operands give the same value, so what is stored with a value (its quantities, its
+ * encoding, its messages) exists once for all of them.
+ *
+ * The caches are small and direct-mapped: a new result replaces another one with the same hash.
+ */
+import type { Lot } from '../../resources/lot.js';
+import type { Resources } from '../../resources/resources.js';
+
+const SLOTS = 1024;
+
+/** Values with more lots are not compared: that would take as long as an operation on them. */
+const MAX_LOTS = 32;
+
+/** A slot for a value with few lots; -1 for others. Equal values have equal slots. */
+function slotOf(resources: Resources): number {
+  return resources.lots.length > MAX_LOTS ? -1 : resources.hash & (SLOTS - 1);
+}
+
+/** Whether two values can replace each other. Equal ones may differ in details of a disk or a label. */
+function isSame(a: Resources, b: Resources): boolean {
+  if (a === b) return true;
+  if (a.lots.length !== b.lots.length) return false;
+  for (let i = 0; i < a.lots.length; i++) if (!isSameLot(a.lots[i]!, b.lots[i]!)) return false;
+  return true;
+}
+
+function isSameLot(a: Lot, b: Lot): boolean {
+  if (a === b) return true;
+  if (a.descriptor !== b.descriptor || a.amountMilli !== b.amountMilli || a.copies !== b.copies) return false;
+  return isSameList(a.ranges, b.ranges) && isSameList(a.items, b.items);
+}
+
+function isSameList<T>(a: readonly T[], b: readonly T[]): boolean {
+  if (a === b) return true;
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
+}
+
+/** Results of a function of one value. */
+export class ResultCache<T> {
+  private readonly operands = new Array<Resources | undefined>(SLOTS);
+  private readonly results = new Array<T | undefined>(SLOTS);
+
+  constructor(private readonly compute: (resources: Resources) => T) {}
+
+  /** Whether there is a result for this very value. */
+  has(resources: Resources): boolean {
+    const slot = slotOf(resources);
+    return slot >= 0 && this.operands[slot] === resources;
+  }
+
+  of(resources: Resources): T {
+    const slot = slotOf(resources);
+    if (slot < 0) return this.compute(resources);
+    const known = this.operands[slot];
+    if (known !== undefined && isSame(known, resources)) return this.results[slot]!;
+    const result = this.compute(resources);
+    this.operands[slot] = resources;
+    this.results[slot] = result;
+    return result;
+  }
+}
+
+/** Results of a function of two values. */
+class PairCache<T> {
+  private readonly entries = new Array<{ a: Resources; b: Resources; result: T } | undefined>(SLOTS);
+
+  constructor(private readonly compute: (a: Resources, b: Resources) => T) {}
+
+  of(a: Resources, b: Resources): T {
+    const first = slotOf(a);
+    const second = slotOf(b);
+    if (first < 0 || second < 0) return this.compute(a, b);
+    const slot = (Math.imul(first, 31) + second) & (SLOTS - 1);
+    const known = this.entries[slot];
+    if (known !== undefined && isSame(known.a, a) && isSame(known.b, b)) return known.result;
+    const result = this.compute(a, b);
+    this.entries[slot] = { a, b, result };
+    return result;
+  }
+}
+
+export class CachedArithmetic {
+  private readonly values = new ResultCache((resources) => resources);
+  private readonly sums = new PairCache((a, b) => a.plus(b));
+  private readonly differences = new PairCache((a, b) => ({ left: a.minus(b), isContained: a.contains(b) }));
+
+  /** One value for equal ones. */
+  share(resources: Resources): Resources {
+    return this.values.of(resources);
+  }
+
+  /** Throws MeteError (LIMIT_EXCEEDED) as `Resources.plus`. */
+  plus(a: Resources, b: Resources): Resources {
+    return b.isEmpty ? a : this.sums.of(a, b);
+  }
+
+  /** `a` minus `b`, and whether `a` contains `b`. */
+  minus(a: Resources, b: Resources): { readonly left: Resources; readonly isContained: boolean } {
+    return this.differences.of(a, b);
+  }
+}

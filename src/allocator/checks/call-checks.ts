@@ -1,0 +1,39 @@
+/**
+ * Checks the arguments of calls as these calls do, but changes nothing. A master writes quotas to its registry, and
+ * admits agents and frameworks, before the allocator gets them: it must know earlier what is rejected.
+ */
+import { NO_QUANTITIES } from '../../resources/quantities.js';
+import type { Resources } from '../../resources/resources.js';
+import { checkAgentOptions } from './agent-checks.js';
+import { checkFramework } from '../roles/frameworks.js';
+import { checkFrameworkUpdate, checkQuotas as checkQuotaShapes } from './input-checks.js';
+import type { AgentUpdate, FrameworkUpdate } from '../model.js';
+import { checkQuotas } from '../roles/quota.js';
+import { ensureKindsOf } from '../program/rebuild.js';
+import type { Quota } from '../roles/role-tree.js';
+import type { AllocatorState } from '../state.js';
+
+export class CallChecks {
+  constructor(private readonly state: AllocatorState) {}
+
+  /** `addAgent`, or `updateAgent` of a known agent. Throws INVALID_ARGUMENT, LIMIT_EXCEEDED. */
+  agent(id: string, agent: AgentUpdate & { readonly total: Resources }): void {
+    checkAgentOptions(agent);
+    const { agents, totals } = this.state;
+    const before = agents.get(id)?.total.scalarQuantities() ?? NO_QUANTITIES;
+    totals.check('total', before, agent.total.scalarQuantities());
+    ensureKindsOf(this.state, 'total', agent.total);
+  }
+
+  /** `addFramework` and `updateFramework`, without demand. Throws INVALID_OFFER_CONSTRAINTS, LIMIT_EXCEEDED … */
+  framework(update: FrameworkUpdate): void {
+    checkFrameworkUpdate(update);
+    checkFramework(this.state, update);
+  }
+
+  /** `updateQuotas` with force. Throws INVALID_QUOTA, LIMIT_EXCEEDED. */
+  quotas(quotas: ReadonlyMap<string, Quota>): void {
+    checkQuotaShapes(quotas);
+    checkQuotas(this.state, quotas);
+  }
+}

@@ -1,0 +1,72 @@
+/** Checks of arguments. Each throws a MeteError with field, value and hint before anything changes. */
+import { MeteError } from '../../base/errors.js';
+import { validateRole } from '../../resources/role-name.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { checkTime, isList, invalid } from './basic-checks.js';
+import type { FrameworkRecord, Unavailability } from '../model.js';
+import type { AllocatorState } from '../state.js';
+
+export { checkId, checkResources, checkTime, isList, invalid } from './basic-checks.js';
+
+/** Checks names that may be repeated, as frameworks may do when they suppress or revive offers. */
+export function checkRoleNames(field: string, roles: readonly string[]): void {
+  if (!isList(roles)) throw invalid(field, roles, 'it is not a list', 'give a list of role names');
+  for (const role of roles) validateRole(role);
+}
+
+export function checkRoles(field: string, roles: readonly string[]): void {
+  checkRoleNames(field, roles);
+  if (new Set(roles).size !== roles.length) throw invalid(field, roles, 'it names a role twice', 'name each role once');
+}
+
+/** Beyond these limits a weighted share might not be a finite positive number. */
+const MIN_WEIGHT = 1e-12;
+const MAX_WEIGHT = 1e12;
+
+/** Throws MeteError (INVALID_WEIGHT). */
+export function checkWeight(role: string, weight: number): void {
+  if (typeof weight === 'number' && weight >= MIN_WEIGHT && weight <= MAX_WEIGHT) return;
+  throw new MeteError('INVALID_WEIGHT', {
+    field: `weight of ${role}`,
+    value: weight,
+    reason: 'it is not a positive number in range',
+    hint: `give a number from ${MIN_WEIGHT} to ${MAX_WEIGHT}`,
+  });
+}
+
+export function checkUnavailability(field: string, unavailability: Unavailability | null): void {
+  if (unavailability === null) return;
+  checkTime(`${field}.startMs`, unavailability.startMs);
+  if (unavailability.durationMs !== undefined) checkTime(`${field}.durationMs`, unavailability.durationMs);
+}
+
+export function agentOf(state: AllocatorState, id: string): AgentRecord {
+  const agent = state.agents.get(id);
+  if (agent !== undefined) return agent;
+  throw new MeteError('UNKNOWN_AGENT', {
+    field: 'agentId',
+    value: id,
+    reason: 'unknown agent',
+    hint: 'add the agent first',
+  });
+}
+
+export function frameworkOf(state: AllocatorState, id: string): FrameworkRecord {
+  const framework = state.frameworks.get(id);
+  if (framework !== undefined) return framework;
+  throw new MeteError('UNKNOWN_FRAMEWORK', {
+    field: 'frameworkId',
+    value: id,
+    reason: 'unknown framework',
+    hint: 'add the framework first',
+  });
+}
+
+export function alreadyExists(field: string, id: string): MeteError {
+  return new MeteError('ALREADY_EXISTS', {
+    field,
+    value: id,
+    reason: 'it already exists',
+    hint: 'remove it first, or update it',
+  });
+}

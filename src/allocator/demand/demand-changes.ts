@@ -1,0 +1,58 @@
+/** Changes of a client's demand: what it states, and offers that come back. */
+import type { Resources } from '../../resources/resources.js';
+import { amountsFor } from '../../resources/task-resources.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { releaseRequestRow } from '../filters/constraint-rows.js';
+import { countTasks, isPlanned, sendDemand } from './demand.js';
+import { refreshGang } from './gangs.js';
+import type { Client, PlannedOffer, RequestRecord } from '../model.js';
+import { issueTickets } from '../planner/state/tickets.js';
+import type { AllocatorState } from '../state.js';
+
+/** Replaces the demand of a client; null: it states nothing. */
+export function replaceDemand(state: AllocatorState, client: Client, demand: readonly RequestRecord[] | null): void {
+  const before = client.demand;
+  if (before === null && demand === null) return;
+  issueTickets(state, client, demand ?? []);
+  if (demand?.some(({ ticket }) => ticket !== undefined) === true) state.plan.clients.add(client);
+  client.demand = demand;
+  refreshGang(state, client);
+  sendDemand(state, client);
+  // After the new rows are in use: equal constraints keep theirs.
+  for (const request of before ?? []) releaseRequestRow(state, request);
+  if (demand !== null) state.windows.close(client, state.program);
+}
+
+/** The requests that an offer may be for. Callers that have only planned requests need not say which. */
+function requestsFor(demand: readonly RequestRecord[], planned: PlannedOffer | undefined): readonly RequestRecord[] {
+  if (planned !== undefined) return demand.filter(({ ticket }) => ticket?.serial === planned.serial);
+  return demand.some(isPlanned) && !demand.every(isPlanned) ? demand.filter((one) => !isPlanned(one)) : demand;
+}
+
+/**
+ * Resources of an offer came back unused: the tasks that fit into them are wanted again. `agent` is undefined if it is
+ * gone. A planned offer is for one request.
+ */
+export function wantAgain(
+  state: AllocatorState,
+  client: Client,
+  agent: AgentRecord | undefined,
+  resources: Resources,
+  planned: PlannedOffer | undefined,
+): void {
+  if (client.demand === null) return;
+  const left = amountsFor(resources);
+  let any = false;
+  for (const request of requestsFor(client.demand, planned)) {
+    const offered = request.count - request.wanted;
+    if (offered === 0 || (agent !== undefined && request.excludes?.(agent) === true)) continue;
+    const tasks = countTasks(request, left, offered);
+    if (tasks === 0) continue;
+    for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);
+    request.wanted += tasks;
+    any = true;
+  }
+  if (!any) return;
+  refreshGang(state, client);
+  sendDemand(state, client);
+}

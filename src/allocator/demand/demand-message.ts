@@ -1,0 +1,53 @@
+/** Stated demand as frameworks send it: its validation, which drivers share, and the allocator's format. */
+import { nameSalt } from '../../base/mix32.js';
+import type { DemandMessage, DemandRequestMessage } from '../../protocol/messages/demand.js';
+import { roleConstraints } from '../../protocol/messages/framework.js';
+import type { MessageOf } from '../../protocol/messages/messages.js';
+import { demandOfRequests } from '../../protocol/v1/demand-requests.js';
+import { toV1Json } from '../../protocol/v1/json.js';
+import { quantitiesFromRecord } from '../../resources/quantities.js';
+import { invalid } from '../checks/basic-checks.js';
+import { checkDemand, type CompileConstraints } from './demand-checks.js';
+import type { DemandRequest } from '../model.js';
+
+export function requestFromMessage(request: DemandRequestMessage, field = 'request'): DemandRequest {
+  // Only the master's preemption uses the name.
+  const { resources, count = 1, constraints, name: _name, ...more } = request;
+  return {
+    ...more,
+    resources: quantitiesFromRecord(resources, `${field}.resources`),
+    count,
+    ...(constraints === undefined ? {} : { constraints: toV1Json(roleConstraints, constraints) }),
+  };
+}
+
+/** What names a request in `/why`: its id, or else a hash of what its tasks need. */
+export function labelOf({ id, resources, constraints, priority = 0 }: DemandRequest): string {
+  return id ?? String(nameSalt(JSON.stringify([[...resources].sort(), constraints, priority])));
+}
+
+/** The requests by role. Throws MeteError for invalid amounts. */
+export function demandFromMessage(demand: DemandMessage): Map<string, DemandRequest[]> {
+  return new Map(Object.entries(demand).map(([role, requests]) => {
+    return [role, requests.map((request, i) => requestFromMessage(request, `demand.${role}[${i}]`))] as const;
+  }));
+}
+
+/** The calls that state a demand; REQUEST only with the capability DEMAND. */
+export type DemandCall = MessageOf<'SUBSCRIBE'> | MessageOf<'REVIVE'> | MessageOf<'REQUEST'>;
+
+const REPAIR_ROLE = 'add it to them, or leave it out';
+
+/** Validates the demand that a framework with these roles states. Throws MeteError with the invalid field. */
+export function checkDemandCall(call: DemandCall, roles: ReadonlySet<string>, compile: CompileConstraints): void {
+  const demand = call.type === 'REQUEST' ? demandOfRequests(call.requests, roles) : (call.demand ?? {});
+  const revived = call.type === 'REVIVE' ? (call.roles ?? []) : [];
+  for (const [role, requests] of demandFromMessage(demand)) {
+    const field = `demand.${role}`;
+    if (revived.length > 0 && !revived.includes(role)) {
+      throw invalid(field, role, 'it is not one of the revived roles', REPAIR_ROLE);
+    }
+    if (!roles.has(role)) throw invalid(field, role, "it is not one of the framework's roles", REPAIR_ROLE);
+    checkDemand(field, requests, compile);
+  }
+}

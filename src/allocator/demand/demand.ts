@@ -1,0 +1,109 @@
+/**
+ * Stated demand: the tasks that a framework waits for in a role (docs/internals/allocator.md, section 14).
+ *
+ * The records count what has been offered; the engine has a copy of the numbers and decides with it.
+ */
+import { releaseRequestRow, rowOfRequest } from '../filters/constraint-rows.js';
+import type { Encoding } from '../program/encoding.js';
+import type { Client, DemandState, RequestRecord } from '../model.js';
+import { updatePriority } from './priorities.js';
+import type { ProgramRequest } from '../program/program.js';
+import type { AllocatorState } from '../state.js';
+
+/** Stands for a resource that no agent has: no agent has so much of anything. */
+const NEVER: readonly (readonly [kind: number, amount: number])[] = [[0, 2 ** 60]];
+
+/** Whether the plan serves a request, instead of the engine. */
+export function isPlanned({ ticket }: RequestRecord): boolean {
+  return ticket !== undefined;
+}
+
+/** After a change of a client's demand. */
+export function sendDemand(state: AllocatorState, client: Client): void {
+  state.plan.touchClient(client);
+  sendRequests(state, client);
+}
+
+function sendRequests(state: AllocatorState, client: Client): void {
+  const { awaitingKinds, encoding, program } = state;
+  awaitingKinds.delete(client);
+  updatePriority(state, client);
+  const open = openTasks(client, client.gang?.collects ?? false);
+  const requests = client.demand?.map((request, i) => {
+    const row = open[i] === 0 ? -1 : rowOfRequest(state, request, client.gang?.value ?? '');
+    const encoded = encodeRequest(encoding, request, open[i]!, row);
+    if (encoded.entries === NEVER) awaitingKinds.set(client, encoding.kindCount);
+    return encoded;
+  });
+  program.setDemand(client.index, requests ?? null);
+}
+
+/**
+ * The tasks of each request that may be offered now: those with the priority of the client before an unmet gang, or the
+ * gang alone while it `collects` them. Planned requests count only `withPlanned`: the engine does not serve them.
+ */
+export function openTasks({ demand, gang, priority: own }: Client, collects: boolean, withPlanned = false): number[] {
+  let isBeforeGang = true;
+  return (demand ?? []).map((request) => {
+    const { priority = 0 } = request;
+    if (isPlanned(request)) return withPlanned ? request.wanted : 0;
+    const isUnmetGang = request.gang === true && request.wanted > 0;
+    const isOpen = isUnmetGang ? gang?.request === request && collects : isBeforeGang;
+    if (isUnmetGang) isBeforeGang = false;
+    return isOpen && priority === own ? request.wanted : 0;
+  });
+}
+
+/** A request for an engine, with its wanted tasks and the row of its exclusions. */
+export function encodeRequest(
+  encoding: Encoding,
+  { resources }: RequestRecord,
+  wanted: number,
+  constraint: number,
+): ProgramRequest {
+  const entries: [kind: number, amount: number][] = [];
+  for (const [name, amount] of resources) {
+    const kind = encoding.kindIfKnown(name);
+    if (kind === undefined) return { constraint, wanted, entries: NEVER };
+    entries.push([kind, amount]);
+  }
+  return { constraint, wanted, entries };
+}
+
+/** Sends demands again that named unknown resources, if there are new kinds. */
+export function sendAwaiting(state: AllocatorState): void {
+  for (const [client, kinds] of state.awaitingKinds) {
+    if (kinds !== state.encoding.kindCount) sendRequests(state, client);
+  }
+}
+
+/** Removes a client: its requests use no rows, and nothing is sent for it again. */
+export function dropDemand(state: AllocatorState, client: Client): void {
+  state.awaitingKinds.delete(client);
+  for (const request of client.demand ?? []) releaseRequestRow(state, request);
+}
+
+/** A request without internal fields. */
+export function stateOf({ excludes: _excludes, ticket: _ticket, ...state }: RequestRecord): DemandState {
+  return state;
+}
+
+/**
+ * Counts granted tasks: `tasks` has a number for each request from `at` on. The engine has counted them already.
+ * Returns their sum.
+ */
+export function countOffered(demand: readonly RequestRecord[], tasks: Float64Array, at: number): number {
+  let sum = 0;
+  for (let i = 0; i < demand.length; i++) {
+    demand[i]!.wanted -= tasks[at + i]!;
+    sum += tasks[at + i]!;
+  }
+  return sum;
+}
+
+/** How many tasks of a request fit into these amounts, at most `limit`. */
+export function countTasks({ resources }: RequestRecord, amounts: ReadonlyMap<string, number>, limit: number): number {
+  let tasks = limit;
+  for (const [name, amount] of resources) tasks = Math.min(tasks, Math.floor((amounts.get(name) ?? 0) / amount));
+  return tasks;
+}

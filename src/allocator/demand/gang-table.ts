@@ -1,0 +1,19 @@
+/** The gangs of an allocator; gangs.ts has the rules. */
+import type { Gang } from '../model.js';
+
+export interface GangTable {
+  /** In the order in which they are considered. */
+  readonly queue: Set<Gang>;
+  /** The gang that holds pieces between runs, and when it must give them back. */
+  gathering: { readonly gang: Gang; readonly untilMs: number; readonly generation: number } | null;
+  /** No gang gathers before this time. */
+  restUntilMs: number;
+  /** Number of gangs offered so far. */
+  offered: number;
+  /** Whether the last run has met a gang, or all tasks of a priority, with requests behind it. */
+  isMoreOpen: boolean;
+}
+
+export function noGangs(): GangTable {
+  return { queue: new Set(), gathering: null, restUntilMs: 0, offered: 0, isMoreOpen: false };
+}

@@ -1,0 +1,106 @@
+/**
+ * What a framework waits for in a role: the stated requests, and those that no agent could meet even if the cluster
+ * were idle, with what the agents have instead. Nothing here decides on offers: a request is kept, because suitable
+ * agents may join.
+ */
+import type { Quantities } from '../../resources/quantities.js';
+import { amountsFor } from '../../resources/task-resources.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { attributeValue } from '../filters/constraint-rows.js';
+import { countTasks, stateOf } from './demand.js';
+import type { Client, DemandRequest, DemandState, RequestRecord } from '../model.js';
+import type { AllocatorState } from '../state.js';
+
+export interface UnmetRequest {
+  /** Its index in the demand of the role. */
+  readonly index: number;
+  readonly request: DemandRequest;
+  /** The number of agents that its constraints admit. */
+  readonly agents: number;
+  /** The largest amount of each requested resource on one of these agents, in thousandths. */
+  readonly most: Quantities;
+  /** How many of its tasks fit at the same time, on agents that are near each other if it requires that. */
+  readonly room: number;
+}
+
+export interface Feasibility {
+  readonly unmet: readonly UnmetRequest[];
+  /** An agent that can run one of the tasks. */
+  readonly example: string | null;
+}
+
+export interface StatedDemand {
+  /** Null: the framework states nothing. */
+  readonly requests: readonly DemandState[] | null;
+  /** Whether this agent, if it were idle, could run a task of each request. False for gangs, which need more agents. */
+  canRunOn(agentId: string): boolean;
+  /** Compares the requests with all agents. */
+  compare(): Feasibility;
+}
+
+/** Bounds the time of one check; further requests are not checked. */
+const MAX_COMPARISONS = 100_000;
+
+interface Check {
+  readonly index: number;
+  readonly request: RequestRecord;
+  readonly most: Map<string, number>;
+  /** Tasks that fit, by the value of the attribute `near`. */
+  readonly rooms: Map<string, number>;
+  agents: number;
+  isMet: boolean;
+}
+
+export function demandIn(state: AllocatorState, client: Client): StatedDemand {
+  return {
+    requests: client.demand?.map(stateOf) ?? null,
+    canRunOn: (agentId) => canRunAll(client, state.agents.get(agentId)),
+    compare: () => checkFeasibility(state, client),
+  };
+}
+
+function canRunAll({ role, demand }: Client, agent: AgentRecord | undefined): boolean {
+  if (demand === null || demand.length === 0) return true;
+  if (agent === undefined) return false;
+  const amounts = amountsFor(agent.total.allocatableTo(role.name));
+  return demand.every((request) => {
+    return request.gang !== true && request.excludes?.(agent) !== true && countTasks(request, amounts, 1) > 0;
+  });
+}
+
+function checkFeasibility(state: AllocatorState, { role, demand }: Client): Feasibility {
+  const { agents } = state;
+  const most = Math.ceil(MAX_COMPARISONS / Math.max(1, agents.size));
+  const checks = (demand ?? []).slice(0, most).map((request, index): Check => {
+    return { index, request, most: new Map(), rooms: new Map(), agents: 0, isMet: false };
+  });
+  let open = checks;
+  let example: string | null = null;
+  for (const agent of agents.values()) {
+    if (open.length === 0) break;
+    const amounts = amountsFor(agent.total.allocatableTo(role.name));
+    for (const check of open) if (compare(check, agent, amounts)) example = agent.id;
+    if (open.some(({ isMet }) => isMet)) open = open.filter(({ isMet }) => !isMet);
+  }
+  const unmet = open.map(({ index, request, agents: admitted, most: largest, rooms }): UnmetRequest => {
+    return { index, request, agents: admitted, most: largest, room: Math.max(0, ...rooms.values()) };
+  });
+  return { unmet, example };
+}
+
+/** Adds an agent to a check; returns whether it can run a task of the request. */
+function compare(check: Check, agent: AgentRecord, amounts: Quantities): boolean {
+  const { request, most, rooms } = check;
+  if (request.excludes?.(agent) === true) return false;
+  check.agents++;
+  for (const name of request.resources.keys()) {
+    most.set(name, Math.max(most.get(name) ?? 0, amounts.get(name) ?? 0));
+  }
+  const place = request.near === undefined ? '' : attributeValue(agent, request.near);
+  const room = place === null ? 0 : countTasks(request, amounts, request.count);
+  if (room === 0) return false;
+  const all = (rooms.get(place!) ?? 0) + room;
+  rooms.set(place!, all);
+  check.isMet = all >= (request.gang === true ? request.count : 1);
+  return true;
+}

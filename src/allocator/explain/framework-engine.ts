@@ -1,0 +1,192 @@
+/**
+ * An engine that knows one framework and some agents, and explains its decisions. The other frameworks take part with
+ * the resources that they hold, not with their filters, so the cost depends on the number of agents alone. The
+ * allocator's own engine is not involved.
+ */
+import type { AgentRecord } from '../agents/agent-record.js';
+import { isExcluded } from '../filters/constraint-rows.js';
+import { encodeRequest, openTasks } from '../demand/demand.js';
+import { Encoding } from '../program/encoding.js';
+import type { Verdict } from '../engine/explaining-visit.js';
+import { explainingEngine } from './explain.js';
+import type { Client, RequestRecord } from '../model.js';
+import type { EngineProgram, ProgramRequest } from '../program/program.js';
+import { isDefaultQuota, type Quota } from '../roles/role-tree.js';
+import {
+  AGENTS_PER_STEP,
+  barsOf,
+  canOf,
+  type Consumption,
+  consumptionOf,
+  isOfferable,
+  lacksOf,
+  minimumOf,
+  sendQuota,
+  sendQuotas,
+} from '../program/send.js';
+import { SorterTree, Ids } from '../roles/sorter-tree.js';
+import { type AllocatorState, newProgram, noConstraints, sendSettings } from '../state.js';
+
+/** A framework in some of its roles, and the agents to evaluate. */
+export interface Waiting {
+  readonly clients: readonly Client[];
+  readonly agents: readonly AgentRecord[];
+  /** Filters that expire earlier have no effect. */
+  readonly atMs: number;
+  /** Null without quotas. */
+  readonly load: QuotaLoad | null;
+}
+
+/** What quotas are compared with, summed over all agents. */
+export interface QuotaLoad {
+  /** The numbers of kinds are those of this encoding. */
+  readonly encoding: Encoding;
+  readonly consumed: Consumption;
+  /** Free resources that guarantees may need. */
+  readonly headroom: Float64Array;
+}
+
+/** Counts the load, in steps of some agents; null if there are no quotas. */
+export function* quotaLoadOf(state: AllocatorState): Generator<undefined, QuotaLoad | null> {
+  if (![...state.roleTree.roles()].some((role) => !isDefaultQuota(role.quota))) return null;
+  const { encoding } = state;
+  const consumed = yield* consumptionOf(state);
+  const headroom = new Float64Array(encoding.kinds);
+  let count = 0;
+  for (const agent of state.agents.values()) {
+    addFree(encoding, agent, 1, headroom);
+    if (++count % AGENTS_PER_STEP === 0) yield;
+  }
+  return { encoding, consumed, headroom };
+}
+
+function addFree(encoding: Encoding, agent: AgentRecord, sign: 1 | -1, headroom: Float64Array): void {
+  encoding.sumInto(agent.available, sign, new Float64Array(encoding.kinds), headroom);
+}
+
+/** Replaces the quota of a role. */
+export type ChangedQuota = (quota: Quota, role: string) => Quota;
+
+/**
+ * The decisions of one allocation cycle if only this framework wanted offers. Numbers of clients and agents
+ * are places in the lists of `waiting`.
+ */
+export function tryFramework(
+  state: AllocatorState,
+  waiting: Waiting,
+  changed: ChangedQuota = (quota) => quota,
+): readonly Verdict[] {
+  const verdicts: Verdict[] = [];
+  const { settings: own } = state;
+  const sorters = { roleSorter: 'drf', frameworkSorter: 'drf' } as const;
+  const engine = explainingEngine(verdicts);
+  const settings = { ...own, ...sorters, engine, incremental: false, offersPerRun: Infinity };
+  const program = newProgram(settings, state.encoding.kinds);
+  const encoding = new Encoding(program);
+  // The same numbers as in the allocator's encoding, for the vectors of the load.
+  for (const name of state.encoding.kindNames()) encoding.kind(name);
+  const minimums = { sets: [settings.minAllocatable], numbers: new Map<string, number>() };
+  const copy: AllocatorState = { ...state, settings, program, encoding, minimums, constraints: noConstraints() };
+  sendSettings(copy);
+  program.setTotals(encoding.vector(state.totals.amounts()));
+  sendClients(copy, waiting);
+  waiting.agents.forEach((agent, at) => {
+    program.setAgent(at, agent.ordinal, isOfferable(state, agent), barsOf(state, agent));
+    const { plain, programLots } = encoding.encode(agent.available);
+    program.setAvailable(at, plain, programLots);
+  });
+  sendExclusions(program, waiting);
+  sendRefusals(copy, waiting);
+  if (waiting.load !== null) sendLoad(copy, waiting, waiting.load, changed);
+  program.flush();
+  if (waiting.clients.some(({ demand }) => demand !== null)) visitOneByOne(copy, waiting);
+  else program.engine.cycle(state.run + 1, true);
+  program.engine.close();
+  return verdicts;
+}
+
+/** A cycle for each agent with the whole demand; in one cycle, the first agents would meet it. */
+function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
+  const { program, run } = copy;
+  const demands = demandsFor(copy, waiting);
+  for (let at = 0; at < waiting.agents.length; at++) {
+    demands.forEach((requests, client) => program.setDemand(client, requests));
+    program.nameAgent(at);
+    program.flush();
+    program.engine.cycle(run + 1, false);
+  }
+}
+
+/** The demand of each client, with rows of exclusions after those of the offer constraints. */
+function demandsFor({ encoding, program }: AllocatorState, { clients, agents }: Waiting): (ProgramRequest[] | null)[] {
+  let rows = clients.filter(isConstrained).length;
+  const rowOf = ({ excludes }: RequestRecord): number => {
+    if (excludes === null) return -1;
+    agents.forEach((agent, at) => program.setExcluded(rows, at, excludes(agent)));
+    return rows++;
+  };
+  return clients.map((client) => {
+    const open = openTasks(client, true, true);
+    return client.demand?.map((request, i) => encodeRequest(encoding, request, open[i]!, rowOf(request))) ?? null;
+  });
+}
+
+/** Sends quotas with their consumption, and the free resources of the agents that are not evaluated. */
+function sendLoad(copy: AllocatorState, { agents }: Waiting, load: QuotaLoad, changed: ChangedQuota): void {
+  const { program, encoding } = copy;
+  const headroom = load.headroom.slice();
+  for (const agent of agents) addFree(encoding, agent, -1, headroom);
+  program.setAgent(agents.length, 0, false, 0);
+  program.setAvailable(agents.length, headroom.map((amount) => Math.max(0, amount)), []);
+  sendQuotas(copy, load.consumed);
+  for (const { name, parent, quota } of copy.roleTree.roles()) {
+    const other = changed(quota, name);
+    if (parent === null && other !== quota) sendQuota(copy, name, other.guarantees, other.limits);
+  }
+}
+
+function sendClients(copy: AllocatorState, { clients }: Waiting): void {
+  const { program, encoding } = copy;
+  const ids = new Ids();
+  const roleSorter = new SorterTree(program, ids, true);
+  for (const { role } of clients) {
+    roleSorter.add(role.name);
+    roleSorter.setActive(role.name, true);
+  }
+  let constraints = 0;
+  clients.forEach((client, at) => {
+    const { framework, role } = client;
+    const frameworks = new SorterTree(program, ids, false);
+    const node = frameworks.add(framework.id);
+    frameworks.setActive(framework.id, true);
+    encoding.setRoleNodes(role.name, roleSorter.leafOf(role.name).id, frameworks.root.id);
+    const number = encoding.role(role.name);
+    const constraint = isConstrained(client) ? constraints++ : -1;
+    const minimum = minimumOf(copy, client);
+    program.setClient(at, node.id, number, lacksOf(framework, role.name), canOf(framework), minimum, constraint);
+  });
+}
+
+function isConstrained({ framework, role }: Client): boolean {
+  return framework.constraints?.roles.includes(role.name) ?? false;
+}
+
+function sendExclusions(program: EngineProgram, { clients, agents }: Waiting): void {
+  clients.filter(isConstrained).forEach((client, constraint) => {
+    agents.forEach((agent, at) => program.setExcluded(constraint, at, isExcluded(client, agent)));
+  });
+}
+
+function sendRefusals({ filters, encoding, program }: AllocatorState, { clients, agents, atMs }: Waiting): void {
+  const places = new Map(agents.map((agent, at) => [agent.index, at]));
+  let refusal = 0;
+  clients.forEach((client, at) => {
+    for (const { agent, resources, deadlineMs } of filters.ofClient(client)) {
+      const place = places.get(agent.index);
+      if (place === undefined || deadlineMs < atMs) continue;
+      const { plain, programLots } = encoding.encode(resources);
+      program.addRefusal(refusal, place, plain, programLots);
+      program.setRefused(refusal++, at, true);
+    }
+  });
+}

@@ -1,0 +1,233 @@
+/**
+ * Why a framework is not offered the agents: one reason for each agent. The reasons are those of the engine for a
+ * framework that is alone (framework-engine.ts). Where quota leaves it nothing, the evaluation is repeated without
+ * limits, then without guarantees, to find which of them it is.
+ */
+import { NO_LIMITS } from '../../resources/limits.js';
+import { NO_QUANTITIES } from '../../resources/quantities.js';
+import type { Resources } from '../../resources/resources.js';
+import { isSelfOrAncestor, topLevelRole } from '../../resources/role-name.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import type { Reason, Verdict } from '../engine/explaining-visit.js';
+import { AgentBar } from '../engine/opcodes.js';
+import { quotaLoadOf, tryFramework, type Waiting } from './framework-engine.js';
+import { findPlaces } from '../demand/gang-places.js';
+import type { Client, FrameworkRecord } from '../model.js';
+import type { FilteredAgent, FilterRecord } from '../filters/offer-filters.js';
+import { heldForPlans } from '../planner/state/view.js';
+import type { Quota } from '../roles/role-tree.js';
+import { AGENTS_PER_STEP, barsOf, isOfferable, lacksOf } from '../program/send.js';
+import type { AllocatorState } from '../state.js';
+
+/**
+ * From the closest to an offer to the farthest.
+ * - `next`: its free resources will be offered in the next allocation, to the client with the smallest share.
+ * - `gang`: it waits for tasks that are offered together, and they do not all fit.
+ * - `planned`: its free resources are held for a planned start.
+ * - `refused`: an offer filter of the framework covers them.
+ * - `minimum`: less is free than the minimum of an offer.
+ * - `demand`: none of the tasks that it waits for fits.
+ * - `limit`: the quota limit of the role leaves nothing, or less than the minimum.
+ * - `guarantees`: the rest is held back for guarantees of other roles.
+ * - `reserved`: everything free is reserved for other roles.
+ * - `constraints`: the framework's offer constraints exclude the agent.
+ * - `capability`: the framework or the agent lacks a capability.
+ * - `met`: it waits for no more tasks.
+ * - `used`: nothing is free.
+ * - `inactive`: the agent is deactivated or not whitelisted.
+ */
+export const WAIT_REASONS = [
+  'next',
+  'gang',
+  'planned',
+  'refused',
+  'minimum',
+  'demand',
+  'limit',
+  'guarantees',
+  'reserved',
+  'constraints',
+  'capability',
+  'met',
+  'used',
+  'inactive',
+] as const;
+export type WaitReason = (typeof WAIT_REASONS)[number];
+
+/** What stands between an agent and an offer to the framework. */
+export interface WaitVerdict {
+  readonly agentId: string;
+  /** The role that is closest to an offer. */
+  readonly role: string;
+  readonly reason: WaitReason;
+  /** When the filters that cover the free resources end, with `refused`. */
+  readonly untilMs: number | null;
+  /** The missing capability, with `capability`. */
+  readonly capability: string | null;
+  /** The free resources that the role may use. */
+  readonly free: Resources;
+}
+
+/**
+ * One verdict for each agent, in the order of their addition, in steps of some agents so that the caller can pause in
+ * between. Ends early if the framework is removed. REQUIRES: it is a client of each of the roles.
+ */
+export function* explainWaiting(
+  state: AllocatorState,
+  framework: FrameworkRecord,
+  roles: readonly string[],
+  atMs: number,
+): Generator<readonly WaitVerdict[]> {
+  const all = [...state.agents.values()];
+  let load = yield* withPauses(quotaLoadOf(state), []);
+  for (let from = 0; from < all.length; from += AGENTS_PER_STEP) {
+    if (load !== null && load.encoding !== state.encoding) load = yield* withPauses(quotaLoadOf(state), []);
+    const clients = roles.flatMap((role) => framework.clients.get(role) ?? []);
+    if (clients.length === 0 || state.frameworks.get(framework.id) !== framework) return;
+    const agents = all.slice(from, from + AGENTS_PER_STEP).filter((agent) => state.agents.get(agent.id) === agent);
+    yield verdictsOf(state, { clients, agents, atMs, load });
+  }
+}
+
+/** Yields `pause` instead of the steps. */
+export function* withPauses<T, P>(steps: Generator<undefined, T>, pause: P): Generator<P, T> {
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield pause;
+  return step.value;
+}
+
+export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict[] {
+  const agents = waiting.agents.filter((agent) => !agent.available.isEmpty);
+  const found = reasonsOf(state, { ...waiting, agents });
+  const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
+  const filters = filtersOf(state, waiting);
+  const partly = new Set(waiting.clients.filter((client) => hasPartOfGang(state, client)));
+  const isHeld = heldForPlans(state, waiting.clients);
+  return waiting.agents.map((agent) => {
+    // Agents with free resources are not considered at all when no client waits for anything.
+    const unseen = agent.available.isEmpty ? 'used' : 'met';
+    const { client, reason } = byAgent.get(agent) ?? { client: waiting.clients[0]!, reason: unseen };
+    const shown = reason !== 'next' ? reason : partly.has(client) ? 'gang' : isHeld(client, agent) ? 'planned' : reason;
+    return verdictOf(state, agent, client, isOfferable(state, agent) ? shown : 'inactive', filters);
+  });
+}
+
+/** Whether the client waits for a gang first, and it does not fit now. */
+function hasPartOfGang(state: AllocatorState, client: Client): boolean {
+  const request = client.gang?.request ?? client.demand?.find(({ wanted }) => wanted > 0);
+  return request?.gang === true && findPlaces(state, client, request, false) === null;
+}
+
+interface Found {
+  readonly client: Client;
+  readonly reason: WaitReason;
+}
+
+const REASONS: Readonly<Record<Reason, WaitReason>> = {
+  offered: 'next',
+  later: 'next',
+  refused: 'refused',
+  minimum: 'minimum',
+  demand: 'demand',
+  met: 'met',
+  nothing: 'reserved',
+  constraints: 'constraints',
+  capabilities: 'capability',
+};
+
+/** Reasons that a quota can cause. */
+const SHORT: ReadonlySet<WaitReason | undefined> = new Set(['minimum', 'demand', 'reserved']);
+
+function reasonsOf(state: AllocatorState, waiting: Waiting): (Found | undefined)[] {
+  const found = closest(waiting, tryFramework(state, waiting));
+  const isShort = (one: Found | undefined): boolean => SHORT.has(one?.reason);
+  if (waiting.load === null || !found.some(isShort)) return found;
+  const tops = new Set(waiting.clients.map(({ role }) => topLevelRole(role.name)));
+  const unlimited = (quota: Quota, role: string): Quota => (tops.has(role) ? { ...quota, limits: NO_LIMITS } : quota);
+  const withoutLimits = closest(waiting, tryFramework(state, waiting, unlimited));
+  const free = (): Quota => ({ guarantees: NO_QUANTITIES, limits: NO_LIMITS });
+  const withoutQuota = closest(waiting, tryFramework(state, waiting, free));
+  return found.map((one, at) => {
+    if (one === undefined || !isShort(one)) return one;
+    if (!isShort(withoutLimits[at])) return { client: withoutLimits[at]!.client, reason: 'limit' };
+    if (!isShort(withoutQuota[at])) return { client: withoutQuota[at]!.client, reason: 'guarantees' };
+    return withoutQuota[at];
+  });
+}
+
+/** For each agent the decision on the client that is closest to an offer. */
+function closest({ clients, agents }: Waiting, verdicts: readonly Verdict[]): (Found | undefined)[] {
+  const best = new Array<Found | undefined>(agents.length).fill(undefined);
+  for (const verdict of verdicts) {
+    const reason = REASONS[verdict.reason];
+    const known = best[verdict.agent];
+    if (known !== undefined && WAIT_REASONS.indexOf(known.reason) <= WAIT_REASONS.indexOf(reason)) continue;
+    best[verdict.agent] = { client: clients[verdict.client]!, reason };
+  }
+  return best;
+}
+
+function verdictOf(
+  state: AllocatorState,
+  agent: AgentRecord,
+  client: Client,
+  reason: WaitReason,
+  filters: Filters,
+): WaitVerdict {
+  const role = client.role.name;
+  const free = agent.available.filter(({ descriptor: { reservedRole } }) => {
+    return reservedRole === null || isSelfOrAncestor(reservedRole, role);
+  });
+  const verdict = { agentId: agent.id, role, reason, untilMs: null, capability: null, free };
+  if (reason === 'refused') {
+    return { ...verdict, untilMs: refusedUntil(filters.get(client)?.get(agent) ?? [], free) };
+  }
+  if (reason === 'capability') return { ...verdict, capability: missingCapability(state, agent, client) };
+  if (reason !== 'reserved' || free.isEmpty) return verdict;
+  // There are resources for the role, but in a form that the framework does not support.
+  return { ...verdict, reason: 'capability', capability: missingForLots(client.framework, free) };
+}
+
+/** The live filters of each client, by agent. */
+type Filters = ReadonlyMap<Client, ReadonlyMap<FilteredAgent, readonly FilterRecord[]>>;
+
+function filtersOf({ filters }: AllocatorState, { clients, atMs }: Waiting): Filters {
+  return new Map(clients.map((client) => {
+    const byAgent = new Map<FilteredAgent, FilterRecord[]>();
+    for (const filter of filters.ofClient(client)) {
+      if (filter.deadlineMs < atMs) continue;
+      const known = byAgent.get(filter.agent);
+      if (known === undefined) byAgent.set(filter.agent, [filter]);
+      else known.push(filter);
+    }
+    return [client, byAgent];
+  }));
+}
+
+/** When the last filter ends that covers the free resources, or a part of them that a quota leaves. */
+function refusedUntil(filters: readonly FilterRecord[], free: Resources): number | null {
+  if (filters.length === 0) return null;
+  const covering = filters.filter(({ resources }) => resources.contains(free));
+  return Math.max(...(covering.length > 0 ? covering : filters).map(({ deadlineMs }) => deadlineMs));
+}
+
+const CAPABILITIES = [
+  [AgentBar.GPU, 'GPU_RESOURCES'],
+  [AgentBar.REMOTE_REGION, 'REGION_AWARE'],
+  [AgentBar.NOT_MULTI_ROLE, 'MULTI_ROLE'],
+  [AgentBar.NOT_HIERARCHICAL, 'HIERARCHICAL_ROLE'],
+] as const;
+
+function missingCapability(state: AllocatorState, agent: AgentRecord, { framework, role }: Client): string | null {
+  const missing = barsOf(state, agent) & lacksOf(framework, role.name);
+  return CAPABILITIES.find(([bar]) => (bar & missing) !== 0)?.[1] ?? null;
+}
+
+function missingForLots({ capabilities }: FrameworkRecord, free: Resources): string | null {
+  for (const { descriptor } of free.lots) {
+    if (descriptor.revocable && !capabilities.has('REVOCABLE_RESOURCES')) return 'REVOCABLE_RESOURCES';
+    if (descriptor.shared && !capabilities.has('SHARED_RESOURCES')) return 'SHARED_RESOURCES';
+    if (descriptor.refined && !capabilities.has('RESERVATION_REFINEMENT')) return 'RESERVATION_REFINEMENT';
+  }
+  return null;
+}

@@ -1,0 +1,150 @@
+/**
+ * Offer windows: limit the agents that a client is offered just after it revived offers (docs/internals/allocator.md,
+ * section 7).
+ *
+ * A framework that revives offers usually has a task or two. Without a window it would be offered every agent with free
+ * resources, and decline nearly all. So it gets a few agents first, and others are offered the rest. The window grows
+ * with time, not with declined offers, so frameworks that wait for many free agents at once soon get all. It does not
+ * grow while the framework's response to earlier offers is pending.
+ */
+import type { EngineProgram } from '../program/program.js';
+
+/** Window data of a client. */
+export interface WindowedClient {
+  readonly index: number;
+  readonly framework: { readonly id: string };
+  /** Agents that may be offered until the window grows; 0: no window. */
+  windowSize: number;
+  /** Remaining agents; -1: unlimited. */
+  room: number;
+}
+
+/** When a window grows; generations are those of filters. */
+export interface Growing {
+  readonly deadlineMs: number;
+  readonly generation: number;
+}
+
+/**
+ * Determines which timers fire before a run: those with an earlier deadline, and at the same deadline those of earlier
+ * generations.
+ */
+export interface Due {
+  readonly dueMs: number;
+  readonly generation: number;
+}
+
+/**
+ * Ids of frameworks whose response to offers is pending. If they have revived offers, they are not offered more agents
+ * than in the first offers until the response has arrived.
+ */
+export type AwaitedFrameworks = ReadonlySet<string>;
+
+/** The part of the allocator's state used here. */
+interface Surroundings {
+  readonly clockMs: number;
+  readonly generation: number;
+  readonly program: EngineProgram;
+}
+
+/** Maximum initial size of a window. */
+export const MAX_FIRST_OFFERS = 100_000;
+
+/** Interval at which a window grows. */
+export const GROW_MS = 20;
+
+const GROWTH = 4;
+
+/** A window that is due for this time is removed: the caller does not use the deadlines. */
+const LATE_MS = 500;
+
+/** A window that would grow to this multiple of its initial size is removed. */
+const END = GROWTH ** 4;
+
+export class OfferWindows<Client extends WindowedClient> {
+  /** Windows that a run has seen. All wait equally long, so the first expires first. */
+  readonly growing = new Map<Client, Growing>();
+  /** Windows that no run has seen yet. Their time has not started. */
+  readonly fresh = new Set<Client>();
+
+  /** `first`: the initial size of a window; Infinity: no windows. */
+  constructor(private readonly first: number) {}
+
+  /** Opens a window when a client revives offers, or refills the one it has. */
+  open(client: Client, program: EngineProgram): void {
+    if (this.first === Infinity) return;
+    if (client.windowSize === 0) this.fresh.add(client);
+    this.give(client, client.windowSize === 0 ? this.first : client.windowSize, program);
+  }
+
+  /** Closes the window of a client without demand. */
+  close(client: Client, program: EngineProgram): void {
+    if (client.windowSize > 0) this.drop(client, program);
+  }
+
+  /** Sends pending changes to the engine. */
+  send({ index, room }: Client, program: EngineProgram): void {
+    if (room >= 0) program.setRoom(index, room);
+  }
+
+  /** Starts the time of new windows after a run. */
+  begin({ clockMs, generation }: Surroundings): void {
+    for (const client of this.fresh) this.growing.set(client, { deadlineMs: clockMs + GROW_MS, generation });
+    this.fresh.clear();
+  }
+
+  nextMs(): number {
+    if (this.growing.size === 0) return Infinity;
+    for (const { deadlineMs } of this.growing.values()) return deadlineMs;
+    return Infinity;
+  }
+
+  /**
+   * Grows the windows that are due by one step, even if this is late: a busy caller has yet to process the responses to
+   * the first offers. Those of `awaited` frameworks keep their size until the next step. Returns whether a client had
+   * used up its window: there may be more offers for it.
+   */
+  grow({ dueMs, generation }: Due, now: Surroundings, awaited: AwaitedFrameworks): boolean {
+    let any = false;
+    for (const [client, due] of this.growing) {
+      if (due.deadlineMs > dueMs || (due.deadlineMs === dueMs && due.generation >= generation)) break;
+      this.growing.delete(client);
+      if (awaited.has(client.framework.id)) {
+        this.growing.set(client, { deadlineMs: now.clockMs + GROW_MS, generation: now.generation });
+        continue;
+      }
+      any ||= client.room === 0;
+      const size = now.clockMs - due.deadlineMs < LATE_MS ? client.windowSize * GROWTH : Infinity;
+      if (size >= this.first * END) {
+        this.drop(client, now.program);
+      } else {
+        this.give(client, size, now.program);
+        this.growing.set(client, { deadlineMs: now.clockMs + GROW_MS, generation: now.generation });
+      }
+    }
+    return any;
+  }
+
+  restore(client: Client, size: number, room: number, growing: Growing | null, program: EngineProgram): void {
+    if (this.first === Infinity) return;
+    this.give(client, Math.min(size, (this.first * END) / GROWTH), program);
+    client.room = Math.min(room, client.windowSize);
+    program.setRoom(client.index, client.room);
+    if (growing === null) this.fresh.add(client);
+    else this.growing.set(client, growing);
+  }
+
+  private give(client: Client, size: number, program: EngineProgram): void {
+    client.windowSize = size;
+    client.room = size;
+    program.setRoom(client.index, size);
+  }
+
+  private drop(client: Client, program: EngineProgram): void {
+    this.fresh.delete(client);
+    this.growing.delete(client);
+    client.windowSize = 0;
+    client.room = -1;
+    program.setRoom(client.index, -1);
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * Finds and loads the native engine (`mete_engine.node`), or collects the reasons why it is unavailable. The order is
+ * that of node-gyp-build: local builds (cmake-js, then node-gyp), then a prebuilt binary of the package. It neither
+ * throws nor prints: the caller uses the TypeScript engine instead and logs the reasons once. A binary of another
+ * version of mete is rejected, since its interface may differ.
+ */
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, relative, resolve } from 'node:path';
+import { Op } from '../engine/opcodes.js';
+import { findPackageFolder } from '../../base/package-folder.js';
+
+export interface NativeAddon {
+  /** The version of mete that the binary was built from. */
+  readonly version: string;
+  /** The last known opcode plus one. */
+  readonly operations: number;
+  /** The twin of `mix32` in src/base/mix32.ts; takes any number modulo 2^32. */
+  readonly mix32: (value: number) => number;
+  /** Creates an engine; for the arguments see `EngineOptions`. */
+  readonly createEngine: (
+    kinds: number,
+    seed: number,
+    randomRoles: boolean,
+    randomFrameworks: boolean,
+    hierarchicalRoles: boolean,
+    incremental: boolean,
+  ) => NativeFunctions;
+  /**
+   * Acquires an exclusive flock(2) lock on an open file; returns 0 or an errno value (EWOULDBLOCK: another process has
+   * it). Older addons lack this function.
+   */
+  readonly lockFile?: (descriptor: number) => number;
+}
+
+/**
+ * The methods of a native engine, as in `AllocationEngine`, but with the caller's buffers, which may change between
+ * calls. They throw a RangeError for an invalid number or size, a TypeError for a wrong type, and, except for `close`,
+ * a TypeError after `close`. An engine that runs out of memory throws a RangeError and is closed.
+ */
+export interface NativeFunctions {
+  readonly apply: (ops: Float64Array, length: number) => void;
+  /** Runs a cycle and copies its grants into the buffers; returns their number, or -1 - number if they do not fit. */
+  readonly cycle: (run: number, allAgents: boolean, grants: Int32Array, amounts: Float64Array) => number;
+  /** Copies the grants of the last cycle again; returns the same as `cycle`. */
+  readonly fetch: (grants: Int32Array, amounts: Float64Array) => number;
+  /** The number of amounts in the grants of the last cycle. */
+  readonly amountCount: () => number;
+  readonly sort: (root: number, out: Int32Array) => number;
+  readonly shuffle: (root: number, salt: number, out: Int32Array) => number;
+  readonly readNode: (node: number, out: Float64Array) => number;
+  readonly counters: () => { cycles: number; visits: number; clientChecks: number; grants: number; sorts: number };
+  readonly close: () => void;
+}
+
+/** The addon and its file, or the reasons why it is unavailable (at least one). */
+export type AddonLoad =
+  | { readonly addon: NativeAddon; readonly path: string }
+  | { readonly reasons: readonly string[] };
+
+export interface AddonLoadOptions {
+  /** The package's folder; by default that of this file, where METE_ADDON applies, too. */
+  readonly root?: string;
+  /** Loads only this file. */
+  readonly path?: string | undefined;
+}
+
+const FILE = 'mete_engine.node';
+const OPERATIONS = Math.max(...Object.values(Op)) + 1;
+
+/** Loads the first valid candidate and collects the errors of the others. */
+export function loadAddon(options: AddonLoadOptions = {}): AddonLoad {
+  const root = options.root ?? findPackageFolder();
+  if (root === null) return { reasons: ['this program is a bundle, and the package mete is not installed beside it'] };
+  const only = options.path ?? (options.root === undefined ? process.env['METE_ADDON'] : undefined);
+  const version = versionIn(root);
+  const reasons: string[] = [];
+  for (const path of only === undefined || only === '' ? candidates(root) : [only]) {
+    const loaded = tryLoad(root, path, version);
+    if (typeof loaded !== 'string') return { addon: loaded, path };
+    reasons.push(`${shorten(root, path)} ${loaded}`);
+  }
+  if (reasons.length === 0) reasons.push(...buildReasons(root));
+  return { reasons };
+}
+
+/** The existing candidates in order of preference. */
+function candidates(root: string): string[] {
+  const prebuilds = join(root, 'prebuilds', `${process.platform}-${process.arch}`);
+  const names = existsSync(prebuilds) ? readdirSync(prebuilds).sort() : [];
+  const prebuilt = names.filter((name) => name.endsWith('.node')).map((name) => join(prebuilds, name));
+  const built = [join(root, 'build/Release', FILE), join(root, 'build-gyp/build/Release', FILE)];
+  return [...built.filter((path) => existsSync(path)), ...prebuilt];
+}
+
+/** The addon, or the error as text that follows the file name. */
+function tryLoad(root: string, path: string, version: string): NativeAddon | string {
+  let addon: Partial<NativeAddon> | undefined;
+  try {
+    addon = createRequire(resolve(root, 'package.json'))(path) as Partial<NativeAddon> | undefined;
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    return `does not load: ${message.split('\n')[0]}`;
+  }
+  if (addon?.version !== version) return `is of version ${addon?.version ?? 'unknown'}, not ${version}`;
+  if (addon.operations !== OPERATIONS) return 'was built from other sources; rebuild it with npm run compile';
+  return addon as NativeAddon;
+}
+
+/** The errors of the last build, if there was one. */
+function buildReasons(root: string): string[] {
+  const nothing = [`${FILE} was not built and there is no prebuilt one for ${process.platform}-${process.arch}`];
+  try {
+    const stamp = JSON.parse(readFileSync(join(root, 'build/addon.json'), 'utf8')) as { reasons?: unknown };
+    const reasons = Array.isArray(stamp.reasons) ? stamp.reasons.map(String) : [];
+    return reasons.length > 0 ? reasons : nothing;
+  } catch {
+    return nothing; // there was no build
+  }
+}
+
+function versionIn(folder: string): string {
+  try {
+    return (JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string }).version;
+  } catch {
+    return ''; // no package.json here
+  }
+}
+
+/** Prints paths below the package relative to it. */
+function shorten(root: string, path: string): string {
+  const inside = relative(root, path);
+  return inside.startsWith('..') ? path : inside;
+}

@@ -1,0 +1,140 @@
+/**
+ * Holdings: moves resources between the available part of an agent and its clients, and updates sorters, quota and
+ * headroom. Available is the total minus all holdings; shared lots stay available.
+ */
+import { MeteError } from '../../base/errors.js';
+import type { Resources } from '../../resources/resources.js';
+import { copyUsed } from '../agents/agent-fields.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { mergeUsed } from './held-resources.js';
+import { trackClient, untrackClient } from '../roles/clients.js';
+import type { Client, FrameworkRecord, Used } from '../model.js';
+import { trimEnds } from '../planner/state/ends.js';
+import { sendAvailable } from '../program/send.js';
+import type { AllocatorState } from '../state.js';
+
+/** Counts `sign` times `resources` for a client in sorters and quota, with `grants` more grants. */
+export function countHeld(
+  state: AllocatorState,
+  client: Client,
+  agent: AgentRecord,
+  resources: Resources,
+  sign: 1 | -1,
+  grants: number,
+): void {
+  const { encoding, program } = state;
+  const { sent } = agent;
+  const isSent = sent !== null && sent.resources === resources && sent.by === encoding;
+  const { all, governed, sharedPart } = isSent ? sent : encoding.sums(resources);
+  program.hold(client.index, grants, sign, all, governed);
+  if (sharedPart.isEmpty) return;
+  for (const lot of resources.lots) {
+    if (!lot.descriptor.shared) continue;
+    program.holdShared(client.index, agent.index, encoding.encodeLot(lot), sign * lot.copies);
+  }
+}
+
+/** Whether a client holds resources on an agent, without what its gang holds back; fast for the last grant. */
+export function holds(agent: AgentRecord, client: Client, resources: Resources): boolean {
+  const { columns, index } = agent;
+  const piece = client.gang?.pieces.get(agent.id);
+  if (piece !== undefined) return heldBy(agent, client)!.minus(piece.resources).contains(resources);
+  if (columns.hasGranted(index, client, resources)) return true;
+  return heldBy(agent, client)?.contains(resources) ?? false;
+}
+
+/** The holding of a client on an agent, if any. */
+export function heldBy(agent: AgentRecord, client: Client): Resources | undefined {
+  const at = agent.holders.indexOf(client);
+  return at < 0 ? undefined : agent.holdings[at];
+}
+
+/** Adds to a client's holding; the caller updates the available resources. */
+export function addHeld(agent: AgentRecord, client: Client, resources: Resources): void {
+  agent.addHolding(client, resources);
+}
+
+/** Subtracts from a client's holding. REQUIRES: it holds `resources`. */
+export function removeHeld(agent: AgentRecord, client: Client, resources: Resources): void {
+  const at = agent.holders.indexOf(client);
+  const left = agent.holdings[at]!.minus(resources);
+  if (!left.isEmpty) {
+    agent.holdings[at] = left;
+    return;
+  }
+  client.holdings--;
+  agent.holders.splice(at, 1);
+  agent.holdings.splice(at, 1);
+}
+
+/** Recomputes the available resources from the agent's total and all holdings. */
+export function recountAvailable(state: AllocatorState, agent: AgentRecord): void {
+  const { total } = agent;
+  const own = total.nonShared();
+  agent.overcommitted = false;
+  let left = own;
+  for (const held of agent.holdings) left = withoutHeld(state, agent, left, held);
+  for (const used of agent.unclaimed) left = withoutHeld(state, agent, left, used.resources);
+  agent.available = own === total ? left : left.plus(total.sharedOnly());
+  sendAvailable(state, agent);
+}
+
+/** Takes one holding: in the sum of several, ports that are held twice would count once. */
+function withoutHeld(state: AllocatorState, agent: AgentRecord, left: Resources, held: Resources): Resources {
+  const rest = state.arithmetic.minus(left, held.nonShared());
+  if (!rest.isContained) agent.overcommitted = true;
+  return rest.left;
+}
+
+/** Sets the available resources and sends them to the engine if they changed. */
+export function setAvailable(state: AllocatorState, agent: AgentRecord, available: Resources): void {
+  if (agent.available === available) return;
+  agent.available = available;
+  sendAvailable(state, agent);
+}
+
+/** Records resources that a known framework uses on an agent; they are no longer available. */
+export function trackUsed(state: AllocatorState, framework: FrameworkRecord, agent: AgentRecord, used: Used): void {
+  if (used.resources.isEmpty) return;
+  const client = trackClient(state, framework, used.role);
+  const resources = state.arithmetic.share(used.resources);
+  addHeld(agent, client, resources);
+  countHeld(state, client, agent, resources, 1, 1);
+}
+
+/** Records resources used by a framework that has not been added yet. */
+export function noteUnclaimed(state: AllocatorState, agent: AgentRecord, used: Used): void {
+  if (used.resources.isEmpty) return;
+  agent.unclaimed = mergeUsed([...agent.unclaimed, copyUsed(used)]);
+  let agents = state.unclaimed.get(used.frameworkId);
+  if (agents === undefined) state.unclaimed.set(used.frameworkId, (agents = new Set()));
+  agents.add(agent);
+}
+
+/** The error for resources that a client does not hold. */
+export function notHeld(frameworkId: string, agentId: string, role: string, resources: Resources): MeteError {
+  return new MeteError('NOT_HELD', {
+    field: 'resources',
+    value: resources.toString(),
+    reason: `framework ${frameworkId} does not hold them in role ${role} on agent ${agentId}`,
+    hint: 'release only resources that were offered or reported as used',
+  });
+}
+
+/** Whether a full grant is released unchanged. Shared resources do not count, since they stay available. */
+function isAllThatWasSent(agent: AgentRecord, resources: Resources): boolean {
+  const { sent } = agent;
+  return sent !== null && sent.resources === resources && sent.sharedPart === agent.available;
+}
+
+/** Releases resources of a client. REQUIRES: it holds them. */
+export function release(state: AllocatorState, client: Client, agent: AgentRecord, resources: Resources): void {
+  if (!agent.columns.takeBack(agent.index, client, resources)) removeHeld(agent, client, resources);
+  countHeld(state, client, agent, resources, -1, 0);
+  if (state.plan.ends.size > 0) trimEnds(state.plan, agent, client);
+  state.plan.touchAgent(agent.index);
+  if (agent.overcommitted) recountAvailable(state, agent);
+  else if (isAllThatWasSent(agent, resources)) setAvailable(state, agent, resources);
+  else setAvailable(state, agent, agent.available.plus(resources.nonShared()));
+  if (!client.framework.roles.has(client.role.name)) untrackClient(state, client);
+}

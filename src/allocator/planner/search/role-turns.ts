@@ -1,0 +1,87 @@
+/** Whose turn it is in a plan: in each level of the role tree the role with the lowest share (docs/run/plan.md). */
+import { type PlanRole, shareOf, type WaitingTasks } from './plan-model.js';
+
+/** The part of the cluster that a role gets in a turn, unless one task or gang needs more. */
+const TURN_SHARE = 0.01;
+
+/** A role in a plan, and how far its queue is planned. */
+export class RoleTurn<R extends WaitingTasks> {
+  /** Null: it has none. */
+  children: RoleTurn<R>[] | null = null;
+  /** The current request, and the number of its tasks that are not planned yet. */
+  at = 0;
+  left: number;
+  /** Of roles with equal shares, the one with the earliest time has its turn. */
+  sinceMs: number;
+  /** The amounts that its tasks hold, now or later. */
+  held: Float64Array | null;
+  share: number;
+
+  constructor(
+    readonly role: PlanRole<R>,
+    readonly parent: RoleTurn<R> | null,
+    total: Float64Array,
+  ) {
+    this.left = role.queue[0]?.count ?? 0;
+    this.sinceMs = role.oldestMs;
+    this.held = role.held?.slice() ?? null;
+    this.share = role.share + (this.held === null ? 0 : shareOf(this.held, total) / role.weight);
+  }
+
+  /** REQUIRES: `left` is not 0. */
+  get request(): R {
+    return this.role.queue[this.at]!;
+  }
+
+  /** Of `count` tasks, `placed` were planned. If some were not, no further ones of the request can be. */
+  advance(count: number, placed: number): void {
+    this.left = placed < count ? 0 : this.left - placed;
+    if (this.left === 0) this.left = this.role.queue[++this.at]?.count ?? 0;
+  }
+}
+
+export class RoleTurns<R extends WaitingTasks> {
+  readonly all: RoleTurn<R>[] = [];
+  private readonly top: RoleTurn<R>[] = [];
+
+  constructor(
+    roles: readonly PlanRole<R>[],
+    private readonly total: Float64Array,
+  ) {
+    for (const role of roles) {
+      const turn = new RoleTurn(role, role.parent < 0 ? null : this.all[role.parent]!, total);
+      this.all.push(turn);
+      (turn.parent === null ? this.top : (turn.parent.children ??= [])).push(turn);
+    }
+  }
+
+  /** The role whose turn it is: lowest share, then earliest `sinceMs`, then the first. Null: everything is planned. */
+  next(siblings: readonly RoleTurn<R>[] = this.top): RoleTurn<R> | null {
+    let best: RoleTurn<R> | null = null;
+    let share = Infinity;
+    for (const turn of siblings) {
+      if (turn.share > share) continue;
+      const leaf = turn.left > 0 ? turn : turn.children === null ? null : this.next(turn.children);
+      if (leaf === null || (best !== null && turn.share === share && leaf.sinceMs >= best.sinceMs)) continue;
+      best = leaf;
+      ({ share } = turn);
+    }
+    return best;
+  }
+
+  /** The number of tasks of the current request that a turn plans. */
+  portionOf({ request: { work }, left }: RoleTurn<R>): number {
+    return work.isGang ? left : Math.min(left, Math.max(1, Math.floor(TURN_SHARE / shareOf(work.need, this.total))));
+  }
+
+  /** Counts planned tasks of the current request towards the shares of a role and those above it. */
+  hold(leaf: RoleTurn<R>, count: number): void {
+    if (count === 0) return;
+    const { need } = leaf.request.work;
+    for (let turn: RoleTurn<R> | null = leaf; turn !== null; turn = turn.parent) {
+      const held = (turn.held ??= new Float64Array(need.length));
+      for (let k = 0; k < need.length; k++) held[k]! += need[k]! * count;
+      turn.share = turn.role.share + shareOf(held, this.total) / turn.role.weight;
+    }
+  }
+}

@@ -1,0 +1,138 @@
+/** Translates agents, their pools and quotas into the planner's numbers, and keeps them up to date. */
+import type { Quantities } from '../../../resources/quantities.js';
+import type { AgentRecord } from '../../agents/agent-record.js';
+import { FreeAmounts } from '../search/free-amounts.js';
+import type { Load } from '../search/load.js';
+import type { PlanQuota } from '../search/plan-model.js';
+import { PlanSpace } from '../search/plan-space.js';
+import { stepStartMs, TimeLine } from '../search/time-line.js';
+import { isDefaultQuota } from '../../roles/role-tree.js';
+import type { AllocatorState } from '../../state.js';
+import { loadsOf } from './loads.js';
+import { poolsIn, UNRESERVED } from './pools.js';
+import type { Board, PoolRow } from './table.js';
+
+/** Nothing is planned that starts after 50 days. */
+const HORIZON_MS = 2 ** 32;
+
+/** Larger clusters have a coarser time line: 38 steps instead of 129. */
+const SMALL_CLUSTER = 1000;
+
+const NO_POOLS: readonly PoolRow[] = [];
+
+/** A board with all running work and no request. `spare` agents follow those of the allocator, with nothing free. */
+export function newBoard(state: AllocatorState, names: readonly string[], spare: readonly AgentRecord[]): Board {
+  const { plan } = state;
+  const agents = [...state.agents.values()];
+  const quotas = quotasOf(state, names);
+  const numbering = { names, quotas: new Map([...quotas.keys()].map((role, number) => [role, number])) };
+  const places = new Int32Array(state.agentsByIndex.length);
+  const firstEndsMs = new Float64Array(agents.length);
+  const count = agents.length + spare.length;
+  const loads = new Array<Load>(count).fill(names.map(() => 0));
+  const pools = new Map<number, PoolRow[]>();
+  agents.forEach((agent, place) => {
+    const own = loadsOf(state, numbering, agent);
+    places[agent.index] = place;
+    firstEndsMs[place] = own.firstEndMs;
+    loads[place] = own.loads[0]!;
+    if (own.pools.length === 1) return;
+    pools.set(place, own.pools.slice(1).map((pool, i) => ({ pool, row: loads.push(own.loads[i + 1]!) - 1 })));
+  });
+  const cluster = { kinds: names.length, agents: count, loads, quotas: [...quotas.values()] };
+  const space = new PlanSpace(new FreeAmounts(timeLine(state), cluster, plan.former));
+  plan.former = null;
+  const totals = state.totals.amounts();
+  return {
+    numbering,
+    space,
+    total: Float64Array.from(names, (name) => totals.get(name) ?? 0),
+    agents: spare.length === 0 ? agents : [...agents, ...spare],
+    places,
+    firstEndsMs,
+    pools,
+    usablePools: new Map(),
+    exclusions: new Map(),
+    values: new Map(),
+    entries: new Map(),
+    queues: new Map(),
+    unsorted: new Set(),
+    tree: null,
+    later: [],
+    listed: null,
+    promises: [],
+    promised: new Map(),
+    changed: new Set(),
+    fresh: new Set(),
+    shortfalls: new Map(),
+    unsettled: new Set(),
+  };
+}
+
+function timeLine({ agents, clockMs }: AllocatorState): TimeLine {
+  const fineness = agents.size <= SMALL_CLUSTER ? 8 : 2;
+  const line = new TimeLine(stepStartMs(clockMs) + 1, { fineness, horizonMs: HORIZON_MS });
+  line.moveTo(clockMs);
+  return line;
+}
+
+/** Releases the later starts from the space of a board that gets another space, or is dropped. */
+export function withoutSlots({ space, later }: Board): FreeAmounts {
+  for (const { request, slots } of later) space.release(request.work, slots);
+  return space.free;
+}
+
+/** Moves the board to the time line of the current step. Agents on which a task is late now count as changed. */
+export function moveToStep(state: AllocatorState, board: Board): void {
+  const { agents, firstEndsMs } = board;
+  board.space = new PlanSpace(withoutSlots(board).on(timeLine(state)));
+  for (const { request, slots } of board.later) board.space.occupy(request.work, slots);
+  const fromMs = stepStartMs(state.clockMs);
+  for (let at = 0; at < agents.length; at++) {
+    if (firstEndsMs[at]! < fromMs) state.plan.changedAgents.add(agents[at]!.index);
+  }
+}
+
+/** What the quotas leave for unreserved resources. */
+function quotasOf({ roleTree }: AllocatorState, names: readonly string[]): Map<string, PlanQuota> {
+  const quotas = new Map<string, PlanQuota>();
+  for (const { name: role, quota, reserved } of roleTree.roles()) {
+    if (isDefaultQuota(quota)) continue;
+    const rest = (amounts: Quantities, absent: number): Float64Array => {
+      return Float64Array.from(names, (name) => Math.max(0, (amounts.get(name) ?? absent) - (reserved.get(name) ?? 0)));
+    };
+    quotas.set(role, { guarantees: rest(quota.guarantees, 0), limits: rest(quota.limits, Infinity) });
+  }
+  return quotas;
+}
+
+/** All pools of an agent, the unreserved one last. */
+export function rowsOf({ pools }: Board, agent: number): readonly PoolRow[] {
+  return [...(pools.get(agent) ?? NO_POOLS), { pool: UNRESERVED, row: agent }];
+}
+
+/** Whether the changed agents still have the pools that the board has rows for. */
+export function hasSamePools({ plan }: AllocatorState, { agents, places, pools }: Board): boolean {
+  for (const index of plan.changedAgents) {
+    const place = places[index]!;
+    const own = poolsIn(agents[place]!.total);
+    const rows = pools.get(place) ?? NO_POOLS;
+    if (own.length !== rows.length + 1 || rows.some(({ pool }, i) => pool !== own[i + 1])) return false;
+  }
+  return true;
+}
+
+export function updateAgents(state: AllocatorState, board: Board): void {
+  const { changedAgents } = state.plan;
+  if (changedAgents.size === 0) return;
+  for (const index of changedAgents) {
+    const place = board.places[index]!;
+    const { loads, firstEndMs } = loadsOf(state, board.numbering, board.agents[place]!);
+    board.firstEndsMs[place] = firstEndMs;
+    board.space.setLoad(place, loads[0]!);
+    board.pools.get(place)?.forEach(({ row }, i) => board.space.setLoad(row, loads[i + 1]!));
+    board.changed.add(place);
+    board.unsettled.add(place);
+  }
+  changedAgents.clear();
+}

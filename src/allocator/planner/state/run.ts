@@ -1,0 +1,145 @@
+/**
+ * The plan's part of an allocation run (docs/run/plan.md). Before the engine's cycle it offers the planned tasks that
+ * are due, and withholds what promised starts need. After the cycle it offers what rivals have left.
+ */
+import type { Offer } from '../../model.js';
+import { fillGaps } from '../search/gaps.js';
+import { countOf, type PlannedStart } from '../search/plan-model.js';
+import { planIn } from '../search/planner.js';
+import { stepStartMs } from '../search/time-line.js';
+import type { AllocatorState } from '../../state.js';
+import { updateAgents } from './board.js';
+import { PlannedOffers } from './offers.js';
+import { Rivals } from './rivals.js';
+import { rolesToPlan, unsortQueues, waitingRoles } from './roles.js';
+import type { Board, Entry } from './table.js';
+import { updateBoard } from './update.js';
+import { updatePromised, withhold, withholdNothing } from './withheld.js';
+
+/** Later starts in a plan, besides one for each role. */
+export const LATER_STARTS = 32;
+
+/** Adds the offers that are due. With `isFirst`, starts may wait for rivals; returns whether some do. */
+export function runPlan(state: AllocatorState, offers: Offer[], isFirst: boolean): boolean {
+  const { plan } = state;
+  const before = plan.board;
+  const board = updateBoard(state);
+  if (board === null) {
+    if (plan.withheld.size > 0) withholdNothing(state);
+    if (plan.board !== null) updatePromised(plan.board);
+    return false;
+  }
+  const isPlanDue = isTimeToPlan(state);
+  if (!isPlanDue && board.changed.size + board.fresh.size === 0) return false;
+  const due = isPlanDue ? replan(state, board) : fill(state, board);
+  updatePromised(board);
+  const placed = new Map<Entry, number>();
+  for (const { request, slots } of due) {
+    board.space.release(request.work, slots);
+    for (const { agent } of slots) board.changed.add(agent);
+    placed.set(request, (placed.get(request) ?? 0) + countOf(slots));
+    // The search has ended with its last task. If one is not offered or is declined, other agents may have room.
+    if (placed.get(request) === request.count) board.fresh.add(request.id);
+  }
+  const isDeferred = due.length > 0 && offerDue(state, board, due, offers, isFirst);
+  updateAgents(state, board);
+  withhold(state, board, board !== before);
+  return isDeferred;
+}
+
+/** A new plan is made in each step of the time line, and after changes at most once per allocation interval. */
+function isTimeToPlan({ plan: { plannedMs, isStale }, clockMs, settings }: AllocatorState): boolean {
+  if (plannedMs === null || stepStartMs(plannedMs) !== stepStartMs(clockMs)) return true;
+  return isStale && clockMs - plannedMs >= settings.allocationIntervalMs;
+}
+
+function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
+  const { plan, settings, clockMs } = state;
+  const { space } = board;
+  plan.plannedMs = clockMs;
+  plan.isStale = false;
+  for (const [role, untilMs] of plan.rests) if (untilMs <= clockMs) plan.rests.delete(role);
+  for (const { request, slots } of board.later) space.release(request.work, slots);
+  const promises = board.later.filter(({ isPromised }) => isPromised);
+  const options = { order: settings.planOrder, laterStarts: LATER_STARTS };
+  unsortQueues(board);
+  const { due, later, broken } = planIn(space, rolesToPlan(state, board), promises, options);
+  const known = new Map(promises.map((start) => [start.request.id, start]));
+  // What is withheld for a promise that stays as it is need not be computed again.
+  board.later = later.map((start) => {
+    const before = start.isPromised ? known.get(start.request.id) : undefined;
+    return before?.request === start.request && haveSameSlots(before, start) ? before : start;
+  });
+  for (const { request: { id, record }, isPromised } of later) {
+    if (isPromised && !known.has(id)) record.ticket!.promisedMs = clockMs;
+  }
+  // A new promise can change the order of its role. One that has moved leaves room for requests before it.
+  unsortQueues(board);
+  board.changed.clear();
+  board.fresh.clear();
+  board.shortfalls.clear();
+  const kept = new Set(board.later);
+  for (const start of promises) if (!kept.has(start)) for (const { agent } of start.slots) board.changed.add(agent);
+  if (broken > 0) for (const { id } of [...board.entries.values()].flat()) board.fresh.add(id);
+  return due;
+}
+
+function haveSameSlots({ slots: a }: PlannedStart<Entry>, { slots: b }: PlannedStart<Entry>): boolean {
+  return a.length === b.length && a.every(({ agent, count, startMs, draws }, i) => {
+    const other = b[i]!;
+    return agent === other.agent && count === other.count && startMs === other.startMs && draws === other.draws;
+  });
+}
+
+function fill(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
+  const { changed, fresh, shortfalls } = board;
+  const changes = { agents: changed, requests: fresh, shortfalls };
+  const { due, later, released } = fillGaps(board.space, () => waitingRoles(state, board), board.later, changes);
+  board.later = later;
+  changed.clear();
+  fresh.clear();
+  for (const agent of released) changed.add(agent);
+  return due;
+}
+
+/** Promised starts come first. Returns whether a start waits for rivals. */
+function offerDue(
+  state: AllocatorState,
+  board: Board,
+  due: readonly PlannedStart<Entry>[],
+  offers: Offer[],
+  isFirst: boolean,
+): boolean {
+  const { total } = board;
+  const rivals = new Rivals(state);
+  const starts = [...due.filter(({ isPromised }) => isPromised), ...due.filter(({ isPromised }) => !isPromised)];
+  const planned = new PlannedOffers(state, board, offers, starts);
+  const free = board.space.sums.free.slice(0, total.length);
+  const most = offers.length + state.settings.offersPerRun;
+  let isDeferred = false;
+  let isLeft = false;
+  let isOffered = false;
+  for (const start of starts) {
+    const { request, slots, isPromised } = start;
+    const { need } = request.work;
+    const count = countOf(slots);
+    const claim = isFirst ? rivals.claimBefore(request.client) : 0;
+    if (claim > 0 && isPromised) rest(state, request);
+    else if (claim > 0 && need.some((one, k) => one > 0 && one * count + claim * total[k]! > free[k]!)) {
+      isDeferred = true;
+      continue;
+    }
+    const tasks = isPromised || offers.length < most ? planned.offer(start) : 0;
+    for (let k = 0; k < need.length; k++) free[k]! -= need[k]! * tasks;
+    isLeft ||= tasks < count;
+    isOffered ||= tasks > 0;
+  }
+  planned.finish();
+  if (isLeft && isOffered) state.gangs.isMoreOpen = true;
+  return isDeferred;
+}
+
+/** A promise has come before a rival with a lower share. The role gets no new one for as long as this one has held. */
+function rest({ plan, clockMs }: AllocatorState, { client, record }: Entry): void {
+  plan.rests.set(client.role.name, 2 * clockMs - (record.ticket!.promisedMs ?? clockMs));
+}

@@ -1,0 +1,185 @@
+/**
+ * The plan in the allocator's state (docs/run/plan.md). The rest of the allocator only reports changes here; without
+ * requests that state a duration, these calls do next to nothing.
+ */
+import type { Quantities } from '../../../resources/quantities.js';
+import type { Resources } from '../../../resources/resources.js';
+import type { AgentRecord } from '../../agents/agent-record.js';
+import type { Client, RequestRecord, RoleClients } from '../../model.js';
+import type { FreeAmounts } from '../search/free-amounts.js';
+import type { Load } from '../search/load.js';
+import type { PlannedStart, PlannedWork, PlanRole, Slot, WaitingTasks } from '../search/plan-model.js';
+import type { PlanSpace } from '../search/plan-space.js';
+import type { TreeNode } from '../../roles/sorter-tree.js';
+
+/** A part of a client's holding on an agent that ends at a known time. */
+export interface KnownEnd {
+  readonly client: Client;
+  readonly endMs: number;
+  /** It is only expected: no limit enforces it. */
+  readonly isEstimate: boolean;
+  /** By pool and name (pools.ts). */
+  amounts: Quantities;
+}
+
+/** What the planner's numbers stand for. */
+export interface Numbering {
+  /** The names of the kinds of resources: those that requests need. */
+  readonly names: readonly string[];
+  /** The numbers of quotas, by top-level role. */
+  readonly quotas: ReadonlyMap<string, number>;
+}
+
+/** The pools of an agent, the unreserved one first, and the load of each. */
+export interface AgentLoads {
+  readonly pools: readonly string[];
+  readonly loads: readonly Load[];
+  /** After the earliest known end, the loads depend on the time. */
+  readonly firstEndMs: number;
+}
+
+/** A pool of an agent, and its row in the space. */
+export interface PoolRow {
+  readonly pool: string;
+  readonly row: number;
+}
+
+/** A request as the planner sees it; `id` is the serial number of its ticket. */
+export interface Entry extends WaitingTasks {
+  readonly client: Client;
+  readonly record: RequestRecord;
+  /** Those of the framework; each update replaces the set. */
+  readonly capabilities: ReadonlySet<string>;
+}
+
+/** A node of the role sorter with waiting requests, or with some below it. */
+export interface RoleRow extends PlanRole<Entry> {
+  readonly node: TreeNode;
+  /** Null: an inner node. */
+  readonly role: RoleClients | null;
+  share: number;
+  queue: readonly Entry[];
+  oldestMs: number;
+  mayPromise: boolean;
+}
+
+export interface SavedSlot {
+  readonly agent: AgentRecord;
+  readonly count: number;
+  readonly startMs: number;
+  /** What the tasks take from reservations, by pool and name. */
+  readonly reserved?: Quantities;
+}
+
+/** A later start that is independent of a board. */
+export interface SavedStart {
+  readonly serial: number;
+  readonly isPromised: boolean;
+  readonly slots: readonly SavedSlot[];
+}
+
+export interface PromisedSlot {
+  readonly work: PlannedWork;
+  readonly slot: Slot;
+}
+
+/** The cluster in the planner's numbers. Except for `later`, it can be computed again from the allocator's records. */
+export interface Board {
+  /** For the current step of the time line. */
+  space: PlanSpace;
+  readonly numbering: Numbering;
+  readonly total: Float64Array;
+  /** In the order of their addition; the planner's numbers are places in this list. */
+  readonly agents: readonly AgentRecord[];
+  /** The place of each agent, by its index. */
+  readonly places: Int32Array;
+  /** The earliest known end on each agent. */
+  readonly firstEndsMs: Float64Array;
+  /** The pools of reserved resources, by agent; and those that clients may use, by role and capability. */
+  readonly pools: ReadonlyMap<number, readonly PoolRow[]>;
+  readonly usablePools: Map<string, PlannedWork['pools']>;
+  /** Excluded agents by constraints, and the numbers of values by attribute. */
+  readonly exclusions: Map<string, Uint8Array | null>;
+  readonly values: Map<string, Int32Array>;
+  readonly entries: Map<Client, readonly Entry[]>;
+  /** The entries of each role in their order, and the roles of which they have changed since. */
+  readonly queues: Map<RoleClients, readonly Entry[]>;
+  readonly unsorted: Set<RoleClients>;
+  /** The roles of the queues, in a version of the role sorter. */
+  tree: { readonly version: number; readonly rows: readonly RoleRow[] } | null;
+  /** The later starts of the last plan; the space has their slots. */
+  later: readonly PlannedStart<Entry>[];
+  /** The promised ones among the later starts `listed`, and their slots by agent. */
+  listed: readonly PlannedStart<Entry>[] | null;
+  promises: readonly PlannedStart<Entry>[];
+  readonly promised: Map<number, PromisedSlot[]>;
+  /** Agents, and the ids of requests, that have changed since tasks were last started. */
+  readonly changed: Set<number>;
+  readonly fresh: Set<number>;
+  /** See `Changes` in gaps.ts. */
+  readonly shortfalls: Map<number, number>;
+  /** Agents of which the withheld resources must be computed again. */
+  readonly unsettled: Set<number>;
+}
+
+export class PlanTable {
+  /** Clients with a request that states a duration. */
+  readonly clients = new Set<Client>();
+  /** Those of them that are active and wait for planned tasks, with these requests. */
+  readonly waiting = new Map<Client, readonly RequestRecord[]>();
+  /** Those of them that have only planned requests. */
+  readonly onlyPlanned = new Set<Client>();
+  /** Those of them that have changed since the last run, or have offer filters, which may end. */
+  readonly changedClients = new Set<Client>();
+  /** The indexes of agents that have changed since the board was updated. */
+  readonly changedAgents = new Set<number>();
+  /** By the index of the agent. */
+  readonly ends = new Map<number, KnownEnd[]>();
+  /** Free resources that promised starts need, by the index of the agent. The engine does not see them. */
+  readonly withheld = new Map<number, Resources>();
+  /** Roles that get no new promise before a time, by name. */
+  readonly rests = new Map<string, number>();
+  /** The loads of agents that have not changed since a board has read them, by index; and their numbering. */
+  readonly loads: (AgentLoads | undefined)[] = [];
+  numbering: Numbering | null = null;
+  board: Board | null = null;
+  /** The amounts of the board before, without slots, until the next one takes them over. */
+  former: FreeAmounts | null = null;
+  /** The later starts while there is no board. */
+  saved: readonly SavedStart[] = [];
+  /** Whether the board must be made again. */
+  isOutdated = false;
+  /** Whether anything has changed since the last plan. */
+  isStale = false;
+  /** The time of the last plan; null: there was none. */
+  plannedMs: number | null = null;
+  nextSerial = 1;
+
+  /** Free resources or known ends of an agent have changed. */
+  touchAgent(index: number): void {
+    this.isStale = true;
+    if (index < this.loads.length) this.loads[index] = undefined;
+    if (this.board !== null) this.changedAgents.add(index);
+  }
+
+  /** Demand, activity or filters of a client have changed. */
+  touchClient(client: Client): void {
+    if (!this.clients.has(client)) return;
+    this.isStale = true;
+    this.changedClients.add(client);
+  }
+
+  /** An agent is removed. */
+  forget(index: number): void {
+    this.touchAgent(index);
+    this.ends.delete(index);
+    this.withheld.delete(index);
+    this.outdate();
+  }
+
+  /** Agents, reservations or quotas have changed. */
+  outdate(): void {
+    this.isStale = true;
+    this.isOutdated = true;
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * Tickets: the identity of requests with a duration. A framework states its whole demand again at every change; a
+ * request that stays keeps its age and its promise.
+ */
+import { equalQuantities } from '../../../resources/quantities.js';
+import type { Client, RequestRecord } from '../../model.js';
+import type { AllocatorState } from '../../state.js';
+
+/** Gives each request with a duration a ticket: that of the request before with its id, or with equal tasks. */
+export function issueTickets(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
+  const { plan, clockMs } = state;
+  /** By id; '' has those without one. */
+  let before: Map<string, RequestRecord[]> | undefined;
+  for (const request of demand) {
+    if (request.durationMs === undefined || request.ticket !== undefined) continue;
+    before ??= byId(client.demand ?? []);
+    const candidates = before.get(request.id ?? '') ?? [];
+    const at = candidates.findIndex((other) => hasEqualTasks(other, request));
+    const [same] = at < 0 ? [] : candidates.splice(at, 1);
+    if (same === undefined) {
+      const sinceMs = (request.id === undefined ? undefined : candidates[0]?.ticket!.sinceMs) ?? clockMs;
+      request.ticket = { serial: plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+    } else {
+      // Without an id, a request that was met stands for other tasks now.
+      const isAgain = request.id === undefined && same.wanted === 0;
+      request.ticket = { ...same.ticket!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
+    }
+  }
+}
+
+function byId(demand: readonly RequestRecord[]): Map<string, RequestRecord[]> {
+  const found = new Map<string, RequestRecord[]>();
+  for (const request of demand) {
+    if (request.ticket === undefined) continue;
+    const known = found.get(request.id ?? '');
+    if (known === undefined) found.set(request.id ?? '', [request]);
+    else known.push(request);
+  }
+  return found;
+}
+
+function hasEqualTasks(a: RequestRecord, b: RequestRecord): boolean {
+  return (
+    a.durationMs === b.durationMs && a.priority === b.priority && a.gang === b.gang && a.near === b.near &&
+    a.agentId === b.agentId && equalQuantities(a.resources, b.resources) &&
+    JSON.stringify(a.constraints) === JSON.stringify(b.constraints)
+  );
+}

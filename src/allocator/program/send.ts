@@ -1,0 +1,185 @@
+/**
+ * Sends agents, clients and roles to the engine. Each function sends one whole record, so that updates and rebuilds use
+ * the same code.
+ */
+import type { Limits } from '../../resources/limits.js';
+import type { Quantities } from '../../resources/quantities.js';
+import { topLevelRole } from '../../resources/role-name.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { sendClientRow } from '../filters/constraint-rows.js';
+import { sendDemand } from '../demand/demand.js';
+import { AgentBar, LotFlag } from '../engine/opcodes.js';
+import type { Client, FrameworkRecord } from '../model.js';
+import { type AllocatorState, sendMinimum } from '../state.js';
+
+export function agentCan(agent: AgentRecord, capability: string): boolean {
+  return agent.capabilities === 'all' || agent.capabilities.has(capability);
+}
+
+/** Whether the agent is in another region than the master; not without a domain. */
+function isRemote(state: AllocatorState, agent: AgentRecord): boolean {
+  const home = state.settings.domain;
+  return agent.domain !== null && home !== null && agent.domain.region !== home.region;
+}
+
+export function isWhitelisted({ whitelist }: AllocatorState, { hostname }: AgentRecord): boolean {
+  return whitelist === null || whitelist.has(hostname.toLowerCase());
+}
+
+/** Whether the agent is activated and whitelisted. */
+export function isOfferable(state: AllocatorState, agent: AgentRecord): boolean {
+  return agent.active && isWhitelisted(state, agent);
+}
+
+/** The capabilities that the agent requires. */
+export function barsOf(state: AllocatorState, agent: AgentRecord): number {
+  let bars = 0;
+  if (state.settings.filterGpuResources && agent.total.get('gpus') > 0) bars |= AgentBar.GPU;
+  if (isRemote(state, agent)) bars |= AgentBar.REMOTE_REGION;
+  if (!agentCan(agent, 'MULTI_ROLE')) bars |= AgentBar.NOT_MULTI_ROLE;
+  if (!agentCan(agent, 'HIERARCHICAL_ROLE')) bars |= AgentBar.NOT_HIERARCHICAL;
+  return bars;
+}
+
+export function sendAgent(state: AllocatorState, agent: AgentRecord): void {
+  state.plan.outdate();
+  state.program.setAgent(agent.index, agent.ordinal, isOfferable(state, agent), barsOf(state, agent));
+}
+
+/** Sends the totals of the cluster if they changed. */
+export function sendTotals({ totals, program, encoding }: AllocatorState): void {
+  if (!totals.changed) return;
+  program.setTotals(encoding.vector(totals.amounts()));
+  totals.changed = false;
+}
+
+/** Sends the available resources of the agent. */
+export function sendAvailable(state: AllocatorState, agent: AgentRecord): void {
+  state.plan.touchAgent(agent.index);
+  sendOfferable(state, agent);
+}
+
+/** Sends what the engine may offer: the available resources, except those that the plan withholds. */
+export function sendOfferable(state: AllocatorState, agent: AgentRecord): void {
+  const { encoding, program, plan: { withheld } } = state;
+  const { available } = agent;
+  let { sent } = agent;
+  if (withheld.size > 0 && withheld.has(agent.index)) {
+    agent.sent = sent = encoding.encode(available.minus(withheld.get(agent.index)!));
+  } else if (sent === null || sent.resources !== available || sent.by !== encoding) {
+    agent.sent = sent = encoding.encode(available);
+    agent.available = sent.resources;
+  }
+  program.setAvailable(agent.index, sent.plain, sent.programLots);
+}
+
+/** The capabilities that an agent requires and a client of the role lacks. */
+export function lacksOf(framework: FrameworkRecord, role: string): number {
+  let lacks = 0;
+  if (!framework.capabilities.has('GPU_RESOURCES')) lacks |= AgentBar.GPU;
+  if (!framework.capabilities.has('REGION_AWARE')) lacks |= AgentBar.REMOTE_REGION;
+  if (framework.capabilities.has('MULTI_ROLE')) lacks |= AgentBar.NOT_MULTI_ROLE;
+  if (role.includes('/')) lacks |= AgentBar.NOT_HIERARCHICAL;
+  return lacks;
+}
+
+export function canOf(framework: FrameworkRecord): number {
+  let can = 0;
+  if (framework.capabilities.has('REVOCABLE_RESOURCES')) can |= LotFlag.REVOCABLE;
+  if (framework.capabilities.has('SHARED_RESOURCES')) can |= LotFlag.SHARED;
+  if (framework.capabilities.has('RESERVATION_REFINEMENT')) can |= LotFlag.REFINED;
+  return can;
+}
+
+/** The engine's number of the client's minimum set; 0 is the default of the allocator. */
+export function minimumOf(state: AllocatorState, client: Client): number {
+  const own = client.framework.minimums.get(client.role.name);
+  if (own === undefined) return 0;
+  const key = JSON.stringify(own.map((quantities) => [...quantities].sort()));
+  const known = state.minimums.numbers.get(key);
+  if (known !== undefined) return known;
+  const number = state.minimums.sets.push(own) - 1;
+  state.minimums.numbers.set(key, number);
+  sendMinimum(state, number);
+  return number;
+}
+
+export function sendClient(state: AllocatorState, client: Client): void {
+  const { framework, role } = client;
+  const constraint = sendClientRow(state, client);
+  state.program.setClient(
+    client.index,
+    client.node.id,
+    state.encoding.role(role.name),
+    lacksOf(framework, role.name),
+    canOf(framework),
+    minimumOf(state, client),
+    constraint,
+  );
+  state.windows.send(client, state.program);
+  if (client.demand !== null) sendDemand(state, client);
+}
+
+/** Sends the shared copies in a client's holding. REQUIRES: it holds resources on the agent. */
+export function sendSharedHolds(state: AllocatorState, client: Client, agent: AgentRecord): void {
+  const held = agent.holdings[agent.holders.indexOf(client)]!;
+  for (const lot of held.lots) {
+    if (!lot.descriptor.shared) continue;
+    state.program.holdShared(client.index, agent.index, state.encoding.encodeLot(lot), lot.copies);
+  }
+}
+
+/** Sends the quota of a top-level role. */
+export function sendQuota(state: AllocatorState, role: string, guarantees: Quantities, limits: Limits): void {
+  const { encoding, program } = state;
+  program.setQuota(encoding.role(role), encoding.vector(guarantees), encoding.limitVector(limits));
+}
+
+/** Sends the whole consumption of a top-level role: reservations, and unreserved resources held in its subtree. */
+export function sendConsumption(state: AllocatorState): void {
+  const counting = consumptionOf(state);
+  let step = counting.next();
+  while (step.done !== true) step = counting.next();
+  sendQuotas(state, step.value);
+}
+
+/** The consumption of each top-level role; a vector has the kinds of `state.encoding`. */
+export type Consumption = ReadonlyMap<string, Float64Array>;
+
+/** Sends quota and consumption of the top-level roles. */
+export function sendQuotas(state: AllocatorState, consumed: Consumption): void {
+  for (const role of state.roleTree.roles()) {
+    if (role.parent === null) sendQuota(state, role.name, role.quota.guarantees, role.quota.limits);
+  }
+  for (const [role, vector] of consumed) state.program.consume(state.encoding.role(role), vector);
+}
+
+/** Number of agents after which a count over all agents lets its caller pause. */
+export const AGENTS_PER_STEP = 250;
+
+/** Counts the consumption of the top-level roles, in steps of some agents. */
+export function* consumptionOf({ encoding, roleTree, agents }: AllocatorState): Generator<undefined, Consumption> {
+  const consumed = new Map<string, Float64Array>();
+  const of = (role: string): Float64Array => {
+    const top = topLevelRole(role);
+    let vector = consumed.get(top);
+    if (vector === undefined) consumed.set(top, (vector = new Float64Array(encoding.kinds)));
+    return vector;
+  };
+  for (const role of roleTree.roles()) {
+    if (role.parent === null) {
+      const reserved = encoding.vector(role.reserved);
+      const vector = of(role.name);
+      for (let k = 0; k < vector.length; k++) vector[k]! += reserved[k]!;
+    }
+  }
+  const ignored = new Float64Array(encoding.kinds);
+  let count = 0;
+  for (const agent of agents.values()) {
+    agent.holders.forEach((client, i) => {
+      encoding.sumInto(agent.holdings[i]!, 1, ignored, of(client.role.name));
+    });
+    if (++count % AGENTS_PER_STEP === 0) yield;
+  }
+  return consumed;
+}

@@ -1,0 +1,71 @@
+/** Takes the gangs of an allocator into snapshots, and restores them. */
+import { parseResourcesJson } from '../../resources/parse-json.js';
+import { invalid } from '../checks/basic-checks.js';
+import { sendDemand } from '../demand/demand.js';
+import { holds } from '../offers/holdings.js';
+import type { Gang } from '../model.js';
+import type { GangsSnapshot } from './snapshot-format.js';
+import type { AllocatorState } from '../state.js';
+
+/** Undefined if there was no gang yet. */
+export function takeGangs({ gangs }: AllocatorState): GangsSnapshot | undefined {
+  const { queue, gathering, restUntilMs, offered } = gangs;
+  if (queue.size === 0 && offered === 0 && restUntilMs === 0) return undefined;
+  return {
+    restUntilMs,
+    offered,
+    queue: [...queue].map((gang) => ({ ...nameOf(gang), isDue: gang.isDue, holdMs: gang.holdMs })),
+    gathering: gathering === null ? null : gatheringSnapshot(gathering),
+  };
+}
+
+function nameOf({ client }: Gang): { frameworkId: string; role: string } {
+  return { frameworkId: client.framework.id, role: client.role.name };
+}
+
+function gatheringSnapshot({
+  gang,
+  untilMs,
+  generation,
+}: NonNullable<AllocatorState['gangs']['gathering']>): NonNullable<GangsSnapshot['gathering']> {
+  const pieces = [...gang.pieces].map(([agentId, { resources, tasks }]) => {
+    return { agentId, resources: resources.toJSON(), tasks };
+  });
+  return { ...nameOf(gang), value: gang.value, untilMs, generation, pieces };
+}
+
+/** REQUIRES: frameworks with their demand, agents with what is held on them. */
+export function restoreGangs(state: AllocatorState, snapshot: GangsSnapshot): void {
+  const { gangs, frameworks } = state;
+  const gangOf = ({ frameworkId, role }: { frameworkId: string; role: string }): Gang => {
+    const gang = frameworks.get(frameworkId)?.clients.get(role)?.gang ?? null;
+    if (gang === null) throw invalid('gangs', frameworkId, 'it waits for no gang', 'take a new snapshot');
+    return gang;
+  };
+  gangs.restUntilMs = snapshot.restUntilMs;
+  gangs.offered = snapshot.offered;
+  for (const entry of snapshot.queue) {
+    const gang = gangOf(entry);
+    gang.isDue = entry.isDue;
+    gang.holdMs = entry.holdMs;
+    gangs.queue.delete(gang);
+    gangs.queue.add(gang);
+  }
+  if (snapshot.gathering === null) return;
+  const { value, untilMs, generation, pieces } = snapshot.gathering;
+  const gang = gangOf(snapshot.gathering);
+  gang.collects = true;
+  gang.value = value;
+  let missing = gang.request.count - gang.request.wanted;
+  for (const piece of pieces) {
+    const resources = parseResourcesJson(piece.resources);
+    const agent = state.agents.get(piece.agentId);
+    missing -= piece.tasks;
+    if (missing < 0 || agent === undefined || !holds(agent, gang.client, resources)) {
+      throw invalid('gangs.gathering.pieces', piece.agentId, 'the gang does not hold it', 'take a new snapshot');
+    }
+    gang.pieces.set(piece.agentId, { resources, tasks: piece.tasks });
+  }
+  gangs.gathering = { gang, untilMs, generation };
+  sendDemand(state, gang.client);
+}

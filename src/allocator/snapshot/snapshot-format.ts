@@ -1,0 +1,151 @@
+/**
+ * The form of a snapshot: JSON values only.
+ */
+import type { Attribute } from '../../resources/attributes.js';
+import type { FaultDomain, InverseOfferResponse, Ticket, Unavailability } from '../model.js';
+import type { RoleUsage } from '../roles/usage-table.js';
+
+export const FORMAT = 'mete-allocator';
+export const VERSION = 1;
+
+export type Json = unknown;
+export type Amounts = Record<string, number>;
+
+export interface HoldingSnapshot {
+  frameworkId: string;
+  role: string;
+  resources: Json;
+}
+
+export interface AgentSnapshot {
+  id: string;
+  ordinal: number;
+  hostname: string;
+  attributes: readonly Attribute[];
+  capabilities: string[] | null;
+  domain: FaultDomain | null;
+  active: boolean;
+  total: Json;
+  held: HoldingSnapshot[];
+  unclaimed: HoldingSnapshot[];
+  maintenance: null | {
+    unavailability: Unavailability;
+    outstanding: string[];
+    statuses: Record<string, InverseOfferResponse>;
+  };
+}
+
+export interface RequestSnapshot {
+  resources: Amounts;
+  count: number;
+  constraints?: Json;
+  agentId?: string;
+  gang?: boolean;
+  near?: string;
+  priority?: number;
+  durationMs?: number;
+  id?: string;
+  ticket?: Ticket;
+  wanted: number;
+}
+
+export interface FrameworkSnapshot {
+  id: string;
+  active: boolean;
+  roles: string[];
+  /** All roles in which it is a client: subscribed or holding. */
+  clients: string[];
+  suppressed: string[];
+  capabilities: string[];
+  minimums: Record<string, Amounts[]>;
+  constraints: Json;
+  /** What it waits for, by role. Absent if it states nothing, and in snapshots of earlier versions. */
+  demand?: Record<string, RequestSnapshot[]>;
+  inverseFilters: Record<string, { deadlineMs: number; generation: number }[]>;
+}
+
+export interface FilterSnapshot {
+  frameworkId: string;
+  role: string;
+  agentId: string;
+  resources: Json;
+  deadlineMs: number;
+  generation: number;
+}
+
+/** The window of a client that has revived offers. Those that grow come first, in the order in which they are due. */
+export interface WindowSnapshot {
+  frameworkId: string;
+  role: string;
+  size: number;
+  room: number;
+  /** Null: there was no run since. */
+  growing: { deadlineMs: number; generation: number } | null;
+}
+
+export interface GangsSnapshot {
+  restUntilMs: number;
+  offered: number;
+  /** In the order in which they are considered. */
+  queue: { frameworkId: string; role: string; isDue: boolean; holdMs: number }[];
+  /** The gang that holds pieces. */
+  gathering: null | {
+    frameworkId: string;
+    role: string;
+    value: string;
+    untilMs: number;
+    generation: number;
+    pieces: { agentId: string; resources: Json; tasks: number }[];
+  };
+}
+
+export interface PlanSnapshot {
+  nextSerial: number;
+  plannedMs: number | null;
+  isStale: boolean;
+  rests: { role: string; untilMs: number }[];
+  ends: (HoldingSnapshot & { agentId: string; resources: Amounts; endMs: number; isEstimate: boolean })[];
+  /** The later starts of the last plan; `serial` is that of a request's ticket. */
+  starts: {
+    serial: number;
+    isPromised: boolean;
+    slots: { agentId: string; count: number; startMs: number; reserved?: Amounts }[];
+  }[];
+}
+
+/** JSON values only. */
+export interface AllocatorSnapshot {
+  format: typeof FORMAT;
+  version: typeof VERSION;
+  clock: {
+    clockMs: number;
+    nextBatchMs: number;
+    generation: number;
+    run: number;
+    runsMade: number;
+    nextOrdinal: number;
+    /** Null: never. */
+    resumeAtMs: number | null;
+    resumeGeneration: number;
+  };
+  paused: boolean;
+  expectedAgents: number | null;
+  pending: boolean;
+  pendingAll: boolean;
+  pendingAgents: string[];
+  whitelist: string[] | null;
+  weights: { role: string; weight: number }[];
+  quotas: { role: string; guarantees: Amounts; limits: Amounts }[];
+  frameworks: FrameworkSnapshot[];
+  agents: AgentSnapshot[];
+  filters: FilterSnapshot[];
+  windows: WindowSnapshot[];
+  /** Past use at the time of the clock; only with the role sorter `usage`. */
+  usage?: readonly RoleUsage[];
+  /** Absent if there was no gang, and in snapshots of earlier versions. */
+  gangs?: GangsSnapshot;
+  /** Absent if there was no request with a duration and no end is known. */
+  plan?: PlanSnapshot;
+  /** Grants of every node of the role sorter, and of each role's frameworks, by path. */
+  grants: { roles: Amounts; frameworks: Record<string, Amounts> };
+}

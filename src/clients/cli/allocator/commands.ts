@@ -1,0 +1,64 @@
+/** `mete demo`, `mete bench` and `mete version`: the allocator alone, and the engine available on this machine. */
+import type { Command } from 'commander';
+import { MeteError } from '../../../base/errors.js';
+import { chooseEngine } from '../../../allocator/native/create-engine.js';
+import { demonstrateCycle } from './demo-cycle.js';
+import { demonstrateDrf } from './demo-drf.js';
+import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
+import { engineOfFlags } from '../engine-flags.js';
+import { withSettings } from '../settings-flags.js';
+import type { CommandContext } from '../context.js';
+import { describeVersion } from '../version.js';
+
+type Flags = Readonly<Record<string, unknown>>;
+type DemoFlags = Flags & { agents: number; frameworks: number };
+
+function demonstrate(flags: DemoFlags, context: CommandContext): void {
+  const { out } = context;
+  const chosen = engineOfFlags(flags, context);
+  const engines = [chosen];
+  if (chosen.name === 'native') engines.push(chooseEngine('typescript'));
+  out('Dominant resource fairness (DRF) step by step: two users share 9 CPUs and 18 GB.\n');
+  out(demonstrateDrf(chosen.factory));
+  const { agents, frameworks } = flags;
+  out(`\nAllocation cycles: ${agents} agents, ${frameworks} frameworks; all offers are declined.\n`);
+  out(demonstrateCycle(engines, { agents, frameworks }));
+}
+
+function count(text: string): number {
+  const value = Number(text);
+  if (Number.isInteger(value) && value > 0 && value <= 100_000) return value;
+  throw new MeteError('INVALID_ARGUMENT', {
+    field: 'count',
+    value: text,
+    reason: 'it is not a whole number from 1 to 100000',
+    hint: 'give a number in this range',
+  });
+}
+
+export function addAllocatorCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
+  withSettings(program.command('demo'), ENGINE_SETTINGS)
+    .summary('demonstrate the allocator')
+    .description('demonstrate the allocator: DRF step by step, then large allocation cycles on both engines')
+    .option('--agents <n>', 'number of agents in the large cycles', count, 10_000)
+    .option('--frameworks <n>', 'number of frameworks in the large cycles', count, 1_000)
+    .action((flags: DemoFlags) => {
+      demonstrate(flags, context);
+    });
+  program
+    .command('bench')
+    .description('run the benchmarks')
+    .helpOption(false)
+    .allowUnknownOption()
+    .argument('[args...]')
+    .action(async (args: string[]) => {
+      done(await context.bench(args));
+    });
+  withSettings(program.command('version'), ENGINE_SETTINGS)
+    .description('print the version')
+    .option('--verbose', 'also print the allocation engine, Node version and platform')
+    .action((flags: Flags & { verbose?: boolean }) => {
+      const engine = flags.verbose === true ? engineOfFlags(flags, context) : null;
+      context.out(describeVersion(engine));
+    });
+}

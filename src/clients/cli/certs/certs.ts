@@ -1,0 +1,224 @@
+/**
+ * Makes and revokes certificates of a cluster. The directory has the authority (`ca.crt`, `ca.key`) and a directory for
+ * each machine and user, which is copied there. Existing certificates are only replaced with `--renew`.
+ */
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { MeteError } from '../../../base/errors.js';
+import { PURPOSES, type Purpose } from '../../../base/peer-certificate.js';
+import { rejectValue } from '../../../daemon/settings/setting.js';
+import { readJsonFile, readTextFile } from '../../../daemon/settings/text-file.js';
+import { integer, oneOf } from '../../../daemon/settings/value-types.js';
+import {
+  type Certificate, createAuthority, issueCertificate, peerOf, type Revocation, revocationList,
+} from '../../../platform/tls/certificates.js';
+import type { CommandContext } from '../context.js';
+import { isNameOfPurpose } from '../../../platform/tls/purposes.js';
+import { configurationsFor, type ConfigurationName, FILES, isGenerated } from './configuration.js';
+import { hashedCredentials, randomPassword } from './passwords.js';
+import { writeFile as write } from './write-file.js';
+
+export interface InitFlags {
+  readonly dir: string;
+  readonly name: string;
+  readonly days: string;
+}
+
+export interface IssueFlags {
+  readonly dir: string;
+  readonly days: string;
+  readonly renew?: boolean;
+  /** What the certificates are for. */
+  readonly for?: string;
+}
+
+const DAYS = integer({ min: 1, max: 36_500 });
+
+const PURPOSE = oneOf(PURPOSES);
+
+const AUTHORITY_KEY = 'ca.key';
+const REVOKED = 'revoked.json';
+
+/** Every machine can use its certificate for itself. */
+const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+
+function exists(path: string, hint: string): MeteError {
+  return new MeteError('ALREADY_EXISTS', { field: 'certificate', value: path, reason: 'it exists already', hint });
+}
+
+export function initAuthority({ dir, name, days }: InitFlags, { out }: CommandContext): void {
+  const lifetime = DAYS.read(days, '--days');
+  const [cert, key] = [join(dir, FILES.ca), join(dir, AUTHORITY_KEY)];
+  const found = [cert, key].find((path) => existsSync(path));
+  if (found !== undefined) throw exists(found, 'use it, or another directory with --dir');
+  mkdirSync(dir, { recursive: true });
+  const made = createAuthority({ name, days: lifetime });
+  write(key, made.key, true);
+  write(cert, made.cert);
+  const credentials = { credentials: [{ principal: 'admin', secret: randomPassword() }] };
+  write(join(dir, FILES.credentials), `${JSON.stringify(credentials, null, 2)}\n`, true);
+  out(`made a certificate authority in ${dir}; keep ${key} secret: it is needed only to issue certificates`);
+  out(`the password of admin for the web UI is in ${join(dir, FILES.credentials)}`);
+  out(`next: mete certs issue NAME=HOST …${dir === 'mete-certs' ? '' : ` --dir ${dir}`}`);
+}
+
+function readAuthority(dir: string): Certificate {
+  const hint = 'run mete certs init first, or set --dir';
+  return {
+    cert: readTextFile(join(dir, FILES.ca), '--dir', hint),
+    key: readTextFile(join(dir, AUTHORITY_KEY), '--dir', hint),
+  };
+}
+
+interface Wanted {
+  readonly name: string;
+  readonly hosts: readonly string[];
+}
+
+function wantedOf(text: string): Wanted {
+  const [, name = '', list = ''] = /^([^=]*)(?:=(.*))?$/s.exec(text)!;
+  if (!/^[\w][\w.@-]{0,63}$/.test(name)) {
+    return rejectValue('name', name, 'it is not a name', 'use up to 64 letters, digits and . _ @ -, as m1=10.77.0.1');
+  }
+  const hosts = list.split(',').map((host) => host.trim()).filter((host) => host !== '');
+  const invalid = hosts.find((host) => isIP(host) === 0 && !/^(\*\.)?[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(host));
+  if (invalid === undefined) return { name, hosts };
+  return rejectValue(name, invalid, 'it is neither a host name nor an IP address', 'write NAME=HOST,ADDRESS');
+}
+
+/** The hosts of an existing certificate. */
+function hostsIn(certificate: X509Certificate): string[] {
+  const names = certificate.subjectAltName?.split(', ') ?? [];
+  const hosts = names.map((entry) => entry.replace(/^(DNS|IP Address):/, '')).filter((host) => !isNameOfPurpose(host));
+  return hosts.map((host) => (isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host));
+}
+
+/** The certificates of a directory, by name. */
+function certificatesIn(dir: string): Map<string, X509Certificate> {
+  const names = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.cert)));
+  return new Map(names.map((name) => [name, new X509Certificate(readFileSync(join(dir, name, FILES.cert)))]));
+}
+
+/** The purpose that a certificate states; null: none, as those of earlier versions. */
+function purposeIn(certificate: X509Certificate): Purpose | null {
+  return peerOf(certificate)?.purposes?.[0] ?? null;
+}
+
+/**
+ * What a certificate is for, if `--for` does not say it: a renewed one for the same as before; the first machine of a
+ * cluster is for its master, others are for agents.
+ */
+function purposeOf(hosts: readonly string[], former: X509Certificate | undefined, isFirst: boolean): Purpose | null {
+  if (hosts.length === 0) return 'user';
+  if (former !== undefined) return purposeIn(former);
+  return isFirst ? 'master' : 'agent';
+}
+
+interface Planned {
+  readonly name: string;
+  readonly hosts: readonly string[];
+  /** Null: the certificate does not state it. */
+  readonly purpose: Purpose | null;
+}
+
+/** Throws MeteError before anything is written. */
+function planOf(
+  wanted: readonly Wanted[],
+  known: ReadonlyMap<string, X509Certificate>,
+  given: Purpose | undefined,
+): Planned[] {
+  let isFirst = [...known.values()].every((certificate) => hostsIn(certificate).length === 0);
+  return wanted.map(({ name, hosts: named }) => {
+    const former = known.get(name);
+    const kept = named.length === 0 && former !== undefined ? hostsIn(former) : named;
+    const hosts = kept.length === 0 ? [] : [...new Set([...kept, ...LOOPBACK])];
+    const purpose = given ?? purposeOf(hosts, former, isFirst);
+    checkPurpose(name, purpose, hosts);
+    isFirst &&= hosts.length === 0;
+    return { name, hosts, purpose };
+  });
+}
+
+function checkPurpose(name: string, purpose: Purpose | null, hosts: readonly string[]): void {
+  if (purpose === 'user' && hosts.length > 0) {
+    rejectValue('--for', purpose, `${name} has hosts, and users have none`, 'write master or agent, or only the name');
+  }
+  if (purpose !== 'user' && hosts.length === 0) {
+    rejectValue('--for', purpose, `${name} has no host`, `write ${name}=HOST`);
+  }
+}
+
+const TEXTS = { master: 'a master', agent: 'an agent', user: 'a user', any: 'any purpose' } as const;
+
+export function issueCertificates(names: readonly string[], flags: IssueFlags, { out }: CommandContext): void {
+  const { dir, renew = false } = flags;
+  const days = DAYS.read(flags.days, '--days');
+  const given = flags.for === undefined ? undefined : PURPOSE.read(flags.for, '--for');
+  const authority = readAuthority(dir);
+  const wanted = names.map(wantedOf);
+  const known = certificatesIn(dir);
+  const found = wanted.find(({ name }) => known.has(name));
+  if (found !== undefined && !renew) throw exists(join(dir, found.name, FILES.cert), 'add --renew to replace it');
+  const planned = planOf(wanted, known, given);
+  const purposes = new Map([...known].map(([name, certificate]) => [name, purposeIn(certificate)]));
+  for (const { name, purpose } of planned) purposes.set(name, purpose);
+  const isStrict = ![...purposes.values()].includes(null);
+  for (const { name, hosts, purpose } of planned) {
+    const place = join(dir, name);
+    const made = issueCertificate(authority, { name, hosts, days, purposes: purpose === null ? [] : [purpose] });
+    mkdirSync(place, { recursive: true });
+    write(join(place, FILES.key), made.key, true);
+    write(join(place, FILES.cert), made.cert);
+    write(join(place, FILES.ca), authority.cert);
+    if (hosts.length > 0) writeConfiguration(dir, place, purpose, isStrict);
+    out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${days} days`);
+    if (purpose === null) out('  add --for master or --for agent, so that its key is good for nothing else');
+  }
+}
+
+/** Makes a key once, and returns it. */
+function keyIn(path: string): string {
+  if (!existsSync(path)) write(path, `${randomBytes(32).toString('base64')}\n`, true);
+  return readFileSync(path, 'utf8');
+}
+
+/** Writes keys and settings. Only masters get hashes of the passwords, and the key for sessions of the web UI. */
+function writeConfiguration(dir: string, place: string, purpose: Purpose | null, isStrict: boolean): void {
+  const [credentials, sessions] = [join(place, FILES.credentials), join(place, FILES.sessions)];
+  if (purpose === 'agent') for (const path of [credentials, sessions]) rmSync(path, { force: true });
+  else {
+    write(credentials, hashedCredentials(dir), true);
+    write(sessions, keyIn(join(dir, FILES.sessions)), true);
+  }
+  keyIn(join(place, FILES.executors));
+  for (const [name, text] of Object.entries(configurationsFor(purpose, isStrict))) {
+    const path = join(place, name);
+    const isOwn = !existsSync(path) || isGenerated(name as ConfigurationName, readFileSync(path, 'utf8'));
+    if (isOwn) write(path, text);
+  }
+}
+
+export function revokeCertificates(
+  names: readonly string[],
+  { dir }: { readonly dir: string },
+  { out }: CommandContext,
+): void {
+  const authority = readAuthority(dir);
+  const revoked = names.map((name): Revocation => {
+    const cert = readTextFile(join(dir, name, FILES.cert), 'name', 'give a name used with mete certs issue');
+    return { serialNumber: new X509Certificate(cert).serialNumber, atMs: Date.now() };
+  });
+  const path = join(dir, REVOKED);
+  const before = existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
+  const known = new Set(before.map(({ serialNumber }) => serialNumber));
+  const all = [...before, ...revoked.filter(({ serialNumber }) => !known.has(serialNumber))];
+  write(path, `${JSON.stringify(all, null, 2)}\n`);
+  const [own] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n/.exec(authority.cert)!;
+  const ca = own + revocationList(authority, all);
+  const places = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.ca)));
+  for (const place of ['.', ...places]) write(join(dir, place, FILES.ca), ca);
+  out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
+}
+

@@ -1,0 +1,104 @@
+/** `mete up`: starts a cluster on this machine and divides its resources among the agents. */
+import { tmpdir } from 'node:os';
+import { resolve } from 'node:path';
+import { detectedResources, readMachine } from '../../../agent/shell/resources.js';
+import { flagOf } from '../../../daemon/settings/setting.js';
+import { TLS_SETTINGS, withoutTls } from '../../../daemon/settings/tls-settings.js';
+import { UP_SETTINGS, type UpConfiguration } from '../../../daemon/settings/up-settings.js';
+import { clusterExposure } from '../../../daemon/settings/warnings.js';
+import { parseResources } from '../../../resources/parse-text.js';
+import type { Resources } from '../../../resources/resources.js';
+import { type LocalCluster, startLocalCluster } from '../../../daemon/local-cluster.js';
+import { type Service, urlOf } from '../../../daemon/lifecycle.js';
+import { configOf } from '../settings-flags.js';
+import type { CommandContext } from '../context.js';
+
+const FIRST_PORT = 31_000;
+const PORTS = 1000;
+
+/**
+ * The resources of one of `agents` agents: an equal share of cpus, memory and disk, and its own ports. An agent has at
+ * least one cpu, because most tasks need one.
+ */
+export function shareOfMachine(agents: number, index: number, whole: Readonly<Record<string, string>>): Resources {
+  const cpus = Math.max(1, Math.floor(Number(whole['cpus']) / agents));
+  const mem = Math.floor(Number(whole['mem']) / agents);
+  const disk = Math.floor(Number(whole['disk']) / agents);
+  const ports = Math.max(1, Math.floor(PORTS / agents));
+  const first = FIRST_PORT + index * ports;
+  return parseResources(`cpus:${cpus};mem:${mem};disk:${disk};ports:[${first}-${first + ports - 1}]`);
+}
+
+type TlsSetting = keyof typeof TLS_SETTINGS;
+
+const NO_PATHS: readonly string[] = ['tlsVerify', 'tlsCurves'];
+
+/** The flags for TLS, with absolute paths. */
+function tlsFlags(options: Partial<Pick<UpConfiguration, TlsSetting>>): string[] {
+  return Object.keys(TLS_SETTINGS).flatMap((name) => {
+    const value = options[name as TlsSetting];
+    if (value === undefined || value === false) return [];
+    return [`${flagOf(name)}=${NO_PATHS.includes(name) || value === true ? value : resolve(value)}`];
+  });
+}
+
+/** Variables for TLS that name no certificate are those of a client of another cluster, so they are ignored. */
+export function upConfigOf(flags: Readonly<Record<string, unknown>>, context: CommandContext): UpConfiguration {
+  const { environment } = context;
+  const isServer = (flags['tlsCert'] ?? flags['config'] ?? (environment['METE_TLS_CERT'] || undefined)) !== undefined;
+  return configOf(UP_SETTINGS, flags, isServer ? context : { ...context, environment: withoutTls(environment) });
+}
+
+export type UpOptions = Pick<
+  UpConfiguration,
+  'agents' | 'resources' | 'port' | 'workDir' | 'engine' | 'transport' | 'logLevel'
+> &
+  Partial<Pick<UpConfiguration, 'ip' | 'allowedHosts' | 'logFile' | 'logFormat' | TlsSetting>>;
+
+/** Starts the cluster, unless `signal` is aborted. Throws MeteError UNAVAILABLE. */
+export async function startCluster(
+  options: UpOptions,
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<LocalCluster> {
+  const whole = detectedResources(readMachine(options.workDir ?? tmpdir()));
+  const { logFile, logFormat = 'auto' } = options;
+  const common = ['--transport', options.transport, '--log-level', options.logLevel, '--log-format', logFormat];
+  common.push(...tlsFlags(options));
+  // All processes append to the same file; each line contains the process name.
+  // `startUp` warns instead.
+  common.push('--insecure');
+  if (options.allowedHosts !== undefined) common.push('--allowed-hosts', options.allowedHosts.join(','));
+  if (logFile !== undefined) common.push('--log-file', resolve(logFile));
+  return startLocalCluster({
+    agents: options.agents,
+    ip: options.ip ?? '127.0.0.1',
+    port: options.port,
+    resourcesOf: (index) => (options.resources ?? shareOfMachine(options.agents, index, whole)).toString(),
+    masterFlags: [...common, '--engine', options.engine],
+    agentFlags: common,
+    workDir: options.workDir,
+    self: context.self,
+    signal,
+  });
+}
+
+/** Starts the cluster as a service and prints its address. */
+export async function startUp(
+  config: UpConfiguration,
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<Service> {
+  const { out, err } = context;
+  const exposure = clusterExposure(config);
+  if (exposure !== null) err(`mete: warning: ${exposure}`);
+  const cluster = await startCluster(config, context, signal);
+  const isSecure = config.tlsCert !== undefined;
+  const url = urlOf({ address: cluster.master, isSecure });
+  out(
+    `mete master on ${url}, ${config.agents} agents; logs and sandboxes in ${cluster.workDir}`,
+  );
+  const how = isSecure ? `${url} --tls-ca ${config.tlsCa ?? 'FILE'}` : cluster.master;
+  out(`try: mete run pi --master ${how}    Ctrl-C stops the cluster`);
+  return { address: cluster.master, isSecure, ended: cluster.broken, close: () => cluster.close() };
+}

@@ -1,0 +1,84 @@
+/** `mete run`, `mete execute` and `mete start`: jobs and commands on a cluster. */
+import { type Command, Option } from 'commander';
+import { EXECUTE_SETTINGS } from '../../../daemon/settings/execute-settings.js';
+import { RUN_SETTINGS } from '../../../daemon/settings/run-settings.js';
+import { UP_SETTINGS } from '../../../daemon/settings/up-settings.js';
+import { CONTEXT_FLAG } from '../client-flags.js';
+import { AS_COMMAND, collect, withSettings } from '../settings-flags.js';
+import type { CommandContext } from '../context.js';
+import { addCommandFlags } from './command-flags.js';
+
+type Flags = Readonly<Record<string, unknown>>;
+
+/** Adds `--detach` and the resources of the driver. */
+function withDetach(command: Command): Command {
+  return command
+    .option('-d, --detach', 'run it in the background: print its id for mete logs, status and kill, and exit')
+    .option('--driver-resources <resources>', 'with --detach: resources of the driver', 'cpus:0.1;mem:128');
+}
+
+export function addJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
+  withSettings(program.command('start'), UP_SETTINGS)
+    .summary('start a local cluster and run example jobs')
+    .description('start a cluster on this machine and run two example jobs; the cluster runs until Ctrl-C')
+    .option('--once', 'stop the cluster when the jobs are done')
+    .action(async (flags: Flags) => {
+      const { startDemonstration } = await import('./start.js');
+      done(await startDemonstration(flags, context));
+    });
+  withDetach(withSettings(program.command('run'), RUN_SETTINGS))
+    .usage('[options] <job> [job options...]\n       mete run [options] -- <command> [arguments...]')
+    .summary('run a job or a command on a cluster')
+    .description('run a job or a command on a cluster; print its output, exit with its status')
+    .addOption(new Option(AS_COMMAND).hideHelp())
+    .argument('<job>', 'pi, wordcount, or the path of a job module (docs/run/modules.md)')
+    .argument('[options...]', 'options of the job')
+    .option(...CONTEXT_FLAG)
+    .option('--input <path>', 'input file, directory or glob pattern; repeatable', collect)
+    .option('--copies <n>', 'process each input n times, for load tests')
+    .option('--out <file>', 'also write the full result to this file')
+    .option('--agents <n>', 'with --local: number of agents')
+    .option('--resources <text>', 'with --local: resources of each agent')
+    .allowUnknownOption()
+    .addHelpText('after', () => `\n${HELP}`)
+    .action(async (job: string, rest: string[], { asCommand, ...flags }: Flags) => {
+      if (asCommand === true) {
+        const { runAsCommand } = await import('./execute.js');
+        done(await runAsCommand([job, ...rest], flags, context));
+        return;
+      }
+      const { runCommand } = await import('./run.js');
+      done(await runCommand(job, rest, flags, context));
+    });
+  const execute = withDetach(withSettings(program.command('execute'), EXECUTE_SETTINGS))
+    .summary('run a shell command and print its task states')
+    .description('run a shell command as a task; print its output and task states, exit with its status')
+    .option(...CONTEXT_FLAG)
+    .action(async (flags: Flags) => {
+      const { runExecute } = await import('./execute.js');
+      done(await runExecute(flags, context));
+    });
+  addCommandFlags(execute);
+  program.command('driver', { hidden: true })
+    .description('run the driver of a detached job (started by --detach)')
+    .argument('[module...]', 'a job module with its options')
+    .allowUnknownOption()
+    .action(async (words: string[]) => {
+      const { runDriver, runModuleDriver } = await import('./detached/driver.js');
+      done(await (words.length === 0 ? runDriver(context) : runModuleDriver(words, context)));
+    });
+}
+
+const HELP = `Jobs:
+  pi         --tasks 20 --points 2000000 --seed 0     estimate π by the Monte Carlo method
+  wordcount  --input FILE [--top 20] [--ignore-case]  count words
+  mete run <job> --describe                           print the options of a job
+
+Examples:
+  mete run pi --local
+  mete run -- hostname -f
+  mete run --name web --count 3 --restart always --port http -- node server.js
+  mete run --name backup --schedule '0 2 * * *' -- ./backup.sh
+  mete run wordcount --input book.txt --copies 50 --out counts.tsv
+  mete run wordcount --input book.txt --detach
+  mete run ./my-job.js --input 'logs/*.gz' --master 10.0.0.1:5050`;

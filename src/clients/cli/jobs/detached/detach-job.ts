@@ -1,0 +1,189 @@
+/**
+ * `mete run MODULE` with `--detach` or flags of jobs: validates the module, packs its code and inputs, and submits it
+ * as a job of the master, which starts its driver again if that is lost. Otherwise it starts a driver itself.
+ */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir, userInfo } from 'node:os';
+import { dirname, join, relative, sep } from 'node:path';
+import { MeteError } from '../../../../base/errors.js';
+import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
+import { loadConfig } from '../../../../daemon/settings/config.js';
+import { RUN_SETTINGS, type RunConfiguration } from '../../../../daemon/settings/run-settings.js';
+import { asModule, builtInJobs, bundleJob, type JobBundle } from '../../../../framework/modules/shell/bundle.js';
+import { gatherInputs } from '../../../../framework/modules/shell/inputs.js';
+import { readOptions } from '../../../../modules/job-module.js';
+import type { AgentListJson } from '../../../../protocol/master-responses.js';
+import { quantitiesToRecord } from '../../../../resources/quantities.js';
+import { amountsFor } from '../../../../resources/task-resources.js';
+import type { CommandContext } from '../../context.js';
+import { generatedName } from '../../lookup/job-tasks.js';
+import {
+  connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge,
+} from '../managed/submit.js';
+import { END_OF_FLAGS, moduleArguments } from '../module-flags.js';
+import type { JobRequest } from '../run-job.js';
+import { packed } from '../sent-files.js';
+import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
+import { submitWithInputs } from './large-inputs.js';
+import type { PackedFile } from './package.js';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface DetachedRequest {
+  readonly request: Required<JobRequest>;
+  /** The options of the job, as given. */
+  readonly rest: readonly string[];
+  readonly config: RunConfiguration;
+  readonly driverResources: unknown;
+  readonly isDetached: boolean;
+  /** Fields of a job from its flags. */
+  readonly fields: Fields;
+  /** For `--local`. */
+  readonly agents: unknown;
+  readonly resources: unknown;
+}
+
+/** A directory in the driver's sandbox. */
+const INPUTS = 'inputs';
+/** The limit of a job on its files. */
+const MAX_INPUTS = 100;
+
+/** The deepest directory that contains all files. */
+function commonDirectory(paths: readonly string[]): string {
+  let common = dirname(paths[0] ?? sep);
+  for (const path of paths) {
+    while (common !== dirname(common) && !path.startsWith(`${common}${sep}`)) common = dirname(common);
+  }
+  return common;
+}
+
+async function packInputs(inputs: readonly string[]): Promise<PackedFile[]> {
+  const files = await gatherInputs(inputs);
+  const base = commonDirectory(files.map(({ path }) => path));
+  return files.map(({ path }) => packed(path, join(INPUTS, relative(base, path))));
+}
+
+async function packCode(bundle: JobBundle, directory: string): Promise<PackedFile> {
+  const name = `${bundle.job.name}.mjs`;
+  const path = join(directory, name);
+  await writeFile(path, asModule(bundle));
+  return packed(path, name);
+}
+
+interface Packed {
+  /** The name of the module. */
+  readonly name: string;
+  /** Null: it is built in. */
+  readonly code: PackedFile | null;
+  readonly inputs: readonly PackedFile[] | null;
+  /** Flags that are not settings. */
+  readonly flags: readonly string[];
+  /** For temporary files. */
+  readonly directory: string;
+}
+
+/** `inputs`: their paths on the driver's machine. */
+function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
+  const { request, rest, config, driverResources, fields } = given;
+  const { master, role, priority, preemptible, user = userInfo().username } = config;
+  const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
+  const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
+  const leading = moduleArguments(request.flags);
+  // The master names only the leader. The address of an election may have a password.
+  const hasMany = master !== undefined && (master.type === 'election' || master.addresses.length > 1);
+  return {
+    name: (Object.keys(fields).length > 0 ? config.name : undefined) ?? generatedName(config.name ?? name),
+    module: code?.name ?? request.job,
+    args: [
+      ...(leading.length === 0 ? [] : [...leading, END_OF_FLAGS]),
+      ...settings, `--user=${user}`, ...flags, ...inputs.map((path) => `--input=${path}`), ...rest,
+    ],
+    resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
+    role: role === '*' ? undefined : role,
+    priority,
+    preemptible,
+    user,
+    ...fields,
+    env: { ...(hasMany ? { METE_MASTER: mastersFor(master, undefined) } : {}), ...(fields['env'] as object) },
+  };
+}
+
+/** Agents of older releases cannot start the driver of a job of the master. */
+async function hasOnlyNewAgents({ request }: JobClient): Promise<boolean> {
+  const { slaves } = (await request('/slaves').catch(() => ({}))) as AgentListJson;
+  return slaves?.every(({ release }) => release !== undefined) ?? false;
+}
+
+/** Returns the exit code, or why the job needs a driver of this process. */
+async function submitModule(
+  given: DetachedRequest,
+  module: Packed,
+  context: CommandContext,
+): Promise<number | Refusal> {
+  const { config, fields, isDetached } = given;
+  const [code, inputs] = [module.code === null ? [] : [module.code], module.inputs ?? []];
+  const isAsked = Object.keys(fields).length > 0;
+  // Credentials are not stored: principals with permission to update the job, and its agents, could read them.
+  const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
+  if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/run/modules.md)' };
+  const client = await connectJobs(config, context);
+  const own = fieldsOf(given, module, inputs.map(({ name }) => name));
+  const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
+  if (!isAsked) {
+    if (!(await hasOnlyNewAgents(client))) return { refusal: 'the master or an agent is an older release' };
+    if (whole !== null || inputs.length === 0) return startDetached(own, [...code, ...inputs], client, context);
+    const { directory } = module;
+    return submitWithInputs({ fields: fieldsOf(given, module, []), code, inputs, config, directory }, client, context);
+  }
+  if (hasCredential && fields['env'] === undefined) {
+    context.err('mete: warning: your credential is not stored, so the driver has none; see docs/run/modules.md');
+  }
+  const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
+  if (spec === null) throw tooLarge(code);
+  if (whole === null) context.err('mete: the inputs are too large or too many; agents need them at the same paths');
+  return submitJob(spec, client, isDetached, context);
+}
+
+/** Returns the exit code. Throws MeteError for errors in the module, its options or its inputs. */
+export async function detachJob(given: DetachedRequest, context: CommandContext): Promise<number> {
+  const { request, rest, config, driverResources, agents, resources } = given;
+  if (config.local) refuseAttached('--local', true);
+  if (agents !== undefined) refuseAttached('--agents', agents);
+  if (resources !== undefined) refuseAttached('--resources', resources);
+  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
+  try {
+    const bundle = await bundleJob(request.job, directory);
+    const { job } = bundle;
+    readOptions(job.options ?? {}, request.options);
+    if (job.takesInput === true && request.inputs === undefined) {
+      const hint = 'pass the input files';
+      throw new MeteError('INVALID_ARGUMENT', { field: 'input', value: undefined, reason: 'it is missing', hint });
+    }
+    const isBuiltIn = builtInJobs().includes(request.job);
+    const inputs = request.inputs === undefined ? null : await packInputs(request.inputs);
+    const code = isBuiltIn ? null : await packCode(bundle, directory);
+    const { copies, out } = request;
+    const flags = [
+      ...(copies === undefined ? [] : [`--copies=${copies}`]),
+      ...(out === undefined ? [] : [`--out=${out}`]),
+    ];
+    const submitted = await submitModule(given, { name: job.name, code, inputs, flags, directory }, context);
+    if (typeof submitted === 'number') return submitted;
+    return await detach(
+      {
+        ...submitted,
+        command: 'run',
+        name: config.name ?? `mete ${job.name}`,
+        settings: RUN_SETTINGS,
+        config,
+        args: [...moduleArguments(request.flags), ...flags, code === null ? request.job : `./${code.name}`, ...rest],
+        inputs,
+        files: code === null ? [] : [code],
+        resources: driverResources,
+      },
+      context,
+    );
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}

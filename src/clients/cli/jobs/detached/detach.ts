@@ -1,0 +1,151 @@
+/**
+ * A detached job that is not a job of the master: starts its driver on the cluster and prints the id of its task.
+ * Everything that can be checked here is checked before.
+ */
+import { userInfo } from 'node:os';
+import { ensembleUrlText, type MasterLocator, printServer } from '../../../../base/ensemble-url.js';
+import { MeteError } from '../../../../base/errors.js';
+import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
+import { configTexts, flagOf, type Settings } from '../../../../daemon/settings/config.js';
+import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
+import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
+import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
+import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
+import { isLoopback } from '../../../../framework/driver/shell/addresses.js';
+import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../../../framework/driver/core/calls.js';
+import { launchDriver } from '../../../../framework/task/shell/launch-driver.js';
+import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
+import type { FrameworkInfo, MasterInfo } from '../../../../protocol/messages/framework.js';
+import { clientLog } from '../../client-log.js';
+import { type CommandContext, ExitCode } from '../../context.js';
+import { DEFAULT_CONNECT_MS, withReachableMaster } from '../../reach-master.js';
+import type { Refusal } from '../managed/submit.js';
+import { explainsWaiting } from '../waiting.js';
+import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.js';
+
+/** The settings of `mete run` and `mete execute` that the launch needs. */
+type Configuration = Pick<
+  RunConfiguration,
+  | 'master' | 'zkSessionTimeoutMs' | 'role' | 'priority' | 'user' | 'principal' | 'secretFile' | 'credential'
+  | 'preemptible' | 'connectTimeoutMs' | 'transport'
+  | 'logLevel' | 'logFile' | 'logFormat' | 'tlsCa' | 'tlsCert' | 'tlsKey' | 'tlsVerify'
+> & Partial<Pick<RunConfiguration, 'advertiseIp' | 'port' | 'failoverTimeoutMs'>>;
+
+export interface DetachedJob extends Refusal {
+  readonly command: 'run' | 'execute';
+  /** Name of the framework. */
+  readonly name: string;
+  readonly settings: Settings;
+  readonly config: Configuration;
+  /** Flags that are not settings, and operands. */
+  readonly args: readonly string[];
+  readonly inputs: JobPackage['inputs'];
+  readonly files: JobPackage['files'];
+  /** `--driver-resources` */
+  readonly resources: unknown;
+}
+
+/** Settings of this process only: credentials are sent separately, and the driver has another address. */
+const OWN_SETTINGS: ReadonlySet<string> = new Set([
+  ...['master', 'credential', 'secretFile', 'user', 'local', 'advertiseIp', 'port', 'logFile'],
+  // The driver trusts the same authorities as its agent.
+  ...['tlsCa', 'tlsCert', 'tlsKey', 'tlsVerify', 'tlsCurves', 'tlsSupportDowngrade'],
+]);
+
+/** The masters as the driver reaches them: `127.0.0.1` is another machine there. */
+export function mastersFor(masters: MasterLocator, leader: MasterInfo | undefined): string {
+  if (masters.type === 'election') return ensembleUrlText(masters.url);
+  const { ip, hostname, port } = leader?.address ?? {};
+  const host = ip ?? hostname ?? leader?.hostname;
+  const known = host === undefined ? [] : [printServer({ host, port: port ?? leader?.port ?? 0 })];
+  const others = masters.addresses.filter((server) => known.length === 0 || !isLoopback(server.host));
+  return [...new Set([...known, ...others.map(printServer)])].join(',');
+}
+
+/** The settings that the driver gets, as flags. */
+export function settingFlags({ settings, config }: Pick<DetachedJob, 'settings' | 'config'>): string[] {
+  const own = Object.fromEntries(Object.entries(settings).filter(([name]) => !OWN_SETTINGS.has(name)));
+  return Object.entries(configTexts(own, config)).map(([name, text]) => `${flagOf(name)}=${text}`);
+}
+
+/** The command line for the driver. */
+function argumentsOf(job: DetachedJob, user: string, masters: string): string[] {
+  return [job.command, `--master=${masters}`, `--user=${user}`, ...settingFlags(job), ...job.args];
+}
+
+function frameworkInfoOf({ name, config }: DetachedJob, user: string, principal: string | undefined): FrameworkInfo {
+  return {
+    user,
+    name,
+    roles: [config.role],
+    // The driver and its tasks survive a restart of their agent.
+    checkpoint: true,
+    failoverTimeoutSeconds: (config.failoverTimeoutMs ?? 0) / 1000 || DRIVER_FAILOVER_SECONDS,
+    capabilities: OWN_CAPABILITIES,
+    ...(principal === undefined ? {} : { principal }),
+  };
+}
+
+/** Returns the exit code: 0 when the driver has taken over. */
+export async function detach(job: DetachedJob, context: CommandContext): Promise<number> {
+  const { config, name, inputs, files } = job;
+  const resources = RESOURCES.read(job.resources, '--driver-resources');
+  const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
+  const credential = credentialOfClient(config, (text) => context.err(`mete: ${text}`));
+  const user = config.user ?? userInfo().username;
+  const tls = tlsOfClient(config, context.environment, (text) => context.err(`mete: ${text}`));
+  let args: readonly string[] = [];
+  const server = await servePackage({
+    ...(await placeOf(config, tls)),
+    certificate: tls?.material.identity ?? null,
+    credential,
+    inputs,
+    files,
+    args: () => args,
+  });
+  const log = await clientLog(job.command, config, context.err);
+  const cancel = new AbortController();
+  const onSignal = (): void => cancel.abort();
+  process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
+  try {
+    const launch = (): ReturnType<typeof launchDriver> => launchDriver({
+      masters,
+      sessionTimeoutMs: config.zkSessionTimeoutMs,
+      transport: config.transport,
+      ...(tls === null ? {} : { tls }),
+      ...(credential === null ? {} : { credential }),
+      frameworkInfo: frameworkInfoOf(job, user, config.principal ?? credential?.principal),
+      role: config.role,
+      priority: config.priority,
+      preemptible: config.preemptible,
+      name: `driver of ${name}`,
+      command: {
+        shell: false,
+        value: 'mete',
+        arguments: ['mete', 'driver'],
+        uris: [{ value: server.url, outputFile: PACKAGE_FILE, extract: false }],
+      },
+      resources,
+      connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+      onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
+      onLog: log.log,
+      onWaiting: explainsWaiting(masters, credential, tls, context.err),
+      signal: cancel.signal,
+    });
+    const id = await (config.connectTimeoutMs === undefined ? withReachableMaster(masters, cancel, launch) : launch());
+    if (id === null) return ExitCode.CANCELLED;
+    context.err(`mete: the job does not start again if its machine is lost: ${job.refusal}`);
+    context.out(id);
+    return ExitCode.OK;
+  } finally {
+    log.close();
+    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    await server.close();
+  }
+}
+
+/** Rejects a flag that only makes sense while a job is attached. */
+export function refuseAttached(flag: string, value: unknown): never {
+  const hint = 'remove it, or run the job without --detach';
+  throw new MeteError('INVALID_ARGUMENT', { field: flag, value, reason: 'it does not apply to detached jobs', hint });
+}

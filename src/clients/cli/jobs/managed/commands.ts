@@ -1,0 +1,91 @@
+/**
+ * The commands for jobs that the master looks after: services, and commands that run many times (docs/run/services.md).
+ */
+import type { Command } from 'commander';
+import { duration, integer, oneOf } from '../../../../daemon/settings/value-types.js';
+import { JSON_CHANGES } from '../../changes.js';
+import { withClientFlags } from '../../client-flags.js';
+import type { CommandContext } from '../../context.js';
+import { withOutput } from '../../output-format.js';
+import { flagReader } from '../../settings-flags.js';
+import type { ApplyFlags } from './apply.js';
+import type { JobFlags, WaitFlags } from './change.js';
+import { BALANCERS } from './balancer-formats.js';
+import type { ServicesFlags } from './services.js';
+import type { ShowFlags } from './show.js';
+
+const VERBS = [
+  ['restart', 'replace all instances of services, or run jobs that have ended again'],
+  ['retry', 'run the failed instances of jobs again'],
+  ['rollback', 'return services to their previous version'],
+] as const;
+
+export function addManagedJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
+  withOutput(withClientFlags(program.command('jobs')), context, "print the master's full response as JSON")
+    .description('list the services and other jobs that the master looks after')
+    .action(async (flags: ShowFlags) => (await import('./show.js')).showJobs(flags, context));
+  withOutput(withClientFlags(program.command('job')), context, "print the master's full response as JSON")
+    .description('show a job: its state, description and instances')
+    .argument('<name>')
+    .action(async (name: string, flags: ShowFlags) => (await import('./show.js')).showJob(name, flags, context));
+  withClientFlags(program.command('apply'))
+    .summary('add or change the jobs in a file')
+    .description('add or change the jobs in a JSON file (docs/run/services.md): show what changes, ask, and apply it')
+    .argument('<file>', "mete's format, or that of Marathon or Chronos (docs/run/marathon.md); - for standard input")
+    .option('-y, --yes', 'do not ask')
+    .option('--dry-run', 'print what would change')
+    .option('--ignore-unsupported', 'leave out the fields of Marathon and Chronos that jobs do not have')
+    .option('--convert', "only print the jobs in mete's format")
+    .option(...JSON_CHANGES)
+    .action(async (file: string, flags: ApplyFlags) => {
+      done((await (await import('./apply.js')).applyFile(file, flags, context)) ? 0 : 1);
+    });
+  withClientFlags(program.command('scale'))
+    .description('change the number of instances of a job')
+    .argument('<name>')
+    .argument('<count>', 'number of instances', flagReader(integer({ min: 0, max: 100_000 }), 'count', context))
+    .option(...JSON_CHANGES)
+    .action(async (name: string, count: number, flags: JobFlags) => {
+      await (await import('./change.js')).changeJobs('scale', [name], { count }, flags, context);
+    });
+  withClientFlags(program.command('stop'))
+    .description('end all instances of jobs; mete restart starts them again')
+    .argument('<name...>')
+    .option('--no-wait', 'do not wait for the end of the instances')
+    .option(...JSON_CHANGES)
+    .action(async (names: string[], flags: JobFlags) => {
+      await (await import('./change.js')).changeJobs('stop', names, {}, flags, context);
+    });
+  for (const [verb, description] of VERBS) {
+    withClientFlags(program.command(verb).description(description))
+      .argument('<name...>')
+      .option(...JSON_CHANGES)
+      .action(async (names: string[], flags: JobFlags) => {
+        await (await import('./change.js')).changeJobs(verb, names, {}, flags, context);
+      });
+  }
+  withClientFlags(program.command('wait'))
+    .summary('wait for jobs to end')
+    .description('wait until jobs have ended, or all instances of services are healthy; exit with 1 on failure')
+    .argument('<name...>')
+    .option('--timeout <duration>', 'default: none', flagReader(duration({ min: 1 }), '--timeout', context))
+    .action(async (names: string[], flags: WaitFlags) => {
+      done(await (await import('./change.js')).waitForJobs(names, flags, context));
+    });
+  addServicesCommand(program, context, done);
+}
+
+function addServicesCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
+  const format = flagReader(oneOf(BALANCERS), '--format', context);
+  withOutput(withClientFlags(program.command('services')), context)
+    .summary('list the addresses of services, or configure a load balancer')
+    .description('list healthy instances of services, or configure a load balancer (docs/operate/load-balancers.md)')
+    .argument('[name]', 'default: all services that have ports')
+    .option(`--format <${BALANCERS.join('|')}>`, 'print configuration for this load balancer', format)
+    .option('--out <file>', 'replace this file atomically; with nginx and --exec: /etc/nginx/conf.d/mete.conf')
+    .option('-w, --watch', 'print or write it again after every change, until Ctrl-C')
+    .option('--exec <command>', 'run this shell command after the file is written, such as nginx -s reload')
+    .action(async (name: string | undefined, flags: ServicesFlags) => {
+      done(await (await import('./services.js')).showServices(name, flags, context));
+    });
+}

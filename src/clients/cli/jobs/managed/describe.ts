@@ -1,0 +1,39 @@
+/** Texts for jobs: their progress, and what a change of a job file changes. */
+import { notifyText } from '../../../columns/jobs.js';
+import type { JobSpec } from '../../../../protocol/messages/job.js';
+import { printableCell } from '../../table.js';
+import type { JobSummary } from './requests.js';
+
+/** `3/5 running`, or `40/100 succeeded, 2 failed`. */
+export function progressText({ service, count, running, succeeded, failed }: JobSummary): string {
+  if (service) return `${running}/${count} running`;
+  const failures = failed === 0 ? '' : `, ${failed} failed`;
+  return `${succeeded}/${count} succeeded${failures}${running === 0 ? '' : `, ${running} running`}`;
+}
+
+export function jobLine(job: JobSummary): string {
+  const message = job.message === '' ? '' : `; ${job.message}`;
+  return printableCell(`${job.name}: ${job.state}, ${progressText(job)}${message}`);
+}
+
+function valueText(value: unknown): string {
+  if (value === undefined) return 'none';
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+/** Variables and the address of a webhook may be secret, and files long: only names are shown. */
+function shownValue(spec: JobSpec | null, field: string): unknown {
+  if (field === 'env') return spec?.env && Object.keys(spec.env);
+  if (field === 'files') return spec?.files?.map(({ name }) => name);
+  if (field === 'notify') return spec?.notify && notifyText(spec);
+  return spec?.[field as keyof JobSpec];
+}
+
+/** One line for each field that differs. */
+export function changeLines(before: JobSpec | null, after: JobSpec, fields: readonly string[]): string[] {
+  return fields.map((name) => {
+    const [old, next] = [valueText(shownValue(before, name)), valueText(shownValue(after, name))];
+    const change = before === null ? next : old === next ? 'values change' : `${old} → ${next}`;
+    return `  ${name}: ${printableCell(change)}`;
+  });
+}

@@ -1,0 +1,78 @@
+/** Requests of the commands for jobs that the master looks after. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MeteError } from '../../../../base/errors.js';
+import { hasEnded } from '../../../columns/jobs.js';
+import type { JobSummary, JobView } from '../../../../protocol/job-responses.js';
+import { jobCalled } from '../../lookup/job-tasks.js';
+import type { MasterClient } from '../../master-client.js';
+
+const POLL_MS = 250;
+
+export type { JobSummary, JobView };
+
+function pathOf(name: string): string {
+  return `/jobs/${encodeURIComponent(name)}`;
+}
+
+/** Throws MeteError NOT_FOUND, and those of the client. */
+export async function readJob(request: MasterClient, name: string, limit = 0): Promise<JobView> {
+  return (await request(`${pathOf(name)}?limit=${limit}`)) as JobView;
+}
+
+/** Null if there is no job of this name. */
+export async function findJob(request: MasterClient, name: string): Promise<JobView | null> {
+  try {
+    return await readJob(request, name);
+  } catch (error) {
+    if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
+    throw error;
+  }
+}
+
+/** The name of the job that a user means; the text itself if there is none. `isTarget`: as of `jobCalled`. */
+export async function nameOfJob(request: MasterClient, text: string, isTarget = false): Promise<string> {
+  return (await jobCalled(request, text, isTarget))?.name ?? text;
+}
+
+/** `verb`: that of the command, such as `stop`. */
+export async function changeJob(
+  request: MasterClient,
+  name: string,
+  verb: string,
+  body: object = {},
+): Promise<JobSummary> {
+  return (await request(`${pathOf(name)}/${verb}`, body)) as JobSummary;
+}
+
+/** Whether a job has reached the state that it should have: it has ended, waits for its next run, or is healthy. */
+export function isSettled(job: JobSummary): boolean {
+  const { state, service, healthy, count } = job;
+  return hasEnded(job) || state === 'SCHEDULED' || (service && state === 'RUNNING' && healthy >= count);
+}
+
+export interface WatchOptions {
+  readonly until: (job: JobView) => boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** Polls a job, also while no master responds: another one may take over. */
+export async function watchJob(
+  request: MasterClient,
+  name: string,
+  { until, signal }: WatchOptions,
+): Promise<JobSummary> {
+  let failures = 0;
+  for (;;) {
+    const job = await readJob(request, name).catch((error: unknown) => {
+      const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';
+      if (!isTemporary || ++failures > MAX_FAILURES) throw error;
+      return null;
+    });
+    if (job !== null) failures = 0;
+    if (job !== null && until(job)) return job;
+    await sleep(POLL_MS, undefined, signal === undefined ? {} : { signal });
+  }
+}
+
+/** Consecutive failures until a command gives up. */
+const MAX_FAILURES = 120;

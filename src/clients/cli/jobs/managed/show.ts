@@ -1,0 +1,124 @@
+/** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
+import { timeBetween } from '../../../../base/duration.js';
+import { inOrder, specFacts } from '../../../columns/jobs.js';
+import type { RunView } from '../../../../protocol/job-responses.js';
+import { type ClientFlags, clientOf } from '../../client-flags.js';
+import type { CommandContext } from '../../context.js';
+import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
+import { printableCell, printTable, type TerminalSize, wrapWords } from '../../table.js';
+import { missingTasks } from '../../tasks/task-table.js';
+import { progressText } from './describe.js';
+import { type JobSummary, type JobView, nameOfJob, readJob } from './requests.js';
+
+export interface ShowFlags extends ClientFlags {
+  readonly json?: boolean;
+}
+
+/** Instances that `mete job` shows. */
+const SHOWN_INSTANCES = 50;
+
+function untilText(seconds: number): string {
+  return `in ${timeBetween(Date.now(), seconds * 1000, Math.round)}`;
+}
+
+function lastRunText({ last_run: run }: JobSummary): string {
+  return run === null ? '' : `${run.state} ${ageText(run.ended ?? run.started ?? 0)}`;
+}
+
+function instancesText(job: JobSummary): string {
+  if (job.state === 'SCHEDULED') return job.last_run === null ? '' : `last ${lastRunText(job).toLowerCase()} ago`;
+  return job.service && job.healthy < job.running ? `${progressText(job)}, ${job.healthy} healthy` : progressText(job);
+}
+
+/** A terminal has no room for messages in the table, so they follow it; columns that say nothing are left out. */
+function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
+  if (!terminal.isTerminal) {
+    const rows = jobs.map((job) => [
+      job.name, job.state, progressText(job), job.role, ageText(job.created), String(job.healthy),
+      job.last_run?.state ?? '', job.next_run === null ? '' : clockText(job.next_run), job.message,
+    ]);
+    const head = ['NAME', 'STATE', 'INSTANCES', 'ROLE', 'AGE', 'HEALTHY', 'LAST RUN', 'NEXT RUN', 'MESSAGE'];
+    return printTable(head, rows, terminal);
+  }
+  const all: readonly (readonly [title: string, cell: (job: JobSummary) => string])[] = [
+    ['NAME', ({ name }) => name],
+    ['STATE', ({ state }) => state],
+    ['INSTANCES', instancesText],
+    ['NEXT RUN', ({ next_run: next }) => (next === null ? '' : untilText(next))],
+    ['ROLE', ({ role }) => role],
+    ['AGE', ({ created }) => ageText(created)],
+  ];
+  const columns = all.filter(([, cell]) => jobs.some((job) => !['', '*'].includes(cell(job))));
+  const rows = jobs.map((job) => columns.map(([, cell]) => cell(job)));
+  const table = printTable(columns.map(([title]) => title), rows, terminal);
+  return table + messageLines(jobs.map(({ name, message }) => [name, message]), terminal);
+}
+
+function messageLines(messages: readonly (readonly [of: string, text: string])[], terminal: TerminalSize): string {
+  const lines = messages.filter(([, text]) => text !== '').map(([of, text]) => printableCell(`${of}: ${text}`));
+  return lines.length === 0 ? '' : `\n\n${lines.map((line) => wrapWords(line, terminal.columns, '  ')).join('\n')}`;
+}
+
+export async function showJobs(flags: ShowFlags, context: CommandContext): Promise<void> {
+  const request = clientOf(flags, context);
+  const response = (await request('/jobs')) as { readonly jobs: readonly JobSummary[] };
+  if (flags.json === true) {
+    context.out(JSON.stringify(response, null, 2));
+    return;
+  }
+  const isEmpty = response.jobs.length === 0 && context.terminal.isTerminal;
+  if (isEmpty) context.err('mete: there are no jobs; docs/run/services.md has examples');
+  else context.out(jobTable(inOrder(response.jobs), context.terminal));
+  // After a failover, the state of running instances is unknown at first.
+  const missing = response.jobs.some(({ state }) => state === 'STARTING') ? await missingTasks(request) : null;
+  if (missing !== null) context.err(`mete: ${missing}`);
+}
+
+function runTable(runs: readonly RunView[], terminal: TerminalSize): string {
+  const rows = runs.map(({ state, scheduled, started, ended, count, message }) => [
+    clockText(scheduled ?? started ?? 0),
+    count > 1 ? `${count} × ${state}` : state,
+    started === null ? '' : timeBetween(started * 1000, ended === null ? Date.now() : ended * 1000),
+    message || (scheduled === null ? 'started by a user' : ''),
+  ]);
+  return printTable(['RUN', 'STATE', 'TIME', 'MESSAGE'], rows, terminal);
+}
+
+function instanceTable({ instances, service, spec }: JobView, terminal: TerminalSize): string {
+  const hasHealth = service || spec.health !== undefined;
+  const rows = instances.map(({ index, state, healthy, task_id: task, agent_id: agent, failures, retry, message }) => [
+    String(index),
+    retry === null ? state : `${state} ${timeBetween(Date.now(), retry * 1000, Math.ceil)}`,
+    ...(hasHealth ? [healthy ? 'yes' : 'no'] : []),
+    task ?? '', shortId(agent ?? ''), String(failures), message,
+  ]);
+  const head = ['INDEX', 'STATE', ...(hasHealth ? ['HEALTHY'] : []), 'TASK', 'AGENT', 'FAILURES', 'MESSAGE'];
+  return printTable(head, rows, terminal);
+}
+
+export async function showJob(text: string, flags: ShowFlags, context: CommandContext): Promise<void> {
+  const { out, terminal } = context;
+  const request = clientOf(flags, context);
+  const job = await readJob(request, await nameOfJob(request, text), flags.json === true ? 1_000_000 : SHOWN_INSTANCES);
+  if (flags.json === true) return out(JSON.stringify(job, null, 2));
+  const { name, instances, instances_total: total, next_run: next, runs } = job;
+  out(factLines([
+    ['Job', name],
+    ['State', job.state],
+    ['Message', job.message],
+    ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job)],
+    ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],
+    ...specFacts(job.spec),
+    ['Role', job.role],
+    ['Principal', job.principal ?? ''],
+    ['Framework', job.framework_id ?? ''],
+    ['Version', String(job.version)],
+    ['Created', timeText(job.created)],
+    ['Changed', timeText(job.changed)],
+  ], terminal));
+  if (terminal.isTsv === true) return;
+  if (runs.length > 0) out(`\n${runTable(runs, terminal)}`);
+  if (instances.length > 0) out(`\n${instanceTable(job, terminal)}`);
+  const hidden = total - instances.length;
+  if (hidden > 0) context.err(`mete: ${hidden} more instances; mete job ${name} --json lists them`);
+}

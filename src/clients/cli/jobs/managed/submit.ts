@@ -1,0 +1,204 @@
+/** Submits a command or a module as a job of the master, and follows it. */
+import { userInfo } from 'node:os';
+import { MeteError } from '../../../../base/errors.js';
+import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
+import { hasEnded } from '../../../columns/jobs.js';
+import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
+import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
+import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
+import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
+import { checkJob } from '../../../../jobs/core/check-job.js';
+import type { JobSpec } from '../../../../protocol/messages/job.js';
+import { type CommandContext, ExitCode } from '../../context.js';
+import { cancellable } from '../../interrupts.js';
+import { jobCalled } from '../../lookup/job-tasks.js';
+import { clientFor, type MasterClient } from '../../master-client.js';
+import { reachMaster } from '../../reach-master.js';
+import { withShortIds } from '../../short-ids.js';
+import type { AgentAccess } from '../../tasks/agent-files.js';
+import { type FollowedJob, followJob, MAX_INSTANCES } from '../../tasks/job-output.js';
+import { flagOfField, invalidFlag } from '../command-flags.js';
+import type { PackedFile } from '../detached/package.js';
+import { embedded } from '../sent-files.js';
+import { reasonOfWaiting } from '../waiting.js';
+import { jobLine } from './describe.js';
+import { changeJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const LINE_END = 10;
+const NOTHING = new Uint8Array();
+/** Longer lines are printed in parts. */
+const MAX_LINE_BYTES = 64 * 1024;
+/** The least time between two lines of progress, and until the reason for waiting is printed. */
+const PROGRESS_MS = 3_000;
+
+/** How long `--detach` waits for the start of a job in these states. */
+const START_MS: Partial<Record<JobSummary['state'], number>> = { WAITING: 1_500, STARTING: 10_000 };
+
+export type ClientSettings = Pick<
+  RunConfiguration,
+  | 'master' | 'connectTimeoutMs' | 'principal' | 'secretFile' | 'credential' | 'tlsCa' | 'tlsCert' | 'tlsKey'
+  | 'tlsVerify'
+>;
+
+export interface JobClient {
+  readonly request: MasterClient;
+  readonly access: AgentAccess;
+}
+
+/** Waits a little for a master that starts. Throws MeteError. */
+export async function connectJobs(config: ClientSettings, { environment, err }: CommandContext): Promise<JobClient> {
+  const warn = (text: string): void => err(`mete: ${text}`);
+  const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
+  const [credential, tls] = [credentialOfClient(config, warn), tlsOfClient(config, environment, warn)];
+  await reachMaster(masters, config.connectTimeoutMs);
+  return { request: clientFor(masters, credential, tls), access: { credential, tls } };
+}
+
+/** Tasks of root run as the user that the master chooses. */
+export function userOfJob(user: string | undefined): string | undefined {
+  const { username } = userInfo();
+  return user ?? (username === 'root' ? undefined : username);
+}
+
+function isAbsent(value: unknown): boolean {
+  return value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
+}
+
+/** Null if the files make it too large. Throws MeteError INVALID_ARGUMENT, which names the flag. */
+export function specOf(fields: Fields, sent: readonly PackedFile[]): JobSpec | null {
+  const files = embedded(sent);
+  if (files === null) return null;
+  try {
+    return checkJob(Object.fromEntries(Object.entries({ ...fields, files }).filter(([, value]) => !isAbsent(value))));
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    if (error.field === 'job') return null;
+    const hint = error.hint.replace(/"ports": \["http"\]/, '--port http').replace(/`(\w+)`/g, (text, field: string) =>
+      flagOfField(field) ?? text);
+    throw invalidFlag(flagOfField(error.field) ?? error.field, error.value, error.reason, hint);
+  }
+}
+
+export function tooLarge(files: readonly PackedFile[]): MeteError {
+  const [largest] = [...files].sort((a, b) => b.bytes - a.bytes);
+  const reason = 'the registry stores a job with its files and standard input, at most 256 KiB after compression';
+  const hint = 'put large files on a shared file system, or give their url in a job file';
+  return invalidFlag('job', largest?.name, reason, hint);
+}
+
+/** `--after import` also means a detached job that was given this name. */
+async function withPredecessors(request: MasterClient, spec: JobSpec, context: CommandContext): Promise<JobSpec> {
+  if (spec.after === undefined) return spec;
+  const after: NonNullable<JobSpec['after']> = {};
+  for (const [text, state] of Object.entries(spec.after)) {
+    const job = await jobCalled(request, text, true);
+    if (job === null) context.err(`mete: there is no job ${JSON.stringify(text)} yet; ${spec.name} waits for it`);
+    after[job?.name ?? text] = state;
+  }
+  return { ...spec, after };
+}
+
+/** Passes on whole lines, so that those of different instances do not mix. */
+function lineWriter({ write, writeErr }: CommandContext, isAlone: boolean): Pick<FollowedJob, 'write' | 'onEnd'> {
+  const rests = { stdout: new Map<string, Uint8Array>(), stderr: new Map<string, Uint8Array>() };
+  const pass = (id: string, stream: keyof typeof rests, bytes: Uint8Array, isLast: boolean): void => {
+    const all = Buffer.concat([rests[stream].get(id) ?? NOTHING, bytes]);
+    const end = isAlone || isLast || all.length > MAX_LINE_BYTES ? all.length : all.lastIndexOf(LINE_END) + 1;
+    rests[stream].set(id, all.subarray(end));
+    if (end > 0) (stream === 'stdout' ? write : writeErr)(all.subarray(0, end));
+  };
+  return {
+    write: ({ id }, stream, bytes) => pass(id, stream, bytes, false),
+    onEnd: ({ id }) => (['stdout', 'stderr'] as const).forEach((stream) => pass(id, stream, NOTHING, true)),
+  };
+}
+
+/** Prints the progress of a job now and then, why it waits, and its end. */
+export function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
+  let printed = '';
+  let printedMs = performance.now();
+  let hasExplained = false;
+  return (job) => {
+    const line = `mete: ${jobLine(job)}`;
+    if (line === printed || (!hasEnded(job) && performance.now() - printedMs < PROGRESS_MS)) return;
+    err(withShortIds(line, terminal));
+    [printed, printedMs] = [line, performance.now()];
+    if (job.state !== 'WAITING' || job.message !== '' || job.framework_id === null || hasExplained) return;
+    hasExplained = true;
+    void reasonOfWaiting(request, job.framework_id).then((reason) => reason !== null && err(`mete: ${reason}`));
+  };
+}
+
+/**
+ * A service, a schedule and `detach` return at once and print the name. Others are followed to their end, with their
+ * output; Ctrl-C stops them. Returns the exit code.
+ */
+export async function submitJob(
+  spec: JobSpec,
+  { request, access }: JobClient,
+  detach: boolean,
+  context: CommandContext,
+): Promise<number> {
+  const { name, count, service, schedule, changed } =
+    (await request('/jobs', await withPredecessors(request, spec, context))) as JobSummary;
+  if (detach || service || schedule !== null) {
+    context.out(name);
+    return ExitCode.OK;
+  }
+  const streams = count > MAX_INSTANCES ? [] : (['stdout', 'stderr'] as const);
+  if (streams.length === 0) context.err(`mete: mete logs ${name}.INDEX prints the output of an instance`);
+  return cancellable(async ({ signal }) => {
+    const job = await readJob(request, name);
+    const printing = { ...lineWriter(context, count === 1), onJob: progressPrinter(request, context) };
+    try {
+      const code = await followJob({ request, access, job, since: changed, streams, signal, ...printing }, context);
+      return count === 1 || code === ExitCode.OK || code === ExitCode.OUTPUT_LOST ? code : ExitCode.FAILED;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      await changeJob(request, name, 'stop');
+      context.err(`mete: ${name} was stopped; mete restart ${name} runs it again`);
+      return ExitCode.CANCELLED;
+    }
+  });
+}
+
+/** Why a detached job cannot be a job of the master. */
+export interface Refusal {
+  readonly refusal: string;
+}
+
+/** Submits a detached job for which no flag has asked the master. Throws MeteError UNAVAILABLE. */
+export async function offerJob(
+  fields: Fields,
+  files: readonly PackedFile[],
+  { request }: JobClient,
+): Promise<JobSummary | Refusal> {
+  // A request that changes nothing comes first: after another one without a response, the master might have the job.
+  if (!(await request('/jobs').then(() => true, () => false))) return { refusal: 'the master does not take jobs' };
+  try {
+    const spec = specOf(fields, files);
+    return spec === null ? { refusal: 'its files exceed 256 KiB' } : ((await request('/jobs', spec)) as JobSummary);
+  } catch (error) {
+    if (!(error instanceof MeteError) || error.code === 'UNAVAILABLE') throw error;
+    return { refusal: `the master cannot take it: ${error.reason}` };
+  }
+}
+
+/** The same, and prints its name. Returns the exit code. */
+export async function startDetached(
+  fields: Fields,
+  files: readonly PackedFile[],
+  client: JobClient,
+  context: CommandContext,
+): Promise<number | Refusal> {
+  const job = await offerJob(fields, files, client);
+  if ('refusal' in job) return job;
+  context.out(job.name);
+  // Scripts read its output at once, which exists when it runs. In a full cluster they go on to submit more.
+  const startMs = performance.now();
+  const until = ({ state }: JobSummary): boolean => performance.now() - startMs >= (START_MS[state] ?? 0);
+  if (!until(job)) await watchJob(client.request, job.name, { until }).catch(() => undefined);
+  return ExitCode.OK;
+}

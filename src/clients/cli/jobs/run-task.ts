@@ -1,0 +1,133 @@
+/** Runs a command as the only task of a framework, prints its output and returns its exit status. */
+import { createReadStream } from 'node:fs';
+import { userInfo } from 'node:os';
+import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
+import { credentialOfClient } from '../../../daemon/settings/credentials.js';
+import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
+import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
+import { exitCodeIn } from '../../../containers/launch/wait-status.js';
+import { executeCommand, type ExecuteOptions } from '../../../framework/task/shell/execute.js';
+import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
+import type { TaskStatus } from '../../../protocol/messages/task.js';
+import { clientLog } from '../client-log.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { DEFAULT_CONNECT_MS, withReachableMaster } from '../reach-master.js';
+import { withShortIds } from '../short-ids.js';
+import type { PackedFile, ServedFiles, ServerSettings } from './detached/package.js';
+import { inputFile } from './sent-files.js';
+import { explainsWaiting } from './waiting.js';
+
+const LINE_END = 10;
+
+function lineOf({ taskId, state, agentId, message, reason, source }: TaskStatus): string {
+  const more = [agentId && `on ${agentId}`, message && `'${message}'`, reason, state === 'TASK_RUNNING' ? '' : source];
+  return `${taskId}: ${[state, ...more.filter(Boolean)].join(', ')}`;
+}
+
+export interface Task
+  extends Omit<ExecuteConfiguration, 'command' | 'networks' | 'publish'>,
+  Pick<ServerSettings, 'advertiseIp' | 'port'>,
+  Pick<ExecuteOptions, 'command' | 'environment' | 'networkInfos' | 'constraints' | 'durationMs'> {
+  /** The flag that has set `killAfterMs`. */
+  readonly limitFlag: string;
+  readonly files?: readonly PackedFile[];
+  /** `--stdin` */
+  readonly stdin?: string | undefined;
+}
+
+function inputOf({ stdin = '-' }: Task, { driver, openInput }: CommandContext): ExecuteOptions['input'] {
+  if (stdin !== '-') return createReadStream(inputFile(stdin).path);
+  return driver === undefined ? openInput?.() : null;
+}
+
+function hasOwnStatus({ message = '' }: TaskStatus): boolean {
+  return exitCodeIn(message) !== undefined;
+}
+
+function explainFailure(last: TaskStatus, { name, limitFlag, quiet }: Task, { err }: CommandContext): void {
+  if (last.reason === 'REASON_MAX_COMPLETION_TIME_REACHED') {
+    err(`mete: ${name} was killed: it exceeded its time limit (${limitFlag})`);
+  } else if (quiet && (last.state !== 'TASK_FAILED' || last.reason !== undefined || !hasOwnStatus(last))) {
+    // A command with a status itself says why it has failed.
+    err(`mete: ${lineOf(last)}`);
+  }
+}
+
+/** Returns the exit status of the command, 128 + n if it was killed by signal n, or 1 if the task has none. */
+export async function runTask(config: Task, context: CommandContext): Promise<number> {
+  const masters = config.master ?? [DEFAULT_MASTER];
+  const log = await clientLog('execute', config, context.err);
+  const cancel = new AbortController();
+  let atLineStart = true;
+  let isComplete = true;
+  let served: ServedFiles | null = null;
+  const onSignal = (): void => cancel.abort();
+  process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
+  try {
+    const { driver } = context;
+    const warn = (text: string): void => context.err(`mete: ${text}`);
+    const credential = driver?.credential ?? credentialOfClient(config, warn);
+    const tls = tlsOfClient(config, context.environment, warn, driver?.certificate);
+    const { files = [] } = config;
+    if (files.length > 0) served = await (await import('./detached/package.js')).serveFiles(files, config, tls);
+    const options: ExecuteOptions = {
+      masters,
+      ...(tls === null ? {} : { tls }),
+      sessionTimeoutMs: config.zkSessionTimeoutMs,
+      name: config.name,
+      command: config.command,
+      image: config.image,
+      healthcheck: config.healthcheck,
+      networkInfos: config.networkInfos ?? [],
+      environment: config.environment,
+      uris: served?.uris,
+      resources: config.resources,
+      constraints: config.constraints ?? {},
+      durationMs: config.durationMs,
+      role: config.role,
+      priority: config.priority,
+      preemptible: config.preemptible,
+      user: config.user ?? userInfo().username,
+      principal: config.principal,
+      killAfterMs: config.killAfterMs,
+      connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+      transport: config.transport,
+      ...(credential === null ? {} : { credential }),
+      onStatus: (status) => {
+        if (config.quiet) return;
+        // Start a new line if the output did not end with one.
+        context.out(`${atLineStart ? '' : '\n'}${withShortIds(lineOf(status), context.terminal)}`);
+        atLineStart = true;
+      },
+      onOutput: (stream, bytes) => {
+        if (stream === 'stderr') context.writeErr(bytes);
+        else {
+          context.write(bytes);
+          atLineStart = bytes.at(-1) === LINE_END;
+        }
+        return context.drained?.();
+      },
+      input: inputOf(config, context),
+      onOutputLost: (reason) => {
+        isComplete = false;
+        context.err(`mete: output is missing: it could not be read from the agent: ${reason}`);
+      },
+      onLog: log.log,
+      onWaiting: explainsWaiting(masters, credential, tls, context.err),
+      signal: cancel.signal,
+      frameworkId: driver?.frameworkId,
+    };
+    const last = await (config.connectTimeoutMs === undefined
+      ? withReachableMaster(masters, cancel, () => executeCommand(options))
+      : executeCommand(options));
+    if (last === null) return ExitCode.CANCELLED;
+    const code = exitCodeOf(last);
+    if (code === ExitCode.OK) return isComplete ? code : ExitCode.OUTPUT_LOST;
+    explainFailure(last, config, context);
+    return code;
+  } finally {
+    await served?.close();
+    log.close();
+    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+  }
+}

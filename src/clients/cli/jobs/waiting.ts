@@ -1,0 +1,46 @@
+/** Prints what a job waits for: the first sentence of `mete why`. */
+import type { PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import type { OnWaiting } from '../../../framework/driver/shell/wait-notice.js';
+import { type Masters, parseMasters } from '../../../framework/driver/shell/master-source.js';
+import { findMaster } from '../../../platform/ha/master-watch.js';
+import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import { clientAt, type MasterClient } from '../master-client.js';
+import { printableCell } from '../table.js';
+
+/** Apache Mesos and masters that do not authorize the request give no reason. */
+const UNKNOWN = 'waiting for resources; mete agents shows what is free';
+const TIMEOUT_MS = 5_000;
+
+interface Explanation {
+  readonly summary: string;
+  readonly reasons: readonly { readonly reason: string }[];
+}
+
+/** Reasons of `mete why` for what has got a task meanwhile. */
+const OVER: ReadonlySet<string> = new Set(['running', 'suppressed', 'demand-met', 'completed']);
+
+/** Null if it no longer waits. It never rejects. */
+export async function reasonOfWaiting(request: MasterClient, framework: string, task?: string): Promise<string | null> {
+  try {
+    const query = new URLSearchParams(task === undefined ? { framework } : { framework, task }).toString();
+    const { summary, reasons: [first] } = (await request(`/why?${query}`)) as Explanation;
+    return first !== undefined && OVER.has(first.reason) ? null : printableCell(summary);
+  } catch {
+    return UNKNOWN;
+  }
+}
+
+export function explainsWaiting(
+  masters: Masters,
+  credential: PrincipalSecret | null,
+  tls: TlsIdentity | null,
+  print: (line: string) => void,
+): OnWaiting {
+  const request: MasterClient = async (path) =>
+    clientAt(await findMaster(parseMasters(masters), tls), credential, TIMEOUT_MS, tls)(path);
+  return (frameworkId, taskId) => {
+    void reasonOfWaiting(request, frameworkId, taskId).then((reason) => {
+      if (reason !== null) print(`mete: ${reason}`);
+    });
+  };
+}

@@ -1,0 +1,82 @@
+/** `mete load`: load tests of a real master. */
+import type { Command } from 'commander';
+import { LOAD_SETTINGS, TRACE_LOAD_SETTINGS } from '../../../daemon/settings/load-settings.js';
+import { untilStopped } from '../../../daemon/lifecycle.js';
+import { configOf, withSettings } from '../settings-flags.js';
+import { type TraceFileFlags, withTraceFiles } from '../trace-flags.js';
+import { ExitCode, type CommandContext } from '../context.js';
+
+type Flags = Readonly<Record<string, unknown>> & { readonly list?: boolean };
+
+const EXAMPLES = `Examples:
+  mete load                                    1,000 tasks per second on 100 agents for 20 s
+  mete load --list                             list scenarios and kinds of frameworks
+  mete load c1m --html c1m.html                a million concurrent tasks
+  mete load --agents 1000 --until "offerLatencyMs.p99 > 100"
+  mete load --api json --json a.json
+  mete load trace jobs.csv --agents '20*cpus:16;mem:65536'
+  mete load compare a.json b.json`;
+
+function masterSourceOf(flags: Flags): string {
+  return flags['master'] === undefined ? 'METE_MASTER' : '--master';
+}
+
+export function addLoadCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
+  const load = program
+    .command('load')
+    .summary('load-test a master')
+    .description('load-test a real master with simulated agents and frameworks');
+  load.addHelpText('after', () => `\n${EXAMPLES}`);
+  withSettings(load.command('run', { isDefault: true }), LOAD_SETTINGS)
+    .description('load-test a real master with simulated agents and frameworks (the default command)')
+    .addHelpText('after', () => `\n${EXAMPLES}`)
+    .argument('[scenario]', 'scenario to run; flags override its parameters', 'steady')
+    .option('--list', 'list the scenarios with their parameters, and the kinds of frameworks')
+    .action(async (scenario: string, { list, ...flags }: Flags) => {
+      if (list === true) {
+        const { listText } = await import('./output.js');
+        context.out(listText());
+        return;
+      }
+      const { load: run } = await import('./load.js');
+      done(await run(scenario, configOf(LOAD_SETTINGS, flags, context), context, masterSourceOf(flags)));
+    });
+  withTraceFiles(withSettings(load.command('trace'), TRACE_LOAD_SETTINGS), context)
+    .description('submit the tasks of a trace file to a real master, in real time')
+    .action(async (files: string[], given: Flags & TraceFileFlags) => {
+      const { format, decimal, frameworks, limit, speedUp, ...flags } = given;
+      const { loadTrace } = await import('./load.js');
+      const trace = {
+        files,
+        frameworks,
+        speedUp,
+        ...(format === undefined ? {} : { format }),
+        ...(decimal === undefined ? {} : { decimal }),
+        ...(limit === undefined ? {} : { limit }),
+      };
+      done(await loadTrace(trace, configOf(TRACE_LOAD_SETTINGS, flags, context), context, masterSourceOf(flags)));
+    });
+  load
+    .command('compare')
+    .description('compare results; values are also printed as ratios to the first')
+    .argument('<results...>', 'result files written with --json')
+    .option('--html <path>', 'write a report with charts to this file')
+    .action(async (paths: string[], { html }: { readonly html?: string }) => {
+      const { compareLoads } = await import('./load.js');
+      done(compareLoads(paths, html, context));
+    });
+  // Set last, because commands inherit it. `mete load --help` then prints the help of `run`.
+  load.helpOption(false);
+  program.command('load-part', { hidden: true }).action(async () => {
+    const { serveParent } = await import('../../../sim/load/worker-channel.js');
+    const { openWorkload } = await import('./setup.js');
+    const close = serveParent(async (setup) => (await openWorkload(setup)).workload);
+    const stopped = untilStopped();
+    process.send?.({ ready: 'part' });
+    await stopped;
+    close();
+    // An open IPC channel would keep the process alive.
+    if (process.connected) process.disconnect();
+    done(ExitCode.OK);
+  });
+}

@@ -1,0 +1,60 @@
+/** The setup of a load test, real or simulated: a scenario with overridden parameters, or a trace. */
+import { resolve } from 'node:path';
+import type { Config } from '../../../daemon/settings/config.js';
+import { PLAYED_SETTINGS, SCENARIO_SETTINGS } from '../../../daemon/settings/load-settings.js';
+import { flagOf, publicName, rejectValue } from '../../../daemon/settings/setting.js';
+import {
+  countTasks, findScenario, played, type ScenarioParameters, type Setup, TRACE_PARAMETERS, type TraceSource, workloadOf,
+} from '../../../sim/load/scenarios.js';
+import { agentGroupsOf } from '../../../sim/load/mixed-workload.js';
+import { openTrace } from '../../../sim/workloads/trace-workload.js';
+import type { Workload } from '../../../sim/workloads/model/workload.js';
+
+type Given = Partial<Config<typeof SCENARIO_SETTINGS>> & { readonly seed: number };
+type Key = keyof typeof SCENARIO_SETTINGS;
+
+/** Precedence: `given`, `instead`, parameters of the scenario. Throws MeteError INVALID_ARGUMENT. */
+export function setupOf(scenario: string, given: Given, instead: Partial<ScenarioParameters> = {}): Setup {
+  const { parameters, preset } = findScenario(scenario, given.size);
+  const own = givenParameters(given);
+  const unused = (Object.keys(own) as Key[]).find((key) => key !== 'size' && !(key in PLAYED_SETTINGS));
+  if (preset !== undefined && unused !== undefined) {
+    const flag = flagOf(publicName(unused, SCENARIO_SETTINGS[unused]));
+    rejectValue(flag, given[unused], `the tasks of ${scenario} are fixed`, 'remove it, or use another scenario');
+  }
+  return { scenario, parameters: { ...parameters, ...instead, ...own }, seed: given.seed };
+}
+
+function givenParameters(given: Given): Partial<ScenarioParameters> {
+  const keys = Object.keys(SCENARIO_SETTINGS) as Key[];
+  return Object.fromEntries(keys.flatMap((key) => (given[key] === undefined ? [] : [[key, given[key]]])));
+}
+
+/** The setup for trace files. */
+export function traceSetup(trace: TraceSource, given: Given): Setup {
+  const parameters = { ...TRACE_PARAMETERS, ...givenParameters(given) };
+  return { scenario: 'trace', trace, parameters, seed: given.seed };
+}
+
+export interface OpenWorkload {
+  readonly workload: Workload;
+  /** The number of tasks, if the workload ends with its last task. */
+  readonly tasks: number | undefined;
+  /** What was read, and what was skipped. */
+  readonly note?: string;
+  /** Removes temporary files. */
+  close(): void;
+}
+
+/** Reads the trace, or makes the workload of the scenario. Throws MeteError. */
+export async function openWorkload(setup: Setup): Promise<OpenWorkload> {
+  const { trace: source, parameters } = setup;
+  if (source === undefined) {
+    const workload = workloadOf(setup);
+    return { workload, tasks: countTasks(setup, workload), close: () => undefined };
+  }
+  const files = source.files.map((file) => resolve(file));
+  const trace = await openTrace({ ...source, files, agents: agentGroupsOf(parameters) });
+  const { workload, tasks, summary: note } = trace;
+  return { workload: played(workload, parameters), tasks, note, close: () => trace.close() };
+}

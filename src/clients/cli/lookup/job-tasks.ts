@@ -1,0 +1,105 @@
+/** Finds a job of the master from what a user typed, and the tasks of its instances. */
+import { randomBytes } from 'node:crypto';
+import { MeteError } from '../../../base/errors.js';
+import { hasEnded, instanceTasks } from '../../columns/jobs.js';
+import type { JobSummary, JobView } from '../../../protocol/job-responses.js';
+import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import type { MasterClient } from '../master-client.js';
+
+/** Most tasks that are read from one list of the master. */
+const MAX_TASKS = 2_000;
+
+function stemOf(text: string): string {
+  return text.replace(/[^\w-]+/g, '-').replace(/^[_-]+/, '').slice(0, 54) || 'run';
+}
+
+/** For jobs without a name, and detached ones, whose names may repeat: `import_3fa2c19b`. */
+export function generatedName(text: string): string {
+  return `${stemOf(text)}_${randomBytes(4).toString('hex')}`;
+}
+
+/**
+ * The job with this name, or else the newest one whose name was generated from it; null if there is none. `isTarget`:
+ * the command changes the job, so several active ones are an error. Throws the errors of the client.
+ */
+export async function jobCalled(request: MasterClient, text: string, isTarget = false): Promise<JobView | null> {
+  const read = (path: string): Promise<unknown> => request(path).catch((error: unknown) => {
+    if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
+    throw error;
+  });
+  const view = async (name: string): Promise<JobView | null> => (await read(`/jobs/${name}?limit=0`)) as JobView | null;
+  const exact = /^[\w-]+$/.test(text) ? await view(text) : null;
+  if (exact?.name === text) return exact;
+  const { jobs = [] } = ((await read('/jobs')) ?? {}) as { jobs?: JobSummary[] };
+  const pattern = new RegExp(`^${stemOf(text)}_[0-9a-f]{8}$`);
+  const named = jobs.filter(({ name }) => text !== '' && pattern.test(name)).sort((a, b) => b.created - a.created);
+  const active = named.filter((job) => !hasEnded(job));
+  if (isTarget && active.length > 1) {
+    const hint = `select one: ${active.slice(0, 10).map(({ name }) => name).join(', ')}`;
+    throw new MeteError('INVALID_ARGUMENT', { field: 'job', value: text, reason: 'it is ambiguous', hint });
+  }
+  const found = active[0] ?? named[0];
+  return found === undefined ? null : view(found.name);
+}
+
+async function listTasks(request: MasterClient, parameters: Readonly<Record<string, string>>): Promise<TaskJson[]> {
+  const query = new URLSearchParams({ ...parameters, limit: String(MAX_TASKS) }).toString();
+  const tasks: TaskJson[] = [];
+  // In this order, no task is missed that ends meanwhile.
+  for (const list of ['active', 'unreachable', 'completed']) {
+    tasks.push(...((await request(`/tasks/${list}?${query}`)) as TaskListJson).tasks);
+  }
+  return tasks;
+}
+
+/** As `jobCalled`, for commands on tasks: null if a task of this name is active or newer, or if jobs cannot be read. */
+export async function jobInsteadOfTask(request: MasterClient, text: string, isTarget = false): Promise<JobView | null> {
+  const job = await jobCalled(request, text, isTarget).catch((error: unknown) => {
+    if (error instanceof MeteError && error.field === 'job') throw error;
+    return null;
+  });
+  if (job === null) return null;
+  const isMeant = ({ id, name, state, statuses: [first] }: TaskJson): boolean =>
+    [id, name].includes(text) && (!isTerminal(state) || (first?.timestamp ?? 0) > job.created);
+  return (await listTasks(request, { search: text })).some(isMeant) ? null : job;
+}
+
+/** The tasks of a job that the master knows and has launched since a time in seconds; the oldest first. */
+export async function tasksOfJob(request: MasterClient, job: JobView, since = job.created): Promise<TaskJson[]> {
+  if (job.framework_id === null) return [];
+  const found = await listTasks(request, { search: `${job.name}.`, framework_id: job.framework_id });
+  return instanceTasks(job, found, since);
+}
+
+/** Whether a job is one command that runs once, so that its task stands for it. */
+export function isSingleRun({ count, schedule, spec: { restart = 'never', retries = 0 } }: JobView): boolean {
+  return count === 1 && schedule === null && restart === 'never' && retries === 0;
+}
+
+/** The task of a job with one instance: the one that runs, or else the last one. */
+export async function currentTask(request: MasterClient, job: JobView): Promise<TaskJson | undefined> {
+  const tasks = await tasksOfJob(request, job);
+  return tasks.findLast(({ state }) => !isTerminal(state) && state !== 'TASK_UNREACHABLE') ?? tasks.at(-1);
+}
+
+export function noTaskError(job: JobSummary): MeteError {
+  const { name, state } = job;
+  const [reason, hint] = hasEnded(job)
+    ? [`it is ${state}, and the master knows no task of it`, `mete job ${name} shows it`]
+    : ['no instance has started yet', `mete why ${name} says why; mete logs -f ${name} waits for its output`];
+  return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
+}
+
+/** The text that selects the latest task of the job with this name; any other text as it is. Throws MeteError. */
+export async function taskTextOf(request: MasterClient, text: string, isTarget = false): Promise<string> {
+  const job = await jobInsteadOfTask(request, text, isTarget);
+  if (job === null) return text;
+  if (job.count > 1) {
+    const [reason, hint] = [`it has ${job.count} instances`, `select one, such as ${job.name}.0`];
+    throw new MeteError('INVALID_ARGUMENT', { field: 'job', value: text, reason, hint });
+  }
+  const task = await currentTask(request, job);
+  if (task === undefined) throw noTaskError(job);
+  return task.id;
+}

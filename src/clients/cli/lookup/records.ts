@@ -1,0 +1,31 @@
+/** Objects that commands find by id or name: tasks, frameworks, agents and roles. */
+import type { AgentJson, FrameworkJson, NetworkJson, RoleJson, TaskJson } from '../../../protocol/master-responses.js';
+
+interface Records {
+  readonly task: TaskJson;
+  readonly framework: FrameworkJson;
+  readonly agent: AgentJson;
+  readonly role: RoleJson;
+}
+
+export type ObjectKind = keyof Records;
+
+/** An object of one of these kinds. */
+export type ClusterObject<K extends ObjectKind = ObjectKind> = {
+  [Kind in K]: {
+    readonly kind: Kind;
+    /** A role's name is also its id. */
+    readonly id: string;
+    /** The hostname of an agent. */
+    readonly name: string;
+    /** False for tasks that have ended, completed frameworks, and agents that get no tasks. */
+    readonly isActive: boolean;
+    readonly record: Records[Kind];
+  };
+}[K];
+
+/** The networks that the container of a task has joined; empty: that of the agent. */
+export function networksOf({ statuses }: TaskJson): readonly NetworkJson[] {
+  const all = statuses.findLast(({ container_status: status }) => status?.network_infos !== undefined);
+  return (all?.container_status?.network_infos ?? []).filter(({ name }) => name !== undefined);
+}

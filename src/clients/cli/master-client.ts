@@ -1,0 +1,235 @@
+/** HTTP client of masters for the commands that show the state of a cluster. */
+import { MeteError } from '../../base/errors.js';
+import { DEFAULT_MASTER } from '../../base/mesos-defaults.js';
+import { MASTERS } from '../../daemon/settings/cluster-types.js';
+import { basicAuthorization, type PrincipalSecret } from '../../daemon/settings/credentials.js';
+import { findMaster } from '../../platform/ha/master-watch.js';
+import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
+import { fetchWith } from '../../platform/tls/fetch.js';
+import type { TlsIdentity } from '../../platform/tls/tls.js';
+import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
+import { printableCell } from './table.js';
+
+/** The default address of a master. */
+const TIMEOUT_MS = 10_000;
+
+/**
+ * Sends a request to the master and returns its JSON response; null if it is empty. With a body, JSON or a form, it
+ * sends a POST request. Throws MeteError: UNAVAILABLE without a response, NOT_AUTHENTICATED or FORBIDDEN if access is
+ * denied, INVALID_ARGUMENT, NOT_FOUND or NOT_AVAILABLE if the master rejects the request.
+ *
+ * With `read` it returns the result of that function for the chunks of the response, which may be long; they must
+ * arrive without long pauses.
+ */
+export type MasterClient = (path: string, body?: unknown, read?: ReadChunks) => Promise<unknown>;
+
+export type ReadChunks = (chunks: AsyncIterable<Uint8Array>) => unknown;
+
+/**
+ * A client of the master in a flag, else in METE_MASTER, else at the default address. With an election it finds the
+ * leader for the first request, and again when a request fails. `tlsFor`: the certificates to use; null: clear text.
+ * Aborting `cancel` ends its requests, which then reject with the reason. Throws MeteError INVALID_ARGUMENT.
+ */
+export function masterClient(
+  flag: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+  credential: PrincipalSecret | null = null,
+  flagName = '--master',
+  tlsFor: (master: MasterLocator) => TlsIdentity | null = () => null,
+  cancel?: AbortSignal,
+  timeoutMs = TIMEOUT_MS,
+): MasterClient {
+  const given = flag ?? environment['METE_MASTER'];
+  const text = given === undefined || given === '' ? DEFAULT_MASTER : given;
+  const source = flag === undefined ? 'METE_MASTER' : flagName;
+  const place = MASTERS.read(text, source);
+  return clientFor(place, credential, tlsFor(place), flagName, cancel, timeoutMs);
+}
+
+/** A client of the leader among these masters, as `masterClient`. */
+export function clientFor(
+  place: MasterLocator,
+  credential: PrincipalSecret | null,
+  tls: TlsIdentity | null,
+  flagName = '--master',
+  cancel?: AbortSignal,
+  timeoutMs = TIMEOUT_MS,
+): MasterClient {
+  const call = { credential, flagName, timeoutMs, tls, cancel };
+  let found: string | null = null;
+  return async (path, body, read) => {
+    if (found !== null && place.type === 'election') {
+      try {
+        return await request(found, path, { ...call, read }, body);
+      } catch (error) {
+        // The leader may have changed, unless it rejected the request.
+        if (!(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
+      }
+    }
+    if (place.type === 'addresses' && place.addresses.length > 1) {
+      const addresses = place.addresses.map(printServer);
+      if (body === undefined) return firstResponse(addresses, (address) => request(address, path, { ...call, read }));
+      // A change is sent only once, to a master that responds.
+      const responding = (address: string): Promise<string> => request(address, '/health', call).then(() => address);
+      return request(await firstResponse(addresses, responding), path, { ...call, read }, body);
+    }
+    found = await findMaster(place, tls, cancel);
+    return request(found, path, { ...call, read }, body);
+  };
+}
+
+/** Tries the masters in order. Only for requests that change nothing. */
+async function firstResponse<T>(
+  [address = '', ...others]: readonly string[],
+  send: (address: string) => Promise<T>,
+): Promise<T> {
+  try {
+    return await send(address);
+  } catch (error) {
+    if (others.length === 0 || !(error instanceof MeteError) || error.code !== 'UNAVAILABLE') throw error;
+    return firstResponse(others, send);
+  }
+}
+
+/** A client of the master at `host:port` with its own timeout; `cancel` as above. */
+export function clientAt(
+  address: string,
+  credential: PrincipalSecret | null,
+  timeoutMs: number,
+  tls: TlsIdentity | null = null,
+  cancel?: AbortSignal,
+): MasterClient {
+  const call = { credential, flagName: '--master', timeoutMs, tls, cancel };
+  return (path, body, read) => request(address, path, { ...call, read }, body);
+}
+
+/** Why a server rejects a certificate. */
+const CERTIFICATE_REASON = /^(?:Certificate rejected|401 Unauthorized): (.+)$/s;
+
+function accessDenied(
+  address: string,
+  path: string,
+  { status, text }: { readonly status: number; readonly text: string },
+  credential: PrincipalSecret | null,
+): MeteError {
+  const [, rejected] = CERTIFICATE_REASON.exec(text.trim()) ?? [];
+  if (rejected !== undefined) {
+    const reason = `the master at ${address} rejects the certificate: ${printableCell(rejected.slice(0, 500))}`;
+    const hint = 'set --tls-cert and --tls-key to a certificate for users';
+    return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: undefined, reason, hint });
+  }
+  const who = credential === null ? 'an unauthenticated client' : JSON.stringify(credential.principal);
+  const isUnknown = status === 401;
+  return new MeteError(isUnknown ? 'NOT_AUTHENTICATED' : 'FORBIDDEN', {
+    field: '--principal',
+    value: credential?.principal,
+    reason: isUnknown
+      ? `authentication with the master at ${address} failed`
+      : `the master at ${address} does not authorize ${who} for ${path}`,
+    hint: 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential',
+  });
+}
+
+/** The error for a request that the master rejects, with the reason it gives. */
+function rejection(address: string, path: string, status: number, text: string): MeteError {
+  const code = status === 404 ? 'NOT_FOUND' : status === 409 ? 'NOT_AVAILABLE' : 'INVALID_ARGUMENT';
+  const reason = printableCell(text.trim().slice(0, 500)) || `HTTP status ${status} for ${path}`;
+  return new MeteError(code, { field: 'master', value: address, reason, hint: REJECTION_HINTS[code] });
+}
+
+const REJECTION_HINTS = {
+  NOT_FOUND: 'the object may be gone, or the master is an older version',
+  NOT_AVAILABLE: 'resolve this conflict, then retry',
+  INVALID_ARGUMENT: 'correct the request',
+} as const;
+
+interface RequestOptions {
+  /** Set after a standby master has redirected the request. */
+  readonly isRedirected?: boolean;
+  readonly credential: PrincipalSecret | null;
+  /** The flag or context with the address of the master, for errors. */
+  readonly flagName: string;
+  readonly timeoutMs: number;
+  /** Null: clear text. */
+  readonly tls: TlsIdentity | null;
+  readonly read?: ReadChunks | undefined;
+  readonly cancel?: AbortSignal | undefined;
+}
+
+/** The chunks of a response. The time between them is limited, except for that which the reader takes. */
+async function* chunksOf(
+  response: Response,
+  deadline: Deadline,
+  failure: (error: unknown) => MeteError,
+): AsyncGenerator<Uint8Array> {
+  const reader = response.body?.getReader();
+  try {
+    for (;;) {
+      deadline.start();
+      const next = await reader?.read().catch((error: unknown) => Promise.reject(failure(error)));
+      deadline.stop();
+      if (next?.value === undefined) return;
+      yield next.value;
+    }
+  } finally {
+    deadline.stop();
+    deadline.abort();
+  }
+}
+
+async function request(
+  address: string,
+  path: string,
+  options: RequestOptions,
+  body?: unknown,
+): Promise<unknown> {
+  const { credential, flagName, timeoutMs, tls, isRedirected = false, read, cancel } = options;
+  const unavailable = (reason: string, cause?: unknown): MeteError =>
+    new MeteError('UNAVAILABLE', {
+      field: flagName,
+      value: address,
+      reason,
+      hint: flagName.startsWith('--')
+        ? `start a master (mete up), or set ${flagName} or METE_MASTER`
+        : 'check that master, or use another one with --context or --master',
+      cause,
+    });
+  const failure = (error: unknown): MeteError => {
+    cancel?.throwIfAborted();
+    const cause = error instanceof Error ? (error.cause ?? error) : error;
+    return unavailable(`no response from a master (${cause instanceof Error ? cause.message : String(cause)})`, error);
+  };
+  const isForm = body instanceof URLSearchParams;
+  const deadline = deadlineAfter(timeoutMs, cancel);
+  let response: Response;
+  let text: string;
+  try {
+    const headers = {
+      accept: 'application/json',
+      ...(credential === null ? {} : { authorization: basicAuthorization(credential) }),
+      ...(body === undefined || isForm ? {} : { 'content-type': 'application/json' }),
+    };
+    const call = body === undefined ? {} : { method: 'POST', body: isForm ? body : JSON.stringify(body) };
+    deadline.start();
+    const { signal } = deadline;
+    const url = `${tls === null ? 'http' : 'https'}://${address}${path}`;
+    response = await fetchWith(tls, url, { headers, ...call, signal, redirect: 'manual', server: 'master' });
+    text = response.ok && read !== undefined ? '' : await textOf(response, deadline);
+  } catch (error) {
+    throw failure(error);
+  } finally {
+    deadline.stop();
+  }
+  if (response.ok && read !== undefined) return read(chunksOf(response, deadline, failure));
+  const leader = response.headers.get('location');
+  if (response.status === 307 && leader !== null && !isRedirected) {
+    // `fetch` would not send the credential to another address.
+    return request(new URL(leader, `http://${address}`).host, path, { ...options, isRedirected: true }, body);
+  }
+  if (response.ok) return text === '' ? null : JSON.parse(text);
+  if (response.status === 401 || response.status === 403) {
+    throw accessDenied(address, path, { status: response.status, text }, credential);
+  }
+  if (response.status >= 400 && response.status < 500) throw rejection(address, path, response.status, text);
+  throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 200)}`);
+}

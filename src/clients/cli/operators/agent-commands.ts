@@ -1,0 +1,48 @@
+/** The verbs of `mete agent`: without one, it runs an agent. */
+import type { Command } from 'commander';
+import { duration } from '../../../daemon/settings/value-types.js';
+import { JSON_CHANGES } from '../changes.js';
+import { type ClientFlags, withClientFlags } from '../client-flags.js';
+import type { CommandContext } from '../context.js';
+import { flagReader } from '../settings-flags.js';
+import type { AgentFlags, DrainFlags } from './agents.js';
+
+/** With the flags that precede the verb: `mete agent --master M drain A`. */
+function withOuter<F extends ClientFlags>(flags: F, command: Command): F {
+  const outer = command.parent?.opts<ClientFlags>() ?? {};
+  const names = ['master', 'credential', 'tlsCa', 'tlsCert', 'tlsKey', 'tlsVerify'] as const;
+  const given = names.flatMap((name) => (outer[name] === undefined ? [] : [[name, outer[name]] as const]));
+  return { ...Object.fromEntries(given), ...flags };
+}
+
+export function addAgentVerbs(agent: Command, context: CommandContext): void {
+  agent.enablePositionalOptions();
+  const verb = (name: string, description: string): Command =>
+    withClientFlags(agent.command(name).description(description))
+      .argument('<agent...>', 'its id, also without the prefix of the master (S12), or its hostname')
+      .option('--dry-run', 'print what would be done')
+      .option(...JSON_CHANGES);
+  verb('drain', 'move the services of an agent, kill its other tasks, and launch no new ones on it')
+    .option(
+      '--max-grace-period <duration>',
+      'upper bound of the time between SIGTERM and SIGKILL of a task, and of the time that services get to move',
+      flagReader(duration(), '--max-grace-period', context),
+    )
+    .option('--mark-gone', 'then mark the agent as gone: it can never reregister')
+    .option('--no-wait', 'do not wait until the tasks have ended')
+    .action(async (texts: string[], flags: DrainFlags, command: Command) => {
+      const { drainAgents } = await import('./agents.js');
+      await drainAgents(texts, withOuter(flags, command), context);
+    });
+  verb('deactivate', 'offer no resources of an agent; its tasks keep running')
+    .action(async (texts: string[], flags: AgentFlags, command: Command) => {
+      const { changeAgents, DEACTIVATE } = await import('./agents.js');
+      await changeAgents(DEACTIVATE, texts, withOuter(flags, command), context);
+    });
+  verb('reactivate', 'offer the resources of a drained or deactivated agent again')
+    .alias('undrain')
+    .action(async (texts: string[], flags: AgentFlags, command: Command) => {
+      const { changeAgents, REACTIVATE } = await import('./agents.js');
+      await changeAgents(REACTIVATE, texts, withOuter(flags, command), context);
+    });
+}

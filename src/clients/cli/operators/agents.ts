@@ -1,0 +1,150 @@
+/** `mete agent drain|deactivate|reactivate`: take agents out of service and back. */
+import { counted } from '../../../base/counted.js';
+import { MeteError } from '../../../base/errors.js';
+import { hostPort } from '../../../base/host-port.js';
+import { agentState } from '../../columns/agents.js';
+import type { AgentJson, AgentListJson } from '../../../protocol/master-responses.js';
+import { type Change, type ChangeFlags, type ReportChange, reportChanges } from '../changes.js';
+import { type ClientFlags, clientOf } from '../client-flags.js';
+import type { CommandContext } from '../context.js';
+import { findTargets } from '../lookup/find-object.js';
+import type { ClusterObject } from '../lookup/records.js';
+import type { MasterClient } from '../master-client.js';
+import { nameOfAgent } from '../object-text.js';
+import { operatorCall } from '../operator-call.js';
+import { searchTasks, taskTable } from '../tasks/task-table.js';
+import { planText, progressPrinter, readDrain } from './drain-plan.js';
+
+export interface AgentFlags extends ClientFlags, ChangeFlags {}
+
+export interface DrainFlags extends AgentFlags {
+  /** In milliseconds. */
+  readonly maxGracePeriod?: number;
+  readonly markGone?: boolean;
+  /** False: returns when the master has accepted the request. */
+  readonly wait?: boolean;
+}
+
+type Agent = ClusterObject<'agent'>;
+
+const POLL_MS = 250;
+
+function changeOf(action: string, { id, name }: Agent): Change {
+  return { action, kind: 'agent', id, hostname: name };
+}
+
+function findAgents(request: MasterClient, texts: readonly string[]): Promise<Agent[]> {
+  return findTargets(request, ['agent'], texts);
+}
+
+/** Throws MeteError UNAVAILABLE if the agent becomes unreachable: its tasks may still run. */
+async function untilDrained(request: MasterClient, agent: AgentJson, context: CommandContext): Promise<void> {
+  const { id } = agent;
+  const printProgress = progressPrinter(request, id, context);
+  const query = new URLSearchParams({ slave_id: id }).toString();
+  const isListed = (list: readonly { readonly id: string }[] = []): boolean => list.some((one) => one.id === id);
+  for (;;) {
+    const lists = (await request(`/slaves?${query}`)) as AgentListJson;
+    if (isListed(lists.unreachable_agents)) {
+      const reason = 'it became unreachable before it was drained; its tasks may still run';
+      const hint = 'the drain continues when it reregisters; mete agents shows its state';
+      throw new MeteError('UNAVAILABLE', { field: 'agent', value: hostPort(agent.hostname, agent.port), reason, hint });
+    }
+    const [record] = lists.slaves ?? [];
+    // An agent that is gone is in no list; a new leader awaits the others.
+    if (record === undefined ? !isListed(lists.recovered_slaves) : record.drain_info?.state === 'DRAINED') return;
+    await printProgress();
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+}
+
+/** `{"seconds": 1, "nanos": 500000000}` */
+function durationJson(milliseconds: number): { readonly seconds: number; readonly nanos: number } {
+  const seconds = Math.floor(milliseconds / 1000);
+  return { seconds, nanos: Math.round((milliseconds - 1000 * seconds) * 1e6) };
+}
+
+/** Starts to drain an agent. False if it is disconnected: then it drains when it is back. */
+async function startDrain(
+  agent: Agent,
+  request: MasterClient,
+  { maxGracePeriod, markGone = false }: DrainFlags,
+): Promise<boolean> {
+  await operatorCall(request, 'DRAIN_AGENT', {
+    agent_id: { value: agent.id },
+    mark_gone: markGone,
+    ...(maxGracePeriod === undefined ? {} : { max_grace_period: durationJson(maxGracePeriod) }),
+  });
+  return agent.record.connected;
+}
+
+/** Moves or kills the tasks of agents, which get no new ones. */
+export async function drainAgents(texts: readonly string[], flags: DrainFlags, context: CommandContext): Promise<void> {
+  const request = clientOf(flags, context);
+  const agents = await findAgents(request, texts);
+  const started: Agent[] = [];
+  const start = async (agent: Agent, report: ReportChange): Promise<void> => {
+    const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
+    const what = `${nameOfAgent(agent.record)} with ${counted(tasks.total, 'task')}`;
+    const plan = await readDrain(request, agent.id);
+    const change = { ...changeOf('drain', agent), tasks: tasks.total, ...(plan === null ? {} : { fates: plan.tasks }) };
+    const fates = plan === null ? null : planText(plan, context);
+    if (flags.dryRun === true) {
+      return report(`would drain ${what}${fates ?? taskTable('Tasks that would be killed', tasks, context)}`, change);
+    }
+    const isConnected = await startDrain(agent, request, flags);
+    const later = isConnected ? '' : '; it is disconnected, and drains when it reregisters';
+    report(`draining ${what}${later}${fates ?? ''}`, change);
+    if (isConnected && flags.wait !== false) started.push(agent);
+  };
+  await reportChanges(flags, context, async (report) => {
+    for (const agent of agents) await start(agent, report);
+    for (const agent of started) {
+      await untilDrained(request, agent.record, context);
+      report(`drained ${nameOfAgent(agent.record)}`);
+    }
+  });
+}
+
+interface OfferChange {
+  readonly type: 'DEACTIVATE_AGENT' | 'REACTIVATE_AGENT';
+  /** `deactivate`, for messages. */
+  readonly verb: string;
+  /** Whether there is nothing to do. */
+  readonly isDone: (agent: AgentJson) => boolean;
+}
+
+export const DEACTIVATE: OfferChange = {
+  type: 'DEACTIVATE_AGENT',
+  verb: 'deactivate',
+  isDone: ({ deactivated }) => deactivated,
+};
+
+export const REACTIVATE: OfferChange = {
+  type: 'REACTIVATE_AGENT',
+  verb: 'reactivate',
+  isDone: ({ deactivated, drain_info: drain }) => !deactivated && drain === undefined,
+};
+
+/** Stops or resumes offers of agents; their tasks keep running. */
+export async function changeAgents(
+  { type, verb, isDone }: OfferChange,
+  texts: readonly string[],
+  flags: AgentFlags,
+  context: CommandContext,
+): Promise<void> {
+  const request = clientOf(flags, context);
+  const agents = await findAgents(request, texts);
+  await reportChanges(flags, context, async (report) => {
+    for (const agent of agents) {
+      if (isDone(agent.record)) {
+        report(`${nameOfAgent(agent.record)} is already ${agentState(agent.record)}`);
+      } else if (flags.dryRun === true) {
+        report(`would ${verb} ${nameOfAgent(agent.record)}`, changeOf(verb, agent));
+      } else {
+        await operatorCall(request, type, { agent_id: { value: agent.id } });
+        report(`${verb}d ${nameOfAgent(agent.record)}`, changeOf(verb, agent));
+      }
+    }
+  });
+}

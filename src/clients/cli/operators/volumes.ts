@@ -1,0 +1,124 @@
+/** `mete volume`: persistent volumes on the reserved disk of agents. Their data survives the tasks that use them. */
+import { MeteError } from '../../../base/errors.js';
+import type { AgentJson } from '../../../protocol/master-responses.js';
+import { fromMilli } from '../../../resources/amount.js';
+import type { Lot } from '../../../resources/lot.js';
+import { Resources } from '../../../resources/resources.js';
+import { type ChangeFlags, reportChanges } from '../changes.js';
+import { clientOf, credentialOf } from '../client-flags.js';
+import type { CommandContext } from '../context.js';
+import { findTarget } from '../lookup/find-object.js';
+import { nameOfAgent, shortId } from '../object-text.js';
+import { operatorCall } from '../operator-call.js';
+import { printableCell, printTable } from '../table.js';
+import { isVolume, resourcesOf, takeFrom } from './agent-resources.js';
+import { agentsFor, type ListFlags, type ResourceFlags } from './reservations.js';
+
+export interface VolumeFlags extends ResourceFlags, ChangeFlags {
+  readonly role?: string;
+  readonly path?: string;
+}
+
+interface ShownVolume {
+  readonly agent_id: string;
+  readonly hostname: string;
+  readonly role: string;
+  readonly id: string;
+  readonly size_mb: number;
+  readonly path: string;
+  /** Whether a task uses it. */
+  readonly used: boolean;
+}
+
+function volumesOn(agent: AgentJson): { readonly lot: Lot; readonly shown: ShownVolume }[] {
+  const { reserved, used } = resourcesOf(agent);
+  return reserved.filter(isVolume).lots.map((lot) => {
+    const { disk, reservedRole } = lot.descriptor;
+    const isUsed = used.lots.some(({ descriptor }) => descriptor.key === lot.descriptor.key);
+    const shown = {
+      agent_id: agent.id,
+      hostname: agent.hostname,
+      role: reservedRole ?? '',
+      id: disk?.persistence?.id ?? '',
+      size_mb: fromMilli(lot.amountMilli),
+      path: disk?.volume?.container_path ?? '',
+      used: isUsed,
+    };
+    return { lot, shown };
+  });
+}
+
+export async function showVolumes(text: string | undefined, flags: ListFlags, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  const volumes = (await agentsFor(clientOf(flags, context), text)).flatMap(volumesOn).map(({ shown }) => shown);
+  if (flags.json === true) return context.out(JSON.stringify(volumes, null, 2));
+  const rows = volumes.map(({ agent_id: id, hostname, role, id: volume, size_mb: size, path, used }) => {
+    return [terminal.isTerminal ? shortId(id) : id, hostname, role, volume, String(size), path, used ? 'yes' : 'no'];
+  });
+  context.out(printTable(['AGENT', 'HOST', 'ROLE', 'VOLUME', 'MB', 'PATH', 'IN USE'], rows, terminal));
+}
+
+/** Creates a volume on disk that is reserved for its role. */
+export async function createVolume(
+  [agentText, role, id, sizeMb]: readonly [agent: string, role: string, volume: string, sizeMb: number],
+  flags: VolumeFlags,
+  context: CommandContext,
+): Promise<void> {
+  const request = clientOf(flags, context);
+  const principal = credentialOf(flags, context)?.principal;
+  const { record: agent } = await findTarget(request, ['agent'], agentText);
+  const { reserved, used } = resourcesOf(agent);
+  const disk = reserved.reserved(role).filter((lot) => lot.descriptor.name === 'disk' && !isVolume(lot)).minus(used);
+  if (disk.isEmpty) {
+    const reason = `${nameOfAgent(agent)} has no unused disk that is reserved for role ${role}`;
+    const hint = `mete reserve add ${agentText} ${role} disk:${sizeMb}`;
+    throw new MeteError('NOT_AVAILABLE', { field: 'volume', value: id, reason, hint });
+  }
+  const [plain] = takeFrom(disk, Resources.fromScalars({ disk: sizeMb }), 'reserved and unused').toJSON();
+  const persistence = { id, ...(principal === undefined ? {} : { principal }) };
+  const volume = { container_path: flags.path ?? id, mode: 'RW' };
+  const resource = { ...plain, disk: { ...plain?.disk, persistence, volume } };
+  const what = `volume ${printableCell(id)} (${sizeMb} MB) for role ${printableCell(role)} on ${nameOfAgent(agent)}`;
+  const change = { action: 'create', kind: 'volume', agent_id: agent.id, role, id, size_mb: sizeMb };
+  await reportChanges(flags, context, async (report) => {
+    if (flags.dryRun === true) return report(`would create ${what}`, change);
+    await operatorCall(request, 'CREATE_VOLUMES', { agent_id: { value: agent.id }, volumes: [resource] });
+    report(`created ${what}`, change);
+  });
+}
+
+function findVolume(agent: AgentJson, id: string, role: string | undefined): { lot: Lot; shown: ShownVolume } {
+  const named = volumesOn(agent).filter(({ shown }) => shown.id === id && (role ?? shown.role) === shown.role);
+  const [found] = named;
+  if (found === undefined) {
+    const reason = `${nameOfAgent(agent)} has no such volume`;
+    throw new MeteError('NOT_FOUND', { field: 'volume', value: id, reason, hint: 'mete volume lists volumes' });
+  }
+  if (named.length === 1) return found;
+  const hint = `add --role ${named.map(({ shown }) => shown.role).join(' or ')}`;
+  const reason = 'several roles have a volume with this id';
+  throw new MeteError('INVALID_ARGUMENT', { field: 'volume', value: id, reason, hint });
+}
+
+/** Destroys a volume and its data. Its disk stays reserved. */
+export async function destroyVolume(
+  [agentText, id]: readonly [agent: string, volume: string],
+  flags: VolumeFlags,
+  context: CommandContext,
+): Promise<void> {
+  const request = clientOf(flags, context);
+  const { record: agent } = await findTarget(request, ['agent'], agentText);
+  const { lot, shown } = findVolume(agent, id, flags.role);
+  if (shown.used) {
+    const hint = 'kill the task that uses it first';
+    throw new MeteError('NOT_AVAILABLE', { field: 'volume', value: id, reason: 'a task uses it', hint });
+  }
+  const { role, size_mb: sizeMb } = shown;
+  const what = `volume ${printableCell(id)} (${sizeMb} MB) of role ${printableCell(role)} on ${nameOfAgent(agent)}`;
+  const change = { action: 'destroy', kind: 'volume', agent_id: agent.id, role, id, size_mb: sizeMb };
+  await reportChanges(flags, context, async (report) => {
+    if (flags.dryRun === true) return report(`would destroy ${what} with its data`, change);
+    await operatorCall(request, 'DESTROY_VOLUMES', { agent_id: { value: agent.id }, volumes: Resources.of([lot]) });
+    report(`destroyed ${what}`, change);
+  });
+}

@@ -1,0 +1,182 @@
+/**
+ * Builds the `mete` program from its commands; each command has a file of its own. Exit codes: 0 success, 1 the job
+ * failed, 64 usage error, 70 bug in mete, 75 temporary failure.
+ */
+import { Command } from 'commander';
+import { commandLine } from './command-line.js';
+import { HELP_FORMAT } from './help-format.js';
+import { ExitCode, reportError, type CommandContext } from './context.js';
+import { describeVersion } from './version.js';
+
+/** Adds commands to a program; `done` receives the exit code of the command that runs. */
+export type AddCommands = (program: Command, context: CommandContext, done: (code: number) => void) => void;
+
+interface Group {
+  /** The title in `--help`. */
+  readonly heading: string;
+  readonly commands: readonly string[];
+  readonly load: () => Promise<AddCommands>;
+}
+
+const JOBS = 'Job commands:';
+const TASKS = 'Task commands:';
+const CLUSTER = 'Cluster commands:';
+const OPERATORS = 'Operator commands:';
+const DEVELOPMENT = 'Development commands:';
+
+/** Prints candidates for the scripts of `mete completion`. */
+const ANSWER = '__complete';
+
+/** The commands in the order of `--help`. Only the group of the running command is loaded, for a fast start. */
+export const GROUPS: readonly Group[] = [
+  {
+    heading: JOBS,
+    commands: ['start', 'run', 'execute', 'driver'],
+    load: async () => (await import('./jobs/commands.js')).addJobCommands,
+  },
+  {
+    heading: JOBS,
+    commands: ['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services'],
+    load: async () => (await import('./jobs/managed/commands.js')).addManagedJobCommands,
+  },
+  {
+    heading: TASKS,
+    commands: ['status', 'why', 'logs', 'exec', 'files', 'kill'],
+    load: async () => (await import('./tasks/commands.js')).addTaskCommands,
+  },
+  {
+    heading: TASKS,
+    commands: ['history'],
+    load: async () => (await import('./history/commands.js')).addHistoryCommand,
+  },
+  {
+    heading: CLUSTER,
+    commands: ['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
+    load: async () => (await import('./views/commands.js')).addViewCommands,
+  },
+  {
+    heading: CLUSTER,
+    commands: ['completion'],
+    load: async () => (await import('./completion/commands.js')).addCompletionCommands,
+  },
+  {
+    heading: OPERATORS,
+    commands: ['up', 'master', 'agent', 'executor'],
+    load: async () => (await import('./daemons/commands.js')).addServiceCommands,
+  },
+  {
+    heading: CLUSTER,
+    commands: ['context'],
+    load: async () => (await import('./contexts/commands.js')).addContextCommands,
+  },
+  {
+    heading: OPERATORS,
+    commands: ['quota', 'weight', 'maintenance', 'reserve', 'volume'],
+    load: async () => (await import('./operators/commands.js')).addOperatorCommands,
+  },
+  {
+    heading: OPERATORS,
+    commands: ['image'],
+    load: async () => (await import('./images/commands.js')).addImageCommands,
+  },
+  {
+    heading: OPERATORS,
+    commands: ['certs'],
+    load: async () => (await import('./certs/commands.js')).addCertsCommands,
+  },
+  {
+    heading: OPERATORS,
+    commands: ['registry'],
+    load: async () => (await import('./registry/commands.js')).addRegistryCommands,
+  },
+  {
+    heading: DEVELOPMENT,
+    commands: ['demo', 'version', 'bench'],
+    load: async () => (await import('./allocator/commands.js')).addAllocatorCommands,
+  },
+  {
+    heading: DEVELOPMENT,
+    commands: ['sim'],
+    load: async () => (await import('./sim/commands.js')).addSimulationCommands,
+  },
+  {
+    heading: DEVELOPMENT,
+    commands: ['replay'],
+    load: async () => (await import('./replay/commands.js')).addReplayCommand,
+  },
+  {
+    heading: DEVELOPMENT,
+    commands: ['load', 'load-part'],
+    load: async () => (await import('./load/commands.js')).addLoadCommands,
+  },
+];
+
+interface LoadedGroup {
+  readonly heading: string;
+  readonly add: AddCommands;
+}
+
+function groupsFor([name = '']: readonly string[]): Promise<LoadedGroup[]> {
+  const group = GROUPS.find(({ commands }) => commands.includes(name));
+  const wanted = group === undefined ? GROUPS : [group];
+  return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, add: await load() })));
+}
+
+function buildProgram(
+  groups: readonly LoadedGroup[],
+  context: CommandContext,
+  done: (code: number) => void,
+): Command {
+  const program = new Command('mete')
+    .description('A cluster resource manager: Apache Mesos rebuilt in TypeScript with a C++ allocation engine.')
+    .version(describeVersion(null), '--version', 'print the version')
+    .configureHelp(HELP_FORMAT)
+    .exitOverride()
+    .configureOutput({ writeOut: (text) => context.out(text.trimEnd()), writeErr: () => undefined });
+  for (const { heading, add } of groups) {
+    program.commandsGroup(heading);
+    add(program, context, done);
+  }
+  // In the last of these groups.
+  program.helpCommand(true);
+  return program;
+}
+
+/** The command that the arguments name, such as `mete registry show`. */
+function commandNamed(program: Command, args: readonly string[]): Command {
+  let command = program;
+  for (const word of args) {
+    const next = command.commands.find((inner) => [inner.name(), ...inner.aliases()].includes(word));
+    if (next === undefined) break;
+    command = next;
+  }
+  return command;
+}
+
+/** Runs `mete` with arguments (without node and script) and returns the exit code. */
+export async function runCli(args: readonly string[], outer: CommandContext): Promise<number> {
+  let code: number = ExitCode.OK;
+  // `--output` changes the terminal of the command.
+  const context: CommandContext = { ...outer, run: runCli, terminal: { ...outer.terminal } };
+  if (args[0] === ANSWER) {
+    const { answer } = await import('./completion/answer.js');
+    const silent: CommandContext = { ...context, err: () => undefined };
+    const programFor = async (words: readonly string[]): Promise<Command> =>
+      buildProgram(await groupsFor(words), silent, () => undefined);
+    await answer(args.slice(1), programFor, context);
+    return ExitCode.OK;
+  }
+  const groups = await groupsFor(args);
+  const program = buildProgram(groups, context, (given) => (code = given));
+  if (args.length === 0) {
+    program.outputHelp();
+    return ExitCode.OK;
+  }
+  try {
+    const scratch = buildProgram(groups, context, () => undefined);
+    await program.parseAsync(commandLine(program, scratch, args), { from: 'user' });
+  } catch (error) {
+    return reportError(error, context, commandNamed(program, args));
+  }
+  return code;
+}

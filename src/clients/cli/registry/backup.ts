@@ -1,0 +1,78 @@
+/** The backup file of a registry: JSON, readable for administrators. */
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { MeteError } from '../../../base/errors.js';
+import { decodeText } from '../../../base/text-decoder.js';
+import type { MasterInfo } from '../../../protocol/messages/framework.js';
+import type { Registry } from '../../../protocol/stored/registry.js';
+import {
+  type RegistrySnapshot, restoreRegistry, snapshotRegistry,
+} from '../../../protocol/stored/registry-snapshot.js';
+import { REGISTRY_FORM, snapshotForm } from '../../../protocol/stored/registry-form.js';
+
+export interface RegistryBackup {
+  /** Identifies the file type. */
+  readonly mete: 'registry';
+  readonly form: number;
+  /** Version of the registry at the time of the backup. A restored registry counts its own. */
+  readonly version: number;
+  /** The last master that wrote to it. */
+  readonly leader: MasterInfo | null;
+  readonly registry: RegistrySnapshot;
+}
+
+export function backupOf(registry: Registry, leader: MasterInfo | null, version: number): RegistryBackup {
+  const snapshot = snapshotRegistry(registry);
+  return { mete: 'registry', form: snapshotForm(snapshot), version, leader, registry: snapshot };
+}
+
+/** Writes the file atomically. Throws MeteError ALREADY_EXISTS, and file system errors. */
+export function writeBackup(path: string, backup: RegistryBackup, overwrites: boolean): void {
+  if (existsSync(path) && !overwrites) {
+    const [reason, hint] = ['the file exists', 'choose another name, or add --force'];
+    const detail = { field: 'file', value: path, reason, hint };
+    throw new MeteError('ALREADY_EXISTS', detail);
+  }
+  const fresh = `${path}.${process.pid}.new`;
+  writeFileSync(fresh, `${JSON.stringify(backup, null, 1)}\n`, { mode: 0o600 });
+  const file = openSync(fresh, 'r');
+  fsyncSync(file);
+  closeSync(file);
+  renameSync(fresh, path);
+}
+
+/** Reads the registry from a backup. Throws MeteError: NOT_FOUND, INVALID_SNAPSHOT, REGISTRY_TOO_NEW. */
+export function readBackup(path: string): Registry {
+  let bytes: Uint8Array;
+  try {
+    bytes = readFileSync(path);
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new MeteError('NOT_FOUND', { field: 'file', value: path, reason, hint: 'give the path of a backup', cause });
+  }
+  const backup = parse(path, decodeText(bytes, { field: 'file', value: path }));
+  const { mete, form, registry } = backup;
+  if (mete !== 'registry') throw noBackup(path, 'it is not a registry backup');
+  if (typeof form === 'number' && form > REGISTRY_FORM) {
+    const hint = 'use the version of mete that wrote it, or a later one';
+    throw new MeteError(
+      'REGISTRY_TOO_NEW',
+      { field: 'file', value: path, reason: `its format version ${form} is not supported`, hint },
+    );
+  }
+  return restoreRegistry(registry);
+}
+
+function parse(path: string, text: string): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (typeof value === 'object' && value !== null) return value as Readonly<Record<string, unknown>>;
+  } catch {
+    // Reported below.
+  }
+  throw noBackup(path, 'it is not a JSON object');
+}
+
+function noBackup(path: string, reason: string): MeteError {
+  const hint = 'use a file written by `mete registry backup`';
+  return new MeteError('INVALID_SNAPSHOT', { field: 'file', value: path, reason, hint });
+}

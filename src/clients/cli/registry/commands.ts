@@ -1,0 +1,241 @@
+/**
+ * `mete registry show|check|backup|restore`: work on a registry without a master, in a work directory or on election
+ * servers. Reads do not disturb a running master. A restore locks the directory; on election servers it makes the
+ * current leader exit, because its next write fails with a version conflict.
+ */
+import { printEnsembleUrl } from '../../../base/ensemble-url.js';
+import { renameSync } from 'node:fs';
+import type { Command } from 'commander';
+import { MeteError } from '../../../base/errors.js';
+import { hostPort } from '../../../base/host-port.js';
+import type { RegistryBackend, RegistryImage } from '../../../base/registry-backend.js';
+import { ENSEMBLE } from '../../../daemon/settings/cluster-types.js';
+import { loadConfig } from '../../../daemon/settings/config.js';
+import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings.js';
+import { openRegistryAt } from '../../../platform/ha/open-registry.js';
+import { readRegistry, RegistryForm, type StoredRegistry } from '../../../protocol/stored/registry-form.js';
+import { lmdbPlaces, openLmdbBackend, readLmdbRegistry } from '../../../platform/storage/lmdb-backend.js';
+import { backupOf, readBackup, writeBackup } from './backup.js';
+import { withTlsFlags } from '../client-flags.js';
+import type { CommandContext } from '../context.js';
+import { withOutput } from '../output-format.js';
+import { formatTable, printTable, type TerminalSize } from '../table.js';
+
+interface Flags {
+  readonly workDir?: string;
+  readonly zk?: string;
+  readonly json?: boolean;
+  readonly force?: boolean;
+  readonly tlsCa?: string;
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
+  readonly tlsVerify?: string;
+}
+
+const TIMEOUT_MS = 10_000;
+
+/** The storage of a registry. */
+interface RegistryLocation {
+  readonly name: string;
+  /** Reads it without a lock. */
+  read(): Promise<RegistryImage | null>;
+  /** Opens it for writing, with a lock. */
+  open(): Promise<RegistryBackend>;
+  /** Moves a corrupt registry aside; returns its new location. */
+  discard(): Promise<string>;
+  /** Limits the time of an operation of a backend. */
+  inTime<T>(backend: RegistryBackend, work: Promise<T>): Promise<T>;
+}
+
+function locationOf(flags: Flags, environment: CommandContext['environment']): RegistryLocation {
+  const { workDir, zk } = flags;
+  const directory = workDir ?? (zk === undefined ? environment['METE_WORK_DIR'] : undefined);
+  const servers = zk ?? (workDir === undefined ? environment['METE_ZK'] : undefined);
+  if (directory !== undefined && servers === undefined) return directoryLocation(directory);
+  if (servers !== undefined && directory === undefined) return electionLocation(servers, flags, environment);
+  const reason = 'exactly one registry is required';
+  const hint = 'set --work-dir DIRECTORY or --zk zk://host:2181/path';
+  throw new MeteError('INVALID_ARGUMENT', { field: 'registry', value: directory, reason, hint });
+}
+
+function directoryLocation(workDir: string): RegistryLocation {
+  const places = lmdbPlaces(workDir);
+  return {
+    name: places.directory,
+    read: () => Promise.resolve().then(() => readLmdbRegistry(places)),
+    open: () => openLmdbBackend({ ...places, startsAnew: true }),
+    async discard() {
+      // The lock ensures that no master uses it.
+      const aside = `${places.directory}.discarded-${Date.now()}`;
+      const backend = await openLmdbBackend(places);
+      renameSync(places.directory, aside);
+      await backend.close();
+      return aside;
+    },
+    inTime: (_backend, work) => work,
+  };
+}
+
+function electionLocation(
+  servers: string,
+  { tlsCa, tlsCert, tlsKey, tlsVerify }: Flags,
+  environment: CommandContext['environment'],
+): RegistryLocation {
+  const url = ENSEMBLE.read(servers, '--zk');
+  const files = loadConfig(TLS_SETTINGS, { tlsCa, tlsCert, tlsKey, tlsVerify }, environment, undefined);
+  const tls = tlsOfClient(files, environment, () => undefined);
+  const open = () => openRegistryAt({ url, timeoutMs: TIMEOUT_MS, log: () => undefined, tls });
+  const inTime = <T>(backend: RegistryBackend, work: Promise<T>) => withinLimit(printEnsembleUrl(url), backend, work);
+  const during = async <T>(work: (backend: Awaited<ReturnType<typeof open>>) => Promise<T>): Promise<T> => {
+    const backend = await open();
+    try {
+      return await inTime(backend, work(backend));
+    } finally {
+      backend.close().catch(() => undefined);
+    }
+  };
+  return {
+    name: printEnsembleUrl(url),
+    read: () => during((backend) => backend.load()),
+    open,
+    discard: () => during((backend) => backend.erase().then(() => 'nowhere')),
+    inTime,
+  };
+}
+
+async function withinLimit<T>(value: string, backend: RegistryBackend, work: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_resolve, reject) => {
+    timer = setTimeout(() => {
+      const { reason = 'no response', hint = 'check that the servers are running' } = backend.retryError?.() ?? {};
+      reject(new MeteError('UNREACHABLE', { field: '--zk', value, reason, hint }));
+    }, 2 * TIMEOUT_MS);
+  });
+  try {
+    return await Promise.race([work, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+interface Found extends StoredRegistry {
+  readonly version: number;
+}
+
+/** Reads the registry. Throws MeteError, with NOT_FOUND if there is none. */
+async function find(location: RegistryLocation): Promise<Found> {
+  const image = await location.read();
+  if (image !== null) return { ...readRegistry(image.entries, location.name), version: image.version };
+  const [reason, hint] = ['no registry found', 'check --work-dir or --zk'];
+  throw new MeteError('NOT_FOUND', { field: 'registry', value: location.name, reason, hint });
+}
+
+function summary({ registry, leader, form, version }: Found, terminal: TerminalSize): string {
+  const { agents, unreachable, gone, deactivated, draining, weights, quotas, maintenance } = registry;
+  const rows: (readonly [string, string | number])[] = [
+    ['version', version],
+    ['bytes', form.bytes],
+    ['last leader', leader === null ? '-' : `${leader.id} at ${hostPort(leader.hostname ?? '?', leader.port)}`],
+    ['agents admitted', agents.size],
+    ['agents unreachable', unreachable.size],
+    ['agents gone', gone.size],
+    ['agents deactivated', deactivated.size],
+    ['agents draining', draining.size],
+    ['weights', [...weights].map(([role, weight]) => `${role}=${weight}`).join(', ')],
+    ['quotas', [...quotas.keys()].join(', ')],
+    ['roles with past use', registry.roleUsages?.roles.length ?? 0],
+    ['machines in maintenance', maintenance.machines.size],
+    ['minimum capabilities', [...registry.minimumCapabilities].join(', ')],
+  ];
+  const texts = rows.map(([name, value]) => [name, String(value)]);
+  return terminal.isTsv === true
+    ? printTable(['FIELD', 'VALUE'], texts, terminal)
+    : formatTable(['registry', ''], texts);
+}
+
+async function show(flags: Flags, { out, environment, terminal }: CommandContext): Promise<void> {
+  const found = await find(locationOf(flags, environment));
+  const { registry, leader, version } = found;
+  out(flags.json === true ? JSON.stringify(backupOf(registry, leader, version), null, 2) : summary(found, terminal));
+}
+
+async function check(flags: Flags, { out, environment }: CommandContext): Promise<void> {
+  const location = locationOf(flags, environment);
+  const { registry, form, version } = await find(location);
+  const sizes = { version, agents: registry.agents.size, bytes: form.bytes };
+  if (flags.json === true) out(JSON.stringify({ place: location.name, ok: true, ...sizes }));
+  else out(`${location.name} is valid: version ${version}, ${sizes.agents} agents, ${sizes.bytes} bytes`);
+}
+
+async function backup(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
+  const { registry, leader, version } = await find(locationOf(flags, environment));
+  writeBackup(file, backupOf(registry, leader, version), flags.force === true);
+  out(`${file}: version ${version}, ${registry.agents.size} agents`);
+}
+
+async function restore(file: string, flags: Flags, { out, environment }: CommandContext): Promise<void> {
+  const registry = readBackup(file);
+  const location = locationOf(flags, environment);
+  const before = await registryExists(location, flags.force === true, out);
+  const backend = await location.open();
+  try {
+    const image = before ? await location.inTime(backend, backend.load()) : null;
+    const form = new RegistryForm(registry);
+    const writes = form.writesOfAll();
+    const kept = new Set(writes.map(([key]) => key));
+    const removed = (image?.entries ?? []).flatMap(([key]) => (kept.has(key) ? [] : [[key, null] as const]));
+    const version = await location.inTime(backend, backend.commit(image?.version ?? 0, [...removed, ...writes]));
+    await backend.close();
+    out(`${location.name}: version ${version}, ${registry.agents.size} agents`);
+  } catch (error) {
+    // Closing may hang after a timeout, so do not wait for it.
+    backend.close().catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Whether a readable registry exists. With `force` a corrupt one is moved aside. */
+async function registryExists(
+  location: RegistryLocation,
+  force: boolean,
+  out: (line: string) => void,
+): Promise<boolean> {
+  let reason: string;
+  try {
+    if ((await location.read()) === null) return false;
+    if (force) return true;
+    reason = 'a registry exists';
+  } catch (error) {
+    if (!(error instanceof MeteError) || error.code !== 'REGISTRY_CORRUPT') throw error;
+    if (force) {
+      out(`moved the corrupt registry to ${await location.discard()}`);
+      return false;
+    }
+    reason = `a corrupt registry exists (${error.reason})`;
+  }
+  const hint = 'add --force to replace it';
+  throw new MeteError('ALREADY_EXISTS', { field: 'registry', value: location.name, reason, hint });
+}
+
+export function addRegistryCommands(program: Command, context: CommandContext): void {
+  const registry = program.command('registry').description('show, check, back up or restore a registry');
+  const command = (usage: string, description: string): Command => {
+    const placed = registry
+      .command(usage)
+      .description(description)
+      .option('--work-dir <path>', 'work directory of the master ($METE_WORK_DIR)')
+      .option('--zk <zk://…|etcd://…|file://path>', 'ZooKeeper or etcd servers of the masters ($METE_ZK)');
+    return withTlsFlags(placed);
+  };
+  withOutput(command('show', 'show a summary of the registry'), context, 'print the whole registry as JSON')
+    .action((flags: Flags) => show(flags, context));
+  command('check', 'verify that the registry is readable and not corrupted')
+    .option('--json', 'print the result as JSON')
+    .action((flags: Flags) => check(flags, context));
+  command('backup <file>', 'write the registry to a file; the master may be running')
+    .option('--force', 'overwrite an existing file')
+    .action((file: string, flags: Flags) => backup(file, flags, context));
+  command('restore <file>', 'restore the registry from a backup')
+    .option('--force', 'replace an existing registry')
+    .action((file: string, flags: Flags) => restore(file, flags, context));
+}

@@ -1,0 +1,36 @@
+/** Exit codes, and how errors are printed. docs/operate/operations.md lists the codes. */
+import { ERRORS, MeteError } from '../../base/errors.js';
+
+/** Those of sysexits.h and of a shell. */
+export const ExitCode = {
+  OK: 0,
+  FAILED: 1,
+  USAGE: 64,
+  DEFECT: 70,
+  /** Output could not be written, or not read from the agent. */
+  OUTPUT_LOST: 74,
+  TRY_AGAIN: 75,
+  CANCELLED: 130,
+} as const;
+
+/** A signal has cancelled the command. */
+export class CancelledError extends Error {
+  constructor() {
+    super('cancelled');
+  }
+}
+
+/** Prints an error in one line and returns the exit code. */
+export function printError(error: unknown, print: (line: string) => void): number {
+  if (error instanceof MeteError) {
+    print(`mete: ${error.message}`);
+    if (ERRORS[error.code].retry) return ExitCode.TRY_AGAIN;
+    return ERRORS[error.code].httpStatus < 500 ? ExitCode.USAGE : ExitCode.DEFECT;
+  }
+  if (error instanceof CancelledError) {
+    print('mete: cancelled');
+    return ExitCode.CANCELLED;
+  }
+  print(`mete: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+  return ExitCode.DEFECT;
+}

@@ -1,0 +1,44 @@
+/** Command line flags for a table of settings, and the resulting configuration. */
+import type { Command } from 'commander';
+import { type Config, flagDeclarations, loadConfig, type Settings } from '../../daemon/settings/config.js';
+import { type ValueType, readValue, type Warn } from '../../daemon/settings/setting.js';
+import type { CommandContext } from './context.js';
+
+/** Inserted before the `--` of `mete run -- COMMAND`. */
+export const AS_COMMAND = '--as-command';
+
+/** Collects the values of a repeatable flag. */
+export function collect(value: string, before: string[] | undefined): string[] {
+  return [...(before ?? []), value];
+}
+
+/** Adds a flag for each setting, and `--config FILE`. */
+export function withSettings(command: Command, settings: Settings): Command {
+  for (const { flags, doc, repeats } of flagDeclarations(settings)) {
+    if (repeats === true) command.option(flags, doc, collect);
+    else command.option(flags, doc);
+  }
+  return command.option('--config <file>', 'JSON file with settings, as {"engine": "typescript"}');
+}
+
+/** Loads the configuration from flags, environment and file. Throws MeteError INVALID_ARGUMENT. */
+export function configOf<S extends Settings>(
+  settings: S,
+  flags: Readonly<Record<string, unknown>>,
+  context: CommandContext,
+): Config<S> {
+  const { config, ...given } = flags;
+  const file = typeof config === 'string' ? config : undefined;
+  return loadConfig(settings, given, context.environment, file, warnOn(context));
+}
+
+function warnOn({ err }: CommandContext): Warn {
+  return (text) => {
+    err(`mete: warning: ${text}`);
+  };
+}
+
+/** A commander parser for a flag with values of this type. It throws MeteError INVALID_ARGUMENT. */
+export function flagReader<T>(kind: ValueType<T>, flag: string, context: CommandContext): (text: string) => T {
+  return (text) => readValue(kind, text, flag, warnOn(context));
+}

@@ -1,0 +1,67 @@
+/** `mete sim … --forecasts`: how many real waits are in the intervals that `mete why` forecasts. */
+import { MeteError } from '../../../base/errors.js';
+import { valueText } from '../../../sim/report/units.js';
+import { type CheckedForecast, checkForecasts } from '../../../sim/workloads/forecast-check.js';
+import { writeOutput } from '../../../platform/storage/output-file.js';
+import type { Workload } from '../../../sim/workloads/model/workload.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { engineOfFlags } from '../engine-flags.js';
+import { createSyncLiveDisplay } from '../live-display.js';
+import { formatTable } from '../table.js';
+import type { SimulationFlags } from './flags.js';
+
+/** Intervals are rounded to seconds. */
+const ROUNDING_MS = 1_000;
+
+/** Where forecasts get the resources of a waiting task from, and whether simulated frameworks state their demand. */
+const SOURCES = { 'stated demand': true, 'latest task': false } as const;
+
+const COUNTS = ['forecasts', 'estimates', 'in interval', 'earlier', 'later'];
+const TITLES = ['needs known from', ...COUNTS, 'from', 'to', 'wait'];
+
+export function measureForecasts(
+  workload: Workload,
+  everyMs: number,
+  flags: SimulationFlags,
+  context: CommandContext,
+): number {
+  for (const other of ['policy', 'compare', 'html'] as const) {
+    if (flags[other] === undefined) continue;
+    const reason = 'it cannot be combined with --forecasts';
+    throw new MeteError('INVALID_ARGUMENT', { field: `--${other}`, value: flags[other], reason, hint: 'leave it out' });
+  }
+  const { factory } = engineOfFlags({ ...flags }, context);
+  const live = createSyncLiveDisplay();
+  const results = Object.entries(SOURCES).map(([needs, statesDemand]) => {
+    const onProgress = (elapsedMs: number, forecasts: number): void => {
+      if (live.redraws) live.show([`${needs}: ${valueText(elapsedMs, 'ms')} of virtual time, ${forecasts} forecasts`]);
+    };
+    const options = { engine: factory, seed: flags.seed, everyMs, untilMs: flags.until, statesDemand, onProgress };
+    return { needs, forecasts: checkForecasts(workload, options) };
+  });
+  live.close();
+  context.out(formatTable(TITLES, results.map(({ needs, forecasts }) => [needs, ...figuresOf(forecasts)])));
+  if (flags.json !== undefined) writeOutput('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`]);
+  return ExitCode.OK;
+}
+
+/** The counts, the shares of the real waits, and medians of the interval's ends and of the waits. */
+function figuresOf(forecasts: readonly CheckedForecast[]): string[] {
+  const estimates = forecasts.flatMap(({ forecast, waitMs, hasEnded }) => {
+    if (forecast.type !== 'interval' || forecast.toMs === Infinity) return [];
+    // At the end of the simulation it may be open whether a wait ends within its interval.
+    if (!hasEnded && waitMs <= forecast.toMs + ROUNDING_MS) return [];
+    return [{ ...forecast, waitMs }];
+  });
+  const earlier = estimates.filter(({ fromMs, waitMs }) => waitMs < fromMs - ROUNDING_MS).length;
+  const later = estimates.filter(({ toMs, waitMs }) => waitMs > toMs + ROUNDING_MS).length;
+  const count = estimates.length;
+  const shares = [count - earlier - later, earlier, later].map((part) => {
+    return count === 0 ? '–' : `${Math.round((part / count) * 100)} %`;
+  });
+  const medians = (['fromMs', 'toMs', 'waitMs'] as const).map((field) => {
+    const sorted = estimates.map((one) => one[field]).sort((a, b) => a - b);
+    return valueText(sorted[count >> 1] ?? Infinity, 'ms');
+  });
+  return [String(forecasts.length), String(count), ...shares, ...medians];
+}

@@ -1,0 +1,106 @@
+/** `mete sim … --policy plan`: how long jobs wait if their users state how long they take. */
+import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/planner/search/plan-model.js';
+import { MeteError } from '../../../base/errors.js';
+import { valueText } from '../../../sim/report/units.js';
+import {
+  combined, overstated, sampled, simulatePlan, simulateWithMaster,
+} from '../../../sim/workloads/plan-simulation.js';
+import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
+import type { Workload } from '../../../sim/workloads/model/workload.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { engineOfFlags } from '../engine-flags.js';
+import { createSyncLiveDisplay } from '../live-display.js';
+import { formatTable } from '../table.js';
+import type { SimulationFlags } from './flags.js';
+
+/** The flags that only --policy plan uses. */
+export interface PlanFlags {
+  readonly order?: string;
+  readonly samples?: string;
+  readonly sampleSize?: number;
+  readonly overstate?: number;
+  readonly withMaster?: boolean;
+}
+
+const SAMPLE_SIZE = 1024;
+const USE_DURATIONS = 'use the policy durations, with which the master plans';
+
+const OWN = ['order', 'samples', 'sampleSize', 'overstate', 'withMaster'] as const;
+
+/** Flags that have no effect on a plan. */
+const UNUSED = ['compare', 'html', 'quota', 'until', 'forecasts', 'usageHalfLife'] as const;
+
+function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+}
+
+const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+
+/** Whether the flags choose a plan. Throws MeteError if they cannot be combined. */
+export function isPlanned(flags: SimulationFlags & PlanFlags): boolean {
+  const policies = (flags.policy ?? '').split(',').map((name) => name.trim());
+  if (!policies.includes('plan')) {
+    const given = OWN.find((name) => flags[name] !== undefined);
+    if (given === undefined) return false;
+    throw invalid(flagOf(given), flags[given], 'it has no effect without --policy plan', 'add --policy plan');
+  }
+  if (policies.length > 1) {
+    throw invalid('--policy', flags.policy, 'plan cannot be combined with other policies', USE_DURATIONS);
+  }
+  const unused = UNUSED.find((name) => flags[name] !== undefined);
+  if (unused === undefined) return true;
+  const hint = `leave it out, or ${USE_DURATIONS}`;
+  throw invalid(flagOf(unused), flags[unused], 'it cannot be combined with --policy plan', hint);
+}
+
+function ordersOf(text: string | undefined): PlanOrder[] {
+  return (text?.split(',') ?? PLAN_ORDERS).map((name) => {
+    const found = PLAN_ORDERS.find((order) => order === name.trim());
+    if (found !== undefined) return found;
+    throw invalid('--order', name, 'unknown order', `use ${PLAN_ORDERS.join(', ')}`);
+  });
+}
+
+/** The numbers of jobs before each sample; null: the whole workload is simulated. */
+function samplesOf({ samples, sampleSize }: PlanFlags): number[] | null {
+  if (samples === undefined) {
+    if (sampleSize === undefined) return null;
+    throw invalid('--sample-size', sampleSize, 'there are no samples', 'add --samples 0,5000');
+  }
+  return samples.split(',').map((text) => {
+    if (/^\s*\d{1,9}\s*$/.test(text)) return Number(text);
+    throw invalid('--samples', text, 'it is not a number of jobs', 'give the jobs before each sample, as 0,5000');
+  });
+}
+
+/** Simulates the workload in each order, and prints a table. */
+export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
+  const { seed, overstate = 1, sampleSize = SAMPLE_SIZE } = flags;
+  if (workload.limits !== undefined && flags.withMaster !== true) {
+    throw invalid('--policy', 'plan', `it ignores the quota limits of ${workload.name}`, 'add --with-master');
+  }
+  checkOutputs({ '--json': flags.json });
+  const master = flags.withMaster === true ? { engine: engineOfFlags({ ...flags }, context).factory, seed } : null;
+  const orders = ordersOf(flags.order);
+  const samples = samplesOf(flags);
+  const whole = overstated(workload, overstate, seed);
+  const parts = samples?.map((from) => sampled(whole, from, sampleSize)) ?? [whole];
+  const empty = parts.findIndex((part) => part.batches()[Symbol.iterator]().next().done === true);
+  if (empty >= 0) throw invalid('--samples', samples?.[empty], 'the trace has no job there', 'give smaller numbers');
+  const live = createSyncLiveDisplay();
+  const results = orders.map((order) => {
+    return combined(parts.map((part, i) => {
+      if (live.redraws) live.show([`${order}: ${i} of ${parts.length} simulations done`]);
+      return master === null ? simulatePlan(part, order) : simulateWithMaster(part, order, master);
+    }));
+  });
+  live.close();
+  const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs }) => {
+    return [order, String(count), meanSlowdown.toFixed(1), valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
+  });
+  context.out(`\n${formatTable(['order', 'jobs', 'mean slowdown', 'mean wait', 'longest wait'], rows)}`);
+  const { neverStarted } = results[0]!;
+  if (neverStarted > 0) context.out(`\nJobs that need more than the cluster has, and never start: ${neverStarted}`);
+  if (flags.json !== undefined) writeOutput('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`]);
+  return ExitCode.OK;
+}

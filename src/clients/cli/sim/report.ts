@@ -1,0 +1,130 @@
+/** The HTML report of simulations: a comparison of policies, then charts over time for each. */
+import type { Cell, LineChart, Part, Report, Section, Table } from '../../../sim/report/report.js';
+import type { GroupResult, Moment } from '../../../sim/workloads/measure.js';
+import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
+import type { Workload } from '../../../sim/workloads/model/workload.js';
+import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
+
+/** Maximum lines in a chart of roles; those with the largest shares are drawn. */
+const ROLES_DRAWN = 8;
+const ROWS = 200;
+
+export interface ReportFacts {
+  readonly engine: string;
+  readonly seed: number;
+  /** Notes printed below the tables. */
+  readonly notes: readonly string[];
+}
+
+export function reportOf(workload: Workload, results: readonly SimulationResult[], facts: ReportFacts): Report {
+  const { engine, seed, notes } = facts;
+  return {
+    title: `Workload ${workload.name}`,
+    subtitle: workload.about ?? 'Simulated in virtual time by mete sim.',
+    facts: [
+      ['agents', agentsText(workload)],
+      ['frameworks', String(workload.frameworks.length)],
+      ['tasks', String(results[0]!.submitted)],
+      ['seed', String(seed)],
+      ['engine', engine],
+    ],
+    sections: [overviewOf(results, notes), ...results.map(sectionOf)],
+  };
+}
+
+/** Merges groups that differ only in attributes. */
+function agentsText({ agents }: Workload): string {
+  const counts = new Map<string, number>();
+  for (const { count, resources } of agents) counts.set(resources, (counts.get(resources) ?? 0) + count);
+  return [...counts].map(([resources, count]) => `${count} × ${resources}`).join(', ');
+}
+
+const unitOf = ({ unit }: Metric): string => (unit === 'ms' || unit === 'share' ? unit : '');
+
+/** The table of the terminal output, and a comparison of all policies with the first. */
+function overviewOf(results: readonly SimulationResult[], notes: readonly string[]): Section {
+  const metrics = [...metricsOf(results), ...jobMetricsOf(results)];
+  const table: Table = {
+    kind: 'table',
+    columns: [
+      { title: 'policy', text: true },
+      ...metrics.map((metric) => ({ title: metric.title, unit: unitOf(metric) })),
+    ],
+    rows: results.map((result) => [result.policy, ...metrics.map(({ valueOf }) => valueOf(result))]),
+  };
+  const allNotes = notes.map((text): Part => ({ kind: 'text', text }));
+  const rows = metrics.map((metric) => {
+    const { title, name = title, better, valueOf } = metric;
+    return { name, unit: unitOf(metric), better, values: results.map(valueOf) };
+  });
+  const runs = results.map(({ policy }) => policy);
+  const compared: Part[] = results.length > 1 ? [{ kind: 'comparison', title: 'Ratio to the first', runs, rows }] : [];
+  return { title: 'Overview', parts: [table, ...allNotes, ...compared] };
+}
+
+function sectionOf(result: SimulationResult): Section {
+  const { policy, moments, roles, frameworks, warmUpMs } = result;
+  const marks = warmUpMs > 0 ? [{ at: warmUpMs, text: 'end of warm-up' }] : [];
+  const charts = [sharesChart(moments, roles), ...clusterCharts(result)];
+  const parts: Part[] = charts.map((chart) => ({ ...chart, marks }));
+  parts.push(groupTable('Roles', roles), groupTable('Frameworks', frameworks));
+  return { title: `Policy ${policy}`, parts };
+}
+
+function sharesChart(moments: readonly Moment[], roles: readonly GroupResult[]): LineChart {
+  const order = roles.map((_, i) => i).sort((a, b) => roles[b]!.meanShare - roles[a]!.meanShare);
+  const series = order.slice(0, ROLES_DRAWN).map((role) => ({
+    name: roles[role]!.name,
+    // With few roles, a role has the same color in the charts of all policies.
+    ...(roles.length > ROLES_DRAWN ? {} : { color: role }),
+    points: moments.map(({ atMs, shares }) => [atMs, shares[role]!] as const),
+  }));
+  const title = roles.length > ROLES_DRAWN ? `Dominant shares of the ${ROLES_DRAWN} largest roles` : 'Dominant shares';
+  return { kind: 'lines', title, unit: 'share', series };
+}
+
+function clusterCharts({ moments, used }: SimulationResult): LineChart[] {
+  const kinds = Object.keys(used);
+  const byKind = (title: string, valueOf: (moment: Moment, kind: string) => number | undefined): LineChart => ({
+    kind: 'lines',
+    title,
+    unit: 'share',
+    series: kinds.map((name) => {
+      return { name, points: moments.map((moment) => [moment.atMs, valueOf(moment, name) ?? null] as const) };
+    }),
+  });
+  const fairness = moments.map((moment) => [moment.atMs, moment.fairness] as const);
+  return [
+    byKind('Utilization', (moment, kind) => moment.used[kind]),
+    byKind('Stranded: free, but too small for any waiting task', (moment, kind) => moment.stranded[kind]),
+    {
+      kind: 'lines',
+      title: "Fairness among frameworks with waiting tasks (Jain's index)",
+      unit: '',
+      series: [{ name: 'fairness', points: fairness }],
+    },
+  ];
+}
+
+function groupTable(title: string, groups: readonly GroupResult[]): Table {
+  const shown = [...groups].sort((a, b) => b.waitingMs.p99 - a.waitingMs.p99).slice(0, ROWS);
+  const rows = shown.map(({ name, ended, waitingMs: { count, p50, p90, p99 }, meanShare, lastShare }): Cell[] => {
+    return [name, ended, ...(count === 0 ? [null, null, null] : [p50, p90, p99]), meanShare, lastShare];
+  });
+  const share = { unit: 'share' };
+  const ms = { unit: 'ms' };
+  return {
+    kind: 'table',
+    title: groups.length > ROWS ? `${title}: the ${ROWS} with the longest waits, of ${groups.length}` : title,
+    columns: [
+      { title: 'name', text: true },
+      { title: 'tasks ended' },
+      { title: 'wait p50', ...ms },
+      { title: 'p90', ...ms },
+      { title: 'p99', ...ms },
+      { title: 'mean share', ...share },
+      { title: 'share at the end', ...share },
+    ],
+    rows,
+  };
+}

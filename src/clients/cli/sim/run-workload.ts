@@ -1,0 +1,203 @@
+/** `mete sim workload`, `load`, `synthetic` and `trace`: run simulations, print results, write files. */
+import { MeteError } from '../../../base/errors.js';
+import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
+import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
+import { findScenario, type Turnover, workloadOf } from '../../../sim/load/scenarios.js';
+import { reportPage } from '../../../sim/report/page.js';
+import { valueText } from '../../../sim/report/units.js';
+import {
+  type SimulateOptions, simulateWorkload, type SimulationResult,
+} from '../../../sim/workloads/simulate-workload.js';
+import { openTrace } from '../../../sim/workloads/trace-workload.js';
+import { inRacks } from '../../../sim/workloads/model/agent-groups.js';
+import { type JobTraits, withJobTraits } from '../../../sim/workloads/model/job-traits.js';
+import { PRESETS } from '../../../sim/workloads/model/presets.js';
+import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
+import { syntheticWorkload } from '../../../sim/workloads/model/synthetic.js';
+import { withBehavior, type Workload } from '../../../sim/workloads/model/workload.js';
+import { engineOf, engineOfFlags } from '../engine-flags.js';
+import { createSyncLiveDisplay } from '../live-display.js';
+import type { TraceFileFlags } from '../trace-flags.js';
+import { setupOf } from '../load/setup.js';
+import {
+  adapted, agentGroups, notesOnQuotas, policiesOf, type ResultFlags, rolesOf, type SimulationFlags, withShares,
+} from './flags.js';
+import { measureForecasts } from './forecasts.js';
+import { notesOn } from './metrics.js';
+import { isPlanned, type PlanFlags, simulatePlans } from './plans.js';
+import { preemptionOfFlags } from './preemption-flags.js';
+import { comparePreemption } from './preemption.js';
+import { reportOf } from './report.js';
+import { printResults } from './output.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { formatTable } from '../table.js';
+
+export interface SyntheticFlags extends SimulationFlags, JobTraits {
+  readonly tasks: number;
+  readonly frameworks: number;
+  readonly roles: number;
+  readonly branches?: number;
+  readonly load: number;
+  readonly taskLength?: number;
+  readonly maxJobTasks?: number;
+}
+
+export type TraceFlags = SimulationFlags & TraceFileFlags & PlanFlags;
+
+const AGENTS = 100;
+const TRACE_AGENTS = '100*cpus:64;mem:262144';
+
+export function simulatePreset(name: string | undefined, flags: SimulationFlags, context: CommandContext): number {
+  if (name === undefined) {
+    const rows = Object.entries(PRESETS).map(([own, workload]) => [own, workload().about ?? '']);
+    context.out(formatTable(['workload', 'description'], rows));
+    return ExitCode.OK;
+  }
+  const found = Object.entries(PRESETS).find(([own]) => own === name);
+  if (found !== undefined) return simulate(adapted(found[1](), flags), flags, context);
+  const hint = `use one of ${Object.keys(PRESETS).join(', ')}`;
+  throw new MeteError('NOT_FOUND', { field: 'workload', value: name, reason: 'unknown workload', hint });
+}
+
+export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext): number {
+  const { seed, tasks, frameworks, roles, branches, load, taskLength, maxJobTasks } = flags;
+  const workload = syntheticWorkload({
+    seed,
+    tasks,
+    frameworks,
+    roles,
+    load,
+    maxJobTasks,
+    agents: flags.agents === undefined ? AGENTS : agentGroups(flags.agents),
+    ...(branches === undefined ? {} : { branches }),
+    ...(taskLength === undefined ? {} : { meanLengthMs: taskLength }),
+  });
+  return simulate(withJobTraits(adapted(workload, flags), flags, seed), flags, context);
+}
+
+export async function simulateTrace(files: string[], flags: TraceFlags, context: CommandContext): Promise<number> {
+  const { format, decimal, frameworks, limit, speedUp } = flags;
+  checkOutputs({ '--json': flags.json, '--html': flags.html }, files);
+  const live = createSyncLiveDisplay();
+  const onProgress = (share: number, tasks: number): void => {
+    live.show([`reading: ${Math.floor(share * 100)} % of the files, ${tasks} tasks`]);
+  };
+  const trace = await openTrace({
+    files,
+    decimal,
+    frameworks,
+    speedUp,
+    ...(live.redraws ? { onProgress } : {}),
+    agents: inRacks(agentGroups(flags.agents ?? [TRACE_AGENTS]), flags.racks),
+    ...(format === undefined ? {} : { format }),
+    ...(limit === undefined ? {} : { limit }),
+  }).finally(() => {
+    live.close();
+  });
+  try {
+    context.out(trace.summary);
+    return simulate(withShares(trace.workload, flags), flags, context);
+  } finally {
+    trace.close();
+  }
+}
+
+/** Turnover of load tests that is not simulated in virtual time. */
+const NOT_SIMULATED: Readonly<Record<keyof Turnover, string>> = {
+  linkDrops: 'dropped agent connections',
+  agentTurnover: 'removed agents',
+  frameworkTurnover: 'removed frameworks',
+};
+
+function notesOnTurnover(turnover: Turnover): string[] {
+  const left = Object.entries(NOT_SIMULATED).flatMap(([name, what]) => {
+    const perSecond = turnover[name as keyof Turnover];
+    return perSecond > 0 ? [`${what} (${perSecond})`] : [];
+  });
+  return left.length === 0 ? [] : [`Not simulated, unlike in mete load (per second): ${left.join(', ')}`];
+}
+
+/** Runs a scenario of `mete load` in virtual time, without failover and turnover. Throws MeteError. */
+export function simulateLoadScenario(
+  scenario: string,
+  config: SimulatedLoadConfiguration,
+  flags: ResultFlags,
+  context: CommandContext,
+): number {
+  const { seed, firstOffers, wayMs: latencyMs } = config;
+  const setup = setupOf(scenario, config);
+  const { durationMs, warmUpMs, restartAtMs } = setup.parameters;
+  if (restartAtMs > 0) {
+    const reason = 'master failover is not simulated in virtual time';
+    const hint = `use mete load ${scenario}, or another scenario`;
+    throw new MeteError('INVALID_ARGUMENT', { field: 'scenario', value: scenario, reason, hint });
+  }
+  const { about, offerTimeoutMs } = findScenario(scenario);
+  const notes = notesOnTurnover(setup.parameters);
+  const description = notes.length > 0 ? `${about} (here without turnover and dropped connections)` : about;
+  const end = durationMs > 0 ? { endMs: durationMs } : {};
+  const workload = { ...workloadOf(setup), about: description, ...end };
+  return simulatePolicies(workload, flags, engineOf(config.engine, context), context, {
+    seed,
+    latencyMs,
+    warmUpMs,
+    notes,
+    ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }),
+    ...(firstOffers === 0 ? {} : { allocator: { firstOffers } }),
+  });
+}
+
+function simulate(workload: Workload, flags: SimulationFlags & PlanFlags, context: CommandContext): number {
+  if (isPlanned(flags)) return simulatePlans(workload, flags, context);
+  const { until: untilMs, usageHalfLife: usageHalfLifeMs, seed, forecasts: everyMs } = flags;
+  if (everyMs !== undefined) return measureForecasts(workload, everyMs, flags, context);
+  const engine = engineOfFlags({ ...flags }, context);
+  const notes = notesOnQuotas(Object.keys(workload.quotas ?? {}), rolesOf(workload.frameworks));
+  return simulatePolicies(workload, flags, engine, context, {
+    seed,
+    notes,
+    ...(untilMs === undefined ? {} : { untilMs }),
+    ...(usageHalfLifeMs === undefined ? {} : { allocator: { usageHalfLifeMs } }),
+  });
+}
+
+interface RunOptions extends Omit<SimulateOptions, 'engine' | 'policy'> {
+  /** Notes about all results. */
+  readonly notes?: readonly string[];
+}
+
+function simulatePolicies(
+  workload: Workload,
+  flags: ResultFlags,
+  { factory, name }: ChosenEngine,
+  context: CommandContext,
+  { notes = [], ...options }: RunOptions,
+): number {
+  checkOutputs({ '--json': flags.json, '--html': flags.html });
+  const live = createSyncLiveDisplay();
+  const preemption = preemptionOfFlags(flags);
+  // Only frameworks that state their demand can preempt.
+  const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
+  const run = (more: Partial<SimulateOptions>): SimulationResult[] => policiesOf(flags).map((policy) => {
+    const common = { ...options, ...more, engine: factory, policy };
+    if (!live.redraws) return simulateWorkload(played, common);
+    const onProgress = (elapsedMs: number, ended: number): void => {
+      live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
+    };
+    return simulateWorkload(played, { ...common, onProgress });
+  });
+  const results = run(preemption === undefined ? {} : { preemption });
+  const noPreemption = preemption === undefined ? undefined : run({ preemption: null });
+  live.close();
+  const allNotes = [...notes, ...notesOn(results)];
+  context.out(printResults(workload, results, allNotes));
+  noPreemption?.forEach((other, i) => context.out(`\n${comparePreemption([results[i]!, other])}`));
+  if (flags.json !== undefined) {
+    writeOutput('--json', flags.json, [`${JSON.stringify({ engine: name, results, noPreemption }, null, 2)}\n`]);
+  }
+  if (flags.html !== undefined) {
+    const facts = { engine: name, seed: options.seed, notes: allNotes };
+    writeOutput('--html', flags.html, [reportPage(reportOf(workload, results, facts))]);
+  }
+  return ExitCode.OK;
+}

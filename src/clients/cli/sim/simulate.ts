@@ -1,0 +1,63 @@
+/** `mete sim faults` and `mete sim scenario`. */
+import { writeFileSync } from 'node:fs';
+import { readTextFile } from '../../../daemon/settings/text-file.js';
+import type { Plan } from '../../../sim/faults/plan.js';
+import { engineOfFlags } from '../engine-flags.js';
+import { type CommandContext, ExitCode } from '../context.js';
+
+type Flags = Readonly<Record<string, unknown>>;
+type SeedFlags = Flags & { readonly seed: number; readonly runs?: number; readonly for?: number };
+
+const DEFAULT_RUNS = 100;
+
+async function plannerOf(flags: SeedFlags): Promise<(seed: number) => Plan> {
+  if (flags['preemption'] === true) {
+    return (await import('../../../sim/faults/preemption-plan.js')).createPreemptionPlan;
+  }
+  return (await import('../../../sim/faults/plan.js')).createPlan;
+}
+
+export async function simulateSeeds(flags: SeedFlags, context: CommandContext): Promise<number> {
+  const { describeBreach, runSeeds } = await import('../../../sim/faults/seeds.js');
+  const { factory, name } = engineOfFlags(flags, context);
+  const startMs = performance.now();
+  const forMs = flags.for ?? Infinity;
+  let preempted = 0;
+  const result = runSeeds({
+    planOf: await plannerOf(flags),
+    progress: (_, run) => (preempted += run.preempted),
+    firstSeed: flags.seed,
+    runs: flags.runs ?? (flags.for === undefined ? DEFAULT_RUNS : Infinity),
+    engine: factory,
+    goesOn: () => performance.now() - startMs < forMs,
+  });
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+  const ends = Object.entries(result.ends).map(([state, count]) => `${count} ${state}`);
+  context.out(`${result.runs} runs from seed ${flags.seed} with the ${name} engine in ${seconds} s:`);
+  context.out(`${result.events} events in ${(result.virtualMs / 3_600_000).toFixed(1)} hours of virtual time`);
+  context.out(`${result.tasks} tasks: ${ends.join(', ')}`);
+  if (flags['preemption'] === true) context.out(`${preempted} tasks were preempted`);
+  if (result.breach === null) {
+    context.out('no invariant was violated');
+    return ExitCode.OK;
+  }
+  context.err(describeBreach(result.breach));
+  return ExitCode.FAILED;
+}
+
+export async function traceSeed(flags: SeedFlags, context: CommandContext): Promise<number> {
+  const { traceRun } = await import('../../../sim/faults/seeds.js');
+  const breach = traceRun(flags.seed, engineOfFlags(flags, context).factory, context.out, await plannerOf(flags));
+  if (breach === null) return ExitCode.OK;
+  context.err(`seed ${flags.seed}: ${breach}`);
+  return ExitCode.FAILED;
+}
+
+export async function simulateScript(path: string, flags: Flags, context: CommandContext): Promise<number> {
+  const { runScript } = await import('../../../sim/scenarios/script.js');
+  const script = readTextFile(path, 'script', 'give the path of a scenario, such as those in test/scenarios');
+  const { text } = runScript(script, { engine: engineOfFlags(flags, context).factory });
+  if (flags['rewrite'] === true) writeFileSync(path, text);
+  else context.write(text);
+  return /^(BREACH|DEFECT|cannot) /m.test(text) ? ExitCode.FAILED : ExitCode.OK;
+}

@@ -1,0 +1,186 @@
+/** `mete sim what-if`: reads the state of a running master and simulates the cluster with and without changes. */
+import { counted } from '../../../base/counted.js';
+import { MeteError } from '../../../base/errors.js';
+import type { QuotaConfig } from '../../../master/core/events.js';
+import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
+import { OPERATOR_RESPONSES } from '../../../protocol/messages/operator.js';
+import { fromV1Json } from '../../../protocol/v1/read.js';
+import { valueText } from '../../../sim/report/units.js';
+import { KINDS } from '../../../sim/workloads/usage-ledger.js';
+import type { ClusterSnapshot } from '../../../sim/workloads/cluster-snapshot.js';
+import type { PolicyName } from '../../../sim/workloads/policies.js';
+import type { Preempted } from '../../../sim/workloads/preemption-preview.js';
+import {
+  type Changes,
+  type Forecast,
+  forecast,
+  type NewFramework,
+  quotaOf,
+  replaceGuarantees,
+} from '../../../sim/workloads/what-if.js';
+import { amountsOf } from '../../../sim/workloads/model/amounts.js';
+import { type ClientFlags, clientOf } from '../client-flags.js';
+import { engineOfFlags } from '../engine-flags.js';
+import { createSyncLiveDisplay } from '../live-display.js';
+import type { MasterClient } from '../master-client.js';
+import { agentGroups, checkWeights, policyNamed, quotasOf, notesOnQuotas, weightsOf } from './flags.js';
+import { ExitCode, type CommandContext } from '../context.js';
+import { type TerminalSize, wrapWords } from '../table.js';
+import { type ImportedSettings, importSettings, describeImportedSettings } from './imported-settings.js';
+import { preemptionOfFlags } from './preemption-flags.js';
+import { describePreempted } from './preemption.js';
+import { whatIfTable } from './what-if-table.js';
+
+export interface WhatIfFlags extends Omit<ClientFlags, 'master' | 'context'> {
+  readonly from?: string;
+  readonly addAgents?: readonly string[];
+  readonly addFramework?: readonly string[];
+  readonly weight?: readonly string[];
+  readonly quota?: readonly string[];
+  readonly policy?: string;
+  readonly after: number;
+  readonly seed: number;
+  readonly json?: boolean;
+  readonly engine?: string;
+  readonly config?: string;
+}
+
+interface Read {
+  readonly snapshot: ClusterSnapshot;
+  readonly weights: Record<string, number>;
+  readonly quotas: readonly QuotaConfig[];
+  readonly own: ImportedSettings;
+}
+
+/** The stated demand by framework id; the operator API does not have it. */
+async function readDemand(request: MasterClient): Promise<Map<string, readonly DemandJson[]>> {
+  const { frameworks } = (await request('/frameworks')) as { frameworks: readonly FrameworkFields[] };
+  return new Map(frameworks.flatMap(({ id, demand }) => (demand === undefined ? [] : [[id, demand] as const])));
+}
+
+async function readMaster(request: MasterClient, withDemand: boolean): Promise<Read> {
+  const read = async (type: string): Promise<unknown> => {
+    const response = (await request('/api/v1', { type })) as Readonly<Record<string, unknown>>;
+    return response[type.toLowerCase()] ?? {};
+  };
+  const flagsIfAllowed = read('GET_FLAGS').catch((error: unknown) => {
+    if (error instanceof MeteError && error.code === 'FORBIDDEN') return { flags: [] };
+    throw error;
+  });
+  const responses = [read('GET_STATE'), read('GET_WEIGHTS'), read('GET_QUOTA'), flagsIfAllowed];
+  const [state, weights, quota, flags] = await Promise.all(responses);
+  const { weightInfos } = fromV1Json(OPERATOR_RESPONSES.GET_WEIGHTS.body, weights);
+  const demand = withDemand ? { demand: await readDemand(request) } : {};
+  return {
+    snapshot: { state: fromV1Json(OPERATOR_RESPONSES.GET_STATE.body, state), atMs: Date.now(), ...demand },
+    weights: Object.fromEntries(weightInfos.map(({ role = '*', weight }) => [role, weight])),
+    quotas: fromV1Json(OPERATOR_RESPONSES.GET_QUOTA.body, quota).status.configs,
+    own: importSettings(fromV1Json(OPERATOR_RESPONSES.GET_FLAGS.body, flags).flags),
+  };
+}
+
+/** Parses `ROLE=TASKS*RESOURCES`, as `ads=100*cpus:2;mem:1024`. Throws MeteError. */
+function newFramework(text: string): NewFramework {
+  const [, role, tasks, resources] = /^([^=]+)=(\d+)\*(.+)$/.exec(text) ?? [];
+  if (role !== undefined && resources !== undefined) {
+    const { cpus = 0, mem = 0, gpus } = amountsOf(resources);
+    return { role, tasks: Number(tasks), need: { cpus, mem, ...(gpus === undefined ? {} : { gpus }) } };
+  }
+  throw new MeteError('INVALID_ARGUMENT', {
+    field: '--add-framework',
+    value: text,
+    reason: 'it is not ROLE=TASKS*RESOURCES',
+    hint: "write 'ROLE=100*cpus:2;mem:1024'",
+  });
+}
+
+/** The changes requested by flags. Throws MeteError. */
+function changesOf(flags: WhatIfFlags): Changes {
+  return {
+    agents: agentGroups(flags.addAgents ?? [], '--add-agents'),
+    frameworks: (flags.addFramework ?? []).map(newFramework),
+    weights: weightsOf(flags.weight),
+    quotas: Object.entries(quotasOf(flags.quota)).map(([role, text]) => quotaOf(role, text)),
+    policy: flags.policy === undefined ? undefined : policyNamed(flags.policy),
+  };
+}
+
+export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promise<number> {
+  const wanted = changesOf(flags);
+  const access = { ...flags, ...(flags.from === undefined ? {} : { master: flags.from }) };
+  const preemption = preemptionOfFlags(flags);
+  const client = clientOf(access, context, '--from');
+  const { snapshot, weights, quotas, own } = await readMaster(client, preemption !== undefined);
+  const roles = [...rolesIn(snapshot), ...wanted.frameworks.map(({ role }) => role)];
+  checkWeights(wanted.weights, roles);
+  const { factory: engine } = engineOfFlags({ ...flags }, context);
+  const live = createSyncLiveDisplay();
+  const outlook = (which: string, changes: Changes): Forecast[] => {
+    const options = { engine, seed: flags.seed, afterMs: flags.after, allocator: own.allocator, master: own.master };
+    if (!live.redraws) return forecast(snapshot, changes, options);
+    const whole = valueText(flags.after, 'ms');
+    const onProgress = (elapsedMs: number): void => {
+      live.show([`${which}: ${valueText(elapsedMs, 'ms')} of ${whole} of virtual time`]);
+    };
+    return forecast(snapshot, changes, { ...options, onProgress });
+  };
+  const before = outlook('unchanged', { agents: [], frameworks: [], weights, quotas });
+  const lists = [wanted.agents, wanted.frameworks, wanted.quotas, Object.keys(wanted.weights)];
+  const isChanged = (wanted.policy ?? preemption) !== undefined || lists.some(({ length }) => length > 0);
+  const preempted: Preempted[] = [];
+  const changed = {
+    ...wanted,
+    preemption: preemption && { settings: preemption, preempted },
+    weights: { ...weights, ...wanted.weights },
+    quotas: replaceGuarantees(quotas, wanted.quotas),
+  };
+  const after = isChanged ? outlook('changed', changed) : null;
+  live.close();
+  const taken = { settings: own.settings, ...awayOf(snapshot) };
+  const notes = notesOnQuotas(wanted.quotas.map(({ role }) => role), roles);
+  const { terminal } = context;
+  const texts = [describeTaken(own, taken, wanted.policy), ...notes];
+  if (preemption !== undefined) texts.unshift(describePreempted(preempted));
+  const printed = [whatIfTable(before, after, flags.after, terminal), ...texts.map((text) => wrapped(text, terminal))];
+  const result = { takenOver: taken, asItIs: before, changed: after, preempted: preemption && preempted };
+  context.out(flags.json === true ? json(result) : printed.join('\n\n'));
+  return ExitCode.OK;
+}
+
+function wrapped(text: string, { isTerminal, columns }: TerminalSize): string {
+  return isTerminal ? text.replace(/\S.*/g, (line) => wrapWords(line, columns - 2, '  ')) : text;
+}
+
+function rolesIn({ state }: ClusterSnapshot): string[] {
+  return (state.getFrameworks.frameworks ?? []).flatMap(({ frameworkInfo: { role = '*', roles = [role] } }) => roles);
+}
+
+interface Away {
+  /** Inactive agents and frameworks; the master makes no offers for them. */
+  readonly agentsNotOffered: number;
+  readonly frameworksAway: number;
+}
+
+function awayOf({ state: { getAgents, getFrameworks } }: ClusterSnapshot): Away {
+  const count = (all: readonly { readonly active: boolean }[] = []): number => {
+    return all.filter(({ active }) => !active).length;
+  };
+  return { agentsNotOffered: count(getAgents.agents), frameworksAway: count(getFrameworks.frameworks) };
+}
+
+function describeTaken(own: ImportedSettings, away: Away, policy: PolicyName | undefined): string {
+  const settings = describeImportedSettings(own);
+  const { agentsNotOffered, frameworksAway } = away;
+  const parts = [settings === '' ? 'no settings, because access to its flags is denied' : settings];
+  if (agentsNotOffered > 0) parts.push(counted(agentsNotOffered, 'inactive agent'));
+  if (frameworksAway > 0) parts.push(counted(frameworksAway, 'inactive framework'));
+  const instead = policy === undefined ? '' : `\nChanged: policy ${policy}`;
+  return `Imported from the master: ${parts.join('; ')}${instead}`;
+}
+
+function json(result: unknown): string {
+  return JSON.stringify(result, (_key, value: unknown) => {
+    if (!(value instanceof Float64Array)) return value;
+    return Object.fromEntries(KINDS.map((kind, i) => [kind, value[i]]));
+  }, 2);
+}

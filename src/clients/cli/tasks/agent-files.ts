@@ -1,0 +1,130 @@
+/** Reads files of an agent, at its hostname or else its IP address. */
+import { MeteError } from '../../../base/errors.js';
+import { hostPort } from '../../../base/host-port.js';
+import { basicAuthorization, type PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import type { LogSource } from '../../../platform/http/log-reader.js';
+import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
+import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
+import { fetchWith } from '../../../platform/tls/fetch.js';
+import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import { deadlineAfter, textOf } from '../response-deadline.js';
+
+export interface FilePart {
+  readonly from: number;
+  /** Default: the end of the file. */
+  readonly to?: number;
+}
+
+/** Methods throw MeteError: UNAVAILABLE, NOT_AUTHENTICATED, FORBIDDEN. */
+export interface AgentFiles extends LogSource {
+  /** The entries of a directory; null if the path does not exist. */
+  list(path: string): Promise<readonly FileJson[] | null>;
+  /** The size of a file; null if there is no file at the path. */
+  size(path: string): Promise<number | null>;
+  /** Passes on a part of a file. Throws NOT_FOUND. */
+  read(path: string, part: FilePart, onData: TakeData): Promise<void>;
+}
+
+const TIMEOUT_MS = 10_000;
+
+async function requestJson(url: string, authorization: string | undefined, tls: TlsIdentity | null): Promise<unknown> {
+  const headers = authorization === undefined ? {} : { authorization };
+  const deadline = deadlineAfter(TIMEOUT_MS);
+  deadline.start();
+  try {
+    const response = await fetchWith(tls, url, { headers, signal: deadline.signal, server: 'agent' });
+    const text = await textOf(response, deadline);
+    if (!response.ok) throw new StatusError(response.status, text);
+    return JSON.parse(text);
+  } finally {
+    deadline.stop();
+  }
+}
+
+const CODES: Readonly<Record<number, 'NOT_AUTHENTICATED' | 'FORBIDDEN' | 'NOT_FOUND'>> = {
+  401: 'NOT_AUTHENTICATED',
+  403: 'FORBIDDEN',
+  404: 'NOT_FOUND',
+};
+
+function failure(server: string, error: unknown): MeteError {
+  const code = error instanceof StatusError ? (CODES[error.status] ?? 'UNAVAILABLE') : 'UNAVAILABLE';
+  const cause = error instanceof Error ? (error.cause ?? error) : error;
+  return new MeteError(code, {
+    field: 'agent',
+    value: server,
+    reason: cause instanceof Error ? cause.message : String(cause),
+    hint: {
+      NOT_AUTHENTICATED: 'set --principal and --secret-file, or --credential',
+      FORBIDDEN: 'the principal needs access_sandboxes in the ACLs of the agent',
+      NOT_FOUND: 'the sandbox may have been removed',
+      UNAVAILABLE: 'files are read from the agent directly: check that its address can be reached from here',
+    }[code],
+    cause: error,
+  });
+}
+
+function queryOf(path: string): string {
+  return new URLSearchParams({ path }).toString();
+}
+
+export interface AgentAccess {
+  /** Sent only if the agent requires authentication. */
+  readonly credential: PrincipalSecret | null;
+  /** Null: clear text. */
+  readonly tls: TlsIdentity | null;
+}
+
+export function filesOfAgent({ hostname, port, pid }: AgentJson, { credential, tls }: AgentAccess): AgentFiles {
+  const scheme = tls === null ? 'http' : 'https';
+  let servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
+  let authorization: string | undefined;
+  /** Runs a request at the first address that responds. */
+  const send = async <T>(request: (server: string) => Promise<T>): Promise<T> => {
+    let last: MeteError | null = null;
+    for (const server of servers) {
+      try {
+        const result = await request(server);
+        servers = [server];
+        return result;
+      } catch (error) {
+        const isDenied = error instanceof StatusError && error.status === 401;
+        if (isDenied && credential !== null && authorization === undefined) {
+          authorization = basicAuthorization(credential);
+          servers = [server];
+          return send(request);
+        }
+        last = failure(server, error);
+        if (error instanceof StatusError) break;
+      }
+    }
+    throw last!;
+  };
+  const json = (path: string): Promise<unknown> => 
+    send((server) => requestJson(`${scheme}://${server}${path}`, authorization, tls));
+  const statusOf = (error: unknown): number | null =>
+    error instanceof MeteError && error.cause instanceof StatusError ? error.cause.status : null;
+  return {
+    async list(path) {
+      try {
+        return (await json(`/files/browse?${queryOf(path)}`)) as FileJson[];
+      } catch (error) {
+        if (statusOf(error) === 404) return null;
+        throw error;
+      }
+    },
+    async size(path) {
+      try {
+        return ((await json(`/files/read?${queryOf(path)}&offset=-1`)) as { offset: number }).offset;
+      } catch (error) {
+        // 400: a directory.
+        if ([400, 404].includes(statusOf(error) ?? 0)) return null;
+        throw error;
+      }
+    },
+    read: (path, part, onData) =>
+      send((server) => readRemoteFile({ server, path, ...part, authorization, tls, onData })),
+    readLog: (path, request, onData) =>
+      send((server) => readRemoteLog({ server, path, authorization, tls }, request, onData)),
+  };
+}

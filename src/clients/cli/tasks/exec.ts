@@ -1,0 +1,147 @@
+/** `mete exec TASK -- COMMAND`: runs a command beside a running task, in its container, with its user and variables. */
+import { MeteError } from '../../../base/errors.js';
+import { isNested } from '../../../containers/container-names.js';
+import { exitCodeIn } from '../../../containers/launch/wait-status.js';
+import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
+import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
+import type { CommandContext } from '../context.js';
+import { findTarget } from '../lookup/find-object.js';
+import { taskTextOf } from '../lookup/job-tasks.js';
+import { printError } from '../report-error.js';
+import { openSession, type Session, type SessionCommand, type WindowSize } from './agent-session.js';
+
+export interface ExecFlags extends ClientFlags {
+  readonly interactive?: boolean;
+  readonly tty?: boolean;
+  readonly user?: string;
+  readonly env?: readonly string[];
+}
+
+/** The part of the terminal that is used. */
+type Terminal = typeof process.stdin;
+
+const SIGNAL_BASE = 128;
+
+function containerOf({ id, statuses, state, container, executor_id: executorId }: TaskJson): string {
+  const status = statuses.findLast(({ container_status: found }) => found?.container_id !== undefined);
+  const value = status?.container_status?.container_id?.value;
+  if (value !== undefined && state === 'TASK_RUNNING') {
+    if (isNested(value) || executorId === '' || container?.mesos?.image === undefined) return value;
+    // In the container of the executor the command would see the files of the machine.
+    const reason = 'its agent does not report the container of the task';
+    throw new MeteError('NOT_AVAILABLE', { field: 'task', value: id, reason, hint: 'upgrade the agent' });
+  }
+  const hint = 'mete tasks lists the running tasks';
+  throw new MeteError('NOT_FOUND', { field: 'task', value: id, reason: `it is not running (${state})`, hint });
+}
+
+/** Tasks that share the container of their executor have a directory of their own in its sandbox. */
+function inDirectoryOf(
+  { id, executor_id: executorId }: TaskJson,
+  container: string,
+  words: readonly string[],
+): string[] {
+  if (executorId === '' || isNested(container)) return [...words];
+  return ['/bin/sh', '-c', 'cd "$0" 2> /dev/null; exec "$@"', `tasks/${id}`, ...words];
+}
+
+function commandOf(
+  words: readonly string[],
+  { user, env = [], tty }: ExecFlags,
+  { environment: { TERM } }: CommandContext,
+): SessionCommand {
+  const given = [...(tty === true && TERM !== undefined ? [`TERM=${TERM}`] : []), ...env];
+  const variables = given.map((text) => {
+    const at = text.indexOf('=');
+    if (at > 0) return { name: text.slice(0, at), value: text.slice(at + 1) };
+    const hint = 'use --env NAME=value';
+    throw new MeteError('INVALID_ARGUMENT', { field: '--env', value: text, reason: 'it has no name and value', hint });
+  });
+  return {
+    shell: false,
+    value: words[0]!,
+    arguments: words,
+    environment: { variables },
+    ...(user === undefined ? {} : { user }),
+  };
+}
+
+/** Sends the input of this process. Returns a function that restores the terminal. */
+function connectInput(session: Session, stdin: Terminal, hasTerminal: boolean): () => void {
+  const isRaw = hasTerminal && stdin.isTTY;
+  if (isRaw) stdin.setRawMode(true);
+  stdin.on('data', (data: Buffer) => {
+    if (session.write(data)) return;
+    stdin.pause();
+    session.onDrain(() => stdin.resume());
+  });
+  stdin.once('end', () => session.endInput());
+  return () => {
+    if (isRaw) stdin.setRawMode(false);
+    stdin.pause();
+  };
+}
+
+function sizeOf({ rows = 24, columns = 80 }: Partial<WindowSize>): WindowSize {
+  return { rows, columns };
+}
+
+/** Prints why the agent cannot start the command, and returns the exit code of a shell. Throws other errors. */
+function notStarted(error: unknown, context: CommandContext): number {
+  const code = error instanceof MeteError ? exitCodeIn(error.message) : undefined;
+  if (code === undefined) throw error;
+  printError(error, context.err);
+  return code;
+}
+
+/** Returns the exit status of the command, 128 + n if it was killed by signal n. */
+export async function runInTask(
+  text: string,
+  words: readonly string[],
+  flags: ExecFlags,
+  context: CommandContext,
+): Promise<number> {
+  const { interactive = false, tty = false } = flags;
+  const { stdin, stdout } = process;
+  if (tty && interactive && !stdin.isTTY) {
+    const reason = 'standard input is not a terminal';
+    const hint = 'use -i alone to pass input from a pipe or file';
+    throw new MeteError('INVALID_ARGUMENT', { field: '--tty', value: true, reason, hint });
+  }
+  const request = clientOf(flags, context);
+  const { record } = await findTarget(request, ['task'], await taskTextOf(request, text, true));
+  const parent = containerOf(record);
+  const query = new URLSearchParams({ slave_id: record.slave_id }).toString();
+  const { slaves: [agent] } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
+  if (agent === undefined) {
+    const hint = 'wait until it has registered again';
+    const reason = 'it is not registered with the master';
+    throw new MeteError('UNAVAILABLE', { field: 'agent', value: record.slave_id, reason, hint });
+  }
+  const opening = openSession({
+    agent,
+    access: accessOf(flags, context),
+    parent,
+    command: commandOf(inDirectoryOf(record, parent, words.length === 0 ? ['sh'] : words), flags, context),
+    size: tty ? sizeOf(stdout) : null,
+    onOutput: (type, data) => {
+      if (type === 'STDERR') context.writeErr(data);
+      else context.write(data);
+      return context.drained?.();
+    },
+  });
+  const session = await opening.catch((error: unknown) => notStarted(error, context));
+  if (typeof session === 'number') return session;
+  const resize = (): void => session.resize(sizeOf(stdout));
+  if (tty) stdout.on('resize', resize);
+  const restore = interactive ? connectInput(session, stdin, tty) : () => undefined;
+  if (!interactive) session.endInput();
+  try {
+    const status = await session.ended;
+    if (status === null) return 1;
+    return (status & 0x7f) === 0 ? status >> 8 : SIGNAL_BASE + (status & 0x7f);
+  } finally {
+    restore();
+    stdout.off('resize', resize);
+  }
+}

@@ -1,0 +1,143 @@
+/** Follows the output of all instances of a job, also of those that start later, until the job has ended. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MeteError } from '../../../base/errors.js';
+import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
+import { hasEnded, latestTasks } from '../../columns/jobs.js';
+import type { JobView } from '../../../protocol/job-responses.js';
+import type { TaskJson } from '../../../protocol/master-responses.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { readJob } from '../jobs/managed/requests.js';
+import { tasksOfJob } from '../lookup/job-tasks.js';
+import type { MasterClient } from '../master-client.js';
+import type { AgentAccess } from './agent-files.js';
+import { type Output, outputReader } from './output-reader.js';
+import { openSandbox } from './sandbox.js';
+
+/** Most instances whose output a command prints. */
+export const MAX_INSTANCES = 100;
+
+const MIN_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 1000;
+const TASKS_AT_ONCE = 8;
+/** Consecutive failures of the master, or of the agent of a task that has ended, until the command gives up. */
+const MAX_MASTER_FAILURES = 120;
+const MAX_AGENT_FAILURES = 10;
+
+export interface FollowedJob {
+  readonly request: MasterClient;
+  readonly access: AgentAccess;
+  readonly job: JobView;
+  /** Only tasks that were launched since this time, in seconds. */
+  readonly since: number;
+  readonly streams: readonly Output['name'][];
+  /** Where the output of tasks that exist already begins. */
+  readonly start?: Pick<Output, 'tail' | 'sinceMs'>;
+  readonly write: (task: TaskJson, stream: Output['name'], bytes: Uint8Array) => void;
+  /** Called after the last output of a task. */
+  readonly onEnd?: (task: TaskJson) => void;
+  readonly onJob?: (job: JobView) => void;
+  readonly signal?: AbortSignal;
+}
+
+interface Followed {
+  task: TaskJson;
+  readonly start: FollowedJob['start'];
+  readers: (() => Promise<boolean>)[] | null;
+  failures: number;
+  isDone: boolean;
+}
+
+class JobFollower {
+  private readonly tasks = new Map<string, Followed>();
+  private isFirst = true;
+  hasNews = false;
+  isComplete = true;
+
+  constructor(private readonly options: FollowedJob, private readonly context: CommandContext) {}
+
+  /** The status of the first instance that has failed; that of the job if its tasks do not tell. */
+  exitCode({ state }: JobView): number {
+    if (state === 'SUCCEEDED') return this.isComplete ? ExitCode.OK : ExitCode.OUTPUT_LOST;
+    const latest = latestTasks([...this.tasks.values()].map(({ task }) => task));
+    return latest.map(exitCodeOf).find((code) => code !== ExitCode.OK) ?? ExitCode.FAILED;
+  }
+
+  /** Prints what is new. Returns whether nothing more can be expected of the known tasks. */
+  async read(job: JobView): Promise<boolean> {
+    const { request, since, start, streams } = this.options;
+    const found = streams.length === 0 ? [] : await tasksOfJob(request, job, since);
+    const wanted = new Set(this.isFirst && start !== undefined ? latestTasks(found).slice(0, MAX_INSTANCES) : found);
+    for (const task of found) {
+      const known = this.tasks.get(task.id);
+      const fresh = { task, start: this.isFirst ? start : undefined, readers: null, failures: 0 };
+      if (known === undefined) this.tasks.set(task.id, { ...fresh, isDone: !wanted.has(task) });
+      else known.task = task;
+    }
+    this.isFirst = false;
+    const open = [...this.tasks.values()].filter(({ isDone }) => !isDone);
+    for (let at = 0; at < open.length; at += TASKS_AT_ONCE) {
+      await Promise.all(open.slice(at, at + TASKS_AT_ONCE).map((one) => this.readTask(one, hasEnded(job))));
+    }
+    return open.every(({ isDone }) => isDone);
+  }
+
+  private async readersOf({ task, start }: Followed): Promise<(() => Promise<boolean>)[]> {
+    const { request, access, streams, write } = this.options;
+    const sandbox = await openSandbox(request, access, task);
+    return streams.map((name) => outputReader({
+      sandbox,
+      name,
+      tail: start?.tail,
+      sinceMs: start?.sinceMs,
+      write: (bytes) => {
+        this.hasNews = true;
+        write(task, name, bytes);
+        return this.context.drained?.();
+      },
+    }));
+  }
+
+  private async readTask(followed: Followed, isJobOver: boolean): Promise<void> {
+    const { task } = followed;
+    const isOver = isJobOver || isTerminal(task.state);
+    if (!isOver && task.state === 'TASK_UNREACHABLE') return;
+    try {
+      followed.readers ??= await this.readersOf(followed);
+      for (const read of followed.readers) await read();
+      followed.isDone = isOver;
+    } catch (error) {
+      if (!(error instanceof MeteError)) throw error;
+      // The agent may be restarting.
+      if (error.code === 'UNAVAILABLE' && (!isOver || ++followed.failures <= MAX_AGENT_FAILURES)) return;
+      this.context.err(`mete: output of ${task.name} is missing: ${error.reason}`);
+      this.isComplete &&= task.state !== 'TASK_FINISHED';
+      followed.isDone = true;
+    }
+    if (followed.isDone) this.options.onEnd?.(task);
+  }
+}
+
+/** Returns the exit code of the job. It retries while no master responds: a standby may take over. */
+export async function followJob(options: FollowedJob, context: CommandContext): Promise<number> {
+  const { request, job: { name }, onJob, signal } = options;
+  const follower = new JobFollower(options, context);
+  let pauseMs = MIN_PAUSE_MS;
+  let failures = 0;
+  for (;;) {
+    try {
+      // Read before the output, so that the output is whole.
+      const job = await readJob(request, name);
+      follower.hasNews = false;
+      const isRead = await follower.read(job);
+      if (isRead || !hasEnded(job)) onJob?.(job);
+      if (isRead && hasEnded(job)) return follower.exitCode(job);
+      failures = 0;
+    } catch (error) {
+      const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';
+      if (!isTemporary || ++failures > MAX_MASTER_FAILURES) throw error;
+    }
+    pauseMs = follower.hasNews ? MIN_PAUSE_MS : Math.min(1.25 * pauseMs, MAX_PAUSE_MS);
+    await sleep(pauseMs, undefined, signal === undefined ? {} : { signal });
+  }
+}

@@ -1,0 +1,170 @@
+/** `mete logs TASK…`: prints the output of tasks as it is, and follows it until they end. */
+import { MeteError } from '../../../base/errors.js';
+import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
+import { latestTasks } from '../../columns/jobs.js';
+import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { taskAgain } from '../lookup/list-objects.js';
+import { jobInsteadOfTask, noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
+import type { MasterClient } from '../master-client.js';
+import { readMoment } from '../moment.js';
+import { printableCell } from '../table.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import type { JobView } from '../../../protocol/job-responses.js';
+import type { TaskJson } from '../../../protocol/master-responses.js';
+import { findRun } from './find-run.js';
+import { type FollowedJob, followJob, MAX_INSTANCES } from './job-output.js';
+import { type Output, outputReader } from './output-reader.js';
+import { noSandbox, openSandbox, type Sandbox } from './sandbox.js';
+
+export interface LogFlags extends ClientFlags {
+  readonly follow?: boolean;
+  readonly stderr?: boolean;
+  /** Number of lines. */
+  readonly tail?: number;
+  /** A time, or a duration before now. */
+  readonly since?: string;
+}
+
+const MIN_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 1000;
+/** Most consecutive failures of the agent while following. */
+const MAX_FAILURES = 30;
+
+/** Prints new output until the task has ended. Returns whether there was a file. */
+async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise<boolean> {
+  let isNew = false;
+  const read = outputReader({
+    ...output,
+    write: (bytes) => {
+      isNew = true;
+      return output.write(bytes);
+    },
+  });
+  let pauseMs = MIN_PAUSE_MS;
+  let failures = 0;
+  for (;;) {
+    try {
+      // Checked before the read, so that the read includes all output.
+      const isOver = !isNew && (await hasEnded());
+      isNew = false;
+      const exists = await read();
+      if (isOver) return exists;
+      failures = 0;
+    } catch (error) {
+      // The master or the agent may be restarting.
+      const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';
+      if (!isTemporary || ++failures > MAX_FAILURES) throw error;
+    }
+    pauseMs = isNew ? MIN_PAUSE_MS : Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+type NamedTask = readonly [text: string, record: TaskJson];
+
+async function taskNamed(request: MasterClient, text: string, context: CommandContext): Promise<NamedTask> {
+  const { record } = await findRun(request, ['task'], text, context);
+  const isNamed = [record.id, record.name].includes(text) || /[/-]/.test(text);
+  if (!isNamed) context.err(`mete: no task is called ${printableCell(text)}; this is ${printableCell(record.id)}`);
+  return [text, record];
+}
+
+/** The latest task of each instance. */
+async function instancesOf(request: MasterClient, job: JobView, { err }: CommandContext): Promise<NamedTask[]> {
+  const tasks = latestTasks(await tasksOfJob(request, job));
+  if (tasks.length === 0) throw noTaskError(job);
+  const isCut = tasks.length > MAX_INSTANCES;
+  if (isCut) err(`mete: these are ${MAX_INSTANCES} of the instances; mete logs ${job.name}.INDEX prints another one`);
+  return tasks.slice(0, MAX_INSTANCES).map((task) => [task.name, task]);
+}
+
+function startOf({ tail, since }: LogFlags): Pick<Output, 'tail' | 'sinceMs'> {
+  return { tail, sinceMs: since === undefined ? undefined : readMoment(since, '--since', -1) };
+}
+
+/** Returns the exit code: that of the first failed task if the output was followed to the end. */
+export async function printLogs(
+  texts: readonly string[],
+  flags: LogFlags,
+  context: CommandContext,
+): Promise<number> {
+  const request = clientOf(flags, context);
+  const tasks: NamedTask[] = [];
+  const jobs: JobView[] = [];
+  for (const text of texts) {
+    const job = await jobInsteadOfTask(request, text);
+    if (job === null) tasks.push(await taskNamed(request, text, context));
+    else if (flags.follow === true) jobs.push(job);
+    else tasks.push(...(await instancesOf(request, job, context)));
+  }
+  const hasMany = tasks.length + jobs.reduce((sum, { count }) => sum + count, 0) > 1;
+  let last = '';
+  /** As `tail` does, names the task whose output follows. */
+  const writeOf = (text: string) => (bytes: Uint8Array): void => {
+    if (hasMany && last !== text) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
+    last = text;
+    context.write(bytes);
+  };
+  const print = ([text, record]: NamedTask): Promise<number> =>
+    printTask(text, record, { request, flags, write: writeOf(text) }, context);
+  if (flags.follow !== true) {
+    for (const task of tasks) await print(task);
+    return ExitCode.OK;
+  }
+  const write: FollowedJob['write'] = ({ name }, _stream, bytes) => writeOf(name)(bytes);
+  const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;
+  const common = { request, access: accessOf(flags, context), streams, start: startOf(flags), write };
+  const followed = jobs.map((job) => followJob({ ...common, job, since: job.created }, context));
+  const codes = await Promise.all([...tasks.map(print), ...followed]);
+  const code = codes.find((one) => one !== ExitCode.OK) ?? ExitCode.OK;
+  if (code !== ExitCode.OK && last === '' && tasks.length === 0 && flags.stderr !== true) {
+    context.err(`mete: it has failed without output; mete logs --stderr ${printableCell(texts[0]!)} prints stderr`);
+  }
+  return code;
+}
+
+interface Printed {
+  readonly request: MasterClient;
+  readonly flags: LogFlags;
+  readonly write: (bytes: Uint8Array) => void;
+}
+
+async function printTask(
+  text: string,
+  record: TaskJson,
+  { request, flags, write }: Printed,
+  context: CommandContext,
+): Promise<number> {
+  const sandbox = await openSandbox(request, accessOf(flags, context), record);
+  let isEmpty = true;
+  const output: Output = {
+    sandbox,
+    name: flags.stderr === true ? 'stderr' : 'stdout',
+    ...startOf(flags),
+    write: (bytes) => {
+      isEmpty = false;
+      write(bytes);
+      return context.drained?.();
+    },
+  };
+  let last: TaskJson = record;
+  const hasEnded = async (): Promise<boolean> => {
+    const task = await taskAgain(request, record);
+    if (task === 'awaited') return false;
+    if (task !== null) last = task.record;
+    return task?.isActive !== true;
+  };
+  const exists = await (flags.follow === true ? follow(output, hasEnded) : outputReader(output)());
+  if (!exists) throw noSandbox(last);
+  const isWhole = flags.tail !== 0 && flags.since === undefined;
+  if (isEmpty && isWhole && flags.stderr !== true) await mentionErrors(text, sandbox, context);
+  return flags.follow === true && isTerminal(last.state) ? exitCodeOf(last) : ExitCode.OK;
+}
+
+/** Commands that fail often write only to stderr. */
+async function mentionErrors(text: string, { files, findDirectory }: Sandbox, context: CommandContext): Promise<void> {
+  const directory = await findDirectory();
+  const size = directory === null ? null : await files.size(`${directory}/stderr`);
+  if (size !== null && size > 0) context.err(`mete: stdout is empty; mete logs --stderr ${text} prints stderr`);
+}

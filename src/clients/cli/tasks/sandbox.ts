@@ -1,0 +1,62 @@
+/** The directory of a task on its agent. */
+import { MeteError } from '../../../base/errors.js';
+import { ownerOf } from '../../../containers/container-names.js';
+import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
+import type { MasterClient } from '../master-client.js';
+import { type AgentAccess, type AgentFiles, filesOfAgent } from './agent-files.js';
+
+export interface Sandbox {
+  readonly files: AgentFiles;
+  /** The virtual path of the task's directory; null before the executor starts, and after its sandbox was removed. */
+  readonly findDirectory: () => Promise<string | null>;
+}
+
+/** Possible directories. A task of an executor that runs several commands has one of its own in the sandbox. */
+function directoriesOf(task: TaskJson): string[] {
+  const { id, framework_id: frameworkId, executor_id: executorId, statuses } = task;
+  const container = statuses.findLast(({ container_status: status }) => status?.container_id !== undefined);
+  const containerId = container?.container_status?.container_id?.value;
+  const runs = [...(containerId === undefined ? [] : [ownerOf(containerId)]), 'latest'];
+  const own = executorId === '' ? [''] : [`/tasks/${id}`, ''];
+  const executor = `/frameworks/${frameworkId}/executors/${executorId === '' ? id : executorId}`;
+  return runs.flatMap((run) => own.map((below) => `${executor}/runs/${run}${below}`));
+}
+
+/** Throws MeteError: UNAVAILABLE if the agent is not registered; errors of the client. */
+export async function openSandbox(
+  request: MasterClient,
+  { credential, tls }: AgentAccess,
+  task: TaskJson,
+): Promise<Sandbox> {
+  const query = new URLSearchParams({ slave_id: task.slave_id }).toString();
+  const { slaves } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
+  const [agent] = slaves;
+  if (agent === undefined) {
+    const hint = 'its files can be read when it has registered again';
+    throw new MeteError('UNAVAILABLE', {
+      field: 'agent',
+      value: task.slave_id,
+      reason: 'it is not registered with the master',
+      hint,
+    });
+  }
+  const files = filesOfAgent(agent, { credential, tls });
+  return {
+    files,
+    async findDirectory() {
+      for (const path of directoriesOf(task)) if ((await files.list(path)) !== null) return path;
+      return null;
+    },
+  };
+}
+
+/** The error if a task has no directory. */
+export function noSandbox({ id, state }: TaskJson): MeteError {
+  const isNew = state === 'TASK_STAGING';
+  return new MeteError('NOT_FOUND', {
+    field: 'task',
+    value: id,
+    reason: isNew ? 'it has not started yet' : 'its sandbox does not exist',
+    hint: isNew ? 'wait for it with mete logs -f' : 'it was removed (--gc-delay of the agent), or never created',
+  });
+}

@@ -1,0 +1,51 @@
+/** Lists tasks of a framework or agent with their age and reason. */
+import { reasonOf } from '../../columns/tasks.js';
+import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
+import type { CommandContext } from '../context.js';
+import type { MasterClient } from '../master-client.js';
+import { ageText, awaitedText, shortTaskId } from '../object-text.js';
+import { printTable, type TerminalSize } from '../table.js';
+
+const MAX_TASKS = 10;
+
+/** The states of tasks that ended with a failure, for `state=`. */
+export const FAILED = 'TASK_FAILED,TASK_ERROR,TASK_LOST,TASK_DROPPED,TASK_GONE';
+
+/** From this terminal width on, reasons are complete. */
+export const WIDE_COLUMNS = 120;
+
+/** On a narrow terminal, only how the command ended, which is not cut: `exit status 3`, `signal Killed`. */
+export function shownReason(task: TaskJson, { isTerminal, columns }: TerminalSize): string {
+  const end = /^Command (exited with status \d+|terminated with signal [\w ]+)$/.exec(task.message ?? '')?.[1];
+  if (!isTerminal || columns >= WIDE_COLUMNS || end === undefined) return reasonOf(task);
+  return end.replace('exited with', 'exit').replace('terminated with ', '');
+}
+
+/** Throws the errors of the client. */
+export async function searchTasks(
+  request: MasterClient,
+  list: 'active' | 'unreachable' | 'completed',
+  parameters: Readonly<Record<string, string>>,
+  limit = MAX_TASKS,
+): Promise<TaskListJson> {
+  const query = new URLSearchParams({ ...parameters, limit: String(limit) }).toString();
+  return (await request(`/tasks/${list}?${query}`)) as TaskListJson;
+}
+
+/** Says after a failover that tasks are missing; null if none is. */
+export async function missingTasks(request: MasterClient): Promise<string | null> {
+  const list = await searchTasks(request, 'active', {}, 0).catch(() => null);
+  return awaitedText(list?.awaited_agents ?? 0);
+}
+
+/** A table of tasks below a title; '' without tasks, or with `--output tsv`, which prints one table. */
+export function taskTable(title: string, { total, tasks }: TaskListJson, { terminal }: CommandContext): string {
+  if (tasks.length === 0 || terminal.isTsv === true) return '';
+  const rows = tasks.map((task) => {
+    const at = task.statuses.at(-1)?.timestamp;
+    const id = terminal.isTerminal ? shortTaskId(task.id) : task.id;
+    return [id, task.name, task.state, at === undefined ? '' : ageText(at), shownReason(task, terminal)];
+  });
+  const shown = total > tasks.length ? ` (${tasks.length} of ${total})` : '';
+  return `\n\n${title}${shown}:\n${printTable(['ID', 'NAME', 'STATE', 'AGE', 'REASON'], rows, terminal)}`;
+}

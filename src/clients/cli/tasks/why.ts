@@ -1,0 +1,100 @@
+/** `mete why`: why a framework, task or role waits for resources, as the master explains it. */
+import { resourceText } from '../../columns/column.js';
+import { demandText } from '../../columns/frameworks.js';
+import type { ExplanationJson, PlanJson } from '../../../protocol/master-responses.js';
+import { type ClientFlags, clientOf } from '../client-flags.js';
+import type { CommandContext } from '../context.js';
+import { jobLine } from '../jobs/managed/describe.js';
+import { readJob } from '../jobs/managed/requests.js';
+import { findObject } from '../lookup/find-object.js';
+import { jobInsteadOfTask } from '../lookup/job-tasks.js';
+import type { ClusterObject } from '../lookup/records.js';
+import type { MasterClient } from '../master-client.js';
+import { shortId } from '../object-text.js';
+import { printableCell, printTable, wrapWords } from '../table.js';
+
+export interface WhyFlags extends ClientFlags {
+  readonly json?: boolean;
+}
+
+/** Number of agents printed; `--json` has all that the master lists. */
+const MAX_AGENTS = 5;
+/** Number of instances of a job that are looked at, each with a request. */
+const MAX_INSTANCES = 50;
+
+/** Text lines are not wider, so that they stay readable. */
+const MAX_WIDTH = 80;
+
+function queryOf(object: ClusterObject<'framework' | 'task' | 'role'>): URLSearchParams {
+  if (object.kind !== 'task') return new URLSearchParams({ [object.kind]: object.id });
+  return new URLSearchParams({ task: object.id, framework: object.record.framework_id });
+}
+
+function printPlan({ text, waits_for: waitsFor, earlier }: PlanJson, width: number): string {
+  const list = (title: string, items: readonly string[]): string[] => {
+    const lines = items.map((item) => wrapWords(`- ${printableCell(item)}`, width, '  '));
+    return lines.length === 0 ? [] : [title, ...lines];
+  };
+  const start = wrapWords(`Planned start: ${printableCell(text)}.`, width);
+  return [start, ...list('It comes after:', waitsFor), ...list('It would start:', earlier)].join('\n');
+}
+
+function printExplanation(explanation: ExplanationJson, { terminal }: CommandContext): string {
+  const { summary, demand = [], plan, forecast, reasons, agents } = explanation;
+  if (terminal.isTsv === true) {
+    return printTable(['REASON', 'TEXT'], reasons.map(({ reason, text }) => [reason, text]), terminal);
+  }
+  const width = Math.min(terminal.columns, MAX_WIDTH);
+  const sections = [wrapWords(printableCell(summary), width)];
+  const waits = demandText(plan?.request === undefined ? demand : demand.filter(({ id }) => id === plan.request));
+  if (waits !== '') sections.push(wrapWords(`It waits for ${printableCell(waits)}.`, width));
+  if (plan !== undefined) sections.push(printPlan(plan, width));
+  if (forecast !== undefined) sections.push(wrapWords(`Forecast: ${printableCell(forecast.text)}.`, width));
+  const others = reasons.filter(({ text }) => !summary.includes(text.replace(/^it /, '')));
+  const lines = others.map(({ text }) => wrapWords(`- ${printableCell(text)}`, width, '  '));
+  if (lines.length > 0) sections.push(['Also:', ...lines].join('\n'));
+  if (agents.length > 0) {
+    const hosts = new Set(agents.map(({ hostname }) => hostname));
+    const rows = agents.slice(0, MAX_AGENTS).map(({ id, hostname, free, text }) => {
+      const name = hosts.size === agents.length ? hostname : `${terminal.isTerminal ? shortId(id) : id} (${hostname})`;
+      return [name, resourceText(free), text];
+    });
+    const table = printTable(['AGENT', 'FREE', 'NOT OFFERED'], rows, terminal);
+    sections.push(`Agents with the most free resources:\n${table}`);
+  }
+  return sections.join('\n\n');
+}
+
+/** The preemptions that the first instances of a job have notice of. */
+async function noticesOf(request: MasterClient, name: string): Promise<string[]> {
+  const { instances, framework_id: framework } = await readJob(request, name, MAX_INSTANCES);
+  const notices: string[] = [];
+  for (const { task_id: task } of instances) {
+    if (task === null || framework === null) continue;
+    const query = new URLSearchParams({ framework, task });
+    const found = (await request(`/why?${query.toString()}`).catch(() => null)) as ExplanationJson | null;
+    if (found?.reasons.some(({ reason }) => reason === 'preemption') === true) notices.push(found.summary);
+  }
+  return notices;
+}
+
+export async function explainWaiting(text: string, flags: WhyFlags, context: CommandContext): Promise<void> {
+  const request = clientOf(flags, context);
+  const job = await jobInsteadOfTask(request, text);
+  if (job !== null && flags.json !== true && context.terminal.isTsv !== true) {
+    const print = (line: string): void => context.out(wrapWords(line, Math.min(context.terminal.columns, MAX_WIDTH)));
+    print(jobLine(job));
+    if (job.running > 0) for (const line of await noticesOf(request, job.name)) print(line);
+    if (job.waiting === 0) return;
+    context.out('');
+  }
+  const object = await findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
+  const query = queryOf(object);
+  // Jobs share a framework: what another job waits for is of no interest.
+  if (job !== null) {
+    query.set('request', job.request_id);
+    query.set('request_role', job.role);
+  }
+  const explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
+  context.out(flags.json === true ? JSON.stringify(explanation, null, 2) : printExplanation(explanation, context));
+}

@@ -1,0 +1,49 @@
+/** The flags for trace files, of `mete sim trace` and `mete load trace`. */
+import type { Command } from 'commander';
+import { integer, number, oneOf } from '../../daemon/settings/value-types.js';
+import type { ValueType } from '../../daemon/settings/setting.js';
+import { TRACE_FORMATS, type TraceFormatName } from '../../sim/workloads/model/trace-formats.js';
+import type { DecimalSign } from '../../sim/workloads/model/trace-number.js';
+import type { CommandContext } from './context.js';
+import { flagReader } from './settings-flags.js';
+
+export interface TraceFileFlags {
+  readonly format?: TraceFormatName;
+  readonly decimal?: DecimalSign;
+  readonly frameworks: number;
+  readonly limit?: number;
+  readonly speedUp: number;
+}
+
+const COUNT = integer({ min: 1, max: 1e9 });
+const ABOVE_ZERO = number({ min: 1e-6 });
+const DECIMAL = oneOf(['.', ',']);
+const FORMAT = oneOf(Object.keys(TRACE_FORMATS) as TraceFormatName[]);
+
+export type AddFlag = <T>(command: Command, name: string, kind: ValueType<T>, doc: string, fallback?: T) => void;
+
+/** Adds flags whose values are parsed immediately, so that errors contain the flag. */
+export function flagsOf(context: CommandContext): AddFlag {
+  return (command, name, kind, doc, fallback) => {
+    // A long list of values is printed below the options.
+    const form = kind.form.length > 40 ? '<name>' : kind.form;
+    command.option(`--${name} ${form}`, doc, flagReader(kind, `--${name}`, context), fallback);
+  };
+}
+
+/** Adds the argument and flags for trace files, and the list of formats. */
+export function withTraceFiles(trace: Command, context: CommandContext): Command {
+  const flag = flagsOf(context);
+  trace.argument('<files...>');
+  flag(trace, 'format', FORMAT, 'format of the files, see below (default: detected)');
+  flag(trace, 'decimal', DECIMAL, 'decimal separator (default: detected)');
+  flag(trace, 'frameworks', COUNT, 'maximum number of frameworks; further users of the trace share them', 1000);
+  flag(trace, 'limit', COUNT, 'maximum number of tasks to read');
+  flag(trace, 'speed-up', ABOVE_ZERO, 'factor by which task arrivals are accelerated', 1);
+  return trace.addHelpText('after', () => `\n${formatsText()}`);
+}
+
+function formatsText(): string {
+  const lines = Object.entries(TRACE_FORMATS).map(([name, { about }]) => `  ${name.padEnd(24)}${about}`);
+  return `Formats (gzip and tar files are supported):\n${lines.join('\n')}`;
+}

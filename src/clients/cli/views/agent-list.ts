@@ -1,0 +1,54 @@
+/** `mete agents`: registered agents, then those that are awaited after a failover, and unreachable ones. */
+import { hostPort } from '../../../base/host-port.js';
+import { AGENT_COLUMNS, AGENT_LISTS, type AgentColumn } from '../../columns/agents.js';
+import type { AgentJson, AgentListJson, UnreachableAgentJson } from '../../../protocol/master-responses.js';
+import { ageText } from '../object-text.js';
+import { cellOf, headingOf } from './columns.js';
+
+export interface Rows {
+  readonly columns: readonly string[];
+  readonly rows: string[][];
+}
+
+/** From this terminal width on, offered resources are shown. */
+const WIDE_COLUMNS = 120;
+
+function hostOf({ hostname, port }: Pick<UnreachableAgentJson, 'hostname' | 'port'>): string {
+  if (hostname === undefined) return '';
+  return port === undefined ? hostname : hostPort(hostname, port);
+}
+
+/** Id, host and state of agents that are not registered. */
+function absentRows({ recovered_slaves: awaited = [], unreachable_agents: lost = [] }: AgentListJson): string[][] {
+  return [
+    ...awaited.map((agent) => [agent.id, hostOf(agent), 'awaited']),
+    ...lost.map((agent) => [agent.id, hostOf(agent), 'unreachable']),
+  ];
+}
+
+function rowsOf(agents: readonly AgentJson[], keys: readonly AgentColumn[]): string[][] {
+  return agents.map((agent) => keys.map((key) => cellOf(AGENT_COLUMNS[key], agent, false)));
+}
+
+/** For scripts: all resources, with complete ids. */
+export function agentRows(lists: AgentListJson): string[][] {
+  return [...rowsOf(lists.slaves, AGENT_LISTS.script), ...absentRows(lists)];
+}
+
+/** For terminals: a column for each amount, so that 80 columns suffice. During an upgrade it shows the releases. */
+export function agentTable(lists: AgentListJson, terminalColumns: number): Rows {
+  const agents = lists.slaves;
+  const isShown = (key: AgentColumn): boolean => {
+    const { use } = AGENT_COLUMNS[key];
+    if (use !== undefined) return agents.some((agent) => use.total(agent) > 0);
+    return key !== 'release' || new Set(agents.map(({ release }) => release)).size > 1;
+  };
+  const keys = AGENT_LISTS[terminalColumns >= WIDE_COLUMNS ? 'wideTerminal' : 'terminal'].filter(isShown);
+  const older = agents.map((agent) => ({ ...agent, release: agent.release ?? 'older' }));
+  const lostAt = new Map((lists.unreachable_agents ?? []).map(({ id, unreachable_time: at }) => [id, at]));
+  const absent = absentRows(lists).map(([id = '', host = '', state = '']) => {
+    const at = lostAt.get(id);
+    return [id, host, at === undefined ? state : `${state} ${ageText(at)}`];
+  });
+  return { columns: keys.map((key) => headingOf(AGENT_COLUMNS[key])), rows: [...rowsOf(older, keys), ...absent] };
+}

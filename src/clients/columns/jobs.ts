@@ -1,0 +1,96 @@
+/** Jobs of the master as commands and the web UI show them: their order, their tasks, and texts. */
+import type { DrainedTask, JobSummary } from '../../protocol/job-responses.js';
+import type { TaskJson } from '../../protocol/master-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+
+export function hasEnded({ state }: JobSummary): boolean {
+  return ['SUCCEEDED', 'FAILED', 'STOPPED'].includes(state);
+}
+
+/** Active jobs by name, then those that have ended, the latest first. */
+export function inOrder(jobs: readonly JobSummary[]): JobSummary[] {
+  const active = jobs.filter((job) => !hasEnded(job)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return [...active, ...jobs.filter(hasEnded).sort((a, b) => b.changed - a.changed)];
+}
+
+/** The task of an instance is called `NAME.INDEX`. */
+export function indexOf({ name }: TaskJson): number {
+  return Number(name.slice(name.lastIndexOf('.') + 1));
+}
+
+/** Its id ends with the time of its launch. */
+function launchMsOf({ id }: TaskJson): number {
+  return parseInt(id.slice(id.lastIndexOf('.') + 1), 36);
+}
+
+/** Of some tasks, those that a job has launched since a time in seconds; each once, the oldest first. */
+export function instanceTasks(job: JobSummary, tasks: readonly TaskJson[], since = job.created): TaskJson[] {
+  const own = tasks.filter((task) => task.name === `${job.name}.${indexOf(task)}`);
+  const recent = own.filter((task) => launchMsOf(task) >= Math.floor(since * 1000));
+  return [...new Map(recent.map((task) => [task.id, task])).values()].sort((a, b) => launchMsOf(a) - launchMsOf(b));
+}
+
+/** Of tasks with the oldest first, the latest of each index; by index. */
+export function latestTasks(tasks: readonly TaskJson[]): TaskJson[] {
+  return [...new Map(tasks.map((task) => [indexOf(task), task])).values()].sort((a, b) => indexOf(a) - indexOf(b));
+}
+
+function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
+function pairsText(pairs: Readonly<Record<string, string>> = {}, between = '='): string {
+  return Object.entries(pairs).map(([name, value]) => `${name}${between}${value}`).join(', ');
+}
+
+function healthText({ health, ports = [] }: JobSpec): string {
+  if (health === undefined) return '';
+  const { type, port = ports[0] ?? '', path = '/', command = '', interval } = health;
+  const what = { http: `GET ${path} on port ${port}`, tcp: `connect to port ${port}`, command }[type];
+  return interval === undefined ? what : `${what}, every ${interval}`;
+}
+
+/** The rest of the address may be secret. */
+export function notifyText({ notify }: JobSpec): string {
+  if (notify === undefined) return '';
+  return `${/^https?:\/\/(?:[^/]*@)?([^/?#]+)/i.exec(notify.url)?.[1] ?? 'a webhook'}, on ${notify.on ?? 'end'}`;
+}
+
+/** What a description says, by title; empty where it says nothing. Variables may be secret: only their names. */
+export function specFacts(spec: JobSpec): (readonly [name: string, value: string])[] {
+  const { command, module, args = [], schedule, timezone = 'UTC', restart = 'never', retries, files = [] } = spec;
+  const words = [...(module === undefined ? [] : [module]), ...args].map(shellWord).join(' ');
+  return [
+    [module === undefined ? 'Command' : 'Module', command ?? words],
+    ['Image', spec.image ?? ''],
+    ['Schedule', schedule === undefined ? '' : `${schedule} (${timezone})`],
+    ['After', pairsText(spec.after, ' has ')],
+    ['Restart', retries === undefined ? restart : `on-failure, at most ${retries} times`],
+    ['Health check', healthText(spec)],
+    ['Resources', Object.entries(spec.resources ?? {}).map(([name, amount]) => `${name}:${amount}`).join('; ')],
+    ['Ports', (spec.ports ?? []).join(', ')],
+    ['Constraints', pairsText(spec.constraints)],
+    ['Variables', Object.keys({ ...spec.env, ...spec.secrets }).join(', ')],
+    ['Files', files.map(({ name }) => name).join(', ')],
+    ['Timeout', spec.timeout ?? ''],
+    ['Duration', spec.duration ?? ''],
+    ['Priority', String(spec.priority ?? '')],
+    ['Notify', notifyText(spec)],
+    ['User', spec.user ?? ''],
+  ];
+}
+
+/** What a drain does to a task; the worst first. */
+export const FATES = [
+  ['LOST', 'killed; only its framework can start it again'],
+  ['RESTARTS', 'killed, and started again on another agent'],
+  ['MOVES', 'it runs until its replacement on another agent is healthy'],
+] as const;
+
+/** A line for each fate of these tasks: `MOVES (2): …`. */
+export function fateCounts(tasks: readonly DrainedTask[]): string[] {
+  return FATES.flatMap(([fate, meaning]) => {
+    const { length } = tasks.filter((task) => task.fate === fate);
+    return length === 0 ? [] : [`${fate} (${length}): ${meaning}`];
+  });
+}

@@ -1,0 +1,65 @@
+/** The columns of tasks, and which of them `mete tasks` and the web UI show. */
+import { hostPort } from '../../base/host-port.js';
+import type { TaskJson } from '../../protocol/master-responses.js';
+import type { TaskState } from '../../protocol/messages/task.js';
+import { amountOf, resourceText, type SharedColumn } from './column.js';
+
+/** Those of tasks that have not ended and whose agent is reachable. */
+export const LIVE_STATES: ReadonlySet<TaskState> = new Set<TaskState>([
+  'TASK_STAGING',
+  'TASK_STARTING',
+  'TASK_RUNNING',
+  'TASK_KILLING',
+]);
+
+const changedAt = ({ statuses }: TaskJson): number => statuses.at(-1)?.timestamp ?? 0;
+
+const COLUMNS = {
+  id: { title: 'ID', value: ({ id }) => id },
+  name: { title: 'Name', value: ({ name }) => name },
+  /** Its name, or else its id. */
+  task: { title: 'Task', value: ({ name, id }) => (name === '' ? id : name) },
+  framework: {
+    title: 'Framework',
+    value: ({ framework_name: name }) => name,
+    exact: ({ framework_id: id }) => id,
+    format: 'id',
+  },
+  agent: {
+    title: 'Agent',
+    value: ({ hostname, port, slave_id: id }) => (hostname === '' ? id : hostPort(hostname, port)),
+    exact: ({ slave_id: id }) => id,
+    format: 'id',
+  },
+  state: { title: 'State', value: ({ state }) => state },
+  role: { title: 'Role', value: ({ role }) => role },
+  resources: { title: 'Resources', value: ({ resources }) => resourceText(resources) },
+  cpus: { title: 'CPUs', value: ({ resources }) => amountOf(resources, 'cpus'), format: 'cpus' },
+  mem: { title: 'Memory', value: ({ resources }) => amountOf(resources, 'mem'), format: 'mem' },
+  started: { title: 'Started', value: ({ statuses }) => statuses[0]?.timestamp ?? 0, format: 'time' },
+  changed: { title: 'Changed', value: changedAt, format: 'time' },
+  age: { title: 'Age', value: changedAt, format: 'time' },
+  ended: { title: 'Ended', value: changedAt, format: 'time' },
+  reason: { title: 'Reason', value: reasonOf },
+} satisfies Readonly<Record<string, SharedColumn<TaskJson>>>;
+
+export type TaskColumn = keyof typeof COLUMNS;
+
+export const TASK_COLUMNS: Readonly<Record<TaskColumn, SharedColumn<TaskJson>>> = COLUMNS;
+
+/** Scripts rely on the order: new columns come last. */
+export const TASK_LISTS = {
+  /** Without filters. */
+  script: ['id', 'name', 'framework', 'agent', 'state', 'resources'],
+  filtered: ['id', 'name', 'framework', 'agent', 'state', 'resources', 'changed', 'reason'],
+  terminal: ['id', 'name', 'framework', 'agent', 'state', 'age', 'reason'],
+  wideTerminal: ['id', 'name', 'framework', 'agent', 'state', 'age', 'resources', 'reason'],
+  web: ['task', 'state', 'framework', 'role', 'cpus', 'mem', 'agent', 'started', 'ended'],
+} as const satisfies Readonly<Record<string, readonly TaskColumn[]>>;
+
+/** `Command exited with status 1 (REASON_COMMAND_EXECUTOR_FAILED)` */
+export function reasonOf({ message = '', reason }: TaskJson): string {
+  const isCheck = reason?.endsWith('_CHECK_STATUS_UPDATED') === true;
+  if (reason === undefined || (message === '' && isCheck)) return message;
+  return message === '' ? reason : `${message} (${reason})`;
+}

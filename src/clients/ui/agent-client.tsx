@@ -1,0 +1,177 @@
+/**
+ * Requests to agents. The browser reads sandboxes and resource usage directly from agents, not through the master.
+ * It authenticates with a token of the master. Without one the user enters credentials for an agent, which are sent
+ * only to that agent.
+ */
+import type { AgentJson } from '../../protocol/master-responses.js';
+import { hostPort } from './format.js';
+import type { JSX } from 'preact';
+import { usePageContext } from './context.js';
+import { tokenFor, renewToken } from './agent-tokens.js';
+import { requestJson, requestBytes, requestFile, RequestError } from './http-client.js';
+import type { FileSource } from './file-source.js';
+import { type Polled, usePoll } from './poll.js';
+import { Login, ErrorNotice } from './error-notice.jsx';
+
+type AgentRef = Pick<AgentJson, 'id' | 'hostname' | 'port' | 'pid'>;
+
+interface AgentAddress {
+  readonly address: string;
+  /** Whether the agent ID at this address was verified: agents may share an address behind a gateway. */
+  readonly isVerified: boolean;
+}
+
+/** How long a saved file stays available to the browser. */
+const REVOKE_MS = 60_000;
+
+/** Addresses at which agents responded, by key. */
+const knownAddresses = new Map<string, AgentAddress>();
+
+/** The key of an agent at an address: it may reregister with another one. */
+function agentKey({ id, hostname, port }: AgentRef): string {
+  return `${id} ${hostname}:${port}`;
+}
+
+/** Addresses to try: the hostname, then the IP address. */
+function addressesOf(agent: AgentRef): string[] {
+  const { hostname, port, pid } = agent;
+  const known = knownAddresses.get(agentKey(agent))?.address;
+  return known === undefined ? [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])] : [known];
+}
+
+function urlOf(address: string, path: string): string {
+  return `${location.protocol}//${address}/slave(1)/${path}`;
+}
+
+/** The key of an agent's credentials in the session storage. */
+function credentialKey(address: string): string {
+  return `agent ${address}`;
+}
+
+/** Verifies that the agent at an address has the expected ID. Throws RequestError. */
+async function verifyAgent(agent: AgentRef, address: string, headers: HeadersInit): Promise<void> {
+  if (knownAddresses.get(agentKey(agent))?.isVerified === true) return;
+  const response = await requestJson<{ id?: string }>(urlOf(address, 'state'), { headers });
+  if (response.id !== agent.id) throw new RequestError('unreachable', 'another agent uses this address');
+  knownAddresses.set(agentKey(agent), { address, isVerified: true });
+}
+
+/** Agents that have accepted a token or credentials. */
+const authenticated = new Set<string>();
+
+/** Sends a request with a token, with a new one if the agent refuses it, and else with credentials of the user. */
+async function sendAuthorized<T>(
+  agent: AgentRef,
+  address: string,
+  request: (headers: HeadersInit) => Promise<T>,
+): Promise<T> {
+  const entered = sessionStorage.getItem(credentialKey(address));
+  const tried = new Set<string | null>();
+  let refusal: unknown = null;
+  for (const find of [tokenFor, renewToken, () => null]) {
+    const authorization = (await find(agent.id)) ?? entered;
+    if (tried.has(authorization)) continue;
+    tried.add(authorization);
+    try {
+      const response = await request(authorization === null ? {} : { authorization });
+      if (authorization === null) authenticated.delete(agent.id);
+      else authenticated.add(agent.id);
+      return response;
+    } catch (error) {
+      if (!(error instanceof RequestError) || error.kind !== 'unauthorized') throw error;
+      refusal = error;
+    }
+  }
+  throw refusal;
+}
+
+/** Sends a request to the first reachable address of an agent. Throws RequestError. */
+async function sendToAgent<T>(
+  agent: AgentRef,
+  request: (address: string, headers: HeadersInit) => Promise<T>,
+): Promise<T> {
+  let lastError: unknown = null;
+  for (const address of addressesOf(agent)) {
+    try {
+      return await sendAuthorized(agent, address, async (headers) => {
+        await verifyAgent(agent, address, headers);
+        return request(address, headers);
+      });
+    } catch (error) {
+      lastError = error;
+      if (!(error instanceof RequestError) || error.kind !== 'unreachable') {
+        if (!knownAddresses.has(agentKey(agent))) knownAddresses.set(agentKey(agent), { address, isVerified: false });
+        break;
+      }
+      knownAddresses.delete(agentKey(agent));
+    }
+  }
+  throw lastError;
+}
+
+function requestFromAgent<T>(agent: AgentRef, path: string): Promise<T> {
+  return sendToAgent(agent, (address, headers) => requestJson<T>(urlOf(address, path), { headers }));
+}
+
+/** Polls an endpoint of an agent. A journal has no agents, even if the recorded ones still run. */
+export function useAgent<T>(agent: AgentRef, path: string): Polled<T> {
+  const { journal } = usePageContext().overview;
+  const key = journal === undefined ? `${agentKey(agent)} ${path}` : null;
+  return usePoll<T>(key, () => requestFromAgent<T>(agent, path));
+}
+
+async function saveFile(agent: AgentRef, path: string): Promise<void> {
+  try {
+    const file = await sendToAgent(agent, (address, headers) => requestFile(urlOf(address, path), headers));
+    const url = URL.createObjectURL(file);
+    const name = new URLSearchParams(path.replace(/^.*\?/, '')).get('path')?.replace(/^.*\//, '') ?? '';
+    Object.assign(document.createElement('a'), { href: url, download: name }).click();
+    // The browser has begun to read it by then.
+    setTimeout(() => URL.revokeObjectURL(url), REVOKE_MS);
+  } catch {
+    // The browser shows the error.
+    location.assign(urlOf(addressesOf(agent)[0]!, path));
+  }
+}
+
+export function filesOf(agent: AgentRef): FileSource {
+  return {
+    key: agentKey(agent),
+    requestJson: (path) => requestFromAgent(agent, path),
+    requestBytes(path, from, to) {
+      return sendToAgent(agent, (address, headers) => requestBytes(urlOf(address, path), from, to, headers));
+    },
+    urlOf: (path) => urlOf(addressesOf(agent)[0]!, path),
+    save(path) {
+      if (!authenticated.has(agent.id)) return false;
+      void saveFile(agent, path);
+      return true;
+    },
+  };
+}
+
+interface AgentErrorNoticeProps {
+  readonly agent: AgentRef;
+  readonly of: Pick<Polled<unknown>, 'error' | 'again'>;
+}
+
+/** The notice for a failed request to an agent, with a login form if it requires authentication. */
+export function AgentErrorNotice({ agent, of: { error, again } }: AgentErrorNoticeProps): JSX.Element | null {
+  if (error === null) return null;
+  const address = addressesOf(agent)[0]!;
+  if (error.kind === 'unauthorized') {
+    const logIn = (authorization: string): void => {
+      sessionStorage.setItem(credentialKey(address), authorization);
+      again();
+    };
+    const isWrong = sessionStorage.getItem(credentialKey(address)) !== null;
+    return <Login process={`The agent at ${address}`} isWrong={isWrong} onLogin={logIn} />;
+  }
+  if (error.kind !== 'unreachable') return <ErrorNotice error={error} />;
+  return (
+    <p class="notice" role="status">
+      Your browser cannot reach the agent at {address}. Executors and sandboxes are read directly from the agent.
+      Retrying…
+    </p>
+  );
+}

@@ -1,0 +1,210 @@
+/** Page of an agent, and page of a framework on an agent. Frameworks and executors are read from the agent. */
+import type { AgentExecutorJson, AgentFrameworkJson, AgentStateJson } from '../../protocol/agent-responses.js';
+import type { AgentJson } from '../../protocol/master-responses.js';
+import type { JSX } from 'preact';
+import { AgentActions } from './actions.jsx';
+import { AgentErrorNotice, useAgent } from './agent-client.jsx';
+import { AGENT_COLUMNS, agentState } from '../columns/agents.js';
+import { toneOf } from './agent-status.js';
+import { usePageContext } from './context.js';
+import { executorPath } from './executor-ids.js';
+import { agentName, amount, amountOf, amounts, count } from './format.js';
+import { OnAgent } from './on-agent.jsx';
+import { type ParentPages, type Fact, FactList, Status, Page, ResourceBars, Time } from './components.jsx';
+import type { Polled } from './poll.js';
+import { link } from './route.js';
+import { type Column, Table } from './table.jsx';
+import { TaskTable } from './task-table.jsx';
+
+function held(executors: readonly AgentExecutorJson[], kind: string): number {
+  return executors.reduce((sum, { resources }) => sum + amountOf(resources, kind), 0);
+}
+
+function liveTasks({ tasks, queued_tasks: queued }: AgentExecutorJson): number {
+  return tasks.length + queued.length;
+}
+
+function totalOf(executors: readonly AgentExecutorJson[], tasksOf: (executor: AgentExecutorJson) => number): number {
+  return executors.reduce((sum, executor) => sum + tasksOf(executor), 0);
+}
+
+function frameworkColumns(agentId: string): readonly Column<AgentFrameworkJson>[] {
+  return [
+    {
+      title: 'Framework',
+      value: ({ name }) => name,
+      show: ({ id, name }) => <a href={link(['agents', agentId, 'frameworks', id])}>{name === '' ? id : name}</a>,
+    },
+    { title: 'User', value: ({ user }) => user },
+    { title: 'Roles', value: ({ roles, role = '' }) => roles?.join(', ') ?? role },
+  ];
+}
+
+const HELD: readonly Column<AgentFrameworkJson>[] = [
+  { title: 'Executors', value: ({ executors }) => executors.length, isNumber: true },
+  { title: 'Tasks', value: ({ executors }) => totalOf(executors, liveTasks), isNumber: true },
+  { title: 'CPUs', value: ({ executors }) => held(executors, 'cpus'), isNumber: true },
+  {
+    title: 'Memory',
+    value: ({ executors }) => held(executors, 'mem'),
+    show: ({ executors }) => amount(held(executors, 'mem'), 'mem'),
+    isNumber: true,
+  },
+];
+
+const RUN: readonly Column<AgentFrameworkJson>[] = [
+  { title: 'Executors', value: ({ completed_executors: ended }) => ended.length, isNumber: true },
+  {
+    title: 'Tasks',
+    value: ({ completed_executors: ended }) => totalOf(ended, ({ completed_tasks: tasks }) => tasks.length),
+    show: ({ completed_executors: ended }) => count(totalOf(ended, ({ completed_tasks: tasks }) => tasks.length)),
+    isNumber: true,
+  },
+];
+
+/** Running and completed frameworks on an agent. */
+function Frameworks({ agent }: { readonly agent: AgentJson }): JSX.Element | null {
+  const state = useAgent<AgentStateJson>(agent, 'state');
+  if (usePageContext().overview.journal !== undefined) return null;
+  const common = { keyOf: ({ id }: AgentFrameworkJson) => id, empty: 'None.', failure: failureOf(state) };
+  const columns = frameworkColumns(agent.id);
+  return (
+    <>
+      <AgentErrorNotice agent={agent} of={state} />
+      <Table
+        {...{ name: 'frameworks', title: 'Frameworks', columns: [...columns, ...HELD], ...common }}
+        rows={state.data?.frameworks ?? null}
+      />
+      <Table
+        {...{ name: 'ended', title: 'Completed frameworks', columns: [...columns, ...RUN], ...common }}
+        rows={state.data?.completed_frameworks.toReversed() ?? null}
+      />
+    </>
+  );
+}
+
+/** The notice above the tables says what failed. */
+function failureOf({ error }: Polled<AgentStateJson>): string | undefined {
+  return error === null ? undefined : 'Not available.';
+}
+
+interface Reservation {
+  readonly role: string;
+  readonly resources: AgentJson['resources'];
+}
+
+const RESERVED: readonly Column<Reservation>[] = [
+  { title: 'Role', value: ({ role = '' }) => role },
+  { title: 'Resources', value: ({ resources }) => amounts(resources) },
+];
+
+function factsOf(agent: AgentJson): readonly Fact[] {
+  return [
+    { name: 'State', value: <Status tone={toneOf(agent)}>{agentState(agent)}</Status> },
+    { name: 'Address', value: agent.pid.replace(/^.*@/, '') },
+    { name: 'Domain', value: AGENT_COLUMNS.domain.value(agent) },
+    { name: 'Release', value: agent.release },
+    { name: 'Mesos API', value: agent.version },
+    { name: 'Registered', value: <Time at={agent.registered_time} /> },
+    { name: 'Reregistered', value: agent.reregistered_time === undefined ? '' : <Time at={agent.reregistered_time} /> },
+    { name: 'Ports', value: agent.resources['ports'] },
+    { name: 'Attributes', value: AGENT_COLUMNS.attributes.value(agent) },
+    { name: 'Log', value: <a href={link(['agents', agent.id, 'log'])}>follow</a> },
+    { name: 'ID', value: agent.id },
+  ];
+}
+
+function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: ParentPages }): JSX.Element {
+  const { resources, used_resources: used, offered_resources: offered, reserved_resources: reserved } = agent;
+  const kinds = Object.keys(resources).filter((kind) => amountOf(resources, kind) > 0);
+  const bars = kinds.map((kind) => {
+    const [total, allocated] = [amountOf(resources, kind), amountOf(used, kind)];
+    return [kind, { total, allocated, offered: amountOf(offered, kind) }] as const;
+  });
+  const roles = Object.entries(reserved).map(([role, amountsOf]) => ({ role, resources: amountsOf }));
+  const keyOf = ({ role }: Reservation): string => role;
+  return (
+    <Page title={agentName(agent)} parents={parents.slice(0, -1)}>
+      <FactList of={factsOf(agent)} />
+      <AgentActions agent={agent} />
+      <ResourceBars of={bars} />
+      {roles.length === 0 ? null : (
+        <Table name="reserved" title="Reservations" rows={roles} columns={RESERVED} keyOf={keyOf} empty="" />
+      )}
+      <TaskTable list="active" of={{ slave_id: agent.id }} />
+      <Frameworks agent={agent} />
+      <TaskTable list="completed" of={{ slave_id: agent.id }} />
+    </Page>
+  );
+}
+
+export function AgentPage({ id }: { readonly id: string }): JSX.Element {
+  return <OnAgent agentId={id} title={id} show={(agent, parents) => <One agent={agent} parents={parents} />} />;
+}
+
+function executorColumns(agentId: string, frameworkId: string): readonly Column<AgentExecutorJson>[] {
+  const path = (executorId: string): string[] => executorPath({ agentId, frameworkId, executorId });
+  return [
+    { title: 'Executor', value: ({ id }) => id, show: ({ id }) => <a href={link(path(id))}>{id}</a> },
+    { title: 'Role', value: ({ role = '' }) => role },
+    { title: 'Tasks', value: liveTasks, isNumber: true },
+    { title: 'Completed tasks', value: ({ completed_tasks: completed }) => completed.length, isNumber: true },
+    { title: 'CPUs', value: ({ resources }) => amountOf(resources, 'cpus'), isNumber: true },
+    {
+      title: 'Memory',
+      value: ({ resources }) => amountOf(resources, 'mem'),
+      show: ({ resources }) => amount(amountOf(resources, 'mem'), 'mem'),
+      isNumber: true,
+    },
+    {
+      title: 'Sandbox',
+      value: ({ container }) => container,
+      show: ({ id, directory }) => <a href={link([...path(id), 'browse'], { path: directory })}>files</a>,
+    },
+  ];
+}
+
+interface PlaceProps {
+  readonly agentId: string;
+  readonly frameworkId: string;
+}
+
+interface ExecutorsProps extends Pick<PlaceProps, 'frameworkId'> {
+  readonly agent: AgentJson;
+  readonly parents: ParentPages;
+}
+
+/** Running and completed executors of a framework on an agent. */
+function Executors({ agent, frameworkId, parents }: ExecutorsProps): JSX.Element {
+  const state = useAgent<AgentStateJson>(agent, 'state');
+  const all = [...(state.data?.frameworks ?? []), ...(state.data?.completed_frameworks ?? [])];
+  const framework = all.find(({ id }) => id === frameworkId);
+  const isLoaded = state.data !== null;
+  const columns = executorColumns(agent.id, frameworkId);
+  const keyOf = ({ container }: AgentExecutorJson): string => container;
+  const common = { columns, keyOf, failure: failureOf(state) };
+  const among = { slave_id: agent.id, framework_id: frameworkId };
+  return (
+    <Page title={framework?.name ?? frameworkId} parents={parents}>
+      <FactList of={[{ name: 'Framework', value: <a href={link(['frameworks', frameworkId])}>on all agents</a> }]} />
+      <AgentErrorNotice agent={agent} of={state} />
+      <Table
+        {...{ name: 'executors', title: 'Executors', empty: 'None.', ...common }}
+        rows={isLoaded ? (framework?.executors ?? []) : null}
+      />
+      <Table
+        {...{ name: 'ended', title: 'Completed executors', empty: 'None.', ...common }}
+        rows={isLoaded ? (framework?.completed_executors.toReversed() ?? []) : null}
+      />
+      <TaskTable list="active" of={among} />
+      <TaskTable list="completed" of={among} />
+    </Page>
+  );
+}
+
+export function FrameworkOnAgentPage({ agentId, frameworkId }: PlaceProps): JSX.Element {
+  const show = (agent: AgentJson, parents: ParentPages): JSX.Element => (
+    <Executors {...{ agent, frameworkId, parents }} />
+  );
+  return <OnAgent agentId={agentId} title={frameworkId} show={show} />;
+}

@@ -1,0 +1,85 @@
+/** Page of all agents with their total and used resources. */
+import type {
+  AgentJson, AgentListJson, AwaitedAgentJson, UnreachableAgentJson,
+} from '../../protocol/master-responses.js';
+import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { AGENT_COLUMNS, AGENT_LISTS, agentState } from '../columns/agents.js';
+import { toneOf } from './agent-status.js';
+import { requestJson } from './http-client.js';
+import { agentName, amountOf } from './format.js';
+import { Id, Status, NoAgents, Page, Time } from './components.jsx';
+import { usePoll } from './poll.js';
+import { link } from './route.js';
+import { webColumns } from './shared-columns.jsx';
+import { type Column, Table } from './table.jsx';
+import { ErrorNotice } from './error-notice.jsx';
+
+const COLUMNS = webColumns(AGENT_COLUMNS, AGENT_LISTS.web, {
+  host: { show: (agent) => <a href={link(['agents', agent.id])}>{agentName(agent)}</a> },
+  state: { show: (agent) => <Status tone={toneOf(agent)}>{agentState(agent)}</Status> },
+});
+
+/** All columns, with GPUs if there are any. */
+function columnsFor(agents: readonly AgentJson[]): readonly Column<AgentJson>[] {
+  const hasGpus = agents.some(({ resources }) => amountOf(resources, 'gpus') > 0);
+  return hasGpus ? COLUMNS : COLUMNS.filter(({ title }) => title !== AGENT_COLUMNS.gpus.title);
+}
+
+const AWAITED: readonly Column<AwaitedAgentJson>[] = [
+  { title: 'Agent', value: agentName },
+  { title: 'ID', value: ({ id }) => id, show: ({ id }) => <Id of={id} /> },
+];
+
+const UNREACHABLE: readonly Column<UnreachableAgentJson>[] = [
+  {
+    title: 'Agent',
+    value: ({ id, hostname, port = 0 }) => (hostname === undefined ? id : agentName({ hostname, port })),
+  },
+  {
+    title: 'Unreachable',
+    value: ({ unreachable_time: at }) => at,
+    show: ({ unreachable_time: at }) => <Time at={at} />,
+  },
+  { title: 'ID', value: ({ id }) => id, show: ({ id }) => <Id of={id} /> },
+];
+
+export function AgentsPage(): JSX.Element {
+  const { data, error } = usePoll<AgentListJson>('slaves', requestJson);
+  const awaited = data?.recovered_slaves ?? [];
+  const unreachable = data?.unreachable_agents ?? [];
+  const agents = data?.slaves ?? null;
+  const columns = useMemo(() => columnsFor(agents ?? []), [agents]);
+  return (
+    <Page title="Agents" hasHeading={false}>
+      {error === null ? null : <ErrorNotice error={error} />}
+      <Table
+        title="Agents"
+        rows={agents}
+        columns={columns}
+        keyOf={({ id }) => id}
+        empty={awaited.length === 0 ? <NoAgents /> : 'None has reregistered since the last failover.'}
+      />
+      {awaited.length === 0 ? null : (
+        <Table
+          name="awaited"
+          title="Awaited agents"
+          rows={awaited}
+          columns={AWAITED}
+          keyOf={({ id }) => id}
+          empty=""
+        />
+      )}
+      {unreachable.length === 0 ? null : (
+        <Table
+          name="unreachable"
+          title="Unreachable agents"
+          rows={unreachable}
+          columns={UNREACHABLE}
+          keyOf={({ id }) => id}
+          empty=""
+        />
+      )}
+    </Page>
+  );
+}

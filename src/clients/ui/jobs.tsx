@@ -1,0 +1,197 @@
+/** Page of all jobs that the master looks after; page of a job with its instances and runs. */
+import type { JSX } from 'preact';
+import { inOrder, specFacts } from '../columns/jobs.js';
+import type { InstanceView, JobSummary, JobView, RunView } from '../../protocol/job-responses.js';
+import { FactList, Id, Page, Status, Time } from './components.jsx';
+import { usePageContext } from './context.js';
+import { ErrorNotice } from './error-notice.jsx';
+import { count, duration, exact } from './format.js';
+import { requestJson } from './http-client.js';
+import { JobActions, NewJob } from './job-actions.jsx';
+import { usePoll } from './poll.js';
+import { link } from './route.js';
+import { type Column, Table } from './table.jsx';
+import { WhyPanel } from './why.jsx';
+
+/** States of jobs, instances and runs by their color; the others are on their way, or need attention. */
+const TONES: Readonly<Record<string, string>> = {
+  RUNNING: 'busy', SUCCEEDED: 'good', FAILED: 'bad', BACKOFF: 'bad', MISSED: 'bad', STOPPED: '', SCHEDULED: '',
+};
+
+function State({ of: state }: { readonly of: string }): JSX.Element {
+  return <Status tone={TONES[state] ?? 'odd'}>{state.toLowerCase()}</Status>;
+}
+
+/** `3 of 5 running`, or `40 of 100 succeeded, 2 failed`. */
+function progressOf({ state, service, count: wanted, running, healthy, succeeded, failed }: JobSummary): string {
+  if (state === 'SCHEDULED') return `${count(wanted)} in each run`;
+  const health = healthy < running ? `, ${count(healthy)} healthy` : '';
+  if (service) return `${count(running)} of ${count(wanted)} running${health}`;
+  const failures = failed === 0 ? '' : `, ${count(failed)} failed`;
+  const others = running === 0 ? '' : `, ${count(running)} running`;
+  return `${count(succeeded)} of ${count(wanted)} succeeded${failures}${others}`;
+}
+
+function messageOf({ message }: { readonly message: string }): string | null {
+  return message === '' ? null : message;
+}
+
+const RUN_TIMES: readonly Column<JobSummary>[] = [
+  {
+    title: 'Last run',
+    value: ({ last_run: run }) => run?.started ?? 0,
+    show: ({ last_run: run }) => (run === null ? '' : <><State of={run.state} /> <Time at={run.started ?? 0} /></>),
+  },
+  {
+    title: 'Next run',
+    value: ({ next_run: next }) => next ?? 0,
+    show: ({ next_run: next }) => (next === null ? '' : <Time at={next} isPlanned />),
+  },
+];
+
+function jobColumns(hasSchedules: boolean): readonly Column<JobSummary>[] {
+  return [
+    { title: 'Job', value: ({ name }) => name, show: ({ name }) => <a href={link(['jobs', name])}>{name}</a> },
+    { title: 'State', value: ({ state }) => state, show: ({ state }) => <State of={state} /> },
+    { title: 'Instances', value: ({ running }) => running, show: progressOf },
+    ...(hasSchedules ? RUN_TIMES : []),
+    {
+      title: 'Role',
+      value: ({ role }) => role,
+      show: ({ role }) => <a href={link(['roles', role])}>{role}</a>,
+      isMinor: true,
+    },
+    { title: 'Changed', value: ({ changed }) => changed, show: ({ changed }) => <Time at={changed} />, isMinor: true },
+    { title: 'Output', value: () => '', show: ({ name }) => <a href={link(['jobs', name, 'logs'])}>logs</a> },
+  ];
+}
+
+export function JobsPage(): JSX.Element {
+  const { data, error } = usePoll<{ jobs: readonly JobSummary[] }>('jobs', requestJson);
+  return (
+    <Page title="Jobs" hasHeading={false}>
+      {error === null ? null : <ErrorNotice error={error} />}
+      <Table
+        title="Jobs"
+        rows={data === null ? null : inOrder(data.jobs)}
+        failure={error?.message}
+        columns={jobColumns(data?.jobs.some(({ schedule }) => schedule !== null) ?? false)}
+        keyOf={({ name }) => name}
+        details={messageOf}
+        empty="No jobs."
+      />
+      <NewJob />
+    </Page>
+  );
+}
+
+function instanceColumns({ name, service, spec, framework_id: frameworkId }: JobView): Column<InstanceView>[] {
+  const health: Column<InstanceView> = { title: 'Healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') };
+  return [
+    { title: 'Instance', value: ({ index }) => index, show: ({ index }) => `${name}.${index}` },
+    {
+      title: 'State',
+      value: ({ state }) => state,
+      show: ({ state, retry }) => <><State of={state} /> {retry === null ? null : <Time at={retry} isPlanned />}</>,
+    },
+    ...(service || spec.health !== undefined ? [health] : []),
+    {
+      title: 'Task',
+      value: ({ task_id: task }) => task ?? '',
+      show: ({ task_id: task }) =>
+        (task === null ? '' : <a href={link(['frameworks', frameworkId ?? '', 'tasks', task])}>{task}</a>),
+    },
+    {
+      title: 'Agent',
+      value: ({ agent_id: agent }) => agent ?? '',
+      show: ({ agent_id: agent }) => (agent === null ? '' : <a href={link(['agents', agent])}><Id of={agent} /></a>),
+    },
+    { title: 'Failures', value: ({ failures }) => failures, isNumber: true, isMinor: true },
+    {
+      title: 'Output',
+      value: () => '',
+      show: ({ index }) => <a href={link(['jobs', name, 'logs'], { index: String(index) })}>logs</a>,
+    },
+  ];
+}
+
+function Runs({ runs }: { readonly runs: readonly RunView[] }): JSX.Element {
+  const { now } = usePageContext();
+  const dueOf = ({ scheduled, started }: RunView): number => scheduled ?? started ?? 0;
+  const secondsOf = ({ started, ended }: RunView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
+  const columns: readonly Column<RunView>[] = [
+    { title: 'Run', value: dueOf, show: (run) => exact(dueOf(run)) },
+    {
+      title: 'State',
+      value: ({ state }) => state,
+      show: ({ state, count: times }) => <><State of={state} />{times > 1 ? ` ${count(times)} times` : ''}</>,
+    },
+    { title: 'Duration', value: secondsOf, show: (run) => (run.started === null ? '' : duration(secondsOf(run))) },
+    { title: 'Started by', value: ({ scheduled }) => (scheduled === null ? 'a user' : 'the schedule'), isMinor: true },
+  ];
+  return (
+    <Table
+      name="runs"
+      title="Last runs"
+      rows={runs}
+      columns={columns}
+      keyOf={(run) => `${dueOf(run)} ${run.started}`}
+      details={messageOf}
+      empty="None yet."
+    />
+  );
+}
+
+function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
+  const { name, state, message, next_run: next, framework_id: framework, instances } = job;
+  const waitsForOffers = framework !== null && instances.some((instance) => instance.state === 'WAITING');
+  return (
+    <>
+      <FactList
+        of={[
+          { name: 'State', value: <State of={state} /> },
+          { name: 'Instances', value: progressOf(job) },
+          { name: 'Next run', value: next === null ? '' : <Time at={next} isPlanned /> },
+          ...specFacts(job.spec).map(([title, value]) => ({ name: title, value })),
+          { name: 'Role', value: <a href={link(['roles', job.role])}>{job.role}</a> },
+          { name: 'Principal', value: job.principal },
+          { name: 'Version', value: job.version },
+          { name: 'Changed', value: <Time at={job.changed} /> },
+        ]}
+      />
+      {message === '' ? null : <p class="notice" role="status">{message}</p>}
+      <p class="actions">
+        <JobActions job={job} hasPrevious={job.previous !== null} />
+        <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
+        <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
+      </p>
+      {waitsForOffers ? (
+        <WhyPanel
+          of={{ framework, request: job.request_id, request_role: job.role }}
+          title="Why instances wait"
+        />
+      ) : null}
+      {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}
+      <Table
+        name="instances"
+        title="Instances"
+        rows={instances}
+        everSeen={job.instances_total}
+        columns={instanceColumns(job)}
+        keyOf={({ index }) => String(index)}
+        details={(instance) => (instance.state === 'SUCCEEDED' ? null : messageOf(instance))}
+        empty="None."
+      />
+    </>
+  );
+}
+
+export function JobPage({ name }: { readonly name: string }): JSX.Element {
+  const { data: job, error } = usePoll<JobView>(`jobs/${encodeURIComponent(name)}`, requestJson);
+  return (
+    <Page title={name} parents={[['Jobs', link(['jobs'])]]}>
+      {error === null ? null : <ErrorNotice error={error} />}
+      {job === null ? null : <JobDetails job={job} />}
+    </Page>
+  );
+}

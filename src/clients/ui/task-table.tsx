@@ -1,0 +1,115 @@
+/** Tasks of the cluster, a framework, an agent or an executor. The master does the search, since there may be many. */
+import type { JSX } from 'preact';
+import { LIVE_STATES, TASK_COLUMNS, TASK_LISTS } from '../columns/tasks.js';
+import type { TaskState } from '../../protocol/messages/task.js';
+import type { OverviewJson, TaskJson, TaskListJson } from '../../protocol/master-responses.js';
+import { requestJson } from './http-client.js';
+import { usePageContext } from './context.js';
+import { executorOf, executorPath } from './executor-ids.js';
+import { agentName, shortId } from './format.js';
+import { State } from './components.jsx';
+import { usePoll } from './poll.js';
+import { link } from './route.js';
+import { webColumns } from './shared-columns.jsx';
+import { type Column, parameterOf, Table } from './table.jsx';
+import { EXPLAINED, stateText } from './task-states.js';
+
+type List = 'active' | 'unreachable' | 'completed';
+
+interface Props {
+  readonly list: List;
+  /** Filter by `framework_id`, `slave_id` and `executor_id`. */
+  readonly of?: Readonly<Record<string, string>>;
+}
+
+/** Message, or else reason, of a task that failed or was killed. */
+function reasonOf({ state, message = '', reason }: TaskJson): string | null {
+  return EXPLAINED.has(state) ? message || (reason ?? null) : null;
+}
+
+const SHARED = webColumns(TASK_COLUMNS, TASK_LISTS.web, {
+  task: {
+    show: (task) => (
+      <a href={link(['frameworks', task.framework_id, 'tasks', task.id])} title={task.id}>
+        {task.name === '' ? task.id : task.name}
+      </a>
+    ),
+  },
+  state: { value: ({ state }) => stateText(state), show: ({ state }) => <State of={state} /> },
+  framework: {
+    show: ({ framework_id: id, framework_name: name }) => <a href={link(['frameworks', id])}>{name}</a>,
+  },
+  role: { isMinor: true },
+  cpus: { isMinor: true },
+  mem: { isMinor: true },
+  agent: {
+    show: (task) =>
+      task.hostname === '' ? (
+        <span title={task.slave_id}>{shortId(task.slave_id)}, not registered</span>
+      ) : (
+        <a href={link(['agents', task.slave_id])}>{agentName(task)}</a>
+      ),
+  },
+});
+
+const COLUMNS: readonly Column<TaskJson>[] = [
+  ...SHARED,
+  {
+    title: 'Sandbox',
+    value: () => '',
+    isMinor: true,
+    show: (task) =>
+      task.hostname === '' ? '' : <a href={link([...executorPath(executorOf(task)), 'browse'])}>files</a>,
+  },
+];
+
+/** Redundant columns for each filter. */
+const KNOWN: Readonly<Record<string, string>> = {
+  framework_id: 'Framework',
+  slave_id: 'Agent',
+  executor_id: 'Sandbox',
+};
+
+function columnsFor(list: List, of: Readonly<Record<string, string>>): readonly Column<TaskJson>[] {
+  const known = Object.keys(of).map((parameter) => KNOWN[parameter]);
+  const shown = COLUMNS.filter(({ title }) => !known.includes(title) && (title !== 'Ended' || list === 'completed'));
+  return list === 'completed' ? shown.map((one) => (one.title === 'Started' ? { ...one, isMinor: true } : one)) : shown;
+}
+
+const TITLES: Readonly<Record<List, string>> = {
+  active: 'Active tasks',
+  unreachable: 'Unreachable tasks',
+  completed: 'Completed tasks',
+};
+
+/** Number of tasks that ended so far, in the cluster or a framework; 0 if it is not known. */
+function endedIn(
+  { tasks, frameworks, completed_frameworks: completed }: OverviewJson,
+  of: Required<Props>['of'],
+): number {
+  const { framework_id: id, ...others } = of;
+  if (Object.keys(others).length > 0) return 0;
+  const counts = id === undefined ? tasks : [...frameworks, ...completed].find((one) => one.id === id)?.tasks;
+  const ended = Object.entries(counts ?? {}).filter(([state]) => !LIVE_STATES.has(state as TaskState));
+  return ended.reduce((sum, [state, number]) => (state === 'TASK_UNREACHABLE' ? sum : sum + number), 0);
+}
+
+export function TaskTable({ list, of = {} }: Props): JSX.Element {
+  const { route, overview } = usePageContext();
+  const search = route.query.get(parameterOf(list, 'search')) ?? '';
+  const { data, error } = usePoll<TaskListJson>(`tasks/${list}?${new URLSearchParams({ ...of, search })}`, requestJson);
+  return (
+    <Table
+      name={list}
+      title={TITLES[list]}
+      rows={data?.tasks ?? null}
+      total={data?.total ?? 0}
+      everSeen={list === 'completed' ? endedIn(overview, of) : 0}
+      failure={error?.message}
+      columns={columnsFor(list, of)}
+      keyOf={(task) => `${task.framework_id} ${task.id}`}
+      details={reasonOf}
+      empty="None."
+    />
+  );
+}

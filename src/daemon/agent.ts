@@ -1,0 +1,236 @@
+/** `mete agent`: starts an agent from its configuration. */
+import { resolve } from 'node:path';
+import type { StopMode } from '../agent/shell/drive-agent.js';
+import type { AgentOptions } from '../agent/shell/agent-options.js';
+import { startAgent } from '../agent/shell/start-agent.js';
+import { MeteError } from '../base/errors.js';
+import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
+import { packageVersion } from '../base/package-folder.js';
+import type { Host } from './host.js';
+import type { AgentConfiguration } from './settings/agent-settings.js';
+import type { Controller } from '../containers/cgroups/cgroup-mounts.js';
+import type { CgroupsOptions } from '../containers/cgroups/cgroups.js';
+import { printHostPort } from './settings/cluster-types.js';
+import { type MasterWatch, watchAddress, watchElection } from '../platform/ha/master-watch.js';
+import { readCdiDevices } from '../containers/oci/cdi.js';
+import { accountIn, canSwitchUser, findUser } from '../containers/launch/users.js';
+import { rejectValue } from './settings/setting.js';
+import { TASK_UIDS } from './settings/task-users.js';
+import { agentExposure, loopbackWarning } from './settings/warnings.js';
+import { domainOf } from '../protocol/messages/common.js';
+import { MESOS_VERSION } from '../protocol/mesos-version.js';
+import { standardNameFor } from '../resources/usual-names.js';
+import { openAuditLog } from '../platform/telemetry/audit-log.js';
+import type { Logger } from '../platform/telemetry/logger.js';
+import { tlsOfServer } from './settings/tls-settings.js';
+import {
+  type Tls, type TlsIdentity, usesCertificates, warnOfOtherNames, warnOfPurpose, watchExpiry,
+} from '../platform/tls/tls.js';
+import { clientLimit } from '../platform/transport/client-limit.js';
+import { agentAccess, secretDirOf, transportToMaster } from './access-options.js';
+import { openContainerizers } from './containerizers.js';
+import { hostnameOf } from './hostname.js';
+import { openAgentImages } from './image-store.js';
+import { Opened } from './opened.js';
+import { openTransport } from './server-transport.js';
+import type { Service } from './lifecycle.js';
+import { workDirOf } from './work-dir.js';
+
+/** Watches the master of an agent. Throws MeteError INVALID_ARGUMENT for several addresses. */
+async function masterOf(
+  config: AgentConfiguration,
+  log: Logger['log'],
+  tls: TlsIdentity | null,
+): Promise<MasterWatch> {
+  const { master: place, zkSessionTimeoutMs } = config;
+  if (place === undefined) return watchAddress(DEFAULT_MASTER);
+  if (place.type === 'election') return watchElection(place.url, zkSessionTimeoutMs, log, tls);
+  const [first, ...others] = place.addresses;
+  if (others.length === 0) return watchAddress(printHostPort(first!));
+  throw new MeteError('INVALID_ARGUMENT', {
+    field: '--master',
+    value: place.addresses.map(printHostPort).join(','),
+    reason: 'an agent has one master',
+    hint: 'give one master address, or the URL of the election servers, such as zk://host:2181/path',
+  });
+}
+
+/** The cgroup controllers to use. Posix isolators only measure usage, which is always enabled. */
+function isolationOf(config: AgentConfiguration, isolation: readonly string[]): CgroupsOptions | undefined {
+  const { cgroupsRoot: directory, cgroupsEnableCfs: enforcesCpus, cgroupsLimitSwap: limitsSwap } = config;
+  const controllers: Controller[] = [];
+  if (isolation.includes('cgroups/cpu')) controllers.push('cpu');
+  if (isolation.includes('cgroups/mem')) controllers.push('memory');
+  if (isolation.includes('cgroups/cpuset')) controllers.push('cpuset');
+  const cpuset = { cpus: config.cpusetCpus, mems: config.cpusetMems };
+  return controllers.length === 0 ? undefined : { controllers, directory, enforcesCpus, limitsSwap, cpuset };
+}
+
+/** What is enforced for containers with images, whatever `--isolation` says. */
+function isolatorsOfImages({ isolation, cpusetCpus, cpusetMems }: AgentConfiguration): string[] {
+  const hasCpuset = isolation.includes('cgroups/cpuset') || (cpusetCpus ?? cpusetMems) !== undefined;
+  return ['cgroups/cpu', 'cgroups/mem', ...(hasCpuset ? ['cgroups/cpuset'] : [])];
+}
+
+/** Warnings for resource names that look like misspelled standard names. */
+function misnamedResources({ resources }: AgentConfiguration): string[] {
+  return [...(resources?.names ?? [])].flatMap((name) => {
+    const standard = standardNameFor(name);
+    return standard === undefined ? [] : [`--resources offers "${name}"; did you mean ${standard}?`];
+  });
+}
+
+/** Throws MeteError INVALID_ARGUMENT for an unknown user. Agents that are not root run all tasks as their own user. */
+function defaultUserOf({ defaultTaskUser, switchUser }: AgentConfiguration): string | null {
+  if (defaultTaskUser === undefined || !switchUser || !canSwitchUser()) return null;
+  return findUser(defaultTaskUser).name;
+}
+
+/** Undefined: tasks have no users of their own. Throws MeteError INVALID_ARGUMENT if an account has one of the uids. */
+function taskUsersOf({ taskUsers, switchUser }: AgentConfiguration): AgentConfiguration['taskUsers'] {
+  if (taskUsers === undefined || !switchUser || !canSwitchUser()) return undefined;
+  const { first, last } = taskUsers;
+  const account = accountIn(first, last);
+  if (account === null) return taskUsers;
+  const reason = `${account.name} has the uid ${account.uid}`;
+  return rejectValue('--task-users', `${first}-${last}`, reason, `use a range without accounts, such as ${TASK_UIDS}`);
+}
+
+/** Longest text of an environment variable for authorities; Linux allows 128 KiB. */
+const TEXT_LENGTH = 32 * 1024;
+
+/**
+ * With these variables executors, and mete in their tasks, connect with TLS. They contain the authorities themselves,
+ * because the user of a task may not have access to the file.
+ */
+function tlsVariables(tls: Tls | null): Record<string, string> {
+  if (tls === null) return {};
+  const { ca = '' } = tls.files;
+  const text = [...tls.material.ca, ...tls.material.crl].join('\n');
+  const authorities = text.length > TEXT_LENGTH ? resolve(ca) : text;
+  const verify = tls.verify === 'none' ? 'none' : 'server';
+  return { METE_TLS_VERIFY: verify, ...(authorities === '' ? {} : { METE_TLS_CA: authorities }) };
+}
+
+function coreOptions(config: AgentConfiguration, tls: Tls | null): AgentOptions['core'] {
+  return {
+    version: MESOS_VERSION,
+    executorEnvironment: { ...tlsVariables(tls), ...config.executorEnvironmentVariables },
+    switchUser: config.switchUser,
+    defaultTaskUser: defaultUserOf(config),
+    taskUsersBy: taskUsersOf(config)?.by ?? null,
+    httpCommandExecutor: config.httpCommandExecutor,
+    sharedCommandExecutor: config.sharedCommandExecutor,
+    executorRegistrationTimeoutMs: config.executorRegistrationTimeoutMs,
+    executorReregistrationTimeoutMs: config.executorReregistrationTimeoutMs,
+    executorShutdownGracePeriodMs: config.executorShutdownGracePeriodMs,
+    recoveryTimeoutMs: config.recoveryTimeoutMs,
+    statusUpdateRetryMinMs: config.statusUpdateRetryMinMs,
+    statusUpdateRetryMaxMs: config.statusUpdateRetryMaxMs,
+    registrationBackoffMs: config.registrationBackoffFactorMs,
+    maxCompletedFrameworks: config.maxCompletedFrameworks,
+    maxCompletedExecutorsPerFramework: config.maxCompletedExecutorsPerFramework,
+    maxCompletedTasksPerExecutor: config.maxCompletedTasksPerExecutor,
+    reconfigurationPolicy: config.reconfigurationPolicy,
+  };
+}
+
+function warningsFor(config: AgentConfiguration): string[] {
+  const warnings = [loopbackWarning('agent', config.ip), agentExposure(config, canSwitchUser())];
+  return [...warnings.filter((text) => text !== null), ...misnamedResources(config)];
+}
+
+function sandboxLimitsOf(config: AgentConfiguration): NonNullable<AgentOptions['sandboxLimits']> {
+  const { containerLogMaxBytes: maxBytes, containerLogFiles: files } = config;
+  return {
+    enforcesDisk: config.enforceContainerDiskQuota,
+    logs: maxBytes === undefined ? null : { maxBytes, files },
+    intervalMs: config.containerDiskWatchIntervalMs,
+  };
+}
+
+/** Undefined: tasks may listen on any port. */
+function portLimitsOf(config: AgentConfiguration): AgentOptions['portLimits'] {
+  const { isolation, enforceContainerPorts: enforces, containerPortsWatchIntervalMs: intervalMs } = config;
+  return isolation.includes('network/ports') ? { enforces, intervalMs } : undefined;
+}
+
+/** Where an agent runs. */
+export interface AgentPlace extends Host {
+  readonly logger: Logger;
+  /** What happens to its tasks when it is closed. */
+  readonly stop: () => StopMode;
+  readonly handlesSignals: boolean;
+}
+
+/** Tasks of other users can read its files only if the umask of the process allows it. */
+export function startAgentProcess(config: AgentConfiguration, place: AgentPlace): Promise<Service> {
+  const opened = new Opened();
+  return opened.orClose(() => startIn(opened, config, place));
+}
+
+async function startIn(
+  opened: Opened,
+  config: AgentConfiguration,
+  { self, logger, environment, stop, handlesSignals }: AgentPlace,
+): Promise<Service> {
+  const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
+  const warn = (text: string): void => log('warn', text);
+  const tls = tlsOfServer(config, environment, warn);
+  const transport = await openTransport(config.transport, tls, warn);
+  const audit = openAuditLog(config.auditLog, 'agent', log);
+  opened.add(() => audit.close());
+  const master = await masterOf(config, log, tls);
+  opened.add(() => master.close());
+  for (const text of warningsFor(config)) warn(text);
+  let fail: (why: string) => void = () => undefined;
+  const failed = new Promise<string>((done) => (fail = done));
+  const workDir = resolve(workDirOf(config));
+  const images = await openAgentImages(config, log);
+  opened.add(() => images?.close());
+  const containerizers = await openContainerizers(config, { workDir, images, log });
+  const agent = await startAgent({
+    host: config.ip,
+    port: config.port,
+    advertise: { ip: config.advertiseIp, port: config.advertisePort, hostname: hostnameOf(config) },
+    master,
+    workDir,
+    runtimeDir: config.runtimeDir,
+    ...(config.resources === undefined ? {} : { resources: config.resources }),
+    attributes: config.attributes,
+    ...(config.domain === undefined ? {} : { domain: domainOf(config.domain) }),
+    transport,
+    limits: { maxConnections: clientLimit(config.maxConnections, warn) },
+    transportToMaster: transportToMaster(transport, config, warn),
+    isolation: isolationOf(config, config.isolation),
+    imageIsolation: isolationOf(config, isolatorsOfImages(config)),
+    containerizers,
+    gpus: images === null ? 0 : readCdiDevices(config.gpuKind).length,
+    sandboxLimits: sandboxLimitsOf(config),
+    portLimits: portLimitsOf(config),
+    access: { ...agentAccess(config, warn, usesCertificates(tls)), audit },
+    secretDir: secretDirOf(config, warn),
+    taskUids: taskUsersOf(config),
+    program: self,
+    handlesSignals,
+    core: coreOptions(config, tls),
+    gc: config,
+    pruneImages: (excluded) => images?.collect({ excluded }) ?? Promise.resolve(),
+    recover: config.recover,
+    strict: config.strict,
+    version: packageVersion(),
+    logFile: config.logFile ?? config.externalLogFile,
+    log,
+    onDefect: (error) => {
+      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      logger.log('error', 'internal error in the agent; exiting', { error: text });
+      fail('internal error');
+    },
+  });
+  warnOfOtherNames(tls, agent.address, warn);
+  warnOfPurpose(tls, 'agent', warn);
+  opened.add(watchExpiry(tls, warn));
+  opened.add(() => agent.close(stop()));
+  const ended = Promise.race([agent.ended, failed]);
+  return { address: agent.address, isSecure: tls !== null, ended, close: () => opened.close() };
+}

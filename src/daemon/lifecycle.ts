@@ -1,0 +1,79 @@
+/**
+ * Lifecycle of the long-running commands: report the address, run until stopped, shut down cleanly. SIGINT and SIGTERM
+ * stop the service; a second signal exits immediately. A service started by another process of this program reports its
+ * address over the IPC channel, and stops when the channel closes, so that no child survives a killed parent.
+ */
+import { MeteError } from '../base/errors.js';
+
+export interface Service {
+  /** `host:port`. */
+  readonly address: string;
+  /** It uses TLS. */
+  readonly isSecure?: boolean;
+  close(): Promise<void>;
+  /** Resolves when the service ends by itself, with the reason and exit code; a reason alone means exit code 1. */
+  readonly ended?: Promise<string | { readonly reason: string; readonly code: number }>;
+}
+
+export function urlOf({ address, isSecure }: Pick<Service, 'address' | 'isSecure'>): string {
+  return `${isSecure === true ? 'https' : 'http'}://${address}`;
+}
+
+/** The message of a child when it is ready. */
+export interface ReadyMessage {
+  readonly ready: string;
+}
+
+export function isReadyMessage(message: unknown): message is ReadyMessage {
+  return typeof message === 'object' && message !== null && typeof (message as ReadyMessage).ready === 'string';
+}
+
+/** The message of a child when it fails to start: the fields of its MeteError. */
+export interface StartFailedMessage {
+  readonly failed: Pick<MeteError, 'code' | 'field' | 'value' | 'reason' | 'hint'>;
+}
+
+export function isStartFailedMessage(message: unknown): message is StartFailedMessage {
+  return typeof message === 'object' && message !== null && 'failed' in message;
+}
+
+/** Runs a service command; also reports a failure to the parent process. */
+export async function reportFailure(command: Promise<number>): Promise<number> {
+  try {
+    return await command;
+  } catch (error) {
+    if (process.send !== undefined && error instanceof MeteError) {
+      const { code, field, value, reason, hint } = error;
+      process.send({ failed: { code, field, value: value ?? null, reason, hint } } satisfies StartFailedMessage);
+    }
+    throw error;
+  }
+}
+
+/** Resolves with the reason to stop: a signal or the exit of the parent. */
+export function untilStopped(): Promise<string> {
+  return new Promise((resolve) => {
+    let isStopping = false;
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+      process.on(signal, () => {
+        if (isStopping) process.exit(signal === 'SIGINT' ? 130 : 143);
+        isStopping = true;
+        resolve(signal);
+      });
+    }
+    if (process.send !== undefined) process.once('disconnect', () => resolve('the parent process exited'));
+  });
+}
+
+/** Runs a started service until it is stopped or ends. Returns the exit code. */
+export async function serve(service: Service, out: (line: string) => void): Promise<number> {
+  process.send?.({ ready: service.address } satisfies ReadyMessage);
+  const stopped = untilStopped().then((reason) => ({ reason, code: 0 }));
+  const end = await Promise.race([stopped, ...(service.ended === undefined ? [] : [service.ended])]);
+  const { reason, code } = typeof end === 'string' ? { reason: end, code: 1 } : end;
+  out(`stopping: ${reason}`);
+  await service.close();
+  // An open IPC channel would keep the process alive.
+  if (process.connected) process.disconnect();
+  return code;
+}

@@ -1,0 +1,168 @@
+/** `mete master`: starts a master from its configuration. */
+import { join } from 'node:path';
+import { packageFolder, packageVersion } from '../base/package-folder.js';
+import type { Host } from './host.js';
+import { configTexts } from './settings/config.js';
+import { MASTER_SETTINGS, type MasterConfiguration } from './settings/master-settings.js';
+import { preemptionOf } from './settings/preemption-settings.js';
+import { loopbackWarning, masterExposure } from './settings/warnings.js';
+import type { ChosenEngine } from '../allocator/native/create-engine.js';
+import { openElection, type OpenElection } from '../platform/ha/open-election.js';
+import { type MasterOptions, startMaster } from '../master/shell/start-master.js';
+import { openAuditLog } from '../platform/telemetry/audit-log.js';
+import type { Logger } from '../platform/telemetry/logger.js';
+import { tlsOfServer } from './settings/tls-settings.js';
+import {
+  type TlsIdentity, usesCertificates, warnOfOtherNames, warnOfPurpose, watchExpiry,
+} from '../platform/tls/tls.js';
+import { clientLimit } from '../platform/transport/client-limit.js';
+import { masterAccess } from './access-options.js';
+import { allocatorOptions } from './allocator-options.js';
+import { hostnameOf } from './hostname.js';
+import { registrarOpener } from './open-registry.js';
+import { Opened } from './opened.js';
+import { openTransport } from './server-transport.js';
+import type { Service } from './lifecycle.js';
+
+/** An object without the fields that are undefined. */
+function defined<T extends object>(object: T): { [K in keyof T]: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as {
+    [K in keyof T]: Exclude<T[K], undefined>;
+  };
+}
+
+function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
+  return defined({
+    offerTimeoutMs: config.offerTimeoutMs,
+    reofferIntervalMs: config.reofferIntervalMs,
+    preemption: preemptionOf(config),
+    roles: config.roles,
+    weights: config.weights,
+    rootSubmissions: config.rootSubmissions,
+    acls: config.acls,
+    authenticateFrameworks: config.authenticateFrameworks,
+    authenticateAgents: config.authenticateAgents,
+    bindAgentIds: config.bindAgentIds,
+    agentPingTimeoutMs: config.agentPingTimeoutMs,
+    maxAgentPingTimeouts: config.maxAgentPingTimeouts,
+    agentReregisterTimeoutMs: config.agentReregisterTimeoutMs,
+    agentRemovalRate: config.agentRemovalRate,
+    recoveryAgentRemovalLimit: config.recoveryAgentRemovalLimit,
+    registryGcIntervalMs: config.registryGcIntervalMs,
+    registryMaxAgentAgeMs: config.registryMaxAgentAgeMs,
+    registryMaxAgentCount: config.registryMaxAgentCount,
+    maxExecutorsPerAgent: config.maxExecutorsPerAgent,
+    requireAgentDomain: config.requireAgentDomain,
+    cluster: config.cluster,
+    maxCompletedFrameworks: config.maxCompletedFrameworks,
+    maxCompletedTasksPerFramework: config.maxCompletedTasksPerFramework,
+    maxUnreachableTasksPerFramework: config.maxUnreachableTasksPerFramework,
+    maxReportedTasks: config.maxReportedTasks,
+    heartbeatIntervalMs: config.heartbeatIntervalMs,
+    flags: configTexts(MASTER_SETTINGS, config),
+  });
+}
+
+function historyOf(config: MasterConfiguration): MasterOptions['history'] {
+  const { workDir, historyDir: directory = workDir === undefined ? undefined : join(workDir, 'history') } = config;
+  if (!config.history || directory === undefined) return undefined;
+  return {
+    directory,
+    maxBytes: config.historyMaxSizeBytes,
+    taskAgeMs: config.historyTaskAgeMs,
+    maxAgeMs: config.historyMaxAgeMs,
+    prices: config.historyPrices,
+  };
+}
+
+/** Joins the configured leader election; null without one. */
+async function electionOf(
+  config: MasterConfiguration,
+  log: Logger['log'],
+  tls: TlsIdentity | null,
+): Promise<OpenElection | null> {
+  const { zk: url, zkSessionTimeoutMs: sessionTimeoutMs, quorum } = config;
+  if (url === undefined) return null;
+  if (quorum !== undefined) log('info', 'ignoring --quorum: the servers of --zk have their own quorum', { quorum });
+  return openElection({ url, sessionTimeoutMs, log, tls });
+}
+
+/** Where a master runs. */
+export interface MasterPlace {
+  readonly logger: Logger;
+  readonly environment: Host['environment'];
+  /** Called once nothing can be sent any more, because the master lost its leadership or the registry failed. */
+  readonly exit: (reason: string, code: number) => void;
+  readonly onEvent?: MasterOptions['onEvent'];
+}
+
+/** Starts a master. `ended` of the result resolves if its core fails; the process should exit then. */
+export function startMasterProcess(
+  config: MasterConfiguration,
+  engine: ChosenEngine,
+  place: MasterPlace,
+): Promise<Service> {
+  const opened = new Opened();
+  return opened.orClose(() => startIn(opened, config, engine, place));
+}
+
+async function startIn(
+  opened: Opened,
+  config: MasterConfiguration,
+  engine: ChosenEngine,
+  { logger, environment, exit, onEvent }: MasterPlace,
+): Promise<Service> {
+  const warning = loopbackWarning('master', config.ip);
+  if (warning !== null) logger.log('warn', warning);
+  const exposure = masterExposure(config);
+  if (exposure !== null) logger.log('warn', exposure);
+  const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
+  const warn = (text: string): void => log('warn', text);
+  const tls = tlsOfServer(config, environment, warn);
+  const transport = await openTransport(config.transport, tls, warn);
+  const audit = openAuditLog(config.auditLog, 'master', log);
+  opened.add(() => audit.close());
+  const election = await electionOf(config, log, tls);
+  let fail: (why: string) => void = () => undefined;
+  const ended = new Promise<string>((resolve) => (fail = resolve));
+  const master = await startMaster({
+    host: config.ip,
+    port: config.port,
+    advertise: { ip: config.advertiseIp, port: config.advertisePort, hostname: hostnameOf(config) },
+    transport,
+    limits: { maxConnections: clientLimit(config.maxConnections, warn) },
+    engine: engine.factory,
+    allocator: allocatorOptions(config),
+    core: coreOptions(config),
+    version: packageVersion(),
+    journal: config.journal,
+    jobs: config.jobs,
+    notifyHosts: config.notifyHosts,
+    history: historyOf(config),
+    logFile: config.logFile ?? config.externalLogFile,
+    webuiDir: config.webuiDir ?? join(packageFolder(), 'dist/ui'),
+    access: { ...masterAccess(config, warn, usesCertificates(tls)), audit },
+    ...(config.rateLimits === undefined ? {} : { rateLimits: config.rateLimits }),
+    authenticationTimeoutMs: config.authenticationTimeoutMs,
+    ...(election === null ? {} : { election: election.election }),
+    openRegistrar: registrarOpener(config, election, log),
+    maxSubscribers: config.maxOperatorEventStreamSubscribers,
+    ...(config.whitelist === undefined ? {} : { whitelist: config.whitelist }),
+    log,
+    onEvent,
+    onExit: (reason, code) => {
+      log('error', reason);
+      exit(reason, code);
+    },
+    onDefect: (error) => {
+      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      logger.log('error', 'internal error in the master; exiting', { error: text });
+      fail('internal error');
+    },
+  });
+  warnOfOtherNames(tls, master.address, warn);
+  warnOfPurpose(tls, 'master', warn);
+  opened.add(watchExpiry(tls, warn));
+  opened.add(() => master.close());
+  return { address: master.address, isSecure: tls !== null, ended, close: () => opened.close() };
+}

@@ -1,0 +1,84 @@
+/** Selects and opens the registry storage of a master from its configuration. */
+import { printEnsembleUrl } from '../base/ensemble-url.js';
+import { MeteError } from '../base/errors.js';
+import type { RegistryBackend } from '../base/registry-backend.js';
+import type { MasterConfiguration } from './settings/master-settings.js';
+import type { OpenElection } from '../platform/ha/open-election.js';
+import { registryOfElection } from '../platform/ha/open-registry.js';
+import type { MasterOptions } from '../master/shell/start-master.js';
+import { createMemoryBackend } from '../platform/storage/memory-backend.js';
+import { openRegistrar } from '../platform/storage/registrar.js';
+import type { Logger } from '../platform/telemetry/logger.js';
+
+type Registry = 'memory' | 'lmdb' | 'zookeeper' | 'etcd';
+type Settings = Pick<
+  MasterConfiguration,
+  'registry' | 'registryFetchTimeoutMs' | 'registryStoreTimeoutMs' | 'workDir' | 'zk'
+>;
+
+/** The storage type. Throws MeteError (INVALID_ARGUMENT) for contradictory settings. */
+export function registryOf({ registry, workDir, zk }: Pick<Settings, 'registry' | 'workDir' | 'zk'>): Registry {
+  const ofEnsemble = zk === undefined ? null : zk.scheme === 'zk' ? 'zookeeper' : 'etcd';
+  if (registry === undefined) return ofEnsemble ?? (workDir === undefined ? 'memory' : 'lmdb');
+  const aliases: Readonly<Record<string, Registry>> = { in_memory: 'memory', replicated_log: ofEnsemble ?? 'lmdb' };
+  const wanted = aliases[registry] ?? (registry as Registry);
+  if (wanted === 'lmdb') {
+    if (zk !== undefined) {
+      throwInvalid(registry, 'standby masters of --zk cannot read a local registry', 'remove --registry');
+    }
+    if (workDir === undefined) throwInvalid(registry, 'it needs a directory', 'set --work-dir');
+  } else if (wanted !== 'memory' && wanted !== ofEnsemble) {
+    const place = wanted === 'etcd' ? 'etcd://host:2379/path' : 'zk://host:2181/path';
+    throwInvalid(registry, 'it needs the address of its servers', `set --zk ${place}`);
+  }
+  return wanted;
+}
+
+function throwInvalid(value: unknown, reason: string, hint: string): never {
+  throw new MeteError('INVALID_ARGUMENT', { field: '--registry', value, reason, hint });
+}
+
+/**
+ * Returns the function that opens the registry when the master becomes leader. Checks the settings immediately.
+ * `opened` is the election of `zk`.
+ */
+export function registrarOpener(
+  config: Settings,
+  opened: OpenElection | null,
+  log: Logger['log'],
+): NonNullable<MasterOptions['openRegistrar']> {
+  const kind = registryOf(config);
+  if (kind === 'memory' && config.registry === undefined) {
+    log('warn', 'the registry is kept in memory and lost at exit; set --work-dir to persist it');
+  }
+  return async (leader, onFailure) => {
+    const backend = await backendOf(kind, config, opened, log);
+    log('info', 'reading the registry', { place: backend.location });
+    const { registryFetchTimeoutMs: fetchTimeoutMs, registryStoreTimeoutMs: storeTimeoutMs } = config;
+    try {
+      return await openRegistrar({ backend, leader, fetchTimeoutMs, storeTimeoutMs, onFailure });
+    } catch (error) {
+      // Closing may hang after a timeout, so do not wait for it.
+      backend.close().catch(() => undefined);
+      throw error;
+    }
+  };
+}
+
+async function backendOf(
+  kind: Registry,
+  { workDir, zk }: Settings,
+  opened: OpenElection | null,
+  log: Logger['log'],
+): Promise<RegistryBackend> {
+  if (kind === 'memory') return createMemoryBackend();
+  if (kind === 'lmdb') {
+    const { lmdbPlaces, openLmdbBackend } = await import('../platform/storage/lmdb-backend.js');
+    return openLmdbBackend({ ...lmdbPlaces(workDir!), warn: (text) => log('warn', text) });
+  }
+  if (opened !== null && zk !== undefined) return registryOfElection(opened, zk);
+  const where = zk === undefined ? '' : printEnsembleUrl(zk);
+  const [reason, hint] = ['no election was opened', 'this is a bug in mete; report it'];
+  const detail = { field: '--zk', value: where, reason, hint };
+  throw new MeteError('INTERNAL', detail);
+}

@@ -1,0 +1,15 @@
+/** The transport of masters and agents. */
+import type { TlsIdentity } from '../platform/tls/tls.js';
+import { chooseTransport, type TransportChoice } from '../platform/transport/choose-transport.js';
+import { type Transport, withTls } from '../platform/transport/transport.js';
+
+/** With TLS, uWebSockets.js is not loaded (docs/adr/0013). Throws like `chooseTransport`. */
+export async function openTransport(
+  wanted: TransportChoice,
+  tls: TlsIdentity | null,
+  warn: (text: string) => void,
+): Promise<Transport> {
+  const { transport, reasons } = await chooseTransport(tls === null ? wanted : 'ws');
+  if (reasons.length > 0) warn(`uWebSockets.js not available (${reasons.join('; ')}); using ws`);
+  return withTls(transport, tls);
+}

@@ -1,0 +1,94 @@
+/** The scheduler core. Cores that contain a scheduler call `stepScheduler`. */
+import type { SchedulerEvent } from '../../../protocol/messages/messages.js';
+import { call, statusesOfDropped, stop } from './calls.js';
+import type { Effects, Notice, SchedulerEffect, SchedulerInput } from './events.js';
+import { noteStatus, reconcileAllTimerFired, reconcileTimerFired } from './reconciliation.js';
+import { type SchedulerState, TIMERS } from './scheduler-state.js';
+import { connect, disconnect, heartbeatTimerFired, linkOpened, masterDetected, subscribed } from './subscription.js';
+
+/** The core of a plain scheduler: each notice becomes a `Notify` effect. */
+export function reduceScheduler(state: SchedulerState, event: SchedulerInput, effects: SchedulerEffect[]): void {
+  for (const notice of stepScheduler(state, event, effects)) effects.push({ type: 'Notify', notice });
+}
+
+/** Handles an event and returns the notices for the scheduler. */
+export function stepScheduler(state: SchedulerState, event: SchedulerInput, effects: Effects): readonly Notice[] {
+  if (event.at > state.nowMs) state.nowMs = event.at;
+  switch (event.type) {
+    case 'Started':
+      if (state.phase === 'DISCONNECTED') connect(state, effects);
+      return NOTHING;
+    case 'MasterLinkOpened':
+      linkOpened(state, event, effects);
+      return NOTHING;
+    case 'MasterDetected':
+      return masterDetected(state, event.master, effects);
+    case 'MasterUnreachable':
+      return state.phase === 'CONNECTING' ? disconnect(state, event.reason, effects) : NOTHING;
+    case 'LinkClosed':
+      if (event.link !== state.link) return NOTHING;
+      state.link = null;
+      return disconnect(state, event.reason, effects);
+    case 'MessageReceived':
+      return event.link === state.link ? received(state, event.message, effects) : NOTHING;
+    case 'TimerFired':
+      return timerFired(state, event.timer, effects);
+    case 'CallMade':
+      return call(state, event.call, effects) ? NOTHING : statusesOfDropped(state, event.call);
+    case 'StopRequested':
+      stop(state, event.failover, null, effects);
+      return NOTHING;
+    case 'LinkOpened':
+      return NOTHING;
+  }
+}
+
+const NOTHING: readonly Notice[] = [];
+
+function received(state: SchedulerState, message: SchedulerEvent, effects: Effects): readonly Notice[] {
+  state.lastMessageMs = state.nowMs;
+  if (state.phase === 'SUBSCRIBING' && message.type !== 'SUBSCRIBED' && message.type !== 'ERROR') return NOTHING;
+  switch (message.type) {
+    case 'SUBSCRIBED':
+      subscribed(state, message, effects);
+      break;
+    case 'OFFERS':
+      for (const offer of message.offers) state.offers.set(offer.id, offer);
+      break;
+    case 'RESCIND':
+      state.offers.delete(message.offerId);
+      break;
+    case 'UPDATE':
+      noteStatus(state, message.status);
+      break;
+    case 'ERROR':
+      stop(state, true, message.message, effects);
+      break;
+    case 'HEARTBEAT':
+      return NOTHING;
+    default:
+  }
+  return [message];
+}
+
+function timerFired(state: SchedulerState, timer: string, effects: Effects): readonly Notice[] {
+  switch (timer) {
+    case TIMERS.connect:
+      if (state.phase === 'DISCONNECTED') connect(state, effects);
+      return NOTHING;
+    case TIMERS.subscribe: {
+      const waits = state.phase === 'CONNECTING' || state.phase === 'SUBSCRIBING';
+      return waits ? disconnect(state, 'no response from the master', effects) : NOTHING;
+    }
+    case TIMERS.heartbeat:
+      return heartbeatTimerFired(state, effects);
+    case TIMERS.reconcile:
+      reconcileTimerFired(state, effects);
+      return NOTHING;
+    case TIMERS.reconcileAll:
+      reconcileAllTimerFired(state, effects);
+      return NOTHING;
+    default:
+      return NOTHING;
+  }
+}

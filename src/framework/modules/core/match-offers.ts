@@ -1,0 +1,234 @@
+/**
+ * Matches pieces to offers. Each offer is filled with as many tasks as fit, round-robin over all offers so that work
+ * spreads. The rest is returned at once; no offer is held. With nothing to launch the job suppresses offers; when a
+ * piece must be relaunched it revives them.
+ */
+import { REFUSE_SECONDS } from '../../../base/mesos-defaults.js';
+import type { UnmetRequest } from '../../../protocol/messages/demand.js';
+import type { OfferMessage } from '../../../protocol/messages/offer.js';
+import type { AgentId, OfferId, TaskId } from '../../../protocol/schema/schema.js';
+import type { TaskInfo } from '../../../protocol/messages/task.js';
+import { hasAttributes } from '../../task/core/attributes.js';
+import { call } from '../../driver/core/calls.js';
+import { jobDemand } from './job-demand.js';
+import type { JobEffects } from './job-events.js';
+import { agentOf, JOB_TIMERS, type JobState, newPiece, type Piece, setSpeculation, wantsOffers } from './job-state.js';
+import {
+  type MilliNeeds, milliNeeds, type Offered, offeredBy, offeredText, roomFor, takeExecutor, takeTask,
+} from '../../../resources/offered.js';
+import { nextSpan } from './work-splitter.js';
+
+/** Most tasks of one ACCEPT, which bounds the message size. */
+const TASKS_PER_OFFER = 500;
+/** Decline filter for the rest of a used offer. The master offers it earlier if it grows. */
+const REST_REFUSE_SECONDS = 30;
+
+/** How long a piece waits for an agent on which it has not failed yet. */
+const OTHER_AGENT_WAIT_MS = 10_000;
+
+interface OpenOffer {
+  readonly offer: OfferMessage;
+  readonly offered: Offered;
+  freeSlots: number;
+  readonly tasks: TaskInfo[];
+}
+
+/** Accepts or declines every offer. */
+export function matchOffers(state: JobState, offers: readonly OfferMessage[], effects: JobEffects): void {
+  const { scheduler, config } = state;
+  if (state.awaitsOffers) effects.push({ type: 'ClearTimer', timer: JOB_TIMERS.offers });
+  state.awaitsOffers = false;
+  const needs = milliNeeds(config.needs.cpus, config.needs.memMb, config.needs.gpus);
+  const suitable = wantsOffers(state) ? offers.filter((offer) => hasAttributes(offer, config.constraints)) : [];
+  const openOffers = suitable.map((offer) => toOpenOffer(state, offer, needs));
+  updateBlockedReason(state, openOffers, effects);
+  fill(state, openOffers, needs);
+  const unused = new Set<OfferId>(offers.map((offer) => offer.id));
+  for (const { offer, tasks } of openOffers) {
+    if (tasks.length === 0) continue;
+    unused.delete(offer.id);
+    const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: tasks } }];
+    const filters = { refuseSeconds: REST_REFUSE_SECONDS };
+    call(scheduler, { type: 'ACCEPT', offerIds: [offer.id], operations, filters }, effects);
+  }
+  if (unused.size > 0) {
+    const filters = { refuseSeconds: REFUSE_SECONDS };
+    call(scheduler, { type: 'DECLINE', offerIds: [...unused], filters }, effects);
+  }
+  updateSuppression(state, effects);
+}
+
+/** Sends SUPPRESS or REVIVE if the demand for offers has changed. */
+export function updateSuppression(state: JobState, effects: JobEffects): void {
+  if (state.ended) return;
+  const suppressed = state.scheduler.suppressedRoles.length > 0;
+  const wanted = wantsOffers(state);
+  if (wanted !== suppressed) return;
+  if (wanted) revive(state, effects);
+  else call(state.scheduler, { type: 'SUPPRESS' }, effects);
+}
+
+function revive(state: JobState, effects: JobEffects): void {
+  call(state.scheduler, { type: 'REVIVE', demand: jobDemand(state) }, effects);
+}
+
+/** No agent can run a task. The first request is a task that starts its executor. */
+export function demandUnmet(state: JobState, requests: readonly UnmetRequest[], effects: JobEffects): void {
+  const found = requests.find(({ request }) => request === 0);
+  if (found !== undefined) setBlockedReason(state, `no agent can run a task: it ${found.message}`, effects);
+}
+
+/**
+ * How long released resources may take to be offered again. mete's master offers them in the turn in which the task
+ * ends.
+ */
+const PROMPT_MS = 50;
+/** Without any offer for this long, and with nothing running, a warning is logged. */
+const NO_OFFERS_MS = 5000;
+
+/**
+ * Sets a timer for the next offer after resources were released. Mesos allocates in batches, up to a second apart;
+ * REVIVE triggers an allocation at once. A master that offers in time gets no REVIVE.
+ */
+export function awaitOffers(state: JobState, effects: JobEffects): void {
+  if (state.awaitsOffers || !wantsOffers(state)) return;
+  state.awaitsOffers = true;
+  const waitMs = state.attempts.size === 0 && state.launchedTasks === 0 ? NO_OFFERS_MS : PROMPT_MS;
+  effects.push({ type: 'SetTimer', timer: JOB_TIMERS.offers, atMs: state.scheduler.nowMs + waitMs });
+}
+
+export function offersTimerFired(state: JobState, effects: JobEffects): void {
+  state.awaitsOffers = false;
+  if (state.scheduler.phase !== 'SUBSCRIBED' || !wantsOffers(state)) return;
+  if (state.attempts.size === 0 && state.launchedTasks === 0 && state.blockedReason === '') {
+    setBlockedReason(state, `a task needs ${needsText(state)}, and no agent has offered that yet`, effects);
+  }
+  revive(state, effects);
+}
+
+function needsText({ config: { needs: { cpus, memMb, gpus = 0 }, constraints = {} } }: JobState): string {
+  const attributes = Object.entries(constraints).map(([name, value]) => `; ${name}=${value}`);
+  return `cpus:${cpus}; mem:${memMb}${gpus === 0 ? '' : `; gpus:${gpus}`}${attributes.join('')}`;
+}
+
+function setBlockedReason(state: JobState, text: string, effects: JobEffects): void {
+  if (text !== '' && text !== state.blockedReason) effects.push({ type: 'Log', level: 'warn', text });
+  state.blockedReason = text;
+}
+
+function executorNeeds(state: JobState): MilliNeeds {
+  const amount = (name: string): number =>
+    state.config.executor.resources?.find((resource) => resource.name === name)?.scalar ?? 0;
+  return milliNeeds(amount('cpus'), amount('mem'));
+}
+
+function toOpenOffer(state: JobState, offer: OfferMessage, needs: MilliNeeds): OpenOffer {
+  const agent = agentOf(state, offer.agentId);
+  const { executorId } = state.config.executor;
+  // The offer lists the executors that run. An executor launched by a rejected ACCEPT is not among them.
+  agent.hasExecutor = offer.executorIds?.includes(executorId) ?? false;
+  const offered = offeredBy(offer);
+  const fits = agent.hasExecutor || takeExecutor(offered, executorNeeds(state));
+  return { offer, offered, freeSlots: fits ? Math.min(roomFor(offered, needs), TASKS_PER_OFFER) : 0, tasks: [] };
+}
+
+/** Logs once why no task can start: every offer is too small for one task. */
+function updateBlockedReason(state: JobState, openOffers: readonly OpenOffer[], effects: JobEffects): void {
+  const [first] = openOffers;
+  if (first === undefined) return;
+  const stuck = state.attempts.size === 0 && openOffers.every((openOffer) => openOffer.freeSlots === 0);
+  const needs = executorNeeds(state);
+  const text = stuck
+    ? `a task needs ${needsText(state)} and its executor cpus:${needs.cpus / 1000}; ` +
+      `mem:${needs.mem / 1000}, but only ${offeredText(offeredBy(first.offer))} is offered`
+    : '';
+  setBlockedReason(state, text, effects);
+}
+
+/** Adds one task to each offer in turn until nothing fits or nothing is left. */
+function fill(state: JobState, openOffers: readonly OpenOffer[], needs: MilliNeeds): void {
+  let slots = openOffers.reduce((sum, openOffer) => sum + openOffer.freeSlots, 0);
+  // A task whose result waits to be merged has ended.
+  for (const { piece } of state.attempts.values()) if (piece.state !== 'merging') slots++;
+  let open = openOffers.filter((openOffer) => openOffer.freeSlots > 0);
+  while (open.length > 0) {
+    for (const openOffer of open) {
+      const piece = pickPiece(state, openOffer.offer.agentId, slots);
+      if (piece === null) {
+        openOffer.freeSlots = 0;
+        continue;
+      }
+      openOffer.freeSlots--;
+      openOffer.tasks.push(launch(state, piece, openOffer, needs));
+    }
+    open = open.filter((openOffer) => openOffer.freeSlots > 0);
+  }
+}
+
+/** The next piece for an agent: first one to relaunch, then a new one, then a speculative attempt. */
+function pickPiece(state: JobState, agentId: AgentId, slots: number): Piece | null {
+  if (isAvoided(state, agentId)) return null;
+  const again = state.waiting.findIndex((piece) => mayRunOn(state, piece, agentId));
+  if (again >= 0) return state.waiting.splice(again, 1)[0]!;
+  const span = nextSpan(state.splitter, slots);
+  if (span !== null) return newPiece(state, span);
+  return state.speculationWanted > 0 ? speculateOn(state, agentId) : null;
+}
+
+function speculateOn(state: JobState, agentId: AgentId): Piece | null {
+  for (const piece of state.pieces.values()) {
+    if (piece.speculation !== 'wanted' || runsOn(state, piece, agentId)) continue;
+    setSpeculation(state, piece, 'launched');
+    return piece;
+  }
+  return null;
+}
+
+/** Whether to skip an agent: tasks keep failing there and another agent is available. */
+function isAvoided(state: JobState, agentId: AgentId): boolean {
+  const { avoidUntilMs, unusableUntilMs } = agentOf(state, agentId);
+  if (unusableUntilMs > state.scheduler.nowMs) return true;
+  if (avoidUntilMs <= state.scheduler.nowMs) return false;
+  for (const agent of state.agents.values()) if (agent.avoidUntilMs <= state.scheduler.nowMs) return true;
+  return false;
+}
+
+/** A piece returns to an agent on which it failed only if it failed on all, or has waited too long. */
+function mayRunOn(state: JobState, piece: Piece, agentId: AgentId): boolean {
+  if (!piece.avoid.has(agentId) || state.scheduler.nowMs - piece.waitingMs > OTHER_AGENT_WAIT_MS) return true;
+  for (const id of state.agents.keys()) if (!piece.avoid.has(id)) return false;
+  return true;
+}
+
+function runsOn(state: JobState, piece: Piece, agentId: AgentId): boolean {
+  for (const taskId of piece.attempts) if (state.attempts.get(taskId)?.agentId === agentId) return true;
+  return false;
+}
+
+function launch(state: JobState, piece: Piece, openOffer: OpenOffer, needs: MilliNeeds): TaskInfo {
+  const { agentId } = openOffer.offer;
+  piece.launches++;
+  piece.state = 'running';
+  const taskId = (piece.launches === 1 ? `${piece.id}` : `${piece.id}.${piece.launches}`) as TaskId;
+  piece.attempts.add(taskId);
+  state.attempts.set(taskId, {
+    taskId,
+    piece,
+    agentId,
+    launchedMs: state.scheduler.nowMs,
+    runningMs: null,
+    doneUnits: 0,
+    unreachable: false,
+  });
+  state.launchedTasks++;
+  state.firstLaunchMs ??= state.scheduler.nowMs;
+  return {
+    name: `${state.config.name} ${piece.from}-${piece.to}`,
+    taskId,
+    agentId,
+    resources: takeTask(openOffer.offered, needs),
+    executor: state.config.executor,
+    data: state.config.encodeTask(piece, taskId),
+    ...(state.config.labels === undefined ? {} : { labels: state.config.labels }),
+  };
+}

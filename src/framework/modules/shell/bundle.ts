@@ -1,0 +1,187 @@
+/**
+ * Bundles a job into one file: esbuild compiles the user's module and its imports into one ES module, whose default
+ * export is the job and whose name is its SHA-256. The framework loads this file for `split`, `merge` and `finish`;
+ * executors load it for `run`. The import `mete` is replaced by the small part that jobs need (src/modules/job-api.ts),
+ * so that agents do not download the whole package.
+ */
+import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { extname, join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build, type BuildFailure, type Message, type Plugin, type StdinOptions } from 'esbuild';
+import { MeteError } from '../../../base/errors.js';
+import { decodeText } from '../../../base/text-decoder.js';
+import { modulePath } from '../../../base/package-folder.js';
+import type { AnyJob } from '../../../modules/job.js';
+import { jobOf } from '../../../modules/job-module.js';
+import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
+
+export interface JobBundle {
+  readonly job: AnyJob;
+  readonly sha256: string;
+  readonly code: Uint8Array;
+  /** Its source map. */
+  readonly map: string;
+  /** Source files of the bundle. */
+  readonly sources: readonly string[];
+  /** Maps error stacks of the bundle to the source files. */
+  readonly mapStack: StackMapper;
+}
+
+/** Built-in jobs by name. */
+const BUILT_IN: Readonly<Record<string, string>> = { pi: 'modules/pi', wordcount: 'modules/wordcount' };
+
+/** The module that jobs get for `import 'mete'`. */
+const JOB_API = 'modules/job-api';
+
+/** The largest bundle, in bytes. */
+const MAX_CODE_BYTES = 64 * 1024 * 1024;
+
+/** The names of the built-in jobs. */
+export function builtInJobs(): string[] {
+  return Object.keys(BUILT_IN);
+}
+
+/** Whether a file is a script for another interpreter than Node, or has the extension of another language. */
+function isProgram(path: string): boolean {
+  if (!statSync(path).isFile()) return false;
+  if (!/^(?:\.[cm]?[jt]sx?)?$/i.test(extname(path))) return true;
+  const interpreter = /^#!(.*)/.exec(readFileSync(path, 'latin1'))?.[1];
+  return interpreter !== undefined && !/\b(?:node|tsx|ts-node|bun|deno)\b/.test(interpreter);
+}
+
+/** Path of a job's module. `job` is the name of a built-in job or a file. Throws MeteError INVALID_ARGUMENT. */
+export function jobPath(job: string): string {
+  if (Object.hasOwn(BUILT_IN, job)) return modulePath(BUILT_IN[job]!);
+  const path = resolve(job);
+  if (existsSync(path)) {
+    if (!isProgram(path)) return path;
+    const hint = `mete run -- ${job} runs it as a command, if the agents have it`;
+    throw refusal(job, 'it is a program, not a JavaScript or TypeScript module', hint);
+  }
+  const jobs = builtInJobs().join(', ');
+  const hint = `give one of ${jobs}, or the path of a job module; mete run -- ${job} runs a command`;
+  throw refusal(job, 'no such job or file', hint);
+}
+
+/** Bundles a job, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
+export async function bundleJob(job: string, directory: string): Promise<JobBundle> {
+  const path = jobPath(job);
+  const { code, map, sources } = await bundleModule(path);
+  checkSize(job, code);
+  const sha256 = createHash('sha256').update(code).digest('hex');
+  const file = join(directory, `${sha256}.mjs`);
+  await writeFile(file, code);
+  const mapStack = createStackMapper(`${sha256}.mjs`, map, process.cwd());
+  return { job: await load(file, job, mapStack), sha256, code, map, sources, mapStack };
+}
+
+function checkSize(job: string, code: Uint8Array): void {
+  if (code.length <= MAX_CODE_BYTES) return;
+  const reason = `its bundle has ${code.length} bytes, more than ${MAX_CODE_BYTES}`;
+  throw refusal(job, reason, 'pass data as input files instead');
+}
+
+type Bundled = Pick<JobBundle, 'code' | 'map' | 'sources'>;
+
+function bundleModule(path: string): Promise<Bundled> {
+  // The job is the default export or the module itself. Executors always find it in the default export.
+  const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
+  return bundleSource(path, { contents, resolveDir: process.cwd(), loader: 'js' });
+}
+
+/** Bundles a module that exists as text only. `name` is its name in errors. Throws MeteError INVALID_ARGUMENT. */
+export async function bundleText(
+  name: string,
+  source: StdinOptions,
+): Promise<Pick<JobBundle, 'code' | 'sha256' | 'mapStack'>> {
+  const { code, map } = await bundleSource(name, source);
+  checkSize(name, code);
+  const sha256 = createHash('sha256').update(code).digest('hex');
+  return { code, sha256, mapStack: createStackMapper(`${sha256}.mjs`, map, process.cwd()) };
+}
+
+async function bundleSource(path: string, stdin: StdinOptions): Promise<Bundled> {
+  try {
+    const { outputFiles, metafile } = await build({
+      stdin,
+      bundle: true,
+      format: 'esm',
+      platform: 'node',
+      target: 'node20',
+      write: false,
+      outfile: resolve('bundle.mjs'),
+      // The source map is not sent to agents, so the bundle does not depend on the location of its sources.
+      sourcemap: 'external',
+      sourcesContent: false,
+      metafile: true,
+      logLevel: 'silent',
+      legalComments: 'none',
+      plugins: [OWN_IMPORTS, OTHER_ENCODINGS],
+      banner: { js: REQUIRE_FOR_CJS },
+    });
+    const [map, code] = outputFiles;
+    const sources = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>').map((name) => resolve(name));
+    return { code: code!.contents, map: map!.text, sources };
+  } catch (error) {
+    const { errors } = error as Partial<BuildFailure>;
+    if (errors === undefined) throw error;
+    const unreadable = errors.find(({ detail }) => detail instanceof MeteError);
+    if (unreadable !== undefined) throw unreadable.detail;
+    throw refusal(path, `it cannot be bundled: ${errors.slice(0, 3).map(messageText).join('; ')}`, 'fix the module');
+  }
+}
+
+/** CommonJS modules call `require` for built-in modules of Node. ES modules have no `require`. */
+const REQUIRE_FOR_CJS =
+  "import { createRequire as meteCreateRequire } from 'node:module';" +
+  'const require = meteCreateRequire(import.meta.url);';
+
+/** A bundle as a module that can be bundled again, with its source map. */
+export function asModule({ code, map }: JobBundle): string {
+  const text = Buffer.from(code).toString();
+  const body = text.startsWith(REQUIRE_FOR_CJS) ? text.slice(REQUIRE_FOR_CJS.length) : text;
+  const parsed = JSON.parse(map) as { readonly sources: readonly string[] };
+  const sources = parsed.sources.map((source) => pathToFileURL(resolve(source)).href);
+  const inline = Buffer.from(JSON.stringify({ ...parsed, sources })).toString('base64');
+  return `${body}\n//# sourceMappingURL=data:application/json;base64,${inline}\n`;
+}
+
+const OWN_IMPORTS: Plugin = {
+  name: 'mete',
+  setup(set) {
+    set.onResolve({ filter: /^mete(\/jobs)?$/ }, () => ({ path: modulePath(JOB_API) }));
+  },
+};
+
+/** esbuild reads files as UTF-8 and replaces invalid bytes, so files in other encodings are decoded here. */
+const OTHER_ENCODINGS: Plugin = {
+  name: 'encodings',
+  setup(set) {
+    set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
+      const bytes = await readFile(path);
+      if (isUtf8(bytes) && !bytes.includes(0)) return null;
+      return { contents: decodeText(bytes, { field: 'job', value: path }), loader: 'default' };
+    });
+  },
+};
+
+function messageText({ text, location }: Message): string {
+  return location === null ? text : `${location.file}:${location.line}: ${text}`;
+}
+
+async function load(file: string, job: string, mapStack: StackMapper): Promise<AnyJob> {
+  let exports: unknown;
+  try {
+    exports = await import(pathToFileURL(file).href);
+  } catch (cause) {
+    throw refusal(job, `import failed: ${mapStack(thrownText(cause))}`, 'fix the module', cause);
+  }
+  return jobOf(exports, job);
+}
+
+function refusal(value: string, reason: string, hint: string, cause?: unknown): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field: 'job', value, reason, hint, cause });
+}

@@ -1,0 +1,144 @@
+/**
+ * The HTTP server of a job. Agents download the code of the job and ranges of its inputs, and upload results too large
+ * for a status. All paths start with a random secret known only to tasks; only the job's own inputs are readable.
+ * Uploaded results are stored in files until they are merged.
+ */
+import { randomBytes } from 'node:crypto';
+import { readFile, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { MeteError } from '../../../base/errors.js';
+import type { Exchange } from '../../../base/exchange.js';
+import { pathOf } from '../../../base/file-names.js';
+import { respondText } from '../../../platform/http/responses.js';
+import { receiveFile, type Received } from '../../../platform/http/body.js';
+import { respondFile } from '../../../platform/http/files.js';
+import { createRouter } from '../../../platform/http/router.js';
+import type { InputFile } from '../../../modules/job.js';
+import { type Certificate, selfSignedCertificate } from '../../../platform/tls/certificates.js';
+import { pinOf } from '../../../platform/tls/pinned.js';
+import { identityInMemory } from '../../../platform/tls/tls.js';
+import { hostPort, type Transport } from '../../../platform/transport/transport.js';
+
+/** The largest result of one task. */
+const MAX_RESULT_BYTES = 1024 * 1024 * 1024;
+
+export interface JobServerOptions {
+  readonly transport: Transport;
+  /** Listen address; port 0 selects a free port. */
+  readonly host: string;
+  readonly port: number;
+  /** The host in the URLs for agents. */
+  readonly advertisedHost: string;
+  /** Serve with TLS. */
+  readonly isSecure?: boolean;
+  readonly code: { readonly sha256: string; readonly bytes: Uint8Array };
+  readonly inputs: readonly InputFile[];
+  /** Directory for uploaded results. */
+  readonly directory: string;
+  /** Whether to accept a result of this task. */
+  readonly expects: (taskId: string) => boolean;
+}
+
+export interface JobServer {
+  readonly codeUrl: string;
+  /** Serves further code and returns its URL. */
+  addCode(code: JobServerOptions['code']): string;
+  inputUrl(index: number): string;
+  resultUrl(taskId: string): string;
+  /** Reads an uploaded result. Rejects with MeteError if it is missing or its checksum differs. */
+  takeResult(taskId: string, sha256: string): Promise<Uint8Array>;
+  /** Deletes the uploaded result of a task, if any. */
+  dropResult(taskId: string): void;
+  close(): Promise<void>;
+}
+
+/** Starts the server. Throws the errors of `listen`. */
+export async function startJobServer(options: JobServerOptions): Promise<JobServer> {
+  const { code, inputs, directory, expects } = options;
+  const secret = randomBytes(12).toString('hex');
+  const received = new Map<string, Received>();
+  const codes = new Map([[code.sha256, code.bytes]]);
+  const fileOf = (taskId: string): string => join(directory, `result-${encodeURIComponent(taskId)}`);
+
+  const putResult = async (exchange: Exchange, taskId: string): Promise<void> => {
+    if (!expects(taskId)) throw notFound('result', taskId);
+    received.set(taskId, await receiveFile(exchange, fileOf(taskId), { maxBytes: MAX_RESULT_BYTES }));
+    respondText(exchange, 204, '');
+  };
+  const getInput = async (exchange: Exchange, index: string): Promise<void> => {
+    const input = /^\d+$/.test(index) ? inputs[Number(index)] : undefined;
+    if (input === undefined) throw notFound('input', index);
+    await checkUnchanged(input);
+    await respondFile(exchange, input.path);
+  };
+  const getCode = (exchange: Exchange, sha256: string): void => {
+    const bytes = codes.get(sha256);
+    if (bytes === undefined) throw notFound('code', sha256);
+    exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, bytes);
+  };
+
+  const onExchange = createRouter([
+    { method: 'GET', path: `/${secret}/blobs/:id`, handle: (exchange, { id = '' }) => getCode(exchange, id) },
+    { method: 'GET', path: `/${secret}/inputs/:id`, handle: (exchange, { id = '' }) => getInput(exchange, id) },
+    { method: 'PUT', path: `/${secret}/results/:id`, handle: (exchange, { id = '' }) => putResult(exchange, id) },
+  ]);
+  const limits = { maxBodyBytes: MAX_RESULT_BYTES };
+  const { host, port, transport, advertisedHost } = options;
+  const certificate = options.isSecure === true ? jobCertificate() : null;
+  const tls = certificate === null ? {} : { tls: identityInMemory(certificate) };
+  const listener = await transport.listen({ host, port, onExchange, limits, ...tls });
+  const base = `http${certificate === null ? '' : 's'}://${hostPort(advertisedHost, listener.port)}/${secret}`;
+  const pin = certificate === null ? '' : pinOf(certificate.cert);
+  const codeUrl = (sha256: string): string => `${base}/blobs/${sha256}${pin}`;
+  return {
+    codeUrl: codeUrl(code.sha256),
+    addCode: ({ sha256, bytes }) => {
+      codes.set(sha256, bytes);
+      return codeUrl(sha256);
+    },
+    inputUrl: (index) => `${base}/inputs/${index}${pin}`,
+    resultUrl: (taskId) => `${base}/results/${encodeURIComponent(taskId)}${pin}`,
+    takeResult: async (taskId, sha256) => {
+      const sent = received.get(taskId);
+      if (sent === undefined) throw notFound('result', taskId);
+      if (sent.sha256 !== sha256) {
+        throw new MeteError('WRONG_DIGEST', {
+          field: 'result',
+          value: taskId,
+          reason: `checksum mismatch: SHA-256 is ${sent.sha256}, expected ${sha256}`,
+          hint: 'run the task again',
+        });
+      }
+      return readFile(fileOf(taskId));
+    },
+    dropResult: (taskId) => {
+      if (received.delete(taskId)) void rm(fileOf(taskId), { force: true });
+    },
+    close: () => listener.close('the job has ended'),
+  };
+}
+
+/**
+ * Throws MeteError if the pieces of a file would come from different versions of it. A file to which lines were
+ * appended, such as a log, is the same up to its former end.
+ */
+async function checkUnchanged({ path, bytes, mtimeMs, inode }: InputFile): Promise<void> {
+  const found = await stat(pathOf(path)).catch(() => null);
+  const isSame = found?.size === bytes && found.mtimeMs === mtimeMs;
+  if (found !== null && (isSame || found.size > bytes) && (inode === undefined || found.ino === inode)) return;
+  throw new MeteError('NOT_AVAILABLE', {
+    field: 'input',
+    value: path,
+    reason: found === null ? 'it was removed while the job was running' : 'it was changed while the job was running',
+    hint: 'run the job again, on a copy if the file changes often',
+  });
+}
+
+/** A certificate for one job. Its clients get it with their URLs. */
+export function jobCertificate(): Certificate {
+  return selfSignedCertificate({ name: 'job', days: 3650 });
+}
+
+function notFound(field: string, value: string): MeteError {
+  return new MeteError('NOT_FOUND', { field, value, reason: 'not found', hint: 'use the URLs of the task' });
+}

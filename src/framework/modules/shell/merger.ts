@@ -1,0 +1,116 @@
+/**
+ * Merges results as they arrive. Small results are part of the status. Large ones are read from files one at a time, so
+ * that at most one part is in memory beside the sum. An invalid result is rejected before it changes the sum. An error
+ * in the job's `start` or `merge` ends the job, since the sum is then unreliable.
+ */
+import { MeteError } from '../../../base/errors.js';
+import { checkTaskResult } from '../../../modules/job-task.js';
+import type { AnyJob } from '../../../modules/job.js';
+import { unpackInPlace } from '../../../protocol/codec/pack.js';
+import type { JobInput, MergeResult } from '../core/job-events.js';
+import type { JobServer } from './job-server.js';
+import { type StackMapper, thrownText } from './stack-mapper.js';
+
+export interface MergerOptions {
+  readonly job: AnyJob;
+  readonly options: never;
+  /** Server with the large results. */
+  readonly server: Pick<JobServer, 'takeResult' | 'dropResult'>;
+  readonly now: () => number;
+  /** Maps error stacks to the job's source files. */
+  readonly mapStack: StackMapper;
+  /** Receives ResultMerged and ResultRejected, and JobStopped if `start` or `merge` threw. */
+  readonly push: (event: JobInput) => unknown;
+}
+
+export interface Merger {
+  take(result: MergeResult): void;
+  /** The sum, or a promise of the initial one: undefined if the job has no `start`. */
+  readonly sum: unknown;
+  /** Time spent in `merge`, in milliseconds. */
+  readonly mergeMs: number;
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * Merges a part and returns the new sum. Throws MeteError if `merge` returned undefined: it may or may not have changed
+ * the sum in place.
+ */
+async function mergeInto(job: AnyJob, sum: unknown, part: unknown): Promise<unknown> {
+  const merged: unknown = await job.merge(sum, part);
+  if (merged !== undefined) return merged;
+  throw new MeteError('INVALID_ARGUMENT', {
+    field: 'merge of the job',
+    value: merged,
+    reason: 'it returned undefined, which would discard all parts merged before',
+    hint: 'end merge with `return sum;`, even if it changes the sum in place',
+  });
+}
+
+export function createMerger(options: MergerOptions): Merger {
+  const { job, server, now, push, mapStack } = options;
+  const waiting: MergeResult[] = [];
+  /** The job's `start` may be async, and may throw. */
+  const started = new Promise<unknown>((resolve) => resolve(job.start?.(options.options)));
+  let sum: unknown = started;
+  let mergeMs = 0;
+  let busy = false;
+  let broken = false;
+
+  const stop = (name: 'start' | 'merge', error: unknown): void => {
+    broken = true;
+    const reason = `${name} of the job threw: ${mapStack(thrownText(error))}`;
+    push({ type: 'JobStopped', at: now(), reason, byUser: false });
+  };
+  started.catch((error: unknown) => stop('start', error));
+
+  const merge = async (piece: number, part: unknown, runMs: number): Promise<void> => {
+    const startMs = performance.now();
+    try {
+      const before = await sum;
+      sum = before === undefined ? part : await mergeInto(job, before, part);
+    } catch (error) {
+      return stop('merge', error);
+    }
+    mergeMs += performance.now() - startMs;
+    push({ type: 'ResultMerged', at: now(), piece, runMs });
+  };
+
+  const takeOne = async ({ piece, taskId, data }: MergeResult): Promise<void> => {
+    let part: unknown;
+    let runMs: number;
+    try {
+      const result = checkTaskResult(unpackInPlace(data));
+      runMs = result.runMs;
+      part = result.type === 'inline' ? result.part : unpackInPlace(await server.takeResult(taskId, result.sha256));
+    } catch (error) {
+      push({ type: 'ResultRejected', at: now(), piece, reason: messageOf(error) });
+      return;
+    } finally {
+      server.dropResult(taskId);
+    }
+    if (!broken) await merge(piece, part, runMs);
+  };
+
+  const takeAll = async (): Promise<void> => {
+    busy = true;
+    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await takeOne(next);
+    busy = false;
+  };
+
+  return {
+    take: (result) => {
+      waiting.push(result);
+      if (!busy) void takeAll();
+    },
+    get sum() {
+      return sum;
+    },
+    get mergeMs() {
+      return mergeMs;
+    },
+  };
+}

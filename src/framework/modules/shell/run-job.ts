@@ -1,0 +1,312 @@
+/**
+ * Runs a job on a cluster: bundles its code, resolves its inputs, subscribes as a framework, serves code and inputs to
+ * agents, launches tasks on offers, merges the results, and tears the framework down. All decisions are in ../core;
+ * this folder has sockets, files and the clock.
+ */
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { hostname, tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import type { LogFunction } from '../../../base/core.js';
+import { MeteError } from '../../../base/errors.js';
+import type { AnyJob, InputFile, Needs, OptionValue, Work } from '../../../modules/job.js';
+import { readOptions } from '../../../modules/job-module.js';
+import type { JobTask } from '../../../modules/job-task.js';
+import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
+import { NOT_PREEMPTIBLE } from '../../../protocol/messages/preemption-labels.js';
+import type { RequiredAttributes } from '../../task/core/attributes.js';
+import { createMasterSource, type Masters } from '../../driver/shell/master-source.js';
+import { pack } from '../../../protocol/codec/pack.js';
+import { sendable } from '../../../protocol/codec/sendable.js';
+import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
+import type { ExecutorInfo } from '../../../protocol/messages/task.js';
+import { checkOutputs } from '../../../platform/storage/output-file.js';
+import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import { withCredential } from '../../../platform/transport/credentialed-transport.js';
+import { chooseTransport, type TransportChoice } from '../../../platform/transport/choose-transport.js';
+import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
+import { createJob, type JobConfig, type JobProgress, type JobState } from '../core/job-state.js';
+import { type Transport, withTls } from '../../../platform/transport/transport.js';
+import { listenHostFor, localAddressTowards } from '../../driver/shell/addresses.js';
+import { bundleJob, type JobBundle } from './bundle.js';
+import { gatherInputs } from './inputs.js';
+import { type JobOutcome, threwError } from './job-outcome.js';
+import { executeJob } from './drive-job.js';
+import { type JobServer, startJobServer } from './job-server.js';
+import { thrownText } from './stack-mapper.js';
+
+export interface RunJobOptions {
+  /** A built-in job ('pi', 'wordcount') or the path of a module. */
+  readonly job: string;
+  /**
+   * `host:port` of the masters, tried in turn; or one URL `zk://…/path` or `etcd://…/path` of the election's servers.
+   */
+  readonly masters: Masters;
+  /** Session timeout of the election. */
+  readonly sessionTimeoutMs?: number;
+  /** Options of the job, as values or strings. */
+  readonly options?: Readonly<Record<string, unknown>>;
+  /** Files, directories, glob patterns. */
+  readonly inputs?: readonly string[];
+  /** Repeats each input so many times, as separate files. */
+  readonly copies?: number;
+  /** Also writes the result to this file. */
+  readonly out?: string;
+  /** Resources of one task; default: those in the job. */
+  readonly cpus?: number;
+  readonly memMb?: number;
+  readonly gpus?: number;
+  /** Tasks run only on agents with these attributes. */
+  readonly constraints?: RequiredAttributes;
+  /** Timeout of a task; 0: none. */
+  readonly taskTimeoutMs?: number;
+  /** A timeout, too; the master plans with it. */
+  readonly taskDurationMs?: number;
+  /** The job fails after so many failures of one piece; default 3. */
+  readonly maxAttempts?: number;
+  /** Name of the framework; default `mete JOB`. */
+  readonly name?: string;
+  readonly role?: string;
+  /** Within the role; the highest first. Default 0. */
+  readonly priority?: number;
+  /** Whether the master may preempt the tasks; default true. */
+  readonly preemptible?: boolean;
+  readonly user?: string;
+  readonly principal?: string;
+  /** Whether tasks survive a restart of their agent; default true. */
+  readonly checkpoint?: boolean;
+  /** Failover timeout: how long the master keeps the tasks after a disconnect. */
+  readonly failoverTimeoutSeconds?: number;
+  /** The job fails without a master within this time at first … */
+  readonly masterTimeoutMs?: number;
+  /** … and after this time when the master was lost. */
+  readonly reconnectTimeoutMs?: number;
+  /** The host at which agents reach this process; default: determined from the route to the master. */
+  readonly advertisedHost?: string;
+  /** Listen port for agents; 0 selects a free port. */
+  readonly port?: number;
+  readonly transport?: TransportChoice;
+  /** Certificates for connections to the cluster; absent: clear text, unless the masters have `https://`. */
+  readonly tls?: TlsIdentity;
+  /** Credentials for the master. */
+  readonly credential?: { readonly principal: string; readonly secret: string };
+  /** Memory of the executor in MB, in addition to its tasks. */
+  readonly executorMemMb?: number;
+  readonly onProgress?: (progress: JobProgress) => void;
+  readonly progressMs?: number;
+  readonly onLog?: LogFunction;
+  /** Aborting it cancels the job. */
+  readonly signal?: AbortSignal;
+  /** Takes over this framework, of which this process is a task. */
+  readonly driver?: {
+    readonly frameworkId: FrameworkId;
+    readonly taskId: TaskId;
+    /** Receives the outcome. Afterwards the framework ends, and the master kills what is left of its tasks. */
+    readonly deliver?: (outcome: JobOutcome) => void;
+  };
+}
+
+type GivenConfig = Pick<
+  JobConfig,
+  'maxFailures' | 'masterTimeoutMs' | 'reconnectTimeoutMs' | 'ownTaskId' | 'priority' | 'durationMs' | 'labels'
+>;
+
+const DEFAULT_EXECUTOR_MEM_MB = 32;
+const DEFAULT_FAILOVER_SECONDS = 60;
+
+/**
+ * Runs a job to its end. Throws MeteError for errors found before the first launch: in the module, its options, inputs
+ * or addresses. Later errors are in the outcome.
+ */
+export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
+  const startMs = performance.now();
+  const masters = createMasterSource(given.masters, given.sessionTimeoutMs, given.tls);
+  checkOutputs({ out: given.out });
+  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
+  let server: JobServer | null = null;
+  try {
+    const { transport } = await chooseTransport(given.transport);
+    const [bundle, inputs, advertisedHost] = await Promise.all([
+      bundleJob(given.job, directory),
+      gatherInputs(given.inputs ?? [], given.copies),
+      given.advertisedHost ?? localAddressTowards(masters.towards),
+    ]);
+    const { job } = bundle;
+    if (job.takesInput === true && given.inputs === undefined) throw missing('input', 'pass the input files');
+    // Checked again with all sources known: the result must not overwrite them.
+    checkOutputs({ out: given.out }, new Set([...bundle.sources, ...inputs.map(({ path }) => path)]));
+    const options = readOptions(job.options ?? {}, given.options ?? {});
+    const work = splitWork(bundle, inputs, options);
+    let state: JobState | null = null;
+    server = await startJobServer({
+      transport,
+      isSecure: masters.tls !== null,
+      host: listenHostFor(advertisedHost),
+      port: given.port ?? 0,
+      advertisedHost,
+      code: { sha256: bundle.sha256, bytes: bundle.code },
+      inputs,
+      directory,
+      expects: (taskId) => state?.attempts.has(taskId as TaskId) === true,
+    });
+    const needs = { cpus: given.cpus ?? job.needs.cpus, memMb: given.memMb ?? job.needs.memMb, gpus: given.gpus ?? 0 };
+    const encode = taskEncoder(bundle, options, work, inputs, server, {
+      memoryMb: needs.memMb,
+      timeoutMs: timeoutMsOf(given),
+    });
+    state = createJob({
+      scheduler: {
+        frameworkInfo: frameworkInfo(given, job, needs),
+        masters: masters.addresses,
+        seed: randomBytes(4).readUInt32LE(),
+      },
+      name: job.name,
+      needs,
+      constraints: given.constraints ?? {},
+      executor: executorInfo(job, given.executorMemMb ?? DEFAULT_EXECUTOR_MEM_MB),
+      work,
+      encodeTask: encode,
+      mapMessage: bundle.mapStack,
+      ...givenConfig(given),
+    });
+    return await executeJob(state, {
+      job,
+      mapStack: bundle.mapStack,
+      options,
+      inputs,
+      server,
+      masters,
+      transport: transportToMaster(transport, masters.tls, given.credential),
+      startMs,
+      out: given.out,
+      signal: given.signal,
+      deliver: given.driver?.deliver,
+      onProgress: given.onProgress,
+      progressMs: given.progressMs ?? 100,
+      onLog: given.onLog ?? (() => undefined),
+    });
+  } finally {
+    await masters.close();
+    await server?.close();
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+function transportToMaster(
+  transport: Transport,
+  tls: TlsIdentity | null,
+  credential: RunJobOptions['credential'],
+): Transport {
+  const secure = withTls(transport, tls);
+  return credential === undefined ? secure : withCredential(secure, credential);
+}
+
+/** The shorter one of the limits of a task; 0: none. */
+function timeoutMsOf({ taskTimeoutMs = 0, taskDurationMs = 0 }: RunJobOptions): number {
+  return Math.min(taskTimeoutMs || taskDurationMs, taskDurationMs || taskTimeoutMs);
+}
+
+/** What the master learns of the tasks, the limits after which a job fails, and the task of its scheduler. */
+function givenConfig(given: RunJobOptions): GivenConfig {
+  const { priority, taskDurationMs, preemptible, maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver } = given;
+  return {
+    ...(priority === undefined ? {} : { priority }),
+    ...(taskDurationMs === undefined ? {} : { durationMs: taskDurationMs }),
+    ...(preemptible === false ? { labels: [NOT_PREEMPTIBLE] } : {}),
+    ...(driver === undefined ? {} : { ownTaskId: driver.taskId }),
+    ...(maxAttempts === undefined ? {} : { maxFailures: maxAttempts }),
+    ...(masterTimeoutMs === undefined ? {} : { masterTimeoutMs }),
+    ...(reconnectTimeoutMs === undefined ? {} : { reconnectTimeoutMs }),
+  };
+}
+
+function missing(field: string, hint: string): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field, value: undefined, reason: 'it is missing', hint });
+}
+
+/** Calls the job's `split` and validates its result. */
+function splitWork(
+  { job, mapStack }: JobBundle,
+  inputs: readonly InputFile[],
+  options: Record<string, OptionValue>,
+): Work<unknown> {
+  let work: Work<unknown>;
+  try {
+    work = job.split(inputs, options as never);
+  } catch (cause) {
+    if (cause instanceof MeteError) throw cause;
+    throw threwError('split', job, mapStack(thrownText(cause)), cause);
+  }
+  if (!Number.isSafeInteger(work?.units) || work.units < 0) throw badSplit(work?.units, 'units is not a whole number');
+  if (typeof (work as { piece?: unknown }).piece !== 'function') throw badSplit(undefined, 'piece is not a function');
+  if (typeof work.unit !== 'string') throw badSplit(work.unit, 'unit is not a string');
+  for (const name of ['stepUnits', 'maxUnits', 'unitsPerSecond'] as const) {
+    const value = work[name];
+    if (value !== undefined && !(Number.isFinite(value) && value > 0)) throw badSplit(value, `${name} is not positive`);
+  }
+  return work;
+}
+
+function badSplit(value: unknown, reason: string): MeteError {
+  const hint = 'return { units, unit, piece(from, to) }';
+  return new MeteError('INVALID_ARGUMENT', { field: 'split of the job', value, reason, hint });
+}
+
+function failoverSecondsOf({ failoverTimeoutSeconds: given, driver }: RunJobOptions): number {
+  return driver === undefined ? (given ?? DEFAULT_FAILOVER_SECONDS) : given || DRIVER_FAILOVER_SECONDS;
+}
+
+function frameworkInfo(given: RunJobOptions, job: AnyJob, needs: Needs): FrameworkInfo {
+  const role = given.role ?? '*';
+  // Offers too small for one task are not useful.
+  const least = { quantities: { cpus: needs.cpus, mem: needs.memMb } };
+  const principal = given.principal ?? given.credential?.principal;
+  return {
+    user: given.user ?? userInfo().username,
+    name: given.name ?? `mete ${job.name}`,
+    failoverTimeoutSeconds: failoverSecondsOf(given),
+    checkpoint: given.checkpoint ?? true,
+    roles: [role],
+    offerFilters: { [role]: { minAllocatableResources: [least] } },
+    hostname: hostname(),
+    capabilities: OWN_CAPABILITIES,
+    ...(principal === undefined ? {} : { principal }),
+    ...(given.driver === undefined ? {} : { id: given.driver.frameworkId }),
+  };
+}
+
+/** The built-in executor. It requests no cpus, since it uses next to none beside the threads of its tasks. */
+export function executorInfo(job: Pick<AnyJob, 'name'>, memMb: number): ExecutorInfo {
+  return {
+    type: 'CUSTOM',
+    executorId: `mete-${job.name}` as ExecutorInfo['executorId'],
+    name: `mete executor of ${job.name}`,
+    command: { shell: false, value: 'mete', arguments: ['mete', 'executor', '--jobs'] },
+    resources: [{ name: 'mem', type: 'SCALAR', scalar: memMb }],
+  };
+}
+
+function taskEncoder(
+  bundle: JobBundle,
+  options: Readonly<Record<string, OptionValue>>,
+  work: Work<unknown>,
+  inputs: readonly InputFile[],
+  server: JobServer,
+  limits: JobTask['limits'],
+): (span: { readonly from: number; readonly to: number }, taskId: string) => Uint8Array {
+  const { job, sha256, code } = bundle;
+  const jobCode = { name: job.name, sha256, bytes: code.length, url: server.codeUrl };
+  const urlOf = ({ index, compression, encoding }: InputFile): string => {
+    const compressed = work.decompress === true ? compression : undefined;
+    const conversion = compressed ?? (work.utf8 === true ? encoding : undefined);
+    return `${conversion === undefined ? '' : `${conversion}+`}${server.inputUrl(index)}`;
+  };
+  return ({ from, to }, taskId) => {
+    const piece = work.piece(from, to);
+    const used = work.inputsOf === undefined ? inputs.map((input) => input.index) : work.inputsOf(piece);
+    const taskInputs = used.map((index) => ({ ...inputs[index]!, url: urlOf(inputs[index]!) }));
+    const resultUrl = server.resultUrl(taskId);
+    const sent = sendable(piece, 'piece');
+    return pack({ job: jobCode, options, piece: sent, inputs: taskInputs, resultUrl, limits } satisfies JobTask);
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * Follows the output of a task: reads `stdout` and `stderr` of its sandbox from the agent, until the task has ended and
+ * both are read to the end.
+ */
+import { LogReader, type LogSource } from '../../../platform/http/log-reader.js';
+import { readRemoteFile, readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
+import type { TlsIdentity } from '../../../platform/tls/tls.js';
+
+export type OutputStream = 'stdout' | 'stderr';
+
+export interface TaskOutputOptions {
+  /** `host:port` of the agent. */
+  readonly agent: string;
+  readonly frameworkId: string;
+  readonly executorId: string;
+  /** Value of the Authorization header, if the agent requires authentication. */
+  readonly authorization?: string | undefined;
+  /** Certificates for the agent; absent: clear text. */
+  readonly tls?: TlsIdentity | undefined;
+  /** A promise delays the next read. */
+  readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
+}
+
+export interface TaskOutput {
+  /** Reads the rest after the task has ended. Resolves to null, or to the reason why output is missing. */
+  finish(): Promise<string | null>;
+  cancel(): void;
+}
+
+/** Poll interval: short while there is output, longer without. */
+const MIN_PAUSE_MS = 25;
+const MAX_PAUSE_MS = 500;
+/** How long to try to read the rest after the end of the task: its agent may be restarting. */
+const LAST_READ_MS = 15_000;
+
+export function followOutput(options: TaskOutputOptions): TaskOutput {
+  const stop = new AbortController();
+  const end = new AbortController();
+  const followed = Promise.all((['stdout', 'stderr'] as const).map((name) => follow(name, options, stop.signal, end)));
+  return {
+    async finish() {
+      end.abort();
+      return (await followed).find((problem) => problem !== null) ?? null;
+    },
+    cancel: () => stop.abort(),
+  };
+}
+
+async function follow(
+  name: OutputStream,
+  { agent, frameworkId, executorId, authorization, tls, onOutput }: TaskOutputOptions,
+  stop: AbortSignal,
+  end: AbortController,
+): Promise<string | null> {
+  const path = `/frameworks/${frameworkId}/executors/${executorId}/runs/latest/${name}`;
+  const remote = { server: agent, authorization, tls, signal: stop };
+  const source: LogSource = {
+    // Only for agents of former releases.
+    size: () => Promise.resolve(null),
+    read: (from, part, onData) => readRemoteFile({ ...remote, path: from, ...part, onData }),
+    readLog: (from, request, onData) => readRemoteLog({ ...remote, path: from }, request, onData),
+  };
+  const reader = new LogReader(source, path);
+  let isNew = false;
+  let pauseMs = MIN_PAUSE_MS;
+  let giveUpMs = Infinity;
+  while (!stop.aborted) {
+    // Checked before the read, so that the read includes everything the task wrote before its end.
+    const hasEnded = end.signal.aborted;
+    isNew = false;
+    try {
+      await reader.read((bytes) => {
+        isNew = true;
+        return onOutput(name, bytes);
+      });
+      if (hasEnded) return null;
+    } catch (error) {
+      if (hasEnded) giveUpMs = Math.min(giveUpMs, performance.now() + (isRefusal(error) ? 0 : LAST_READ_MS));
+      if (performance.now() >= giveUpMs) return reasonOf(error);
+    }
+    pauseMs = isNew ? MIN_PAUSE_MS : Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    await pause(pauseMs, hasEnded ? [stop] : [stop, end.signal]);
+  }
+  return null;
+}
+
+/** The agent has responded, so there is no use in trying again. */
+function isRefusal(error: unknown): boolean {
+  return error instanceof StatusError && error.status < 500;
+}
+
+function reasonOf(error: unknown): string {
+  const cause = error instanceof Error ? (error.cause ?? error) : error;
+  return cause instanceof Error ? cause.message : String(cause);
+}
+
+/** Returns early if one of the signals is aborted. */
+function pause(ms: number, signals: readonly AbortSignal[]): Promise<void> {
+  if (signals.some((signal) => signal.aborted)) return Promise.resolve();
+  return new Promise((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer);
+      for (const signal of signals) signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    for (const signal of signals) signal.addEventListener('abort', done);
+  });
+}

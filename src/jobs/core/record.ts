@@ -1,0 +1,137 @@
+/** What the registry stores of jobs and instances, and the writes of it. */
+import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js';
+import { acknowledge, call } from '../../framework/driver/core/calls.js';
+import type { ControllerEffects } from './events.js';
+import { killAfter } from './health.js';
+import { stateDemandSoon } from './launch.js';
+import { deliver } from './notify.js';
+import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
+
+export function recordOf(instance: Instance): StoredInstance {
+  const { index, phase, revision, taskId, agentId, failures, retries, retryMs, message, address } = instance;
+  const isOver = phase === 'succeeded' || phase === 'failed';
+  const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
+  return {
+    index,
+    state: !isOver && taskId !== null ? 'LAUNCHED' : state,
+    revision,
+    ...(taskId === null ? {} : { taskId }),
+    ...(agentId === null ? {} : { agentId }),
+    ...(failures === 0 ? {} : { failures }),
+    ...(retryMs === 0 ? {} : { retryMs }),
+    ...(message === '' ? {} : { message }),
+    ...(retries === 0 ? {} : { retries }),
+    ...(address === null ? {} : { address }),
+    ...(taskId !== null && instance.isChecked ? { checked: true } : {}),
+    ...(instance.isHealthy ? { healthy: true } : {}),
+    ...(phase === 'stopping' ? { stopping: true } : {}),
+  };
+}
+
+/** Collects the changes since the last write. */
+function takeOperations(state: ControllerState): JobOperation[] {
+  const { changedJobs, removedJobs, changedInstances, principal, scheduler } = state;
+  const operations: JobOperation[] = [];
+  const { frameworkId } = scheduler;
+  if (frameworkId !== null && frameworkId !== state.storedFramework) {
+    state.storedFramework = frameworkId;
+    operations.push({ type: 'SET_JOB_FRAMEWORK', principal: principal ?? '', frameworkId });
+  }
+  for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
+  for (const { stored } of changedJobs) operations.push({ type: 'SET_JOB', job: stored });
+  const byJob = new Map<Job, Instance[]>();
+  for (const instance of changedInstances) {
+    const others = byJob.get(instance.job);
+    if (others === undefined) byJob.set(instance.job, [instance]);
+    else others.push(instance);
+  }
+  for (const [job, instances] of byJob) {
+    const { name } = job.stored.spec;
+    if (state.jobs.get(name) !== job) continue;
+    const kept = instances.filter((instance) => job.instances.get(instance.index) === instance);
+    for (const instance of kept) instance.isStored = true;
+    const removed = instances.map(({ index }) => index).filter((index) => job.instances.get(index)?.isStored !== true);
+    operations.push({ type: 'SET_INSTANCES', name, instances: kept.map(recordOf), removed });
+  }
+  changedJobs.clear();
+  removedJobs.clear();
+  changedInstances.clear();
+  return operations;
+}
+
+/** Writes the changes of an event. What depends on them, or on earlier ones, continues when they are stored. */
+export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
+  const operations = takeOperations(state);
+  const continuations = state.continuations.splice(0);
+  if (operations.length === 0) {
+    const latest = state.writes.get(state.nextWrite - 1);
+    for (const each of continuations) {
+      if (latest === undefined) proceed(state, each, effects);
+      else latest.push(each);
+    }
+    return;
+  }
+  const write = state.nextWrite++;
+  state.writes.set(write, continuations);
+  effects.push({ type: 'StoreJobs', write, operations });
+}
+
+export function jobsStored(state: ControllerState, write: number, effects: ControllerEffects): void {
+  const continuations = state.writes.get(write) ?? [];
+  state.writes.delete(write);
+  for (const each of continuations) proceed(state, each, effects);
+}
+
+function proceed(state: ControllerState, continuation: Continuation, effects: ControllerEffects): void {
+  const { scheduler } = state;
+  switch (continuation.type) {
+    case 'answer': {
+      const { request, name } = continuation;
+      effects.push({ type: 'AnswerJobCall', request, status: 200, name, message: '' });
+      break;
+    }
+    case 'acknowledge':
+      state.recording.delete(continuation.status.taskId);
+      acknowledge(scheduler, continuation.status, effects);
+      break;
+    case 'kill':
+      killAfter(state, continuation.taskId, continuation.delayMs, effects);
+      break;
+    case 'notify': {
+      const job = state.jobs.get(continuation.name);
+      if (job?.stored.notifications?.[0]?.id === continuation.id) deliver(job, effects);
+      break;
+    }
+    case 'launch':
+      launchStored(state, continuation, effects);
+      break;
+  }
+}
+
+/** Accepts the offer with the tasks that are still wanted. Without a connection the offer is void. */
+function launchStored(
+  state: ControllerState,
+  { offerId, tasks }: Extract<Continuation, { type: 'launch' }>,
+  effects: ControllerEffects,
+): void {
+  const { scheduler } = state;
+  const wanted = tasks.filter(({ taskId }) => state.byTask.get(taskId)?.phase === 'storing');
+  const isOpen = scheduler.offers.has(offerId);
+  for (const { taskId } of wanted) {
+    const instance = state.byTask.get(taskId)!;
+    setPhase(state, instance, isOpen ? 'starting' : 'ready');
+    if (isOpen) continue;
+    forgetTask(state, instance);
+    state.changedInstances.add(instance);
+    stateDemandSoon(state, effects);
+  }
+  if (!isOpen) return;
+  const offerIds = [offerId];
+  // Other instances may need the rest, and the master offers it again only if they do.
+  const filters = { refuseSeconds: 0 };
+  const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: wanted } }];
+  if (wanted.length === 0) call(scheduler, { type: 'DECLINE', offerIds, filters }, effects);
+  else call(scheduler, { type: 'ACCEPT', offerIds, operations, filters }, effects);
+  // The offer may have been made for another job, and the demand may lack jobs beyond the master's limits.
+  if (state.ready.size > 0) stateDemandSoon(state, effects);
+}

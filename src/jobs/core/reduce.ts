@@ -1,0 +1,150 @@
+/**
+ * The core of the job controller: a scheduler that keeps the instances of jobs running (docs/run/services.md). The
+ * leading master runs it.
+ */
+import type { TaskId } from '../../protocol/schema/schema.js';
+import type { Notice } from '../../framework/driver/core/events.js';
+import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
+import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
+import { handleCall } from './calls.js';
+import { reconcileTasks, schedulerFor } from './create.js';
+import { handleEnds } from './ends.js';
+import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
+import { killIfDue, warmTimerFired } from './health.js';
+import { matchOffers, stateDemand, stateDemandSoon } from './launch.js';
+import { deliver, post, webhookPosted } from './notify.js';
+import { jobsStored, storeChanges } from './record.js';
+import { awaitRun, runIfDue } from './schedule.js';
+import { type ControllerState, type Instance, type Job, type OwnTimer, TIMERS } from './state.js';
+import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
+import { continueUpdates, continueUpdateSoon } from './update.js';
+
+/** A framework that the master rejects subscribes again after this time. */
+const REJECTED_MS = 5_000;
+
+/** Mesos' error for the id of a framework that was torn down. */
+const REMOVED = /has been removed/;
+
+export function reduceController(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
+  if (event.at > state.nowMs) state.nowMs = event.at;
+  state.scheduler.nowMs = state.nowMs;
+  if (event.type === 'JobCalled') handleCall(state, event.request, event.call, effects);
+  else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
+  else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
+  else if (event.type === 'WebhookPosted') webhookPosted(state, state.jobs.get(event.name)!, event.result, effects);
+  else {
+    if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
+    if (event.type === 'Started') started(state, effects);
+    const isIdle = event.type === 'Started' && state.jobs.size === 0;
+    const notices = isIdle ? [] : stepScheduler(state.scheduler, event, effects);
+    for (const notice of notices) handleNotice(state, notice, effects);
+  }
+  handleEnds(state, effects);
+  subscribeIfNeeded(state, effects);
+  storeChanges(state, effects);
+  if (state.changedServices.size === 0) return;
+  for (const name of state.changedServices) effects.push({ type: 'PublishService', name });
+  state.changedServices.clear();
+}
+
+function clockSet(state: ControllerState, offsetMs: number, effects: ControllerEffects): void {
+  state.clockOffsetMs = offsetMs;
+  for (const job of state.jobs.values()) awaitRun(state, job, effects);
+}
+
+function started(state: ControllerState, effects: ControllerEffects): void {
+  awaitRetry(state, effects);
+  for (const job of state.jobs.values()) {
+    awaitRun(state, job, effects);
+    deliver(job, effects);
+  }
+}
+
+/** Without jobs there is no framework. */
+function subscribeIfNeeded(state: ControllerState, effects: ControllerEffects): void {
+  const { scheduler, jobs, nowMs } = state;
+  scheduler.nowMs = nowMs;
+  if (jobs.size === 0 || scheduler.phase !== 'DISCONNECTED' || scheduler.attempts > 0) return;
+  stepScheduler(scheduler, { type: 'Started', at: nowMs }, effects);
+}
+
+type Handler<Owner> = (state: ControllerState, owner: Owner, effects: ControllerEffects) => void;
+
+/** Timers are not cleared, so their task or job may be gone. */
+function ofTask(handle: Handler<Instance>): Handler<string> {
+  return (state, id, effects) => {
+    const instance = state.byTask.get(id as TaskId);
+    if (instance !== undefined) handle(state, instance, effects);
+  };
+}
+
+function ofJob(handle: Handler<Job>): Handler<string> {
+  return (state, name, effects) => {
+    const job = state.jobs.get(name);
+    if (job !== undefined) handle(state, job, effects);
+  };
+}
+
+const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
+  warm: ofTask((state, instance, effects) => {
+    warmTimerFired(state, instance);
+    continueUpdateSoon(state, instance.job, effects);
+  }),
+  kill: ofTask(killIfDue),
+  progress: ofJob(continueUpdateSoon),
+  schedule: ofJob(runIfDue),
+  notify: ofJob((_state, job, effects) => post(job, effects)),
+};
+
+function timerFired(state: ControllerState, timer: string, effects: ControllerEffects): void {
+  switch (timer) {
+    case TIMERS.demand:
+    case TIMERS.spread:
+      stateDemand(state, effects);
+      break;
+    case TIMERS.delayed:
+      retryTimerFired(state, effects);
+      break;
+    case TIMERS.updates:
+      continueUpdates(state, effects);
+      break;
+    case TIMERS.subscribe:
+      subscribeAgain(state);
+      break;
+    default: {
+      const [kind, id = ''] = timer.split(':');
+      if (id !== '') OWN_TIMERS[kind as OwnTimer](state, id, effects);
+    }
+  }
+}
+
+function handleNotice(state: ControllerState, notice: Notice, effects: ControllerEffects): void {
+  switch (notice.type) {
+    case 'SUBSCRIBED':
+      state.rejection = '';
+      stateDemandSoon(state, effects);
+      for (const job of state.updating) continueUpdateSoon(state, job, effects);
+      break;
+    case 'OFFERS':
+      matchOffers(state, notice.offers, effects);
+      break;
+    case 'UPDATE':
+      handleStatus(state, notice.status, effects);
+      break;
+    case 'ERROR':
+      state.rejection = notice.message;
+      effects.push({ type: 'Log', level: 'error', text: 'jobs cannot run', fields: { reason: notice.message } });
+      effects.push({ type: 'SetTimer', timer: TIMERS.subscribe, atMs: state.nowMs + REJECTED_MS });
+      break;
+    default:
+  }
+}
+
+/** After an error of the master, which has ended the subscription. A framework that was torn down gets a new id. */
+function subscribeAgain(state: ControllerState): void {
+  const { scheduler, rejection } = state;
+  if (scheduler.phase !== 'STOPPED') return;
+  const id = REMOVED.test(rejection) ? null : scheduler.frameworkId;
+  state.scheduler = schedulerFor(state, id, rolesOf(scheduler.frameworkInfo));
+  reconcileTasks(state);
+}

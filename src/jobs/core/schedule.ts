@@ -1,0 +1,138 @@
+/**
+ * Jobs with a schedule. One write records a run and advances `dueMs`, and the instances of the run are stored after it.
+ * So every time of the schedule is accounted for exactly once, whichever master leads.
+ */
+import { parseCron, timesAfter } from '../../base/cron.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import type { StoredRun } from '../../protocol/stored/jobs.js';
+import { followersOf } from './after.js';
+import type { ControllerEffects } from './events.js';
+import { stopTask } from './health.js';
+import { notify } from './notify.js';
+import { msOf } from './policies.js';
+import {
+  amend, type ControllerState, isBetweenRuns, isIdle, type Job, lastRunOf, mayRun, removeInstance, timeOfDayMs,
+  timerOf,
+} from './state.js';
+import { matchCount } from './update.js';
+
+const MAX_RUNS = 20;
+
+/** The times of a schedule; null without one, or if this master does not know its time zone. */
+function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterator<number, never> | null {
+  const { schedule, timezone = 'UTC' } = spec;
+  const zone = schedule === undefined ? null : state.timeZones(timezone);
+  return zone === null ? null : timesAfter(parseCron(schedule!), zone, afterMs);
+}
+
+/** Plans the next run after a change of the schedule. */
+export function reschedule(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec, stopped, runs = [] } = job.stored;
+  // The clock of the former leader may have been ahead.
+  const afterMs = Math.max(timeOfDayMs(state), ...runs.map(({ scheduledMs = 0 }) => scheduledMs));
+  amend(state, job, { dueMs: stopped === true ? undefined : timesOf(state, spec, afterMs)?.next().value });
+  awaitRun(state, job, effects);
+}
+
+export function awaitRun(state: ControllerState, { stored: { spec, dueMs } }: Job, effects: ControllerEffects): void {
+  if (dueMs === undefined) return;
+  effects.push({ type: 'SetTimer', timer: timerOf('schedule', spec.name), atMs: dueMs - state.clockOffsetMs });
+}
+
+/** Starts, skips or misses the runs that are due. Of several only the latest starts. */
+export function runIfDue(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec, dueMs } = job.stored;
+  const nowMs = timeOfDayMs(state);
+  if (dueMs === undefined || dueMs > nowMs) return;
+  const times = timesOf(state, spec, dueMs);
+  if (times === null) return;
+  let [missed, missedMs, scheduledMs, nextMs] = [0, 0, dueMs, times.next().value];
+  for (; nextMs <= nowMs; missed++) [missedMs, scheduledMs, nextMs] = [scheduledMs, nextMs, times.next().value];
+  amend(state, job, { dueMs: nextMs });
+  awaitRun(state, job, effects);
+  const { startingDeadline, concurrencyPolicy = 'forbid' } = spec;
+  const isLate = startingDeadline !== undefined && nowMs - scheduledMs > msOf(startingDeadline);
+  if (isLate) omit(state, job, 'MISSED', scheduledMs, missed + 1, effects);
+  else if (missed > 0) omit(state, job, 'MISSED', missedMs, missed, effects);
+  if (isLate) return;
+  if (isBetweenRuns(job) || concurrencyPolicy === 'replace') startRun(state, job, scheduledMs, effects);
+  else omit(state, job, 'SKIPPED', scheduledMs, 1, effects);
+}
+
+const OMISSIONS = {
+  MISSED: { event: 'missed', message: 'no master could start it in time' },
+  SKIPPED: { event: 'skipped', message: 'the run before had not ended' },
+} as const;
+
+/** Records runs that do not start. Consecutive ones share an entry and a notification. */
+function omit(
+  state: ControllerState,
+  job: Job,
+  how: keyof typeof OMISSIONS,
+  scheduledMs: number,
+  count: number,
+  effects: ControllerEffects,
+): void {
+  const { event, message } = OMISSIONS[how];
+  const { spec, runs = [] } = job.stored;
+  const before = runs[0]?.state === how ? (runs[0].count ?? 1) : 0;
+  addRun(state, job, { state: how, scheduledMs, count: before + count, message }, before > 0 ? runs.slice(1) : runs);
+  if (before === 0) notify(state, job, event, message);
+  effects.push({ type: 'Log', level: 'warn', text: `run ${event}`, fields: { job: spec.name, count } });
+}
+
+/** The latest run that has started is never dropped. */
+function addRun(state: ControllerState, job: Job, run: StoredRun, others: readonly StoredRun[]): void {
+  const all = [run, ...others];
+  const last = all.findIndex(({ startedMs }) => startedMs !== undefined);
+  amend(state, job, { runs: all.filter((_run, i) => i < MAX_RUNS || i === last) });
+}
+
+/** Replaces the latest run that has started. */
+export function changeRun(state: ControllerState, job: Job, change: (run: StoredRun) => StoredRun): void {
+  const last = lastRunOf(job);
+  amend(state, job, { runs: job.stored.runs?.map((run) => (run === last ? change(run) : run)) });
+}
+
+/** Starts a run; `scheduledMs` null: a user has requested it. An index starts when its old task has ended. */
+export function startRun(
+  state: ControllerState,
+  job: Job,
+  scheduledMs: number | null,
+  effects: ControllerEffects,
+): void {
+  const nowMs = timeOfDayMs(state);
+  if (!isBetweenRuns(job)) {
+    const message = 'it had not ended when the next run was due';
+    changeRun(state, job, (run) => ({ ...run, state: 'REPLACED', endedMs: nowMs, message }));
+    notify(state, job, 'replaced', message);
+  }
+  const run = { state: 'RUNNING', ...(scheduledMs === null ? {} : { scheduledMs }), startedMs: nowMs } as const;
+  addRun(state, job, run, job.stored.runs ?? []);
+  const followers = [...followersOf(state, [job])].filter((other) => other !== job);
+  for (const follower of followers) waitAgain(state, follower, job);
+  reset(state, job);
+  matchCount(state, job, effects);
+}
+
+function reset(state: ControllerState, job: Job): void {
+  amend(state, job, { message: undefined, isEndNotified: undefined });
+  for (const instance of [...job.instances.values()]) {
+    instance.retries = 0;
+    if (mayRun(instance)) stopTask(state, instance);
+    else removeInstance(state, instance);
+  }
+}
+
+/** A job that follows one with a schedule runs after each of its runs. */
+function waitAgain(state: ControllerState, job: Job, leader: Job): void {
+  if (job.isHeld) return;
+  if (isIdle(job)) {
+    reset(state, job);
+    job.isHeld = true;
+    return;
+  }
+  const message = `it was still running when job ${leader.stored.spec.name} began a run, and does not follow that one`;
+  amend(state, job, { message });
+  notify(state, job, 'skipped', message);
+}

@@ -1,0 +1,294 @@
+/**
+ * State of the job controller: the jobs of one principal, their instances, and the framework that runs them. The
+ * registry has a copy of everything that a new leader needs (record.ts).
+ */
+import type { TimeZones } from '../../base/cron.js';
+import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
+import type { AgentId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
+import type { Address, StoredJob, StoredRun } from '../../protocol/stored/jobs.js';
+import type { Resources } from '../../resources/resources.js';
+import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
+import { countOf } from './policies.js';
+
+/**
+ * `ready` and `delayed` wait for an offer or for the end of the backoff, `storing` until their launch is stored. The
+ * task of `starting`, `running`, `unreachable` and `stopping` may run. `succeeded` and `failed` do not start again.
+ */
+export const PHASES = [
+  'ready', 'delayed', 'storing', 'starting', 'running', 'unreachable', 'stopping', 'succeeded', 'failed',
+] as const;
+export type Phase = (typeof PHASES)[number];
+
+export interface Instance {
+  readonly job: Job;
+  readonly index: number;
+  phase: Phase;
+  /** Revision of the job that its task was launched with. */
+  revision: number;
+  /** The latest task; null if it has ended. A `ready` instance has one if its agent is unreachable. */
+  taskId: TaskId | null;
+  agentId: AgentId | null;
+  /** Null unless its job has health. */
+  address: Address | null;
+  runningMs: number | null;
+  /** Its task has a health check. */
+  isChecked: boolean;
+  /** It is among the addresses of its service. A new leader takes this from the registry. */
+  isHealthy: boolean;
+  /** When its task was first healthy, as far as this leader knows. */
+  healthyMs: number | null;
+  /** Why the latest health check of its task failed; empty if it did not. */
+  sickness: string;
+  /** Its agent is draining. */
+  isMoving: boolean;
+  /** While `stopping`: its task is not killed before this time. */
+  killMs: number;
+  /** Consecutive runs that ended soon. */
+  failures: number;
+  /** How often it has started again after a failure. */
+  retries: number;
+  /** End of the backoff. */
+  retryMs: number;
+  /** How its last task ended. */
+  message: string;
+  /** The registry has an entry for it. */
+  isStored: boolean;
+}
+
+export interface Job {
+  /** Replaced by every change. */
+  stored: StoredJob;
+  needs: Resources;
+  readonly instances: Map<number, Instance>;
+  /** Number of instances by phase. */
+  readonly counts: Record<Phase, number>;
+  readonly ready: Set<Instance>;
+  /** Number of healthy instances. */
+  healthy: number;
+  /** It has not started: it waits for other jobs. */
+  isHeld: boolean;
+  /** Additional indices during an update, so that new instances run before old ones end. */
+  spares: number;
+  /** How far it has relaxed its limit for an agent (spread.ts) since it last had no `ready` instance. */
+  spreadRound: number;
+  /** End of that round; null after a launch. */
+  spreadUntilMs: number | null;
+  /** When its update began, or an instance last became healthy. */
+  progressMs: number;
+  /** Failed attempts to deliver its first notification. */
+  attempts: number;
+  /** Its first notification is being delivered. */
+  isNotifying: boolean;
+  /** When it last notified of an instance that keeps failing. */
+  failingMs: number;
+}
+
+/** What happens when a write is stored. */
+export type Continuation =
+  | { readonly type: 'launch'; readonly offerId: OfferId; readonly tasks: readonly TaskInfo[] }
+  | { readonly type: 'acknowledge'; readonly status: TaskStatus }
+  | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
+  | { readonly type: 'notify'; readonly name: string; readonly id: string }
+  | { readonly type: 'answer'; readonly request: number; readonly name: string };
+
+export interface ControllerState {
+  readonly seed: number;
+  /** The address in `ConnectMaster`. */
+  readonly master: string;
+  readonly timeZones: TimeZones;
+  /** Runs the tasks of jobs that name no user. */
+  readonly user: string;
+  /** The principal of the jobs; null without authentication. */
+  readonly principal: string | null;
+  scheduler: SchedulerState;
+  nowMs: number;
+  /** The time of day minus `nowMs`. */
+  clockOffsetMs: number;
+  /** Why the master rejects the framework; empty if it does not. */
+  rejection: string;
+  readonly jobs: Map<string, Job>;
+  /** Instances by their latest task. */
+  readonly byTask: Map<TaskId, Instance>;
+  readonly delayed: Set<Instance>;
+  /** When the timer for them fires. */
+  delayedTimerMs: number;
+  /** Jobs with `ready` instances. */
+  readonly ready: Set<Job>;
+  /** Jobs whose instances are being replaced. */
+  readonly updating: Set<Job>;
+  /** Those of them that have changed since their last step. */
+  readonly stale: Set<Job>;
+  /** Jobs that may have ended in this event. */
+  readonly ending: Set<Job>;
+  /** Names of jobs whose healthy instances have changed in this event. */
+  readonly changedServices: Set<string>;
+  /** Number in the latest id of a task or notification; it only grows. */
+  lastNumber: number;
+  /** Changes that are not in a write yet. */
+  readonly changedJobs: Set<Job>;
+  readonly removedJobs: Set<string>;
+  readonly changedInstances: Set<Instance>;
+  /** The framework in the registry. */
+  storedFramework: FrameworkId | null;
+  readonly continuations: Continuation[];
+  /** Writes in progress. */
+  readonly writes: Map<number, Continuation[]>;
+  nextWrite: number;
+  /** Tasks whose end is being stored. */
+  readonly recording: Set<TaskId>;
+}
+
+export const TIMERS = {
+  demand: 'jobs/demand',
+  spread: 'jobs/spread',
+  delayed: 'jobs/delayed',
+  updates: 'jobs/updates',
+  subscribe: 'jobs/subscribe',
+} as const;
+
+/** Timers of one task or job, such as `kill:TASK`. */
+export type OwnTimer = 'warm' | 'kill' | 'progress' | 'schedule' | 'notify';
+
+export function timerOf(kind: OwnTimer, id: string): string {
+  return `${kind}:${id}`;
+}
+
+/** The time of schedules and their runs. */
+export function timeOfDayMs({ nowMs, clockOffsetMs }: ControllerState): number {
+  return nowMs + clockOffsetMs;
+}
+
+export function isWanted({ stored, spares }: Job, index: number): boolean {
+  return stored.stopped !== true && index < countOf(stored.spec) + spares;
+}
+
+/** The latest run that has started. */
+export function lastRunOf({ stored }: Job): StoredRun | undefined {
+  return stored.runs?.find(({ startedMs }) => startedMs !== undefined);
+}
+
+/** Whether a job with a schedule has no run now. */
+export function isBetweenRuns(job: Job): boolean {
+  return job.stored.spec.schedule !== undefined && lastRunOf(job)?.state !== 'RUNNING';
+}
+
+/** Changes what is stored of a job; undefined removes a field. */
+export function amend(
+  state: ControllerState,
+  job: Job,
+  changes: { readonly [Name in keyof StoredJob]?: StoredJob[Name] | undefined },
+): void {
+  const fields = Object.entries({ ...job.stored, ...changes }).filter(([, value]) => value !== undefined);
+  job.stored = Object.fromEntries(fields) as StoredJob;
+  state.changedJobs.add(job);
+}
+
+/** Whether the task of an instance may run, as far as the controller knows. */
+export function mayRun({ phase }: Instance): boolean {
+  return phase === 'starting' || phase === 'running' || phase === 'unreachable' || phase === 'stopping';
+}
+
+/** Whether no instance runs or waits to start. */
+export function isIdle({ instances, counts, isHeld }: Job): boolean {
+  return !isHeld && counts.succeeded + counts.failed === instances.size;
+}
+
+/** Whether no instance runs or will start. */
+export function isOver(job: Job): boolean {
+  return isIdle(job) && (job.stored.spec.schedule === undefined || job.stored.stopped === true);
+}
+
+export function setPhase(state: ControllerState, instance: Instance, phase: Phase): void {
+  const { job } = instance;
+  job.counts[instance.phase]--;
+  instance.phase = phase;
+  job.counts[phase]++;
+  if (phase !== 'running' && phase !== 'starting') setHealthy(state, instance, false);
+  updateSets(state, instance);
+  if (isIdle(job)) state.ending.add(job);
+}
+
+export function setHealthy(state: ControllerState, instance: Instance, isHealthy: boolean): void {
+  if (instance.isHealthy === isHealthy) return;
+  const { job } = instance;
+  instance.isHealthy = isHealthy;
+  job.healthy += isHealthy ? 1 : -1;
+  state.changedInstances.add(instance);
+  state.changedServices.add(job.stored.spec.name);
+}
+
+/** Updates the sets that contain an instance. */
+function updateSets(state: ControllerState, instance: Instance): void {
+  const { job, phase } = instance;
+  if (phase === 'ready') job.ready.add(instance);
+  else job.ready.delete(instance);
+  if (job.ready.size === 0) state.ready.delete(job);
+  else if (!state.ready.has(job)) {
+    state.ready.add(job);
+    job.spreadRound = 0;
+    job.spreadUntilMs = null;
+  }
+  if (phase === 'delayed') state.delayed.add(instance);
+  else state.delayed.delete(instance);
+}
+
+export function addInstance(state: ControllerState, job: Job, at: number, phase: Phase = 'ready'): Instance {
+  const instance: Instance = {
+    job,
+    index: at,
+    phase,
+    revision: job.stored.revision,
+    taskId: null,
+    agentId: null,
+    address: null,
+    runningMs: null,
+    isChecked: false,
+    isHealthy: false,
+    healthyMs: null,
+    sickness: '',
+    isMoving: false,
+    killMs: 0,
+    failures: 0,
+    retries: 0,
+    retryMs: 0,
+    message: '',
+    isStored: false,
+  };
+  job.instances.set(at, instance);
+  job.counts[phase]++;
+  updateSets(state, instance);
+  return instance;
+}
+
+/** Forgets an instance. A task of it that appears later is killed as an unknown one. */
+export function removeInstance(state: ControllerState, instance: Instance): void {
+  const { job, phase } = instance;
+  forgetTask(state, instance);
+  job.counts[phase]--;
+  job.instances.delete(instance.index);
+  job.ready.delete(instance);
+  if (job.ready.size === 0) state.ready.delete(job);
+  state.delayed.delete(instance);
+  if (instance.isStored) state.changedInstances.add(instance);
+  else state.changedInstances.delete(instance);
+  if (isIdle(job)) state.ending.add(job);
+}
+
+export function setTask(state: ControllerState, instance: Instance, taskId: TaskId, agentId: AgentId): void {
+  forgetTask(state, instance);
+  instance.taskId = taskId;
+  instance.agentId = agentId;
+  instance.runningMs = null;
+  instance.healthyMs = null;
+  instance.sickness = '';
+  state.byTask.set(taskId, instance);
+}
+
+export function forgetTask(state: ControllerState, instance: Instance): void {
+  if (instance.taskId !== null) state.byTask.delete(instance.taskId);
+  instance.taskId = null;
+  instance.agentId = null;
+  instance.address = null;
+  instance.isMoving = false;
+  setHealthy(state, instance, false);
+}

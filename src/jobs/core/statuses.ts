@@ -1,0 +1,214 @@
+/**
+ * Task statuses: when an instance runs, and what happens when its task has ended. The end is stored before it is
+ * acknowledged, so it counts once even if the master crashes.
+ */
+import { isTerminal, type Reason, type TaskState, type TaskStatus } from '../../protocol/messages/task.js';
+import { acknowledge, call } from '../../framework/driver/core/calls.js';
+import type { ControllerEffects } from './events.js';
+import { killIfDue, noteHealth } from './health.js';
+import { stateDemandSoon } from './launch.js';
+import { notifyFailing } from './notify.js';
+import { restartOf, waitsForAgents } from './policies.js';
+import {
+  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setHealthy, setPhase, TIMERS,
+} from './state.js';
+import { continueUpdateSoon, move, rollBack } from './update.js';
+
+/** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
+const STABLE_MS = 10_000;
+const BACKOFF_MS = 1_000;
+const BACKOFF_MAX_MS = 300_000;
+/** An instance that has failed so often in a row keeps failing: a new revision is rolled back. */
+const MAX_FAILURES = 3;
+
+const LOST_STATES: ReadonlySet<TaskState> = new Set([
+  'TASK_LOST', 'TASK_DROPPED', 'TASK_GONE', 'TASK_GONE_BY_OPERATOR', 'TASK_UNKNOWN',
+]);
+
+/** Reasons that are not the fault of the task: it ended with its executor or agent. */
+const LOST_REASONS: ReadonlySet<Reason> = new Set([
+  'REASON_EXECUTOR_TERMINATED',
+  'REASON_EXECUTOR_UNREGISTERED',
+  'REASON_EXECUTOR_REREGISTRATION_TIMEOUT',
+  'REASON_AGENT_REMOVED',
+  'REASON_AGENT_RESTARTED',
+  'REASON_AGENT_UNKNOWN',
+  'REASON_AGENT_DISCONNECTED',
+  'REASON_AGENT_DRAINING',
+]);
+
+/** The offer was void before the master got the task. */
+const NOT_LAUNCHED: ReadonlySet<Reason> = new Set(['REASON_INVALID_OFFERS', 'REASON_MASTER_DISCONNECTED']);
+
+type End = 'finished' | 'failed' | 'lost';
+
+function endOf({ state, reason }: TaskStatus): End {
+  if (state === 'TASK_FINISHED') return 'finished';
+  return LOST_STATES.has(state) || (reason !== undefined && LOST_REASONS.has(reason)) ? 'lost' : 'failed';
+}
+
+/** Whether a task is over: the master does not consider TASK_UNKNOWN terminal, but nothing more is known of it. */
+function hasEnded({ state }: TaskStatus): boolean {
+  return isTerminal(state) || LOST_STATES.has(state);
+}
+
+export function handleStatus(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
+  const { taskId } = status;
+  if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
+  const instance = state.byTask.get(taskId);
+  if (instance === undefined) {
+    killUnknown(state, status, effects);
+    acknowledge(state.scheduler, status, effects);
+    return;
+  }
+  if (hasEnded(status)) {
+    taskEnded(state, instance, status, effects);
+    state.recording.add(taskId);
+    state.continuations.push({ type: 'acknowledge', status });
+  } else {
+    if (status.state === 'TASK_UNREACHABLE') unreachable(state, instance, effects);
+    else isAlive(state, instance, status, effects);
+    acknowledge(state.scheduler, status, effects);
+  }
+  continueUpdateSoon(state, instance.job, effects);
+}
+
+/** Ends a task that has been replaced while its agent was unreachable, or whose job was removed. */
+function killUnknown(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
+  if (hasEnded(status) || status.state === 'TASK_UNREACHABLE' || status.state === 'TASK_KILLING') return;
+  const { taskId, agentId } = status;
+  const message = { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) } as const;
+  call(state.scheduler, message, effects);
+}
+
+function isAlive(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+  if (instance.phase === 'stopping') {
+    // The KILL may have been lost.
+    if (status.state !== 'TASK_KILLING') killIfDue(state, instance, effects);
+    return;
+  }
+  if (status.state === 'TASK_RUNNING') {
+    instance.runningMs ??= state.nowMs;
+    if (instance.phase !== 'running') setPhase(state, instance, 'running');
+    noteHealth(state, instance, status, effects);
+  } else if (status.state === 'TASK_KILLING') {
+    // Not by this controller: it is unhealthy, preempted, or at the end of its time.
+    instance.sickness ||= 'it is being killed';
+    setHealthy(state, instance, false);
+  } else if (instance.phase !== 'running') setPhase(state, instance, 'starting');
+  if (status.reason === 'REASON_AGENT_DRAINING') move(state, instance);
+}
+
+/** Its task may still run. It is replaced or waits for its agent. */
+function unreachable(state: ControllerState, instance: Instance, effects: ControllerEffects): void {
+  const { job, phase, index } = instance;
+  if (waitsForAgents(job.stored.spec)) {
+    if (phase !== 'stopping') setPhase(state, instance, 'unreachable');
+    return;
+  }
+  if (phase === 'ready') return;
+  if (!isWanted(job, index)) {
+    removeInstance(state, instance);
+    return;
+  }
+  if (phase === 'stopping') {
+    forgetTask(state, instance); // it is killed if its agent returns
+    state.changedInstances.add(instance);
+  }
+  instance.failures = 0;
+  setPhase(state, instance, 'ready');
+  stateDemandSoon(state, effects);
+}
+
+function messageOf({ sickness }: Instance, { state, reason, healthy, message = '' }: TaskStatus): string {
+  if (state === 'TASK_KILLED' && healthy === false && sickness !== '') return `its health check failed: ${sickness}`;
+  return message === '' ? `${state}${reason === undefined ? '' : `, ${reason}`}` : message;
+}
+
+function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+  const { job, index, phase } = instance;
+  const { reason } = status;
+  forgetTask(state, instance);
+  state.changedInstances.add(instance);
+  if (!isWanted(job, index)) {
+    removeInstance(state, instance);
+    return;
+  }
+  if (phase === 'stopping') instance.message = ''; // earlier failures are not those of its replacement
+  if (phase === 'stopping' || (reason !== undefined && NOT_LAUNCHED.has(reason))) {
+    startAgain(state, instance, 0, effects);
+    return;
+  }
+  const end = endOf(status);
+  instance.message = messageOf(instance, status);
+  if (end !== 'finished' && (reason === 'REASON_CONTAINER_PREEMPTED' || reason === 'REASON_AGENT_DRAINING')) {
+    startAgain(state, instance, 0, effects);
+    return;
+  }
+  const { spec } = job.stored;
+  const restart = restartOf(spec);
+  const isLast = restart === 'never' || (restart === 'on-failure' && end === 'finished');
+  if (end !== 'lost' && (isLast || instance.retries >= (spec.retries ?? Infinity))) {
+    setPhase(state, instance, end === 'finished' ? 'succeeded' : 'failed');
+    return;
+  }
+  if (end === 'failed' && restart === 'on-failure') instance.retries++;
+  const sinceMs = instance.isChecked ? instance.healthyMs : instance.runningMs;
+  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, backoffMs(instance.failures));
+  const failures = wasStable ? 0 : instance.failures;
+  // After a loss a stable instance starts again at once.
+  startAgain(state, instance, end === 'lost' && wasStable ? 0 : failures + 1, effects);
+  if (end !== 'lost') judge(state, instance, status, effects);
+}
+
+/** Rolls back a revision on trial whose instance keeps failing, or never passed its health check. */
+function judge(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+  const { job, index, failures, healthyMs, revision, message } = instance;
+  const wasNeverHealthy = status.healthy === false && healthyMs === null;
+  if (failures < MAX_FAILURES && !wasNeverHealthy) return;
+  const why = `instance ${index} ${wasNeverHealthy ? 'did not become healthy' : 'kept failing'}: ${message}`;
+  if (job.stored.onTrial === true && revision === job.stored.revision) rollBack(state, job, why, effects);
+  else notifyFailing(state, job, why);
+}
+
+/** The delay before the next start after so many runs that ended soon. */
+export function backoffMs(failures: number): number {
+  return failures === 0 ? 0 : Math.min(BACKOFF_MS * 2 ** (failures - 1), BACKOFF_MAX_MS);
+}
+
+export function startAgain(
+  state: ControllerState,
+  instance: Instance,
+  failures: number,
+  effects: ControllerEffects,
+): void {
+  instance.failures = failures;
+  instance.retryMs = failures === 0 ? 0 : state.nowMs + backoffMs(failures);
+  state.changedInstances.add(instance);
+  if (failures === 0) {
+    setPhase(state, instance, 'ready');
+    stateDemandSoon(state, effects);
+    return;
+  }
+  setPhase(state, instance, 'delayed');
+  if (instance.retryMs >= state.delayedTimerMs) return;
+  state.delayedTimerMs = instance.retryMs;
+  effects.push({ type: 'SetTimer', timer: TIMERS.delayed, atMs: instance.retryMs });
+}
+
+/** Sets the timer for the next end of a backoff. */
+export function awaitRetry(state: ControllerState, effects: ControllerEffects): void {
+  let atMs = Infinity;
+  for (const { retryMs } of state.delayed) atMs = Math.min(atMs, retryMs);
+  state.delayedTimerMs = atMs;
+  if (atMs < Infinity) effects.push({ type: 'SetTimer', timer: TIMERS.delayed, atMs });
+}
+
+export function retryTimerFired(state: ControllerState, effects: ControllerEffects): void {
+  for (const instance of [...state.delayed]) {
+    if (instance.retryMs > state.nowMs) continue;
+    setPhase(state, instance, 'ready');
+    stateDemandSoon(state, effects);
+  }
+  awaitRetry(state, effects);
+}

@@ -1,0 +1,151 @@
+/** Jobs as the HTTP API shows them. */
+import { labelOf, requestFromMessage } from '../../allocator/demand/demand-message.js';
+import type {
+  InstanceView, JobState, JobSummary, JobView, RunView, ServiceView,
+} from '../../protocol/job-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import type { StoredRun } from '../../protocol/stored/jobs.js';
+import { obstacleFor } from './after.js';
+import { requestOf } from './needs.js';
+import { countOf, isService } from './policies.js';
+import {
+  type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase,
+} from './state.js';
+import { delayOf } from './update.js';
+
+const STATES: Readonly<Record<Phase, string>> = {
+  ready: 'WAITING',
+  delayed: 'BACKOFF',
+  storing: 'STARTING',
+  starting: 'STARTING',
+  running: 'RUNNING',
+  unreachable: 'UNREACHABLE',
+  stopping: 'STOPPING',
+  succeeded: 'SUCCEEDED',
+  failed: 'FAILED',
+};
+
+function stateOf({ updating }: ControllerState, job: Job): JobState {
+  const { counts, stored } = job;
+  const { spec } = stored;
+  if (stored.stopped === true) return isOver(job) ? 'STOPPED' : 'STOPPING';
+  if (isBetweenRuns(job)) return 'SCHEDULED';
+  if (isOver(job) && !isService(spec)) return counts.failed > 0 ? 'FAILED' : 'SUCCEEDED';
+  if (updating.has(job)) return 'UPDATING';
+  const launched = counts.running + counts.starting + counts.storing;
+  const up = spec.health === undefined ? counts.running : job.healthy;
+  if (isService(spec)) return up >= countOf(spec) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
+  return counts.running > 0 ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
+}
+
+/** How an instance failed that does not run, for jobs that are not as they should be. */
+export function failureIn({ counts, instances }: Job): string {
+  if (counts.failed + counts.delayed === 0) return '';
+  for (const { phase, index, message } of instances.values()) {
+    if ((phase === 'failed' || phase === 'delayed') && message !== '') return `instance ${index}: ${message}`;
+  }
+  return '';
+}
+
+/** What `mete why` cannot know: the limit per agent, what an update waits for, or why an instance is not healthy. */
+function delayIn({ updating }: ControllerState, job: Job): string {
+  const { health, maxPerAgent } = job.stored.spec;
+  const [waiting] = job.ready;
+  if (waiting !== undefined && maxPerAgent !== undefined) return `instance ${waiting.index} ${delayOf(waiting)!}`;
+  const isUpdating = updating.has(job);
+  if (!isUpdating && (health === undefined || job.healthy >= job.counts.running)) return '';
+  for (const instance of job.instances.values()) {
+    const delay = isUpdating || instance.sickness !== '' ? delayOf(instance) : null;
+    if (delay !== null) return `instance ${instance.index} ${delay}`;
+  }
+  return '';
+}
+
+function messageOf(state: ControllerState, job: Job): string {
+  const { spec: { timezone = 'UTC' }, message = '' } = job.stored;
+  if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
+  if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
+  const now = (job.isHeld ? obstacleFor(state, job) : null) ?? (failureIn(job) || delayIn(state, job));
+  return [message, now].filter((part) => part !== '').join('; ');
+}
+
+function secondsOf(ms: number | undefined): number | null {
+  return ms === undefined ? null : ms / 1000;
+}
+
+function viewRun({ state, scheduledMs, startedMs, endedMs, count = 1, message = '' }: StoredRun): RunView {
+  const times = { scheduled: secondsOf(scheduledMs), started: secondsOf(startedMs), ended: secondsOf(endedMs) };
+  return { state, ...times, count, message };
+}
+
+export function summarizeJob(state: ControllerState, job: Job): JobSummary {
+  const { stored, counts } = job;
+  const { spec } = stored;
+  const lastRun = lastRunOf(job);
+  return {
+    name: spec.name,
+    state: stateOf(state, job),
+    role: spec.role ?? '*',
+    principal: stored.principal ?? null,
+    service: isService(spec),
+    count: countOf(spec),
+    running: counts.running,
+    healthy: job.healthy,
+    waiting: counts.ready + counts.delayed + counts.storing + counts.starting + counts.unreachable,
+    succeeded: counts.succeeded,
+    failed: counts.failed,
+    schedule: spec.schedule ?? null,
+    timezone: spec.schedule === undefined ? null : (spec.timezone ?? 'UTC'),
+    next_run: secondsOf(stored.dueMs),
+    last_run: lastRun === undefined ? null : viewRun(lastRun),
+    version: stored.version,
+    created: stored.createdMs / 1000,
+    changed: stored.changedMs / 1000,
+    message: messageOf(state, job),
+  };
+}
+
+function viewInstance(instance: Instance): InstanceView {
+  const { index, phase, taskId, agentId, isHealthy: healthy, failures, retryMs, message } = instance;
+  const retry = phase === 'delayed' ? retryMs / 1000 : null;
+  return { index, state: STATES[phase], task_id: taskId, agent_id: agentId, healthy, failures, retry, message };
+}
+
+/** Instances that need attention come before those that have succeeded. */
+export function viewJob(state: ControllerState, job: Job, limit: number): JobView {
+  const { stored, instances } = job;
+  const sorted = limit === 0 ? [] : [...instances.values()].sort((a, b) => {
+    const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
+    return isDone !== 0 ? isDone : a.index - b.index;
+  });
+  return {
+    ...summarizeJob(state, job),
+    request_id: labelOf(requestFromMessage(requestOf(stored.spec).message)),
+    framework_id: state.scheduler.frameworkId,
+    spec: stored.spec,
+    previous: stored.previous?.spec ?? null,
+    instances: sorted.slice(0, limit).map(viewInstance),
+    instances_total: instances.size,
+    runs: (stored.runs ?? []).map(viewRun),
+  };
+}
+
+/** The healthy instances. The registry has their addresses, so a new leader knows them at once. */
+export function viewService({ stored, instances }: Job): ServiceView {
+  const healthy = [...instances.values()].filter(({ isHealthy }) => isHealthy).sort((a, b) => a.index - b.index);
+  return {
+    name: stored.spec.name,
+    instances: healthy.flatMap(({ index, taskId, address }) =>
+      (taskId === null || address === null ? [] : [{ index, task_id: taskId, ...address }])),
+  };
+}
+
+/** A description without what may be confidential: variables, the content and URLs of files, and the webhook. */
+export function withoutSecrets({ files, notify, ...spec }: JobSpec): JobSpec {
+  return {
+    ...spec,
+    env: {},
+    ...(files === undefined ? {} : { files: files.map(({ name }) => ({ name })) }),
+    ...(notify === undefined ? {} : { notify: { ...notify, url: '' } }),
+  };
+}

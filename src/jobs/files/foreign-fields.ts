@@ -1,0 +1,162 @@
+/** Reads the fields of an object in a job file of another scheduler, and names those that mete's jobs do not have. */
+import { closestName } from '../../base/closest-name.js';
+import { MeteError } from '../../base/errors.js';
+import type { JobFile } from '../../protocol/messages/job.js';
+
+/** What is not carried over. With `unsupported`, the job would work differently; `ignored` only tunes or describes. */
+export interface Remark {
+  readonly kind: 'ignored' | 'unsupported';
+  /** The path of the field in the file. */
+  readonly field: string;
+  readonly reason: string;
+}
+
+/** What to say about a field unless it has its `usual` value; `output`: nothing, since the scheduler adds it itself. */
+export type Rule = 'output' | readonly [kind: Remark['kind'], reason: string, usual?: unknown];
+export type Rules = Readonly<Record<string, Rule>>;
+
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function isEmpty(value: unknown): boolean {
+  return value === '' || value === false || (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
+}
+
+export function withoutUndefined<T extends object>(object: T): { [K in keyof T]: Exclude<T[K], undefined> } {
+  const entries = Object.entries(object).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as { [K in keyof T]: Exclude<T[K], undefined> };
+}
+
+/** Undefined for an empty list or object. */
+export function unlessEmpty<T extends object>(value: T): T | undefined {
+  return isEmpty(value) ? undefined : value;
+}
+
+/** Getters return undefined for absent fields and null, and throw MeteError INVALID_ARGUMENT for other types. */
+export class Fields {
+  private readonly values: Readonly<Record<string, unknown>>;
+  private readonly known = new Set<string>();
+
+  constructor(value: unknown, private readonly path: string, private readonly remarks: Remark[]) {
+    if (!isObject(value)) throw invalidField(path || 'job', value, 'it is not an object', 'write {…}');
+    this.values = value;
+  }
+
+  pathOf(name: string): string {
+    return this.path === '' ? name : `${this.path}.${name}`;
+  }
+
+  names(): string[] {
+    return Object.keys(this.values);
+  }
+
+  any(name: string): unknown {
+    this.known.add(name);
+    return Object.hasOwn(this.values, name) ? (this.values[name] ?? undefined) : undefined;
+  }
+
+  /** Undefined also if it is empty. */
+  text(name: string): string | undefined {
+    const value = this.any(name);
+    if (value === undefined || typeof value === 'string') return value === '' ? undefined : value;
+    throw invalidField(this.pathOf(name), value, 'it is not a string', 'put it in quotes');
+  }
+
+  /** Chronos' own examples have numbers in quotes. */
+  number(name: string): number | undefined {
+    const value = this.any(name);
+    if (value === undefined || typeof value === 'number') return value;
+    if (typeof value === 'string' && /^\d+(?:\.\d+)?$/.test(value)) return Number(value);
+    throw invalidField(this.pathOf(name), value, 'it is not a number', 'write a number such as 0.5');
+  }
+
+  flag(name: string): boolean | undefined {
+    const value = this.any(name);
+    if (value === undefined || typeof value === 'boolean') return value;
+    if (value === 'true' || value === 'false') return value === 'true';
+    throw invalidField(this.pathOf(name), value, 'it is neither true nor false', 'write true or false');
+  }
+
+  list(name: string): readonly unknown[] {
+    const value = this.any(name) ?? [];
+    if (Array.isArray(value)) return value;
+    throw invalidField(this.pathOf(name), value, 'it is not a list', 'write […]');
+  }
+
+  texts(name: string): string[] {
+    return this.list(name).map((item, i) => {
+      if (typeof item === 'string') return item;
+      throw invalidField(`${this.pathOf(name)}[${i}]`, item, 'it is not a string', 'put it in quotes');
+    });
+  }
+
+  object(name: string): Fields {
+    return new Fields(this.any(name) ?? {}, this.pathOf(name), this.remarks);
+  }
+
+  objects(name: string): Fields[] {
+    return this.list(name).map((item, i) => new Fields(item, `${this.pathOf(name)}[${i}]`, this.remarks));
+  }
+
+  remark(kind: Remark['kind'], name: string, reason: string): void {
+    this.remarks.push({ kind, field: this.pathOf(name), reason });
+  }
+
+  /** Remarks on the fields that were not read. */
+  finish(rules: Rules = {}): void {
+    for (const [name, value] of Object.entries(this.values)) {
+      if (this.known.has(name)) continue;
+      const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
+      if (rule === undefined) {
+        const like = closestName(name, [...this.known, ...Object.keys(rules)]);
+        this.remark('unsupported', name, `unknown field${like === null ? '' : `; did you mean ${like}?`}`);
+      } else if (rule !== 'output' && !isEmpty(value) && value !== rule[2]) this.remark(rule[0], name, rule[1]);
+    }
+  }
+}
+
+export function invalidField(field: string, value: unknown, reason: string, hint: string): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+}
+
+/** `/prod/web.v2` is `prod-web-v2`. */
+export function jobNameOf(id: string): string {
+  return id.replace(/^\/+|\/+$/g, '').replace(/[/. ]+/g, '-');
+}
+
+/** A file of Mesos' fetcher, which names it after the end of its path and does not extract an executable one. */
+export function fetchedFile(url: string, extract: boolean, executable = false, name?: string): JobFile {
+  const last = url.replace(/[?#].*/s, '').split('/').at(-1)!;
+  const how = executable ? { executable } : extract ? { extract } : {};
+  return { name: name ?? last, url: url.replace(/^file:\/\/(?=\/)/, ''), ...how };
+}
+
+/** The only value that a regular expression matches; null if there may be others. Dots count as themselves. */
+function literalOf(pattern: string): string | null {
+  return /^(?:[\w.-]|\\[.-])+$/.test(pattern) ? pattern.replaceAll('\\', '') : null;
+}
+
+/**
+ * `constraints`, as `[["rack", "EQUALS", "r1"]]`. `equals`: the operators that compare with a value. `isTaken`: the
+ * caller handles this constraint.
+ */
+export function constraintsIn(
+  fields: Fields,
+  equals: readonly string[],
+  isTaken: (words: readonly string[]) => boolean = () => false,
+): Record<string, string> | undefined {
+  const found = new Map<string, string>();
+  fields.list('constraints').forEach((item, i) => {
+    const parts: readonly unknown[] = Array.isArray(item) ? item : [item];
+    const words = parts.map((word) => (typeof word === 'string' ? word : JSON.stringify(word)));
+    if (isTaken(words)) return;
+    const [given, operator, text] = words;
+    const name = given === '@hostname' ? 'hostname' : (given ?? '');
+    const isLike = operator === 'LIKE' && text !== undefined;
+    const value = isLike ? literalOf(text) : equals.includes(operator ?? '') ? (text ?? null) : null;
+    if (value !== null && !name.startsWith('@') && (found.get(name) ?? value) === value) found.set(name, value);
+    else fields.remark('unsupported', `constraints[${i}]`, `${words.join(' ')}: an attribute can only equal one value`);
+  });
+  return unlessEmpty(Object.fromEntries(found));
+}

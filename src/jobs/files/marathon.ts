@@ -1,0 +1,301 @@
+/**
+ * Converts Marathon's apps and groups to services (docs/run/marathon.md). Facts: `app.raml`, `group.raml` and
+ * `EnvironmentHelper.scala` of Marathon.
+ */
+import { portVariable } from '../core/task.js';
+import type { JobFile } from '../../protocol/messages/job.js';
+import {
+  constraintsIn, fetchedFile, type Fields, invalidField, isObject, jobNameOf, type Rules, unlessEmpty, withoutUndefined,
+} from './foreign-fields.js';
+
+const BACKOFF = 'the backoff is 1 s, doubled up to 5 minutes';
+const ORDER = 'services start at the same time';
+const HOST_NETWORK = 'instances use the network of their agent, and must listen on the port in PORT_NAME';
+const NO_VOLUMES = 'jobs have no volumes';
+const DOCKER = 'jobs have no options of Docker';
+const LOGIN = 'agents pull images with their own credentials';
+
+export const APP_RULES: Rules = {
+  backoffSeconds: ['ignored', BACKOFF, 1],
+  backoffFactor: ['ignored', BACKOFF, 1.15],
+  maxLaunchDelaySeconds: ['ignored', BACKOFF, 300],
+  dependencies: ['ignored', ORDER],
+  killSelection: ['ignored', 'the highest indices end first', 'YOUNGEST_FIRST'],
+  acceptedResourceRoles: ['ignored', 'a job uses unreserved resources and those of its role'],
+  check: ['ignored', 'jobs have only health checks'],
+  executor: ['unsupported', 'jobs have no custom executors', '//cmd'],
+  executorResources: ['unsupported', 'jobs have no custom executors'],
+  readinessChecks: ['unsupported', 'the health check decides whether an instance is ready'],
+  requirePorts: ['unsupported', 'mete chooses the ports'],
+  ipAddress: ['unsupported', HOST_NETWORK],
+  residency: ['unsupported', NO_VOLUMES],
+  resourceLimits: ['unsupported', 'the resources of an instance are its limits'],
+  storeUrls: ['unsupported', 'there is no artifact store; use fetch'],
+  tty: ['unsupported', 'instances have no terminal'],
+  ...Object.fromEntries([
+    'version', 'versionInfo', 'tasks', 'tasksStaged', 'tasksRunning', 'tasksHealthy', 'tasksUnhealthy', 'tasksStats',
+    'taskStats', 'deployments', 'lastTaskFailure', 'readinessCheckResults',
+  ].map((name) => [name, 'output'])),
+};
+
+export const CONTAINER_RULES: Rules = {
+  volumes: ['unsupported', NO_VOLUMES],
+  linuxInfo: ['unsupported', 'the agent sets the capabilities and the seccomp profile'],
+  appc: ['unsupported', 'images are those of Docker or OCI'],
+};
+
+export const DOCKER_RULES: Rules = {
+  forcePullImage: ['ignored', 'the agent decides when it pulls'],
+  credential: ['unsupported', LOGIN],
+  pullConfig: ['unsupported', LOGIN],
+  network: ['unsupported', HOST_NETWORK, 'HOST'],
+  parameters: ['unsupported', DOCKER],
+  privileged: ['unsupported', DOCKER],
+};
+
+export const GROUP_RULES: Rules = {
+  pods: ['unsupported', 'jobs have one command each'],
+  dependencies: ['ignored', ORDER],
+  enforceRole: ['ignored', 'each app has its own role'],
+  version: 'output',
+};
+
+const PORT_RULES: Rules = {
+  protocol: 'output',
+  labels: ['ignored', 'ports have no labels'],
+  networkNames: ['unsupported', HOST_NETWORK],
+};
+
+export function isMarathon(value: unknown): boolean {
+  const has = (name: string): boolean => isObject(value) && Object.hasOwn(value, name);
+  return !has('name') && ['id', 'app', 'apps', 'groups'].some(has);
+}
+
+interface Port {
+  readonly name: string;
+  /** The number in the file; 0: none. */
+  readonly asked: number;
+}
+
+const SERVICE_PORT = 'there are no service ports; mete services configures a load balancer';
+
+/** Ports without names are called by their position. */
+function portsIn(app: Fields, mappings: readonly Fields[]): Port[] {
+  const isUnstated = app.any('portDefinitions') === undefined && app.any('ports') === undefined;
+  const defined = app.objects('portDefinitions').map((port, i) => {
+    const found = { name: jobNameOf(port.text('name') ?? String(i)), asked: port.number('port') ?? 0 };
+    if (found.asked !== 0) port.remark('ignored', 'port', SERVICE_PORT);
+    port.finish(PORT_RULES);
+    return found;
+  });
+  const numbers = app.list('ports').map((n, i) => ({ name: String(i), asked: typeof n === 'number' ? n : 0 }));
+  if (defined.length === 0 && numbers.some(({ asked }) => asked !== 0)) app.remark('ignored', 'ports', SERVICE_PORT);
+  const mapped = mappings.map((port, i) => {
+    const name = jobNameOf(port.text('name') ?? String(i));
+    port.finish({
+      ...PORT_RULES,
+      containerPort: ['unsupported', HOST_NETWORK, 0],
+      hostPort: ['unsupported', 'mete chooses the ports', 0],
+      servicePort: ['ignored', SERVICE_PORT, 0],
+    });
+    return { name, asked: 0 };
+  });
+  const [first = []] = [mapped, defined, numbers].filter((ports) => ports.length > 0);
+  return first.length === 0 && isUnstated ? [{ name: 'default', asked: 0 }] : first;
+}
+
+/**
+ * Sets Marathon's variables before a command, except for those that the app sets itself. `HOST` only if the command
+ * uses it: images may lack `uname`.
+ */
+function withPorts(command: string, ports: readonly Port[], own: ReadonlySet<string>): string {
+  const values = ports.map(({ name }) => `$${portVariable(name)}`);
+  const assignments = [
+    ...(ports.length === 0 ? [] : [`PORT=${values[0]}`, `PORTS=${values.join(',')}`]),
+    ...values.map((value, i) => `PORT${i}=${value}`),
+    ...ports.flatMap(({ asked }, i) => (Number.isInteger(asked) && asked > 0 ? [`PORT_${asked}=${values[i]}`] : [])),
+    ...(/\$\{?HOST\b/.test(command) ? ['HOST=$(uname -n)'] : []),
+  ].filter((text) => !own.has(text.slice(0, text.indexOf('='))));
+  return assignments.length === 0 ? command : `export ${assignments.join(' ')}; ${command}`;
+}
+
+function commandIn(app: Fields, hasImage: boolean, ports: readonly Port[], own: ReadonlySet<string>): object {
+  const [cmd, args] = [app.text('cmd'), app.texts('args')];
+  if (cmd !== undefined) return { command: withPorts(cmd, ports, own), args: unlessEmpty(args) };
+  if (!hasImage) {
+    if (args.length === 0) throw invalidField(app.pathOf('cmd'), cmd, 'it is missing', 'give cmd, args or an image');
+    return { args: ports.length === 0 ? args : ['sh', '-c', withPorts('exec "$@"', ports, own), 'sh', ...args] };
+  }
+  if (args.length > 0) app.remark('unsupported', 'args', 'they would replace ENTRYPOINT of the image');
+  if (ports.length > 0) {
+    app.remark('ignored', 'cmd', `without it PORT0 is not set; the port is in ${portVariable(ports[0]!.name)}`);
+  }
+  return { args: unlessEmpty(args) };
+}
+
+const CHECK_TYPES: Readonly<Record<string, string>> = { HTTP: 'http', TCP: 'tcp', COMMAND: 'command' };
+
+/** With Marathon's defaults. */
+function healthIn(app: Fields, ports: readonly Port[], own: ReadonlySet<string>): object | undefined {
+  const [check, ...others] = app.objects('healthChecks');
+  if (check === undefined) return undefined;
+  if (others.length > 0) app.remark('unsupported', 'healthChecks[1]', 'a job has one health check');
+  const protocol = (check.text('protocol') ?? 'HTTP').replace(/^MESOS_/, '');
+  const failures = check.number('maxConsecutiveFailures') ?? 3;
+  if (!Object.hasOwn(CHECK_TYPES, protocol) || check.number('port') !== undefined) {
+    const [name, reason] = Object.hasOwn(CHECK_TYPES, protocol)
+      ? ['port', 'use portIndex']
+      : ['protocol', 'checks use HTTP, TCP or a command'];
+    check.remark('unsupported', name, reason);
+    return undefined;
+  }
+  if (failures === 0) check.remark('unsupported', 'maxConsecutiveFailures', 'unhealthy instances are always replaced');
+  const index = check.number('portIndex') ?? 0;
+  const [path, command] = [check.text('path'), check.object('command').text('value')];
+  if (protocol !== 'COMMAND' && ports[index] === undefined) {
+    throw invalidField(check.pathOf('portIndex'), index, 'the app has no such port', 'add it to portDefinitions');
+  }
+  const health = withoutUndefined({
+    type: CHECK_TYPES[protocol],
+    port: protocol === 'COMMAND' ? undefined : ports[index]!.name,
+    path: protocol === 'HTTP' ? path?.replace(/^\/?/, '/') : undefined,
+    command: protocol === 'COMMAND' && command !== undefined ? withPorts(command, ports, own) : undefined,
+    interval: `${check.number('intervalSeconds') ?? 60}secs`,
+    timeout: `${check.number('timeoutSeconds') ?? 20}secs`,
+    gracePeriod: `${check.number('gracePeriodSeconds') ?? 300}secs`,
+    failures: failures === 0 ? undefined : failures,
+  });
+  check.finish({
+    delaySeconds: ['ignored', 'checks begin at once', 15],
+    ignoreHttp1xx: ['ignored', 'only a status from 200 to 399 is healthy'],
+    ipProtocol: ['unsupported', 'checks use IPv4', 'IPv4'],
+  });
+  return health;
+}
+
+function updateIn(app: Fields, count: number): object | undefined {
+  const strategy = app.object('upgradeStrategy');
+  if (strategy.names().length === 0) return undefined;
+  const maxUnavailable = count - Math.ceil(count * (strategy.number('minimumHealthCapacity') ?? 1));
+  const surge = Math.floor(count * (strategy.number('maximumOverCapacity') ?? 1));
+  strategy.finish();
+  return { maxSurge: maxUnavailable === 0 ? Math.max(1, surge) : surge, maxUnavailable };
+}
+
+function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Record<string, unknown> } {
+  const [env, secrets] = [app.object('env'), app.object('secrets')];
+  const isSecret = (name: string): boolean => isObject(env.any(name));
+  const sourceOf = (name: string): string => {
+    const secret = env.object(name).text('secret') ?? '';
+    const source = secrets.object(secret).text('source');
+    if (source !== undefined) return source;
+    throw invalidField(`${env.pathOf(name)}.secret`, secret, 'the app has no such secret', 'add it to secrets');
+  };
+  return {
+    env: Object.fromEntries(env.names().filter((name) => !isSecret(name)).map((name) => [name, env.any(name)])),
+    secrets: Object.fromEntries(env.names().filter(isSecret).map((name) => [name, sourceOf(name)])),
+  };
+}
+
+function filesIn(app: Fields): JobFile[] {
+  const fetched = app.objects('fetch').map((item) => {
+    const name = item.text('destPath') ?? item.text('outputFile');
+    const file = fetchedFile(item.text('uri') ?? '', item.flag('extract') ?? true, item.flag('executable'), name);
+    item.finish({ cache: ['ignored', 'files are fetched for each instance'] });
+    return file;
+  });
+  // Marathon's responses have the same files in both fields.
+  const uris = app.texts('uris').map((uri) => fetchedFile(uri, true));
+  return fetched.length > 0 ? fetched : uris;
+}
+
+function containerIn(app: Fields): { image: string | undefined; mappings: Fields[] } {
+  const container = app.object('container');
+  const docker = container.object('docker');
+  const image = docker.text('image');
+  const mappings = [...container.objects('portMappings'), ...docker.objects('portMappings')];
+  container.finish({ ...CONTAINER_RULES, type: 'output' });
+  docker.finish(DOCKER_RULES);
+  for (const network of app.objects('networks')) {
+    if (network.text('mode') !== 'host') network.remark('unsupported', 'mode', HOST_NETWORK);
+  }
+  return { image, mappings };
+}
+
+function unreachableIn(app: Fields): string | undefined {
+  if (app.any('unreachableStrategy') === 'disabled') return 'wait';
+  if ((app.object('unreachableStrategy').number('inactiveAfterSeconds') ?? 0) > 0) {
+    app.remark('ignored', 'unreachableStrategy', 'instances are replaced as soon as their agent is unreachable');
+  }
+  return undefined;
+}
+
+/** `hostname UNIQUE` and `hostname MAX_PER n` limit the instances of an agent. */
+function placementIn(app: Fields): object {
+  const limits: number[] = [];
+  const constraints = constraintsIn(app, ['CLUSTER', 'IS'], ([name = '', operator, text]) => {
+    const isLimit = /^@?hostname$/.test(name) && (operator === 'UNIQUE' || operator === 'MAX_PER');
+    if (isLimit) limits.push(operator === 'UNIQUE' ? 1 : Number(text));
+    return isLimit;
+  });
+  return { constraints, maxPerAgent: limits.sort((a, b) => a - b)[0] };
+}
+
+/** An id without a leading slash is relative to its group. */
+function idIn(fields: Fields, parent: string): string {
+  const id = fields.text('id') ?? '';
+  return id.startsWith('/') ? id : `${parent.replace(/\/$/, '')}/${id}`;
+}
+
+function jobOf(app: Fields, parent: string): object {
+  if (app.any('containers') !== undefined) {
+    throw invalidField(app.pathOf('containers'), undefined, 'mete cannot read pods', 'write an app for each container');
+  }
+  const id = idIn(app, parent);
+  const count = app.number('instances') ?? 1;
+  const { image, mappings } = containerIn(app);
+  const ports = portsIn(app, mappings);
+  const { env, secrets } = variablesIn(app);
+  const own = new Set([...Object.keys(env), ...Object.keys(secrets)]);
+  const amounts = { cpus: app.number('cpus'), mem: app.number('mem') };
+  const optional = { disk: app.number('disk') || undefined, gpus: app.number('gpus') || undefined };
+  const grace = app.number('taskKillGracePeriodSeconds');
+  const job = withoutUndefined({
+    name: jobNameOf(id),
+    ...commandIn(app, image !== undefined, ports, own),
+    image,
+    count,
+    restart: 'always',
+    unreachable: unreachableIn(app),
+    health: healthIn(app, ports, own),
+    update: updateIn(app, count),
+    killTimeout: grace === undefined ? undefined : `${grace}secs`,
+    resources: unlessEmpty(withoutUndefined({ ...amounts, ...optional })),
+    ports: unlessEmpty(ports.map(({ name }) => name)),
+    env: { MARATHON_APP_ID: id, ...env },
+    secrets: unlessEmpty(secrets),
+    files: unlessEmpty(filesIn(app)),
+    ...placementIn(app),
+    role: app.text('role'),
+    user: app.text('user'),
+    labels: unlessEmpty(app.any('labels') ?? {}),
+  });
+  app.finish(APP_RULES);
+  return job;
+}
+
+/** Bounds the recursion. */
+const MAX_DEPTH = 30;
+
+/** The jobs of an app, a group, or a response with `app` or `apps`. They are not validated. */
+export function marathonJobs(fields: Fields, parent = '', depth = 0): object[] {
+  const names = fields.names();
+  if (names.includes('app')) return [jobOf(fields.object('app'), parent)];
+  if (depth === 0 && !names.includes('apps') && !names.includes('groups')) return [jobOf(fields, parent)];
+  const id = idIn(fields, parent);
+  if (depth > MAX_DEPTH) throw invalidField('groups', id, `more than ${MAX_DEPTH} are nested`, 'nest fewer');
+  const apps = fields.objects('apps').map((app) => jobOf(app, id));
+  const inner = fields.objects('groups').flatMap((group) => marathonJobs(group, id, depth + 1));
+  fields.finish(GROUP_RULES);
+  return [...apps, ...inner];
+}

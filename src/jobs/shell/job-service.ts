@@ -1,0 +1,217 @@
+/**
+ * Runs the job controllers of the leading master, one for each principal that has jobs. A controller is a framework
+ * like others: it speaks the ordinary protocol over a connection inside the process, so roles, quotas and ACLs apply.
+ */
+import { randomBytes } from 'node:crypto';
+import type { LinkId, LogFunction } from '../../base/core.js';
+import { createController } from '../core/create.js';
+import type { ControllerEffect, ControllerEvent, JobCall } from '../core/events.js';
+import { reduceController } from '../core/reduce.js';
+import type { ControllerState, Job } from '../core/state.js';
+import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
+import type { Clock } from '../../platform/runner/clock.js';
+import { createRunner, type EffectBatch, type Runner } from '../../platform/runner/runner.js';
+import { timeZones } from '../../platform/runner/time-zones.js';
+import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
+import type { Webhooks } from './webhooks.js';
+
+/** `status` is an HTTP status; with an error, `message` is the reason. */
+export type JobCallback = (status: number, message: string) => void;
+
+export interface JobServiceOptions {
+  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone'>;
+  readonly clock: Clock;
+  /** The time of day, if it can differ from `clock`: after it was set, or the machine was suspended. */
+  readonly timeOfDayMs?: (() => number) | undefined;
+  readonly log: LogFunction;
+  readonly onDefect: (error: unknown) => void;
+  /** Runs the tasks of jobs that name no user. */
+  readonly user: string;
+  /** Where the drivers of modules reach this master. */
+  readonly address: string;
+  readonly webhooks: Webhooks;
+  /** Checked before effects are performed; if false, they are dropped. */
+  readonly mayAct: () => boolean;
+}
+
+/** A job and the state of its controller. */
+export interface FoundJob {
+  readonly state: ControllerState;
+  readonly job: Job;
+}
+
+export interface JobService {
+  /** Starts the jobs of the registry; this master leads. */
+  recover(registrar: MasterRegistrar): void;
+  find(name: string): FoundJob | undefined;
+  list(): FoundJob[];
+  /** The call of a user for a job of `principal`, who owns it or will. It is always answered. */
+  call(principal: string | null, call: JobCall, answer: JobCallback): void;
+  /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
+  onServiceChange(listener: (name: string) => void): () => void;
+  /** Answers the calls that wait with an error, and all later ones. */
+  stop(): void;
+}
+
+interface WaitingCall {
+  readonly principal: string | null;
+  readonly name: string;
+  readonly answer: JobCallback;
+}
+
+type Controller = Runner<ControllerState, ControllerEvent>;
+type Batch = EffectBatch<ControllerEffect, SchedulerCall>;
+
+/** The time of day is read at this interval. Smaller differences than the tolerance are ignored. */
+const CLOCK_CHECK_MS = 10_000;
+const CLOCK_TOLERANCE_MS = 1_000;
+
+/** The registry may have the change already. */
+const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
+
+export function createJobService(options: JobServiceOptions): JobService {
+  return new Controllers(options);
+}
+
+class Controllers implements JobService {
+  private readonly controllers = new Map<string | null, Controller>();
+  private readonly waiting = new Map<number, WaitingCall>();
+  private readonly listeners = new Set<(name: string) => void>();
+  private registrar: MasterRegistrar | null = null;
+  private requests = 0;
+  private hasStopped = false;
+  private clockOffsetMs = 0;
+  private cancelClockCheck: (() => void) | null = null;
+
+  constructor(private readonly options: JobServiceOptions) {}
+
+  recover(registrar: MasterRegistrar): void {
+    this.registrar = registrar;
+    if (this.hasStopped) return;
+    for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
+  }
+
+  find(name: string): FoundJob | undefined {
+    for (const { state } of this.controllers.values()) {
+      const job = state.jobs.get(name);
+      if (job !== undefined) return { state, job };
+    }
+    return undefined;
+  }
+
+  list(): FoundJob[] {
+    const states = [...this.controllers.values()].map(({ state }) => state);
+    return states.flatMap((state) => [...state.jobs.values()].map((job) => ({ state, job })));
+  }
+
+  call(principal: string | null, call: JobCall, answer: JobCallback): void {
+    if (this.hasStopped) return answer(503, STOPPED);
+    const name = 'spec' in call ? call.spec.name : call.name;
+    const url = 'spec' in call ? call.spec.notify?.url : undefined;
+    const refusal = url === undefined ? null : this.options.webhooks.refusal(url);
+    if (refusal !== null) return answer(403, `notify: ${refusal}`);
+    // A name belongs to one principal, also while its job is being added.
+    for (const other of this.waiting.values()) {
+      if (other.name !== name || other.principal === principal) continue;
+      return answer(409, `another principal is changing job ${name}; use a different name`);
+    }
+    const controller = this.controllerOf(principal);
+    const request = ++this.requests;
+    this.waiting.set(request, { principal, name, answer });
+    controller.push({ type: 'JobCalled', at: controller.now(), request, call });
+  }
+
+  onServiceChange(listener: (name: string) => void): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
+  }
+
+  stop(): void {
+    this.hasStopped = true;
+    this.cancelClockCheck?.();
+    this.options.webhooks.close();
+    for (const controller of this.controllers.values()) controller.stop();
+    const calls = [...this.waiting.values()];
+    this.waiting.clear();
+    for (const { answer } of calls) answer(503, STOPPED);
+  }
+
+  private controllerOf(principal: string | null): Controller {
+    const found = this.controllers.get(principal);
+    if (found !== undefined) return found;
+    const { clock, onDefect, mayAct, user, address: master } = this.options;
+    const seed = randomBytes(4).readUInt32LE();
+    const { jobs } = this.registrar!.registry;
+    const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
+      core: { reduce: reduceController },
+      state: createController({ principal, user, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
+      clock,
+      perform: (batch) => {
+        if (mayAct()) this.perform(controller, principal, batch);
+      },
+      onDefect: (error) => {
+        this.stop();
+        onDefect(error);
+      },
+    });
+    this.controllers.set(principal, controller);
+    if (this.cancelClockCheck === null) this.checkClock();
+    controller.push({ type: 'ClockSet', at: controller.now(), offsetMs: this.clockOffsetMs });
+    controller.push({ type: 'Started', at: controller.now() });
+    return controller;
+  }
+
+  private checkClock(): void {
+    const { clock, timeOfDayMs } = this.options;
+    if (timeOfDayMs === undefined) return;
+    const nowMs = clock.nowMs();
+    const offsetMs = timeOfDayMs() - nowMs;
+    this.cancelClockCheck = clock.wakeAt(nowMs + CLOCK_CHECK_MS, () => this.checkClock());
+    if (Math.abs(offsetMs - this.clockOffsetMs) < CLOCK_TOLERANCE_MS) return;
+    this.clockOffsetMs = offsetMs;
+    for (const each of this.controllers.values()) each.push({ type: 'ClockSet', at: each.now(), offsetMs });
+  }
+
+  private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
+    const { driver, log, webhooks } = this.options;
+    for (const { link, messages } of sends) for (const message of messages) driver.receive(link, message);
+    for (const effect of rest) {
+      if (effect.type === 'ConnectMaster') this.connect(controller, principal);
+      else if (effect.type === 'CloseLink') driver.gone(effect.link, effect.reason);
+      else if (effect.type === 'Log') log(effect.level, effect.text, { ...effect.fields, principal: principal ?? '' });
+      else if (effect.type === 'StoreJobs') {
+        const { write, operations } = effect;
+        const stored = (): void => void controller.push({ type: 'JobsStored', at: controller.now(), write });
+        this.registrar!.store(operations, stored);
+      } else if (effect.type === 'PublishService') {
+        for (const listener of this.listeners) listener(effect.name);
+      } else if (effect.type === 'PostWebhook') {
+        const { name, notification } = effect;
+        void webhooks.post(notification).then((result) => {
+          controller.push({ type: 'WebhookPosted', at: controller.now(), name, result });
+        });
+      } else if (effect.type === 'AnswerJobCall') {
+        const call = this.waiting.get(effect.request);
+        this.waiting.delete(effect.request);
+        call?.answer(effect.status, effect.message);
+      }
+    }
+  }
+
+  private connect(controller: Controller, principal: string | null): void {
+    const own = {
+      remote: 'jobs of this master',
+      send(messages: readonly unknown[]): void {
+        for (const message of messages as readonly SchedulerEvent[]) {
+          controller.push({ type: 'MessageReceived', at: controller.now(), link, message });
+        }
+      },
+      close: (reason: string): void => {
+        this.options.driver.gone(link, reason);
+        controller.push({ type: 'LinkClosed', at: controller.now(), link, reason });
+      },
+    };
+    const link: LinkId = this.options.driver.open(own, principal);
+    controller.push({ type: 'MasterLinkOpened', at: controller.now(), link, master: this.options.address });
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Sends the notifications of jobs. The master may reach servers that users may not, so it sends only to the hosts that
+ * its operator has listed, follows no redirect, and reports nothing of a response but its status.
+ */
+import http from 'node:http';
+import https from 'node:https';
+import type { WebhookResult } from '../core/events.js';
+import type { StoredNotification } from '../../protocol/stored/jobs.js';
+
+export interface Webhooks {
+  /** Why the master does not send to this URL; null if it does. */
+  readonly refusal: (url: string) => string | null;
+  post(notification: StoredNotification): Promise<WebhookResult>;
+  /** Aborts the requests in progress. */
+  close(): void;
+}
+
+const TIMEOUT_MS = 10_000;
+/** Further requests to a host wait. */
+const SOCKETS_PER_HOST = 8;
+
+/** `pattern`: `*`, a host, or `*.` and a domain; the last two may have a port. */
+function matches(pattern: string, { hostname, port, protocol }: URL): boolean {
+  const names = [hostname, `${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`];
+  if (pattern === '*') return true;
+  return names.some((name) => (pattern.startsWith('*.') ? name.endsWith(pattern.slice(1)) : name === pattern));
+}
+
+function resultOf(status: number): WebhookResult {
+  if (status >= 200 && status < 300) return { outcome: 'delivered' };
+  const reason = `the server responded with ${status}${status >= 300 && status < 400 ? ', a redirect' : ''}`;
+  return { outcome: status >= 500 || status === 408 || status === 429 ? 'failed' : 'rejected', reason };
+}
+
+export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIMEOUT_MS): Webhooks {
+  const patterns = hosts.map((host) => host.toLowerCase());
+  const plain = new http.Agent({ maxSockets: SOCKETS_PER_HOST });
+  const secure = new https.Agent({ maxSockets: SOCKETS_PER_HOST });
+  const pending = new Set<http.ClientRequest>();
+  const refusal = (text: string): string | null => {
+    const url = new URL(text);
+    if (patterns.some((pattern) => matches(pattern, url))) return null;
+    return `the master sends no notifications to ${url.host}; an operator allows it with --notify-hosts ${url.host}`;
+  };
+  const send = ({ id, url, body }: StoredNotification, done: (result: WebhookResult) => void): void => {
+    const [client, agent] = new URL(url).protocol === 'https:' ? [https, secure] : [http, plain];
+    const headers = { 'content-type': 'application/json', 'user-agent': 'mete', 'idempotency-key': id };
+    const request = client.request(url, { method: 'POST', agent, headers }, ({ statusCode = 0 }) => {
+      finish(resultOf(statusCode));
+    });
+    const finish = (result: WebhookResult): void => {
+      clearTimeout(timer);
+      pending.delete(request);
+      request.destroy();
+      done(result);
+    };
+    const timer = setTimeout(() => finish({ outcome: 'failed', reason: 'the request timed out' }), timeoutMs).unref();
+    pending.add(request);
+    request.on('error', ({ code = 'an error' }: NodeJS.ErrnoException) => {
+      finish({ outcome: 'failed', reason: `the request failed with ${code}` });
+    });
+    request.end(body);
+  };
+  return {
+    refusal,
+    async post(notification) {
+      const reason = refusal(notification.url);
+      if (reason !== null) return { outcome: 'rejected', reason };
+      // Node throws for a URL whose user or password is not properly escaped.
+      return new Promise<WebhookResult>((done) => send(notification, done))
+        .catch(() => ({ outcome: 'rejected', reason: 'the URL is invalid' }));
+    },
+    close() {
+      for (const request of pending) request.destroy();
+    },
+  };
+}

@@ -1,0 +1,120 @@
+/**
+ * Parses access control lists (ACLs) in Mesos' JSON format. Each action has a list of rules, each with `principals` and
+ * objects; `permissive` is the default when no rule matches. Unknown names are rejected: a misspelled rule would forbid
+ * nothing.
+ */
+import { closestName } from '../../base/closest-name.js';
+import { MeteError } from '../../base/errors.js';
+import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind } from './actions.js';
+
+/** The principals or objects that a rule matches: any, none, or a list of names. */
+export type Entity = { readonly type: 'ANY' | 'NONE' } | { readonly type: 'SOME'; readonly values: readonly string[] };
+
+export interface Rule {
+  readonly principals: Entity;
+  readonly objects: Entity;
+}
+
+export interface Acls {
+  readonly permissive: boolean;
+  readonly lists: { readonly [L in ListName]?: readonly Rule[] };
+}
+
+interface ListForm {
+  readonly objects: string;
+  readonly kind: ObjectKind;
+}
+
+const LISTS: ReadonlyMap<string, ListForm> = new Map(Object.values(ACTIONS).map((row) => [row.list, row]));
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function reject(field: string, value: unknown, reason: string, hint: string): never {
+  throw new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+}
+
+function objectFields(value: unknown, field: string): Fields {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  return reject(field, value, 'it is not a JSON object', 'write {"name": value, …}');
+}
+
+function readEntity(value: unknown, field: string, kind: ObjectKind | 'principal'): Entity {
+  const fields = objectFields(value, field);
+  for (const name of Object.keys(fields)) {
+    if (name !== 'type' && name !== 'values') reject(field, name, 'unknown field', 'use type and values');
+  }
+  const { type = 'SOME', values = [] } = fields;
+  if (type === 'ANY' || type === 'NONE') return { type };
+  if (type !== 'SOME') return reject(`${field}.type`, type, 'unknown entity type', 'write "ANY", "NONE" or "SOME"');
+  const hint = 'write {"values": ["a", "b"]}, {"type": "ANY"} or {"type": "NONE"}';
+  if (kind === 'any') {
+    const reason = 'this action does not support named objects';
+    return reject(field, value, reason, 'write {"type": "ANY"} or {"type": "NONE"}');
+  }
+  if (!Array.isArray(values) || !values.every((entry) => typeof entry === 'string')) {
+    return reject(`${field}.values`, values, 'it is not a list of strings', hint);
+  }
+  if (values.length === 0) return reject(field, value, 'it is empty', hint);
+  const unknownPath = kind === 'path' ? (values).find((path) => !AUTHORIZABLE_PATHS.includes(path)) : undefined;
+  if (unknownPath !== undefined) {
+    const reason = `Path: '${unknownPath}' is not an authorizable path`;
+    reject(`${field}.values`, unknownPath, reason, `use ${AUTHORIZABLE_PATHS.join(', ')}`);
+  }
+  return { type, values };
+}
+
+function readRule(value: unknown, field: string, { objects, kind }: ListForm): Rule {
+  const fields = objectFields(value, field);
+  const names = ['principals', objects];
+  for (const name of Object.keys(fields)) {
+    if (!names.includes(name)) reject(field, name, 'unknown field', `use ${names.join(' and ')}`);
+  }
+  for (const name of names) {
+    if (fields[name] !== undefined) continue;
+    reject(`${field}.${name}`, undefined, 'it is missing', `a rule has ${names.join(' and ')}`);
+  }
+  return {
+    principals: readEntity(fields['principals'], `${field}.principals`, 'principal'),
+    objects: readEntity(fields[objects], `${field}.${objects}`, kind),
+  };
+}
+
+/** Parses ACLs. `source` is the field name in errors. Throws MeteError (INVALID_ARGUMENT). */
+export function readAcls(json: unknown, source = 'acls'): Acls {
+  const fields = objectFields(json, source);
+  const lists: Record<string, Rule[]> = {};
+  let permissive = true;
+  for (const [name, value] of Object.entries(fields)) {
+    const field = `${source}.${name}`;
+    if (name === 'permissive') {
+      if (typeof value !== 'boolean') reject(field, value, 'it is neither true nor false', 'write true or false');
+      permissive = value;
+      continue;
+    }
+    const form = LISTS.get(name);
+    if (form === undefined) {
+      const like = closestName(name, LISTS.keys());
+      const hint = like === null ? 'remove it' : `did you mean ${like}?`;
+      reject(source, name, 'unknown ACL', hint);
+    } else if (Array.isArray(value)) {
+      lists[name] = value.map((rule, i) => readRule(rule, `${field}[${i}]`, form));
+    } else reject(field, value, 'it is not a list', 'write [{"principals": …}, …]');
+  }
+  return { permissive, lists };
+}
+
+function entityJson(entity: Entity): object {
+  return entity.type === 'SOME' ? { values: entity.values } : { type: entity.type };
+}
+
+/** Converts ACLs back to JSON; defaults are written out. */
+export function aclsToJson({ permissive, lists }: Acls): object {
+  const all = Object.entries(lists).map(([name, rules = []]) => {
+    const { objects } = LISTS.get(name)!;
+    const json = (rule: Rule): object => {
+      return { principals: entityJson(rule.principals), [objects]: entityJson(rule.objects) };
+    };
+    return [name, rules.map(json)];
+  });
+  return { permissive, ...(Object.fromEntries(all) as object) };
+}

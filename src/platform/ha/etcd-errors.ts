@@ -1,0 +1,38 @@
+/** Converts errors of etcd to MeteError. */
+import { EtcdAuthenticationFailedError, EtcdPermissionDeniedError, isRecoverableError } from 'etcd3';
+import { type ErrorCode, MeteError } from '../../base/errors.js';
+
+/**
+ * Texts of etcd's rpctypes: the database has reached `--quota-backend-bytes`; the auth token has expired, or users or
+ * roles have changed.
+ */
+const FULL = 'database space exceeded';
+const STALE_TOKEN = /invalid auth token|revision of auth store is old|revision in header is old/;
+
+/** Whether authenticating again can help. */
+export function isStaleToken(error: unknown): boolean {
+  return error instanceof Error && STALE_TOKEN.test(error.message);
+}
+
+/**
+ * UNREACHABLE: the call may have taken effect, or can be retried. LIMIT_EXCEEDED: the database is full and the call had
+ * no effect; a retry can succeed later. FORBIDDEN: authentication or authorization failed. UNAVAILABLE: permanent
+ * errors.
+ */
+export function etcdError(field: string, value: string, cause: unknown): MeteError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  const [code, hint] = classOf(cause, reason);
+  return new MeteError(code, { field, value, reason, hint, cause });
+}
+
+function classOf(cause: unknown, reason: string): readonly [ErrorCode, string] {
+  if (reason.includes(FULL)) {
+    return ['LIMIT_EXCEEDED', 'run `etcdctl compact REVISION`, `etcdctl defrag` and `etcdctl alarm disarm`'];
+  }
+  if (cause instanceof EtcdAuthenticationFailedError || cause instanceof EtcdPermissionDeniedError) {
+    return ['FORBIDDEN', 'check user and password in the URL'];
+  }
+  const isPassing = isStaleToken(cause) || (cause instanceof Error && isRecoverableError(cause));
+  if (isPassing) return ['UNREACHABLE', 'check that the etcd servers are running and reachable'];
+  return ['UNAVAILABLE', 'see the log of the etcd servers'];
+}

@@ -1,0 +1,375 @@
+/**
+ * The registry in a shared store of small cells (ZooKeeper, etcd), as a replicated log with snapshots:
+ *
+ *     head                 version, writer, location of the snapshot; every write replaces it by compare-and-swap
+ *     log-VERSION-PART     the changes of one write; written in the same transaction as the head of its version
+ *     snap-VERSION-ID-PART the whole state at VERSION; unused until a head refers to it
+ *
+ * So a write costs what it changes, however large the registry is, and is atomic. When the log is as large as the
+ * snapshot, a new snapshot is written, the head switches to it, and unreferenced cells are removed. A crash leaves the
+ * old or the new snapshot, and cells that the next writer removes.
+ *
+ * If the response to a write is lost, the write is sent again. It can succeed only once, because its head can replace
+ * the old one only once; a head with this writer's id and the version proves that it succeeded. If the store is full,
+ * the write is retried until there is space.
+ */
+import { randomUUID } from 'node:crypto';
+import { MeteError } from '../../base/errors.js';
+import type { RegistryBackend, RegistryEntry, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
+import { decodeWrites, encodeWrites, joinParts, splitParts } from './registry-cells.js';
+import { corruptionError, conflictError, parseHead, type RegistryHead, REGISTRY_LAYOUT } from './registry-head.js';
+
+/**
+ * A store of cells by name. Each call is one attempt. Errors are MeteErrors: UNREACHABLE if the call may have taken
+ * effect, LIMIT_EXCEEDED if the store is full and it has not. Both can be retried.
+ */
+export interface CellStore {
+  /** Name for error messages. */
+  readonly location: string;
+  /** Null if there is no head. Reads are linearizable: they include every acknowledged write. */
+  readHead(): Promise<{ readonly data: Uint8Array; readonly token: number } | null>;
+  /**
+   * One transaction: replaces the head, if it has this token (null: if there is no head), and creates the cells.
+   * Returns the new token. Rejects with REGISTRY_CONFLICT if the head has changed.
+   */
+  exchange(token: number | null, head: Uint8Array, cells: readonly Cell[]): Promise<number>;
+  read(name: string): Promise<Uint8Array | null>;
+  /** Creates or replaces a cell. */
+  write(name: string, data: Uint8Array): Promise<void>;
+  /** Names of all cells but the head. */
+  list(): Promise<readonly string[]>;
+  remove(names: readonly string[]): Promise<void>;
+  /** Called after removals: compacts the history of former cells, if the store keeps one. */
+  compactHistory?(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export type Cell = readonly [name: string, data: Uint8Array];
+
+/** Steps of a write; tests kill the process at each. */
+export const LOG_STEPS = [
+  'exchanging', 'exchanged', 'snapping', 'snapped-part', 'snapped', 'turned', 'removing', 'removed',
+] as const;
+export type LogStep = (typeof LOG_STEPS)[number];
+
+export interface LogRegistryOptions {
+  readonly reached?: (step: LogStep) => void;
+  /** Minimum size of the log, in bytes and in writes, before a snapshot is written. */
+  readonly compactAtBytes?: number;
+  readonly compactAtWrites?: number;
+}
+
+/** Maximum size of a cell, and of all cells of one transaction. */
+const PART_BYTES = 400 * 1024;
+const STEP_BYTES = 800 * 1024;
+const COMPACT_AT_BYTES = 4 * 1024 * 1024;
+const COMPACT_AT_WRITES = 500;
+/** Cells that are read or removed concurrently. */
+const AT_ONCE = 100;
+const PAUSE_MS = 50;
+/** Attempts to read a head that is older than a known one. */
+const STALE_READS = 100;
+/** Retry delay while the store is full: an operator has to free space. */
+const FULL_PAUSE_MS = 500;
+
+interface Known {
+  readonly head: RegistryHead;
+  readonly token: number;
+}
+
+export class LogRegistry implements RegistryBackend {
+  readonly location: string;
+  private readonly writer = randomUUID();
+  private readonly image = new Map<string, Uint8Array>();
+  private known: Known | null = null;
+  private isLoaded = false;
+  private logBytes = 0;
+  private snapshotBytes = 0;
+  private turn: Promise<unknown> = Promise.resolve();
+  private compacting: Promise<void> | null = null;
+  private isClosed = false;
+  /** The last error of each call that is being retried. */
+  private readonly retryErrors = new Map<symbol, MeteError>();
+
+  constructor(
+    private readonly store: CellStore,
+    private readonly options: LogRegistryOptions = {},
+  ) {
+    this.location = store.location;
+  }
+
+  retryError(): MeteError | null {
+    return [...this.retryErrors.values()].at(-1) ?? null;
+  }
+
+  load(): Promise<RegistryImage | null> {
+    return this.next(async () => {
+      await this.read();
+      return this.known === null ? null : { version: this.known.head.version, entries: [...this.image] };
+    });
+  }
+
+  commit(expectedVersion: number, writes: readonly RegistryWrite[]): Promise<number> {
+    return this.next(async () => {
+      if (!this.isLoaded) await this.read();
+      const version = this.known?.head.version ?? 0;
+      if (version !== expectedVersion) throw conflictError(this.location, expectedVersion, version);
+      await this.write(version + 1, writes);
+      this.compactIfDue();
+      return version + 1;
+    });
+  }
+
+  /** Removes all cells: for a registry that is unreadable. */
+  erase(): Promise<void> {
+    return this.next(async () => {
+      const names = ['head', ...(await this.retry(() => this.store.list()))];
+      await this.removeCells(names);
+      this.known = null;
+      this.image.clear();
+      this.isLoaded = true;
+    });
+  }
+
+  /** Waits for pending writes; accepts no new ones. */
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await this.turn;
+    await this.compacting;
+    await this.store.close();
+  }
+
+  /** Retries until the call succeeds or fails permanently. */
+  private async retry<T>(work: () => Promise<T>): Promise<T> {
+    const call = Symbol('call');
+    try {
+      for (;;) {
+        const outcome = await work().then((result) => ({ result }), (error: unknown) => ({ error }));
+        if ('result' in outcome) return outcome.result;
+        const { error } = outcome;
+        const code = error instanceof MeteError ? error.code : '';
+        if (this.isClosed || (code !== 'UNREACHABLE' && code !== 'LIMIT_EXCEEDED')) throw error;
+        this.retryErrors.set(call, error as MeteError);
+        const pauseMs = code === 'UNREACHABLE' ? PAUSE_MS : FULL_PAUSE_MS;
+        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      }
+    } finally {
+      this.retryErrors.delete(call);
+    }
+  }
+
+  /** Serializes operations. */
+  private next<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.turn.then(work);
+    this.turn = result.catch(() => undefined);
+    return result;
+  }
+
+  private async read(): Promise<void> {
+    for (;;) {
+      const found = await this.retry(() => this.store.readHead());
+      this.isLoaded = false;
+      this.image.clear();
+      if (found === null) {
+        const cells = await this.retry(() => this.store.list());
+        if (cells.length > 0) throw corruptionError(this.location, 'head', 'missing, but other entries exist');
+        this.known = null;
+        break;
+      }
+      const head = parseHead(found.data, this.location);
+      const fault = await this.readCells(head).catch((error: unknown) => error as Error);
+      if (fault !== null) {
+        // Another writer may have removed the cells of this head during the read.
+        const again = await this.retry(() => this.store.readHead());
+        if (again !== null && again.token === found.token) throw fault;
+        continue;
+      }
+      this.known = { head, token: found.token };
+      break;
+    }
+    this.isLoaded = true;
+  }
+
+  /** Reads all cells of a head into the image; returns null. */
+  private async readCells({ version, snapshot, logFrom }: RegistryHead): Promise<null> {
+    const names = snapshot === null ? [] : partNames(`snap-${snapshot.name}`, snapshot.parts);
+    const parts = await this.readAll(names);
+    this.snapshotBytes = parts.reduce((sum, part) => sum + part.length, 0);
+    if (parts.length > 0) this.apply(decodeWrites(joinParts(parts), this.location));
+    this.logBytes = 0;
+    const firsts: string[] = [];
+    for (let at = logFrom; at <= version; at++) firsts.push(logName(at, 0));
+    const logs = await this.readAll(firsts);
+    for (let i = 0; i < logs.length; i++) {
+      const count = logs[i]![0] ?? 0;
+      const more = await this.readAll(partNames(logName(logFrom + i, null), count).slice(1));
+      const whole = [logs[i]!.subarray(1), ...more];
+      this.logBytes += whole.reduce((sum, part) => sum + part.length, 0);
+      this.apply(decodeWrites(joinParts(whole), this.location));
+    }
+    return null;
+  }
+
+  private async readAll(names: readonly string[]): Promise<Uint8Array[]> {
+    const parts: Uint8Array[] = [];
+    for (let at = 0; at < names.length; at += AT_ONCE) {
+      const some = names.slice(at, at + AT_ONCE);
+      const found = await Promise.all(some.map((name) => this.retry(() => this.store.read(name))));
+      found.forEach((data, i) => {
+        if (data === null) throw corruptionError(this.location, some[i]!, 'missing');
+        parts.push(data);
+      });
+    }
+    return parts;
+  }
+
+  private apply(writes: readonly RegistryWrite[]): void {
+    for (const [key, value] of writes) {
+      if (value === null) this.image.delete(key);
+      else this.image.set(key, value);
+    }
+  }
+
+  private async write(version: number, writes: readonly RegistryWrite[]): Promise<void> {
+    const bytes = encodeWrites(writes);
+    const { snapshot = null, logFrom = 1 } = this.known?.head ?? {};
+    if (bytes.length <= STEP_BYTES) {
+      const parts = splitParts(bytes, PART_BYTES);
+      const cells = parts.map((part, i): Cell => {
+        return [logName(version, i), i === 0 ? Buffer.concat([Uint8Array.of(parts.length), part]) : part];
+      });
+      await this.exchange({ version, snapshot, logFrom }, cells);
+      this.logBytes += bytes.length;
+      this.apply(writes);
+      return;
+    }
+    // Too large for one transaction: writes everything as a new snapshot, and only the head in the transaction.
+    const after = new Map(this.image);
+    for (const [key, value] of writes) {
+      if (value === null) after.delete(key);
+      else after.set(key, value);
+    }
+    const taken = await this.snap(version, [...after]);
+    await this.exchange({ version, snapshot: taken.snapshot, logFrom: version + 1 }, []);
+    this.apply(writes);
+    this.logBytes = 0;
+    this.snapshotBytes = taken.bytes;
+    this.removeLater(version);
+  }
+
+  /** Replaces the head; resolves when that is certain. */
+  private async exchange(change: Omit<RegistryHead, 'layout' | 'writer'>, cells: readonly Cell[]): Promise<void> {
+    const head: RegistryHead = { layout: REGISTRY_LAYOUT, writer: this.writer, ...change };
+    const data = new TextEncoder().encode(JSON.stringify(head));
+    const token = this.known?.token ?? null;
+    this.options.reached?.('exchanging');
+    try {
+      this.known = { head, token: await this.retry(() => this.store.exchange(token, data, cells)) };
+    } catch (error) {
+      if (!(error instanceof MeteError) || error.code !== 'REGISTRY_CONFLICT') throw error;
+      // An attempt whose response was lost may have succeeded: then the stored head equals this one.
+      const found = await this.readHeadSince(head.version);
+      const theirs = found === null ? null : parseHead(found.data, this.location);
+      if (found === null || JSON.stringify(theirs) !== JSON.stringify(head)) {
+        throw conflictError(this.location, head.version - 1, theirs?.version ?? 0);
+      }
+      this.known = { head, token: found.token };
+    }
+    this.options.reached?.('exchanged');
+  }
+
+  /**
+   * Reads the head. A server that has just joined may still return one from before `version`, although the store has
+   * that or a later one; then it is read again. If it stays older, an operator has replaced the registry.
+   */
+  private async readHeadSince(version: number): Promise<Awaited<ReturnType<CellStore['readHead']>>> {
+    for (let attempt = 1; ; attempt++) {
+      const found = await this.retry(() => this.store.readHead());
+      const isStale = found === null ? version > 0 : parseHead(found.data, this.location).version < version;
+      if (!isStale || attempt === STALE_READS) return found;
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    }
+  }
+
+  /** Writes a new snapshot; the current one stays in use. */
+  private async snap(
+    version: number,
+    entries: readonly RegistryEntry[],
+  ): Promise<{ snapshot: NonNullable<RegistryHead['snapshot']>; bytes: number }> {
+    this.options.reached?.('snapping');
+    const name = `${version}-${this.writer.slice(0, 8)}`;
+    const bytes = encodeWrites(entries);
+    const parts = splitParts(bytes, PART_BYTES);
+    const names = partNames(`snap-${name}`, parts.length);
+    for (let i = 0; i < parts.length; i++) {
+      await this.retry(() => this.store.write(names[i]!, parts[i]!));
+      this.options.reached?.('snapped-part');
+    }
+    this.options.reached?.('snapped');
+    return { snapshot: { name, parts: parts.length }, bytes: bytes.length };
+  }
+
+  private compactIfDue(): void {
+    const { head } = this.known!;
+    const { compactAtBytes = COMPACT_AT_BYTES, compactAtWrites = COMPACT_AT_WRITES } = this.options;
+    const writes = head.version - head.logFrom + 1;
+    const parts = head.snapshot?.parts ?? 0;
+    const isDue =
+      this.logBytes >= Math.max(compactAtBytes, this.snapshotBytes) || writes >= Math.max(compactAtWrites, 16 * parts);
+    if (!isDue || this.compacting !== null || this.isClosed) return;
+    this.compacting = this.compact(head.version, [...this.image])
+      // The log is still complete; the next write tries again.
+      .catch(() => undefined)
+      .finally(() => (this.compacting = null));
+  }
+
+  private async compact(version: number, entries: readonly RegistryEntry[]): Promise<void> {
+    const { snapshot, bytes } = await this.snap(version, entries);
+    await this.next(async () => {
+      const { head } = this.known!;
+      // A write that was too large for a transaction has written a newer snapshot meanwhile; there is no log before it.
+      if (head.logFrom > version + 1) return;
+      await this.exchange({ version: head.version, snapshot, logFrom: version + 1 }, []);
+      this.options.reached?.('turned');
+      this.logBytes = 0;
+      this.snapshotBytes = bytes;
+    });
+    await this.remove(version);
+  }
+
+  private removeLater(version: number): void {
+    this.compacting ??= this.remove(version)
+      .catch(() => undefined)
+      .finally(() => (this.compacting = null));
+  }
+
+  /** Removes cells that only earlier heads referred to, and cells that no head ever referred to. */
+  private async remove(version: number): Promise<void> {
+    this.options.reached?.('removing');
+    const names = await this.retry(() => this.store.list());
+    const { head } = this.known!;
+    const kept = head.snapshot === null ? '' : `snap-${head.snapshot.name}-`;
+    const old = names.filter((name) => {
+      const [kind, of] = name.split('-');
+      if (kind === 'log') return Number(of) <= version;
+      return kind === 'snap' && Number(of) <= version && !name.startsWith(kept);
+    });
+    await this.removeCells(old);
+    this.options.reached?.('removed');
+    await this.store.compactHistory?.();
+  }
+
+  private async removeCells(names: readonly string[]): Promise<void> {
+    for (let at = 0; at < names.length; at += AT_ONCE) {
+      await this.retry(() => this.store.remove(names.slice(at, at + AT_ONCE)));
+    }
+  }
+}
+
+function logName(version: number, part: number | null): string {
+  return part === null ? `log-${version}` : `log-${version}-${part}`;
+}
+
+function partNames(start: string, count: number): string[] {
+  return Array.from({ length: count }, (_, i) => `${start}-${i}`);
+}

@@ -1,0 +1,219 @@
+/**
+ * Reads request bodies into memory up to a limit, or into a file with a checksum. The total memory of all bodies is
+ * limited as well (body-budget.ts).
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import { open, rename, rm } from 'node:fs/promises';
+import { createGunzip } from 'node:zlib';
+import { MeteError } from '../../base/errors.js';
+import type { Exchange } from '../../base/exchange.js';
+import { type BodyBudget, BODIES, type BodyShare } from './body-budget.js';
+
+/** Buffer limit for writes to a file; above it the client is paused (backpressure). */
+const WAITING_BYTES = 4 * 2 ** 20;
+
+/** Chunks are merged in groups of this size, because each small chunk has an overhead of about 100 bytes. */
+const MERGED_CHUNKS = 256;
+
+/** Size and SHA-256 (lower-case hexadecimal) of received data. */
+export interface Received {
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+function tooLong(maxBytes: number): MeteError {
+  return new MeteError('LIMIT_EXCEEDED', {
+    field: 'body',
+    value: `over ${maxBytes} bytes`,
+    reason: `the limit is ${maxBytes} bytes`,
+    hint: 'send less per request',
+  });
+}
+
+function gone(): MeteError {
+  return new MeteError('PEER_GONE', {
+    field: 'body',
+    value: undefined,
+    reason: 'the client disconnected before the end of the body',
+    hint: 'send it again',
+  });
+}
+
+/** Rejects a body with a Content-Length above the limit. */
+function checkLength(exchange: Exchange, maxBytes: number): void {
+  if (Number(exchange.request.headers['content-length'] ?? 0) > maxBytes) throw tooLong(maxBytes);
+}
+
+/** Decompresses a body in gzip up to `maxBytes`; counts the result in the body's share of the memory. */
+async function decompress(packed: Uint8Array, maxBytes: number, share: BodyShare): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  const gunzip = createGunzip();
+  gunzip.end(packed);
+  try {
+    for await (const chunk of gunzip as AsyncIterable<Uint8Array>) {
+      if (share.isReleased) return packed; // already rejected
+      bytes += chunk.length;
+      if (bytes > maxBytes) throw tooLong(maxBytes);
+      share.grow(chunk.length);
+      chunks.push(chunk);
+    }
+  } catch (cause) {
+    if (cause instanceof MeteError) throw cause;
+    const reason = `its content encoding is gzip, but it cannot be decompressed: ${(cause as Error).message}`;
+    const hint = 'compress it with gzip, or send it without Content-Encoding';
+    throw new MeteError('INVALID_ARGUMENT', { field: 'body', value: undefined, reason, hint, cause });
+  }
+  return Buffer.concat(chunks);
+}
+
+/**
+ * Reads the whole body and decompresses gzip, as Mesos does. Throws MeteError: LIMIT_EXCEEDED above `maxBytes`
+ * (immediately if the Content-Length exceeds it), OVERLOADED if all bodies exceed the memory limit and this is the
+ * largest, INVALID_ARGUMENT for invalid gzip, PEER_GONE. The caller must send the response.
+ */
+export function readBody(exchange: Exchange, maxBytes: number, budget: BodyBudget = BODIES): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    checkLength(exchange, maxBytes);
+    let chunks: Uint8Array[] = [];
+    let tail: Uint8Array[] = [];
+    const fail = (error: MeteError): void => {
+      chunks = [];
+      tail = [];
+      share.release();
+      reject(error);
+    };
+    const share = budget.share(fail);
+    exchange.onAborted(() => fail(gone()));
+    exchange.onBody((chunk, last) => {
+      if (share.isReleased) return true; // already rejected: the response closes the connection
+      if (chunk.length > 0) tail.push(chunk);
+      if (tail.length === MERGED_CHUNKS) {
+        chunks.push(Buffer.concat(tail));
+        tail = [];
+      }
+      share.grow(chunk.length);
+      if (share.bytes > maxBytes) fail(tooLong(maxBytes));
+      else if (last && !share.isReleased) {
+        chunks.push(...tail);
+        const body = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+        const succeed = (whole: Uint8Array): void => {
+          share.release();
+          resolve(whole);
+        };
+        if (exchange.request.headers['content-encoding']?.toLowerCase() !== 'gzip') succeed(body);
+        else decompress(body, maxBytes, share).then(succeed, fail);
+      }
+      return true;
+    });
+  });
+}
+
+/** Reads a JSON body. Throws MeteError: INVALID_ARGUMENT for invalid JSON, and those of `readBody`. */
+export async function readJson(exchange: Exchange, maxBytes: number): Promise<unknown> {
+  const bytes = await readBody(exchange, maxBytes);
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+  try {
+    return JSON.parse(text) as unknown;
+  } catch (cause) {
+    throw new MeteError('INVALID_ARGUMENT', {
+      field: 'body',
+      value: text.slice(0, 100),
+      reason: 'it is not valid JSON',
+      hint: 'send a JSON value',
+      cause,
+    });
+  }
+}
+
+export interface ReceiveOptions {
+  readonly maxBytes: number;
+  /** The expected checksum, in hexadecimal. */
+  readonly sha256?: string;
+}
+
+/**
+ * Writes the body to a temporary file and renames it to `path` when it is complete and its checksum matches. Replaces
+ * an existing file. Throws MeteError: LIMIT_EXCEEDED, WRONG_DIGEST, PEER_GONE; errors of the file system as they are.
+ */
+export async function receiveFile(exchange: Exchange, path: string, options: ReceiveOptions): Promise<Received> {
+  checkLength(exchange, options.maxBytes);
+  const partial = `${path}.${randomUUID()}.partial`;
+  exchange.pauseBody();
+  const file = await open(partial, 'wx');
+  try {
+    const received = await writeBody(exchange, options.maxBytes, (chunk) => file.writeFile(chunk));
+    await file.close();
+    checkDigest(received, options.sha256);
+    await rename(partial, path);
+    return received;
+  } catch (error) {
+    await file.close().catch(() => undefined);
+    await rm(partial, { force: true });
+    throw error;
+  }
+}
+
+/** Throws MeteError (WRONG_DIGEST) for a checksum mismatch. */
+export function checkDigest({ sha256 }: Received, wanted: string | undefined): void {
+  if (wanted === undefined || wanted.toLowerCase() === sha256) return;
+  throw new MeteError('WRONG_DIGEST', {
+    field: 'sha256',
+    value: sha256,
+    reason: `checksum mismatch: expected ${wanted}`,
+    hint: 'send the data again',
+  });
+}
+
+type Write = (chunk: Uint8Array) => Promise<void>;
+
+/** Writes the body chunk by chunk, with backpressure. */
+function writeBody(exchange: Exchange, maxBytes: number, write: Write): Promise<Received> {
+  return new Promise((resolve, reject) => {
+    const hash = createHash('sha256');
+    let bytes = 0;
+    let waitingBytes = 0;
+    let isOver = false;
+    let written = Promise.resolve();
+    const fail = (error: unknown): void => {
+      isOver = true;
+      // wait for the current write: the file is closed next
+      void written.catch(() => undefined).then(() => reject(error instanceof Error ? error : new Error(String(error))));
+    };
+    exchange.onAborted(() => {
+      if (!isOver) fail(gone());
+    });
+    const put = async (before: Promise<void>, chunk: Uint8Array): Promise<void> => {
+      await before;
+      if (!isOver) await write(chunk);
+      waitingBytes -= chunk.length;
+      if (waitingBytes < WAITING_BYTES) exchange.resumeBody();
+    };
+    exchange.onBody((chunk, last) => {
+      if (isOver) return true;
+      bytes += chunk.length;
+      if (bytes > maxBytes) {
+        fail(tooLong(maxBytes));
+        return true;
+      }
+      if (chunk.length > 0) {
+        hash.update(chunk);
+        waitingBytes += chunk.length;
+        if (waitingBytes >= WAITING_BYTES) exchange.pauseBody();
+        written = put(written, chunk);
+        written.catch((error: unknown) => {
+          if (!isOver) fail(error);
+        });
+      }
+      if (last) {
+        written.then(() => {
+          if (isOver) return;
+          isOver = true;
+          resolve({ bytes, sha256: hash.digest('hex') });
+        }, () => undefined);
+      }
+      return true;
+    });
+    exchange.resumeBody();
+  });
+}

@@ -1,0 +1,270 @@
+/**
+ * A small HTTP client on node:http for executors: they fetch code and ranges of inputs, and upload results. Bodies are
+ * streamed, connections are kept alive, and idle requests time out. A request that fails on a stale connection is
+ * retried once on a new one; other errors are not retried.
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { open, rename, rm, stat } from 'node:fs/promises';
+import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
+import type * as Https from 'node:https';
+import { ERRORS, type ErrorCode, MeteError } from '../../base/errors.js';
+import { pinOptions } from '../tls/pinned.js';
+import { checkDigest, type Received } from './body.js';
+import { type ByteRange, rangeHeader } from './ranges.js';
+
+export interface HttpClientOptions {
+  /** Maximum connections per host; default 8. */
+  readonly maxConnections?: number;
+  /** Idle timeout of a request; default 30,000. */
+  readonly idleTimeoutMs?: number;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  /** The body. Read it to the end, or call `return` to close the connection. */
+  readonly chunks: AsyncGenerator<Uint8Array, void, void>;
+}
+
+export interface FetchOptions {
+  /** Requests a range; `to` is exclusive. A response with the whole body is rejected then. */
+  readonly range?: ByteRange;
+}
+
+export interface DownloadOptions extends FetchOptions {
+  readonly maxBytes: number;
+  /** The expected checksum, in hexadecimal. */
+  readonly sha256?: string;
+}
+
+/** Methods throw MeteError: UNREACHABLE, TIMED_OUT, PEER_GONE, INVALID_ARGUMENT (invalid URL), or by HTTP status. */
+export interface HttpClient {
+  /** Streams a body. Throws for any status but 200 and 206: NOT_FOUND, LIMIT_EXCEEDED, UNREACHABLE … */
+  get(url: string, options?: FetchOptions): Promise<HttpResponse>;
+  /** Reads a body into memory. Throws LIMIT_EXCEEDED above `maxBytes`, WRONG_DIGEST. */
+  getBytes(url: string, options: DownloadOptions): Promise<Uint8Array>;
+  /** Downloads a file; it appears at `path` only when it is complete and verified. Throws like `getBytes`. */
+  getFile(url: string, path: string, options: DownloadOptions): Promise<Received>;
+  /** Uploads bytes or a file. Throws for any status but 2xx. */
+  put(url: string, body: Uint8Array | { readonly path: string }, contentType?: string): Promise<void>;
+  /** Closes all connections; pending requests fail. */
+  close(): void;
+}
+
+const REFUSAL_BYTES = 500;
+
+export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
+  const { maxConnections = 8, idleTimeoutMs = 30_000 } = options;
+  const pooling = { keepAlive: true, maxSockets: maxConnections, maxFreeSockets: maxConnections };
+  const agent = new Agent(pooling);
+  let secureAgent: Agent | null = null;
+  const send = async (request: Omit<ClientRequest, 'agent' | 'secure' | 'idleTimeoutMs'>): Promise<IncomingMessage> => {
+    if (!request.url.startsWith('https:')) return sendWithRetry({ ...request, agent, secure: null, idleTimeoutMs });
+    // Most processes never need it.
+    const secure = await import('node:https');
+    secureAgent ??= new secure.Agent(pooling);
+    return sendWithRetry({ ...request, agent: secureAgent, secure, idleTimeoutMs });
+  };
+  const get = async (url: string, { range }: FetchOptions = {}): Promise<HttpResponse> => {
+    if (range !== undefined && range.to <= range.from) return emptyResponse();
+    const headers = range === undefined ? {} : { range: rangeHeader(range.from, range.to) };
+    const response = await send({ method: 'GET', url, headers });
+    const status = response.statusCode ?? 0;
+    if (status !== (range === undefined ? 200 : 206)) throw await refusal(url, response, idleTimeoutMs);
+    return { status, headers: response.headers, chunks: chunksOf(url, response, idleTimeoutMs) };
+  };
+  return {
+    get,
+    async getBytes(url, { maxBytes, sha256, ...fetching }) {
+      const { chunks } = await get(url, fetching);
+      const all: Uint8Array[] = [];
+      const received = await receiveChunks(url, chunks, maxBytes, (chunk) => void all.push(chunk));
+      checkDigest(received, sha256);
+      return all.length === 1 ? all[0]! : Buffer.concat(all);
+    },
+    async getFile(url, path, { maxBytes, sha256, ...fetching }) {
+      const partial = `${path}.${randomUUID()}.partial`;
+      // Opened first: a response that is not read would keep its connection.
+      const file = await open(partial, 'wx');
+      try {
+        const { chunks } = await get(url, fetching);
+        const received = await receiveChunks(url, chunks, maxBytes, (chunk) => file.writeFile(chunk));
+        await file.close();
+        checkDigest(received, sha256);
+        await rename(partial, path);
+        return received;
+      } catch (error) {
+        await file.close().catch(() => undefined);
+        await rm(partial, { force: true });
+        throw error;
+      }
+    },
+    async put(url, body, contentType = 'application/octet-stream') {
+      const length = body instanceof Uint8Array ? body.length : (await stat(body.path)).size;
+      const headers = { 'content-type': contentType, 'content-length': String(length) };
+      const response = await send({ method: 'PUT', url, headers, body });
+      const status = response.statusCode ?? 0;
+      if (status < 200 || status > 299) throw await refusal(url, response, idleTimeoutMs);
+      for await (const _ of chunksOf(url, response, idleTimeoutMs));
+    },
+    close: () => {
+      agent.destroy();
+      secureAgent?.destroy();
+    },
+  };
+}
+
+interface ClientRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: Record<string, string>;
+  readonly body?: Uint8Array | { readonly path: string };
+  readonly agent: Agent;
+  /** For `https:`. */
+  readonly secure: typeof Https | null;
+  readonly idleTimeoutMs: number;
+}
+
+/** Sends a request, and retries it once if a kept-alive connection was stale. */
+async function sendWithRetry(request: ClientRequest): Promise<IncomingMessage> {
+  try {
+    return await sendRequest(request);
+  } catch (error) {
+    if (!(error instanceof MeteError && error.cause === STALE)) throw error;
+    return sendRequest({ ...request, agent: new (request.secure ?? { Agent }).Agent() });
+  }
+}
+
+/** Marks errors caused by a stale connection. */
+const STALE = Symbol('stale connection');
+
+function sendRequest(given: ClientRequest): Promise<IncomingMessage> {
+  const { method, url, headers, body, agent, secure, idleTimeoutMs } = given;
+  return new Promise((resolve, reject) => {
+    if (!URL.canParse(url) || !/^https?:/.test(url)) throw noUrl(url);
+    const options = { method, headers, agent };
+    const request =
+      secure === null ? httpRequest(url, options) : secure.request(url, { ...options, ...pinOptions(url) });
+    let hasResponse = false;
+    request.setTimeout(idleTimeoutMs, () => {
+      if (!hasResponse) request.destroy(timedOut(url, idleTimeoutMs));
+    });
+    request.on('error', (error: NodeJS.ErrnoException) => {
+      if (error instanceof MeteError) return reject(error);
+      const isStale = request.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
+      reject(failed('UNREACHABLE', url, error.message || (error.code ?? 'no connection'), isStale ? STALE : error));
+    });
+    request.once('response', (response) => {
+      hasResponse = true;
+      resolve(response);
+    });
+    if (body === undefined || body instanceof Uint8Array) {
+      request.end(body);
+    } else {
+      const source = createReadStream(body.path);
+      source.on('error', (error) => request.destroy(error));
+      request.once('close', () => source.destroy());
+      source.pipe(request);
+    }
+  });
+}
+
+function noUrl(url: string): MeteError {
+  return failed('INVALID_ARGUMENT', url, 'it is not an HTTP URL');
+}
+
+function timedOut(url: string, afterMs: number): MeteError {
+  return failed('TIMED_OUT', url, `no data received for ${afterMs} ms`);
+}
+
+const HINTS: Partial<Record<ErrorCode, string>> = {
+  INVALID_ARGUMENT: 'write http://host:port/path',
+  NOT_FOUND: 'check the path',
+  LIMIT_EXCEEDED: 'request less data',
+};
+
+function failed(code: ErrorCode, url: string, reason: string, cause?: unknown): MeteError {
+  const hint = HINTS[code] ?? (ERRORS[code].retry ? 'try again' : 'see the log of the server');
+  return new MeteError(code, { field: 'url', value: url.replace(/#.*/, ''), reason, hint, cause });
+}
+
+const CODES: Readonly<Record<number, ErrorCode>> = { 404: 'NOT_FOUND', 413: 'LIMIT_EXCEEDED', 416: 'LIMIT_EXCEEDED' };
+
+/** The error for an unexpected HTTP status. */
+async function refusal(url: string, response: IncomingMessage, timeoutMs: number): Promise<MeteError> {
+  const status = response.statusCode ?? 0;
+  let text = '';
+  for await (const chunk of chunksOf(url, response, timeoutMs)) {
+    text += Buffer.from(chunk).toString();
+    if (text.length > REFUSAL_BYTES) break;
+  }
+  const code = CODES[status] ?? (status >= 500 ? 'UNREACHABLE' : 'INVALID_ARGUMENT');
+  return failed(code, url, `HTTP status ${status} ${text.slice(0, REFUSAL_BYTES).trim()}`.trim());
+}
+
+function emptyResponse(): HttpResponse {
+  const none = async function* (): AsyncGenerator<Uint8Array, void, void> {};
+  return { status: 206, headers: {}, chunks: none() };
+}
+
+/** The body of a response. The timeout applies only while waiting for a chunk, not to a slow consumer. */
+async function* chunksOf(
+  url: string,
+  response: IncomingMessage,
+  timeoutMs: number,
+): AsyncGenerator<Uint8Array, void, void> {
+  const state = { wake: nothing, error: null as Error | null, isOver: false };
+  const fail = (error: Error): void => {
+    state.error ??= error;
+    state.wake();
+  };
+  response.on('readable', () => state.wake());
+  response.on('end', () => {
+    state.isOver = true;
+    state.wake();
+  });
+  response.on(
+    'error',
+    (cause) => fail(failed('PEER_GONE', url, 'the connection was closed before the end of the body', cause)),
+  );
+  try {
+    while (!state.isOver) {
+      const chunk = response.read() as Buffer | null;
+      if (chunk !== null) {
+        yield chunk;
+        continue;
+      }
+      if (state.error !== null) throw state.error;
+      if (state.isOver) return;
+      const timer = setTimeout(() => fail(timedOut(url, timeoutMs)), timeoutMs);
+      await new Promise<void>((resolve) => (state.wake = resolve));
+      clearTimeout(timer);
+      state.wake = nothing;
+    }
+  } finally {
+    if (!state.isOver) response.destroy();
+  }
+}
+
+function nothing(): void {
+  // no pending read
+}
+
+/** Passes on chunks, limits their size and computes the checksum. */
+async function receiveChunks(
+  url: string,
+  chunks: AsyncIterable<Uint8Array>,
+  maxBytes: number,
+  pass: (chunk: Uint8Array) => void | Promise<void>,
+): Promise<Received> {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > maxBytes) throw failed('LIMIT_EXCEEDED', url, `it is longer than ${maxBytes} bytes`);
+    hash.update(chunk);
+    await pass(chunk);
+  }
+  return { bytes, sha256: hash.digest('hex') };
+}

@@ -1,0 +1,41 @@
+/**
+ * Cross-origin requests (CORS): the web UI is served by the master and sends requests to agents. A page can read what
+ * any client can read, as with `?jsonp=`. Browsers do not send stored credentials; a page must add them itself. Only
+ * the GET endpoints used by the web UI are allowed.
+ */
+import type { Exchange, ExchangeHandler } from '../../base/exchange.js';
+
+const OPEN = { 'access-control-allow-origin': '*' } as const;
+
+/** Allows the `authorization` header. */
+const PREFLIGHT = {
+  ...OPEN,
+  'access-control-allow-methods': 'GET',
+  'access-control-allow-headers': 'authorization',
+  'access-control-max-age': '600',
+} as const;
+
+/** Wraps a handler: GET responses of these paths are readable from every origin. */
+export function withCors(handle: ExchangeHandler, paths: ReadonlySet<string>): ExchangeHandler {
+  return (exchange) => {
+    const { method, headers, path } = exchange.request;
+    if (headers['origin'] === undefined || !paths.has(path)) handle(exchange);
+    else if (method === 'GET') handle(opened(exchange));
+    else if (method === 'OPTIONS' && headers['access-control-request-method'] === 'GET') {
+      exchange.respond(204, PREFLIGHT);
+    } else handle(exchange);
+  };
+}
+
+function opened(exchange: Exchange): Exchange {
+  return {
+    request: exchange.request,
+    onBody: (callback, isStream) => exchange.onBody(callback, isStream),
+    pauseBody: () => exchange.pauseBody(),
+    resumeBody: () => exchange.resumeBody(),
+    respond: (status, headers, body) => exchange.respond(status, { ...headers, ...OPEN }, body),
+    stream: (status, headers) => exchange.stream(status, { ...headers, ...OPEN }),
+    admit: () => exchange.admit?.(),
+    onAborted: (callback) => exchange.onAborted(callback),
+  };
+}

@@ -1,0 +1,249 @@
+/**
+ * The registry in an LMDB file, for a standalone master. A commit resolves when it is durable. After a crash at any
+ * moment the file has the state before or after a commit. Only one process can open it.
+ *
+ *     DIRECTORY/data.mdb      the registry, with LMDB's lock.mdb beside it
+ *     DIRECTORY/process.lock  pid file of the process that has it open (process-lock.ts)
+ *     MARK                    records that a registry was created, so that a lost one is not taken for a first start
+ *
+ * A master never starts with an empty registry if there was one: it fails, and names the file and a hint. The file is
+ * read without LMDB (lmdb-pages.ts), because LMDB crashes on corrupted files.
+ */
+import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { open, type RootDatabase } from 'lmdb';
+import { MeteError } from '../../base/errors.js';
+import type { RegistryBackend, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
+import { bad } from '../../protocol/stored/registry-entries.js';
+import { openExclusively } from './lmdb-exclusive.js';
+import { readLmdb } from './lmdb-pages.js';
+import { conflict } from './memory-backend.js';
+import { lockProcess, type ProcessLock } from './process-lock.js';
+
+export interface LmdbOptions {
+  /** Created if it does not exist. */
+  readonly directory: string;
+  /** File outside the directory that records that a registry was created. */
+  readonly mark: string;
+  /** An empty directory counts as a first start, whatever the mark says: used to restore a backup. */
+  readonly startsAnew?: boolean;
+  /** Called with warnings about the lock of the directory. */
+  readonly warn?: (text: string) => void;
+  /** Tests kill the process here. */
+  readonly reached?: (step: LmdbStep) => void;
+}
+
+/** Steps of a commit. */
+export const LMDB_STEPS = ['opening', 'opened', 'writing', 'issued', 'written', 'marked'] as const;
+export type LmdbStep = (typeof LMDB_STEPS)[number];
+
+/** Key of the registry's version, which is stored as a text and as the LMDB version. */
+const VERSION_KEY = Buffer.from('\u0001version');
+
+/** lmdb-js stores a version before each value, as a double. */
+const VERSION_BYTES = 8;
+
+/** Content of the mark. */
+const MARK_TEXT = `${JSON.stringify({ registry: 'lmdb', form: 1 })}\n`;
+
+/** Paths of the registry in a work directory. */
+export function lmdbPlaces(workDir: string): Pick<LmdbOptions, 'directory' | 'mark'> {
+  return { directory: join(workDir, 'registry'), mark: join(workDir, 'registry.mark') };
+}
+
+/** Locks the directory. Rejects with MeteError: REGISTRY_IN_USE, REGISTRY_UNAVAILABLE. */
+export async function openLmdbBackend(options: LmdbOptions): Promise<RegistryBackend> {
+  const { directory, warn } = options;
+  withFiles(directory, () => mkdirSync(directory, { recursive: true }));
+  const path = join(directory, 'process.lock');
+  try {
+    const lock = await lockProcess({ path, warn, inUse: (holder) => inUse(directory, holder) });
+    return new LmdbBackend(options, lock);
+  } catch (error) {
+    throw ofFile(directory, error);
+  }
+}
+
+/**
+ * Reads the file without locking it: a master may be using it. Null if there never was a registry. Throws MeteError:
+ * REGISTRY_CORRUPT, REGISTRY_TOO_NEW, REGISTRY_UNAVAILABLE.
+ */
+export function readLmdbRegistry({ directory, mark, startsAnew = false }: LmdbOptions): RegistryImage | null {
+  const path = join(directory, 'data.mdb');
+  const contents = withFiles(path, () =>
+    readLmdb(path, (what, reason) => {
+      return bad(what === 'newer' ? 'REGISTRY_TOO_NEW' : 'REGISTRY_CORRUPT', path, null, reason);
+    }),
+  );
+  const entries: [string, Uint8Array][] = [];
+  let version = 0;
+  for (const [key, value] of contents?.entries ?? []) {
+    if (value.length < VERSION_BYTES) throw bad('REGISTRY_CORRUPT', path, key.toString(), 'an entry lacks its version');
+    if (key.equals(VERSION_KEY)) version = Number(value.subarray(VERSION_BYTES).toString());
+    else entries.push([key.toString(), new Uint8Array(value.subarray(VERSION_BYTES))]);
+  }
+  if (Number.isSafeInteger(version) && version > 0) return { version, entries };
+  if (entries.length > 0) throw bad('REGISTRY_CORRUPT', path, null, 'it has entries but no version');
+  if (!startsAnew && withFiles(mark, () => existsSync(mark))) throw lost(path, mark);
+  return null;
+}
+
+class LmdbBackend implements RegistryBackend {
+  readonly location: string;
+  private database: RootDatabase<Buffer, Buffer> | null = null;
+  private isMarked = false;
+  private isRead = false;
+  private pendingWrite: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly options: LmdbOptions,
+    private readonly lock: ProcessLock,
+  ) {
+    this.location = `lmdb at ${options.directory}`;
+  }
+
+  load(): Promise<RegistryImage | null> {
+    return Promise.resolve().then(() => {
+      const image = readLmdbRegistry(this.options);
+      this.isRead = true;
+      return image;
+    });
+  }
+
+  commit(expectedVersion: number, writes: readonly RegistryWrite[]): Promise<number> {
+    const work = this.write(expectedVersion, writes);
+    this.pendingWrite = work.catch(() => undefined);
+    return work;
+  }
+
+  async close(): Promise<void> {
+    await this.pendingWrite;
+    await this.database?.close();
+    this.database = null;
+    this.lock.release();
+  }
+
+  private async write(expectedVersion: number, writes: readonly RegistryWrite[]): Promise<number> {
+    const { directory, mark, reached = () => undefined } = this.options;
+    this.lock.check();
+    reached('opening');
+    this.database ??= await this.open();
+    reached('opened');
+    const database = this.database;
+    const version = expectedVersion + 1;
+    const issue = (): void => {
+      for (const [key, value] of writes) {
+        if (value === null) void database.remove(Buffer.from(key));
+        else void database.put(Buffer.from(key), Buffer.from(value), version);
+      }
+      void database.put(VERSION_KEY, Buffer.from(String(version)), version);
+      reached('writing');
+    };
+    const commit =
+      expectedVersion === 0
+        ? database.ifNoExists(VERSION_KEY, issue)
+        : database.ifVersion(VERSION_KEY, expectedVersion, issue);
+    reached('issued');
+    const isWritten = await commit.catch((error: unknown) => failed(directory, error));
+    reached('written');
+    if (!isWritten) throw conflict(this.location, expectedVersion, readLmdbRegistry(this.options)?.version ?? 0);
+    if (!this.isMarked) withFiles(mark, () => writeMark(mark, directory));
+    this.isMarked = true;
+    reached('marked');
+    return version;
+  }
+
+  private async open(): Promise<RootDatabase<Buffer, Buffer>> {
+    const { directory } = this.options;
+    // LMDB crashes the process on a corrupted file, so it is validated first.
+    if (!this.isRead) await this.load();
+    const options = {
+      path: directory,
+      noSubdir: false,
+      keyEncoding: 'binary',
+      encoding: 'binary',
+      useVersions: true,
+      // A commit resolves when it is on disk.
+      overlappingSync: false,
+    } as const;
+    // Only processes of older versions get here: they do not use the kernel lock.
+    const older = (): Error => inUse(directory, 'another process, perhaps of an older version in another container');
+    return withFiles(directory, () => openExclusively({ open }, options, older));
+  }
+}
+
+/** Writes the mark atomically, and syncs both directories. */
+function writeMark(mark: string, directory: string): void {
+  if (!existsSync(mark)) {
+    const fresh = `${mark}.new`;
+    writeFileSync(fresh, MARK_TEXT);
+    sync(fresh);
+    renameSync(fresh, mark);
+  }
+  sync(directory);
+  sync(dirname(mark));
+}
+
+function sync(path: string): void {
+  const file = openSync(path, 'r');
+  try {
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** LMDB has the cause of a failed commit in a separate promise. */
+async function failed(directory: string, error: unknown): Promise<never> {
+  const inner: unknown = (error as { commitError?: unknown }).commitError;
+  const cause: unknown = await Promise.resolve(inner).catch((reason: unknown) => reason);
+  throw unusable(directory, cause ?? error);
+}
+
+/** Converts file system errors to REGISTRY_UNAVAILABLE. */
+function withFiles<T>(path: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw ofFile(path, error);
+  }
+}
+
+function ofFile(path: string, error: unknown): MeteError {
+  return error instanceof MeteError ? error : unusable(path, error);
+}
+
+const HINTS: Readonly<Record<string, string>> = {
+  EACCES: 'make the directory readable and writable for the user of the master',
+  EPERM: 'make the directory readable and writable for the user of the master',
+  EROFS: 'mount it writable, or set another --work-dir',
+  ENOSPC: 'free up disk space',
+  ENOTDIR: 'set another --work-dir',
+  EEXIST: 'set another --work-dir',
+};
+
+function unusable(path: string, cause: unknown): MeteError {
+  const text = cause instanceof Error ? cause.message : String(cause);
+  const code = (cause as { code?: unknown } | null)?.code;
+  const known = /no space left/i.test(text) ? 'ENOSPC' : /permission denied/i.test(text) ? 'EACCES' : String(code);
+  const hint = HINTS[known] ?? 'check the disk for errors';
+  return new MeteError('REGISTRY_UNAVAILABLE', { field: 'registry', value: path, reason: text, hint, cause });
+}
+
+function inUse(directory: string, holder: string): MeteError {
+  return new MeteError('REGISTRY_IN_USE', {
+    field: 'registry',
+    value: directory,
+    reason: `locked by ${holder}`,
+    hint: 'stop that process, or set another --work-dir',
+  });
+}
+
+function lost(path: string, mark: string): MeteError {
+  return new MeteError('REGISTRY_CORRUPT', {
+    field: 'registry',
+    value: path,
+    reason: 'the registry file is missing, although it existed before',
+    hint: `restore a backup with \`mete registry restore\`, or remove ${mark} to start with an empty registry`,
+  });
+}

@@ -1,0 +1,39 @@
+/** The registry in memory. It lives as long as the given store, which a restarted master can get again. */
+import { MeteError } from '../../base/errors.js';
+import type { RegistryBackend } from '../../base/registry-backend.js';
+
+/** The stored state. */
+export interface MemoryStore {
+  version: number;
+  readonly entries: Map<string, Uint8Array>;
+}
+
+export function emptyStore(): MemoryStore {
+  return { version: 0, entries: new Map() };
+}
+
+export function createMemoryBackend(store: MemoryStore = emptyStore()): RegistryBackend {
+  return {
+    location: 'memory',
+    load: () => Promise.resolve(store.version === 0 ? null : { version: store.version, entries: [...store.entries] }),
+    commit(expectedVersion, writes) {
+      if (store.version !== expectedVersion) return Promise.reject(conflict('memory', expectedVersion, store.version));
+      for (const [key, value] of writes) {
+        if (value === null) store.entries.delete(key);
+        else store.entries.set(key, value);
+      }
+      return Promise.resolve(++store.version);
+    },
+    close: () => Promise.resolve(),
+  };
+}
+
+/** The error for a conflict with another writer. */
+export function conflict(location: string, expectedVersion: number, version: number): MeteError {
+  return new MeteError('REGISTRY_CONFLICT', {
+    field: `registry (${location})`,
+    value: `version ${version}`,
+    reason: `another master has written to it since version ${expectedVersion}`,
+    hint: 'restart this master: it has lost leadership',
+  });
+}

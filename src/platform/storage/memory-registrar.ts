@@ -1,0 +1,23 @@
+/** A registrar without storage, for tests and the simulator. Results of operations are those of a durable registrar. */
+import { applyToRegistry, emptyRegistry, type Registry } from '../../protocol/stored/registry.js';
+import type { Registrar } from './registrar.js';
+
+export type { Registrar } from './registrar.js';
+
+/** `later` must call back asynchronously. */
+export function createMemoryRegistrar(
+  later: (callback: () => void) => void = setImmediate,
+  registry: Registry = emptyRegistry(),
+): Registrar {
+  return {
+    registry,
+    store(operations, done) {
+      const outcomes = operations.map((operation) => applyToRegistry(registry, operation));
+      later(() => {
+        done(outcomes.every((outcome) => outcome.ok), outcomes);
+      });
+    },
+    metrics: () => ({}),
+    close: () => Promise.resolve(),
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * Writes result files. Before a long computation, `checkOutputs` rejects files that cannot be written or that are also
+ * inputs. Files are written atomically.
+ */
+import {
+  closeSync, existsSync, fchmodSync, openSync, realpathSync, renameSync, rmSync, statSync, writeSync,
+} from 'node:fs';
+import { MeteError } from '../../base/errors.js';
+
+/** Size of a write; smaller pieces are buffered. */
+const BLOCK_BYTES = 64 * 1024;
+
+function unwritable(field: string, path: string, cause: unknown): MeteError {
+  const reason = `cannot write the file (${cause instanceof Error ? cause.message : String(cause)})`;
+  return new MeteError('INVALID_ARGUMENT', { field, value: path, reason, hint: 'use another file', cause });
+}
+
+/** Device and inode, the same for all links to a file; null if it does not exist, or is a device or a pipe. */
+function identityOf(path: string): string | null {
+  const stat = statSync(path, { bigint: true, throwIfNoEntry: false });
+  return stat?.isFile() === true ? `${stat.dev}:${stat.ino}` : null;
+}
+
+/**
+ * Checks the output files of flags or fields, without changing them. `inputs` are files that will be read. Throws
+ * MeteError if an output cannot be written, is an input, or is used twice.
+ */
+export function checkOutputs(
+  outputs: Readonly<Record<string, string | undefined>>,
+  inputs: Iterable<string> = [],
+): void {
+  const taken = new Map<string, string>();
+  const made: string[] = [];
+  try {
+    for (const [field, path] of Object.entries(outputs)) {
+      if (path === undefined) continue;
+      const identity = tryOpen(field, path, made);
+      const other = taken.get(identity);
+      if (other !== undefined) throw unwritable(field, path, new Error(`${other} writes the same file`));
+      taken.set(identity, field);
+    }
+  } finally {
+    for (const path of made) rmSync(path, { force: true });
+  }
+  if (taken.size === 0) return;
+  for (const input of inputs) {
+    const field = taken.get(identityOf(input) ?? '');
+    if (field === undefined) continue;
+    const reason = `the result would overwrite an input file (${input})`;
+    throw new MeteError('INVALID_ARGUMENT', { field, value: outputs[field], reason, hint: 'use another file' });
+  }
+}
+
+/** Opens a file for writing and returns its identity. A new file is added to `made`. */
+function tryOpen(field: string, path: string, made: string[]): string {
+  const isNew = !existsSync(path);
+  try {
+    closeSync(openSync(path, 'a'));
+  } catch (cause) {
+    throw unwritable(field, path, cause);
+  }
+  if (isNew) made.push(path);
+  return identityOf(path) ?? `${field} alone`;
+}
+
+/** Writes a result. Throws MeteError; the existing file is then unchanged. */
+export function writeOutput(field: string, path: string, pieces: Iterable<string | Uint8Array>): void {
+  try {
+    const existing = statSync(path, { throwIfNoEntry: false });
+    // Devices and pipes are written to, not replaced.
+    if (existing !== undefined && !existing.isFile()) return writeAll(openSync(path, 'w'), pieces);
+    // A symbolic link is kept; its target is replaced.
+    const target = existing === undefined ? path : realpathSync(path);
+    const partial = `${target}.${process.pid}.partial`;
+    try {
+      const file = openSync(partial, 'wx');
+      if (existing !== undefined) fchmodSync(file, existing.mode);
+      writeAll(file, pieces);
+      renameSync(partial, target);
+    } finally {
+      rmSync(partial, { force: true });
+    }
+  } catch (cause) {
+    // Errors of the producer are rethrown unchanged.
+    throw (cause as NodeJS.ErrnoException).syscall === undefined ? cause : unwritable(field, path, cause);
+  }
+}
+
+function writeAll(file: number, pieces: Iterable<string | Uint8Array>): void {
+  let waiting: Uint8Array[] = [];
+  let bytes = 0;
+  const flush = (): void => {
+    const block = Buffer.concat(waiting);
+    for (let at = 0; at < block.length;) at += writeSync(file, block, at);
+    waiting = [];
+    bytes = 0;
+  };
+  try {
+    for (const piece of pieces) {
+      // The producer may reuse the buffer of a piece after the next one.
+      waiting.push(Buffer.from(piece));
+      bytes += piece.length;
+      if (bytes >= BLOCK_BYTES) flush();
+    }
+    flush();
+  } finally {
+    closeSync(file);
+  }
+}

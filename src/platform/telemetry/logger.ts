@@ -1,0 +1,104 @@
+/**
+ * Structured logging with one line per event. Fields: `time` (ISO 8601), `level`, `process`, `pid`, `text`, and those
+ * of the caller. The format is JSON, or a readable line on a terminal. A log file always contains JSON. It is opened in
+ * append mode, so that it can be rotated with copytruncate. Lines are written synchronously, so that a crash loses
+ * none.
+ */
+import { pino } from 'pino';
+import type { LogFields, LogLevel } from '../../base/core.js';
+import { MeteError } from '../../base/errors.js';
+import { hidePasswords } from '../../base/url-passwords.js';
+import { prettyLine } from './pretty-line.js';
+
+export interface Logger {
+  log(level: LogLevel, text: string, fields?: LogFields): void;
+  /** Closes the log file; later lines are dropped. */
+  close(): void;
+}
+
+export interface LogOptions {
+  readonly logLevel: LogLevel | 'silent';
+  readonly logFile?: string | undefined;
+  readonly logFormat?: 'auto' | 'pretty' | 'json';
+}
+
+/** The output stream; default: standard error. */
+export interface LogTarget {
+  write(text: string): unknown;
+  readonly isTTY?: boolean | undefined;
+}
+
+const RESERVED: ReadonlySet<string> = new Set(['time', 'level', 'process', 'pid', 'text']);
+
+/** Renames fields that conflict with the fixed ones (`pid_`) and hides passwords in URLs. */
+function ownFields(fields: LogFields): LogFields {
+  const own = Object.entries(fields).map(([name, value]) => [
+    RESERVED.has(name) ? `${name}_` : name,
+    typeof value === 'string' ? hidePasswords(value) : value,
+  ]);
+  return Object.fromEntries(own) as LogFields;
+}
+
+function prettyTarget(target: LogTarget, environment: NodeJS.ProcessEnv): { write(line: string): void } {
+  const inColor = target.isTTY === true && environment['NO_COLOR'] === undefined && environment['TERM'] !== 'dumb';
+  return { write: (line) => void target.write(`${prettyLine(line, inColor)}\n`) };
+}
+
+/** Buffer for lines while the disk is full; further lines are dropped. */
+const MAX_BUFFERED_BYTES = 1_048_576;
+
+function openFile(path: string): ReturnType<typeof pino.destination> {
+  try {
+    const file = pino.destination({ dest: path, append: true, mkdir: true, sync: true, maxLength: MAX_BUFFERED_BYTES });
+    // Write errors must not stop the process.
+    return file.on('error', () => undefined);
+  } catch (cause) {
+    throw new MeteError('INVALID_ARGUMENT', {
+      field: 'logFile',
+      value: path,
+      reason: cause instanceof Error ? cause.message : String(cause),
+      hint: 'use a writable file',
+      cause,
+    });
+  }
+}
+
+/** Creates the logger of a process (`master`, `agent`). Throws MeteError if the log file cannot be written. */
+export function createLogger(
+  name: string,
+  options: LogOptions,
+  target: LogTarget = process.stderr,
+  environment: NodeJS.ProcessEnv = process.env,
+): Logger {
+  const { logLevel, logFile, logFormat = 'auto' } = options;
+  const isPretty = logFormat === 'pretty' || (logFormat === 'auto' && target.isTTY === true);
+  const level = logLevel === 'silent' ? 'fatal' : logLevel;
+  const file = logFile === undefined ? undefined : openFile(logFile);
+  const streams = [
+    { level, stream: isPretty ? prettyTarget(target, environment) : target },
+    ...(file === undefined ? [] : [{ level, stream: file }]),
+  ];
+  const logger = pino(
+    {
+      level: logLevel,
+      messageKey: 'text',
+      base: { process: name, pid: process.pid },
+      timestamp: pino.stdTimeFunctions.isoTime,
+      formatters: { level: (label) => ({ level: label }) },
+    },
+    pino.multistream(streams as pino.StreamEntry[]),
+  );
+  let isOpen = true;
+  return {
+    log(lineLevel, text, fields) {
+      if (!isOpen) return;
+      const shown = hidePasswords(text);
+      if (fields === undefined) logger[lineLevel](shown);
+      else logger[lineLevel](ownFields(fields), shown);
+    },
+    close() {
+      isOpen = false;
+      file?.end();
+    },
+  };
+}

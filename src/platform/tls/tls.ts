@@ -1,0 +1,272 @@
+/**
+ * The TLS identity of a process: its certificate with the key, and the authorities that it trusts. One identity serves
+ * all connections, as in Mesos. Files are read again when they change, so certificates are renewed without a restart:
+ * each new connection checks the files, at most once a second.
+ */
+import { X509Certificate } from 'node:crypto';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { checkServerIdentity, createSecureContext, type PeerCertificate as ServerCertificate } from 'node:tls';
+import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
+import { type Certificate, peerOf } from './certificates.js';
+import {
+  blocksOf, checkChain, checkValidity, invalidFile, readIdentity, readPem, warnIfOpen,
+} from './identity-files.js';
+import { purposeFault } from './purposes.js';
+import { otherNames } from './rejected-identity.js';
+
+/**
+ * Which certificates are verified. `server`: clients verify servers, and servers verify clients that present one.
+ * `mutual`: servers also reject clients without one.
+ */
+export const TLS_VERIFY = ['none', 'server', 'mutual'] as const;
+export type TlsVerify = (typeof TLS_VERIFY)[number];
+
+/** Paths of PEM files. */
+export interface TlsFiles {
+  /** Certificate, followed by those of intermediate authorities. Servers need it. */
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  /**
+   * Trusted authorities: a file, a directory of files, or PEM text. It may contain revocation lists. Absent: those of
+   * Node, for clients only.
+   */
+  readonly ca?: string | undefined;
+  /** Default `server`. */
+  readonly verify?: TlsVerify | undefined;
+  /** Servers also accept clear text, while a cluster changes to TLS. */
+  readonly supportsDowngrade?: boolean | undefined;
+  /** Curves for the key exchange, preferred first: `X25519:P-256`. Absent: the configuration of OpenSSL. */
+  readonly curves?: string | undefined;
+  /** Reject certificates that do not state their purpose. */
+  readonly requiresPurpose?: boolean | undefined;
+}
+
+/** Node's SecureContext, declared here because the types of the library refer to no module. */
+export interface SecureContext {
+  context: unknown;
+}
+
+/** What the files contain at a time. */
+export interface TlsMaterial {
+  readonly identity: Certificate | null;
+  readonly ca: readonly string[];
+  readonly crl: readonly string[];
+  readonly curves?: string | undefined;
+  /** For outgoing connections. */
+  readonly client: SecureContext;
+}
+
+/** TLS 1.0 and 1.1 are obsolete (RFC 8996). */
+export const MIN_VERSION = 'TLSv1.2';
+
+/** Suites of TLS 1.2 with forward secrecy and authenticated encryption, as RFC 9325 recommends: none with CBC. */
+const CIPHERS_OF_1_2 = ['ECDSA', 'RSA'].flatMap((kind) =>
+  ['AES128-GCM-SHA256', 'AES256-GCM-SHA384', 'CHACHA20-POLY1305'].map((cipher) => `ECDHE-${kind}-${cipher}`)).join(':');
+
+/** Options of all connections. */
+export const COMMON_OPTIONS = {
+  minVersion: MIN_VERSION,
+  ciphers: `TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:${CIPHERS_OF_1_2}`,
+} as const;
+
+const CHECK_MS = 1000;
+const DAY_MS = 24 * 3600 * 1000;
+/** Executors get the authorities as text, since their user may not have access to the file. */
+function isText(ca: string): boolean {
+  return ca.startsWith('-----BEGIN ');
+}
+
+function filesIn(path: string): string[] {
+  if (isText(path)) return [];
+  const isDirectory = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  return isDirectory ? readdirSync(path).map((name) => join(path, name)) : [path];
+}
+
+function readAuthorities(path: string | undefined): Pick<TlsMaterial, 'ca' | 'crl'> {
+  if (path === undefined) return { ca: [], crl: [] };
+  const files = filesIn(path).filter((file) => !file.endsWith('.key'));
+  const texts = isText(path) ? [path] : files.map((file) => readPem(file, '--tls-ca', file !== path));
+  const ca = texts.flatMap((text) => blocksOf(text, 'CERTIFICATE'));
+  if (ca.length === 0) {
+    throw invalidFile('--tls-ca', path, 'it contains no certificate', 'use the ca.crt of the cluster');
+  }
+  return { ca, crl: texts.flatMap((text) => blocksOf(text, 'X509 CRL')) };
+}
+
+/** Throws MeteError INVALID_ARGUMENT. */
+function checkCurves(curves: string | undefined): void {
+  if (curves === undefined) return;
+  try {
+    createSecureContext({ ecdhCurve: curves });
+  } catch (cause) {
+    throw invalidFile('--tls-curves', curves, 'OpenSSL does not know these curves', 'write X25519:P-256', cause);
+  }
+}
+
+type Warn = (text: string) => void;
+
+/** Checks daily whether the certificate of a running service has expired or soon will, until the result is called. */
+export function watchExpiry(tls: TlsIdentity | null, warn: Warn): () => void {
+  if (tls === null) return () => undefined;
+  const timer = setInterval(() => checkValidity(tls.material.identity, warn), DAY_MS).unref();
+  return () => clearInterval(timer);
+}
+
+/** The part of an identity that transports use. */
+export interface TlsIdentity {
+  readonly verify: TlsVerify;
+  readonly supportsDowngrade: boolean;
+  /** The same object is returned until the files change. */
+  readonly material: TlsMaterial;
+  /** Absent: the identity exists in memory only. */
+  readonly files?: TlsFiles;
+  /** Clients accept every name in a server's certificate. */
+  readonly acceptsAnyName?: boolean;
+  /** Peers whose certificates do not state their purpose are rejected. */
+  readonly requiresPurpose?: boolean;
+}
+
+/** The options of node:tls for outgoing connections. `server`: what its certificate must be for; null: anything. */
+export function clientOptions(
+  { verify, material, acceptsAnyName, requiresPurpose = false }: TlsIdentity,
+  server: Purpose | null = null,
+): {
+  readonly secureContext: SecureContext;
+  readonly rejectUnauthorized: boolean;
+  readonly checkServerIdentity: (host: string, certificate: ServerCertificate) => Error | undefined;
+} {
+  return {
+    secureContext: material.client,
+    rejectUnauthorized: verify !== 'none',
+    checkServerIdentity(host, certificate) {
+      const fault = acceptsAnyName === true ? undefined : checkServerIdentity(host, certificate);
+      return fault ?? (server === null ? undefined : purposeFault(certificate, server, requiresPurpose));
+    },
+  };
+}
+
+/** The same trust with another certificate of its own. */
+export function withCertificate(tls: TlsIdentity, identity: Certificate): TlsIdentity {
+  const { ca, crl, curves } = tls.material;
+  const client = createSecureContext(contextOptions({ identity, ca, crl, curves }));
+  const { verify, requiresPurpose = false } = tls;
+  return { verify, requiresPurpose, supportsDowngrade: false, material: { identity, ca, crl, curves, client } };
+}
+
+/** An identity that is not stored: its clients get the certificate by another way. */
+export function identityInMemory(identity: Certificate): TlsIdentity {
+  const material = { identity, ca: [], crl: [], client: createSecureContext() };
+  return { verify: 'none', supportsDowngrade: false, material };
+}
+
+/** Whether clients can authenticate with certificates. */
+export function usesCertificates(tls: TlsIdentity | null): boolean {
+  return tls !== null && tls.verify !== 'none' && tls.material.ca.length > 0;
+}
+
+/** Warns if clients will reject the certificate, because it lacks the advertised address (`host:port`). */
+export function warnOfOtherNames(tls: TlsIdentity | null, address: string, warn: Warn): void {
+  const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  if (tls?.material.identity == null || tls.verify === 'none') return;
+  const fault = otherNames(new X509Certificate(tls.material.identity.cert), host);
+  if (fault !== null) warn(`clients reject the certificate of --tls-cert: ${fault}; issue it with that name`);
+}
+
+/** Warns if the certificate of a master or agent does not say that it is for one. */
+export function warnOfPurpose(tls: TlsIdentity | null, wanted: Purpose, warn: Warn): void {
+  if (tls?.material.identity == null || tls.verify === 'none') return;
+  const peer = peerOf(new X509Certificate(tls.material.identity.cert)) ?? { name: '' };
+  const renew = `renew it: mete certs issue ${peer.name || 'NAME'} --renew --for ${wanted}`;
+  const refusal = purposeRefusal(peer, wanted);
+  if (refusal !== null) return warn(`others reject ${refusal} (--tls-cert); ${renew}`);
+  if (peer.purposes !== undefined) return;
+  warn(`the certificate of --tls-cert does not say what it is for, so its key is good for everything; ${renew}`);
+}
+
+export class Tls implements TlsIdentity {
+  readonly verify: TlsVerify;
+  readonly supportsDowngrade: boolean;
+  readonly requiresPurpose: boolean;
+  private known: TlsMaterial;
+  private stamp: string;
+  private checkedMs = performance.now();
+
+  /** Throws MeteError INVALID_ARGUMENT. */
+  constructor(
+    readonly files: TlsFiles,
+    private readonly warn: Warn = () => undefined,
+  ) {
+    this.verify = files.verify ?? 'server';
+    this.supportsDowngrade = files.supportsDowngrade ?? false;
+    this.requiresPurpose = files.requiresPurpose ?? false;
+    if (this.verify === 'mutual' && files.ca === undefined && files.cert !== undefined) {
+      throw invalidFile('--tls-verify', 'mutual', 'it needs the authority that signs certificates', 'set --tls-ca');
+    }
+    checkCurves(files.curves);
+    this.stamp = this.stampNow();
+    this.known = this.read();
+  }
+
+  get material(): TlsMaterial {
+    const nowMs = performance.now();
+    if (nowMs - this.checkedMs < CHECK_MS) return this.known;
+    this.checkedMs = nowMs;
+    const stamp = this.stampNow();
+    if (stamp === this.stamp) return this.known;
+    this.stamp = stamp;
+    try {
+      this.known = this.read();
+    } catch (error) {
+      this.warn(`certificates not reloaded: ${(error as Error).message}`);
+    }
+    return this.known;
+  }
+
+  private read(): TlsMaterial {
+    const identity = readIdentity(this.files);
+    const { ca, crl } = readAuthorities(this.files.ca);
+    checkValidity(identity, this.warn);
+    checkChain(identity, ca, this.warn);
+    if (this.files.key !== undefined) warnIfOpen(this.files.key, '--tls-key', this.warn);
+    const content = { identity, ca, crl, curves: this.files.curves };
+    return { ...content, client: createSecureContext(contextOptions(content)) };
+  }
+
+  /** Differs when a file has changed, or cannot be examined for another reason than before. */
+  private stampNow(): string {
+    try {
+      return this.stampOfFiles();
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  private stampOfFiles(): string {
+    const { cert, key, ca } = this.files;
+    const paths = [cert, key, ...(ca === undefined ? [] : filesIn(ca))].filter((path) => path !== undefined);
+    return paths.map((path) => {
+      const { mtimeMs = 0, ino = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
+      return `${path} ${mtimeMs} ${ino} ${size}`;
+    }).join('\n');
+  }
+}
+
+/** The options of node:tls for these certificates. */
+export function contextOptions({ identity, ca, crl, curves }: Omit<TlsMaterial, 'client'>): {
+  readonly minVersion: typeof MIN_VERSION;
+  readonly ciphers: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly ca?: string[];
+  readonly crl?: string[];
+  readonly ecdhCurve?: string;
+} {
+  return {
+    ...COMMON_OPTIONS,
+    ...identity,
+    ...(ca.length === 0 ? {} : { ca: [...ca] }),
+    ...(crl.length === 0 ? {} : { crl: [...crl] }),
+    ...(curves === undefined ? {} : { ecdhCurve: curves }),
+  };
+}

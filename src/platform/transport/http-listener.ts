@@ -1,0 +1,247 @@
+/**
+ * The port of a listener, on node:http. Requests become exchanges. WebSocket upgrades on `/link` are accepted with
+ * `ws`, or redirected to the native port if there is one and the client supports it.
+ *
+ * Both transports use this listener. uWebSockets.js could serve HTTP too, but it closes connections that are idle for
+ * ten seconds, which breaks clients that never retry; it does not report the buffered bytes of a streamed response; and
+ * it does not distinguish a half-sent request from an idle client. node:http handles all three.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { type WebSocket, WebSocketServer } from 'ws';
+import type { ExchangeHandler } from '../../base/exchange.js';
+import type { PeerCertificate } from '../../base/peer-certificate.js';
+import { PROTOCOL_VERSION } from '../../protocol/versions.js';
+import { Connections } from './connections.js';
+import { answerRaw, NO_PAGES, refusalOf } from './exchange-text.js';
+import { LinkEnd } from './link-end.js';
+import type { LinkTimeouts } from './link-timeouts.js';
+import { listenError } from './listen-error.js';
+import { nodeExchange } from './node-exchange.js';
+import { Pipelines } from './pipelines.js';
+import { limitReports } from './refusal-reports.js';
+import { isTls, remoteOf, TlsPort } from './tls-port.js';
+import {
+  LINK_PATH, type ListenOptions, NATIVE_HEADER, TICKET_HEADER, type TransportLimits, VERSION_HEADER,
+} from './transport.js';
+import { limitStranger, versionIn, wireUp, wsOptions, wsWire } from './ws-wire.js';
+
+/** How long a closing listener waits for close handshakes and pending responses. */
+const CLOSING_MS = 1000;
+
+/**
+ * Backlog of connections to accept; the system has its own limit too. After a failover all agents reconnect at once; a
+ * refused TCP connection is retried after one second, then after three.
+ */
+const BACKLOG = 65_535;
+
+/** After this idle time the system probes a connection, and closes it if the machine of the client has vanished. */
+const PROBE_MS = 3_600_000;
+
+/** Each header takes memory, however short. Browsers send some 20, proxies add a few. */
+const MAX_HEADERS = 100;
+
+/** Response to clients beyond the limit. */
+const FULL = 'Too many connected clients; retry later, or raise --max-connections';
+
+export interface HttpListener {
+  readonly port: number;
+  /** Closes the HTTP connections; the caller closes the WebSocket connections. */
+  close(): Promise<void>;
+}
+
+export interface HttpListenerOptions extends ListenOptions {
+  readonly limits: TransportLimits;
+  /** All WebSocket connections of the listener, of both ports. */
+  readonly watch: LinkTimeouts;
+  readonly onFault: (error: unknown) => void;
+  /** The port of uWebSockets.js for connections in clear text; null: there is none. */
+  readonly nativePort: number | null;
+}
+
+/** Throws MeteError: ADDRESS_IN_USE, ADDRESS_UNUSABLE. */
+export async function openHttpListener(given: HttpListenerOptions): Promise<HttpListener> {
+  const onRefused = limitReports(given.onRefused ?? (() => undefined));
+  const options = { ...given, onRefused };
+  const { host, port, limits, tls, onFault, onFull = () => undefined } = options;
+  const sockets = new Connections(limits, onFull);
+  const pipelines = new Pipelines(limits.handshakeTimeoutMs);
+  const server = createServer({
+    headersTimeout: limits.handshakeTimeoutMs,
+    requestTimeout: 0,
+    connectionsCheckingInterval: Math.ceil(limits.handshakeTimeoutMs / 4),
+    keepAliveTimeout: 0,
+    maxHeaderSize: limits.maxHeadBytes,
+    noDelay: true,
+    keepAlive: true,
+    keepAliveInitialDelay: PROBE_MS,
+  });
+  server.maxHeadersCount = MAX_HEADERS + 1;
+  server.on('connection', (socket) => sockets.add(socket));
+  server.on('request', (message, response) => {
+    if (message.socket.writableEnded) return; // the client knows that the connection closes
+    pipelines.enter(message.socket, response, () => serve(options, sockets, security, message, response));
+  });
+  server.on('clientError', (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
+    if (isTls(error)) onRefused(remoteOf(socket), 'the client uses TLS, this server does not: set --tls-cert');
+    const cutOff = (): void => endBroken(socket, !pipelines.isAnswering(socket), error.code);
+    if (error.code === LATE) pipelines.headIsLate(socket, cutOff);
+    else cutOff();
+  });
+  const { handshakeTimeoutMs } = limits;
+  const security = tls === undefined ? null : new TlsPort(server, { ...options, sockets, handshakeTimeoutMs, tls });
+  const accept = acceptor(options, security);
+  server.on('upgrade', (message: IncomingMessage, socket: Socket, head: Buffer) => {
+    pipelines.upgraded(socket);
+    if (hasManyHeaders(message)) return endBroken(socket, true, TOO_LONG);
+    if (message.headers.upgrade?.toLowerCase() !== 'websocket') return ignoreUpgrade(server, message, socket, head);
+    accept(message, socket, head, () => sockets.release(socket));
+  });
+  await bound(server, host, port);
+  server.on('error', onFault); // accepting a connection failed: too many open files
+  return {
+    port: (server.address() as AddressInfo).port,
+    async close() {
+      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      server.closeIdleConnections();
+      sockets.destroySilent();
+      const timer = setTimeout(() => sockets.destroyAll(), CLOSING_MS);
+      await closed;
+      clearTimeout(timer);
+    },
+  };
+}
+
+/** Node ignores those beyond the limit, and one of them could be important. */
+function hasManyHeaders({ rawHeaders }: IncomingMessage): boolean {
+  return rawHeaders.length > 2 * MAX_HEADERS;
+}
+
+function serve(
+  { limits, onExchange, onFault }: HttpListenerOptions,
+  sockets: Connections,
+  security: TlsPort | null,
+  message: IncomingMessage,
+  response: ServerResponse,
+): void {
+  const { socket } = message;
+  if (hasManyHeaders(message)) return endBroken(socket, true, TOO_LONG);
+  const certificate = security?.certificateOf(socket);
+  const onAdmitted = (): void => sockets.admit(socket);
+  const exchange = nodeExchange(message, response, { limits, certificate, onAdmitted });
+  const rejection = security?.refusalOf(message) ?? null;
+  if (rejection !== null) return exchange.respond(rejection.status, { connection: 'close' }, `${rejection.text}\n`);
+  if (certificate !== undefined) onAdmitted();
+  if (!sockets.begin(socket, response)) return exchange.respond(503, { connection: 'close' }, FULL);
+  const refusal = refusalOf(exchange.request, limits) ?? (onExchange === undefined ? 404 : null);
+  if (refusal !== null) return exchange.respond(refusal, {}, '');
+  callHandler(onExchange!, exchange, onFault);
+}
+
+/** Node's error code for request headers that time out. */
+const LATE = 'ERR_HTTP_REQUEST_TIMEOUT';
+/** That of the parser for headers that are too long. */
+const TOO_LONG = 'HPE_HEADER_OVERFLOW';
+
+const STATUS_OF_BROKEN: Readonly<Record<string, number>> = {
+  [LATE]: 408,
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
+  [TOO_LONG]: 431,
+};
+
+/** Closes a connection after invalid data, with an error response if possible. */
+function endBroken(socket: Socket, canAnswer: boolean, code = ''): void {
+  const status = STATUS_OF_BROKEN[code] ?? 400;
+  if (socket.writable && canAnswer) {
+    socket.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`);
+  }
+  socket.destroy();
+}
+
+function callHandler(
+  handler: ExchangeHandler,
+  exchange: Parameters<ExchangeHandler>[0],
+  onFault: (error: unknown) => void,
+): void {
+  try {
+    handler(exchange);
+  } catch (error) {
+    onFault(error);
+    exchange.respond(500, {}, '');
+  }
+}
+
+/**
+ * Some clients offer an upgrade to HTTP/2 but do not need it. Node hands over the socket permanently, so the request is
+ * put back without the upgrade header, and the socket is treated as a new connection.
+ */
+function ignoreUpgrade(server: Server, message: IncomingMessage, socket: Socket, rest: Buffer): void {
+  const { method, url, rawHeaders } = message;
+  let head = `${method} ${url} HTTP/1.1\r\n`;
+  for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
+    const name = rawHeaders[i]!;
+    if (!/^(upgrade|connection|http2-settings)$/i.test(name)) head += `${name}: ${rawHeaders[i + 1]}\r\n`;
+  }
+  socket.unshift(Buffer.concat([Buffer.from(`${head}\r\n`, 'latin1'), rest]));
+  server.emit('connection', socket);
+}
+
+/** `onAdmitted`: the client has authenticated, or need not. */
+type Accept = (message: IncomingMessage, socket: Socket, head: Buffer, onAdmitted: () => void) => void;
+
+function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accept {
+  const { onLink, limits, watch, nativePort, admission } = options;
+  const upgrader = new WebSocketServer({ ...wsOptions(limits), noServer: true, clientTracking: false });
+  upgrader.on('headers', (headers) => void headers.push(`${VERSION_HEADER}: ${PROTOCOL_VERSION}`));
+  return (message, socket, head, onAdmitted) => {
+    socket.on('error', () => undefined);
+    const rejection = security?.refusalOf(message) ?? null;
+    if (rejection !== null) return answerRaw(socket, rejection.status, rejection.text);
+    const certificate = security?.certificateOf(socket);
+    if (onLink === undefined || message.url !== LINK_PATH) {
+      return answerRaw(socket, 404, `WebSocket connections are accepted on ${LINK_PATH}`);
+    }
+    if (message.headers.origin !== undefined) return answerRaw(socket, 403, NO_PAGES);
+    if (watch.links.size >= limits.maxLinks) return answerRaw(socket, 503, 'too many connections');
+    if (nativePort !== null && message.headers[NATIVE_HEADER] !== undefined) {
+      const ticket = admission === undefined ? {} : { [TICKET_HEADER]: admission.issue() };
+      const headers = { [NATIVE_HEADER]: String(nativePort), ...ticket };
+      return answerRaw(socket, 421, 'connect to the native port', headers);
+    }
+    const isStranger = admission !== undefined && certificate === undefined;
+    const open = linkOpener(options, socket, versionIn(message), certificate, isStranger ? onAdmitted : undefined);
+    upgrader.handleUpgrade(message, socket, head, (ws) => {
+      if (!isStranger) onAdmitted();
+      open(ws, onLink);
+    });
+  };
+}
+
+/** A function of its own: a connection must not keep the request that opened it in memory. */
+function linkOpener(
+  { limits, watch, onFault }: HttpListenerOptions,
+  socket: Socket,
+  protocolVersion: number,
+  certificate: PeerCertificate | undefined,
+  onAdmitted: (() => void) | undefined,
+): (ws: WebSocket, onLink: NonNullable<ListenOptions['onLink']>) => void {
+  return (ws, onLink) => {
+    const wire = wsWire(ws, socket, { protocolVersion, certificate, isClient: false });
+    const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end), onAdmitted });
+    if (onAdmitted !== undefined) limitStranger(socket, link, limits.maxStrangerBytes);
+    wireUp(ws, socket, link, limits);
+    watch.add(link);
+    link.accept(onLink);
+  };
+}
+
+function bound(server: Server, host: string, port: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const fail = (error: Error): void => reject(listenError(host, port, error));
+    server.once('error', fail);
+    server.listen({ host, port, exclusive: true, backlog: BACKLOG }, () => {
+      server.off('error', fail);
+      resolve();
+    });
+  });
+}

@@ -1,0 +1,249 @@
+/**
+ * The transport on uWebSockets.js. WebSocket connections in clear text use a native port of their own, which the HTTP
+ * listener (http-listener.ts) names to clients that support it. The HTTP listener serves HTTP, connections with TLS,
+ * and WebSocket clients that cannot reach the native port.
+ *
+ * Behaviour of the library: it closes a connection silently for a frame over `maxPayloadLength` (the peer sees code
+ * 1006), so slightly larger frames are accepted and rejected with a reason; it writes uncorked while another socket is
+ * read, so responses are combined (link-end.ts); it answers pings itself, limited by `maxBackpressure`; its timeouts
+ * have a resolution of four seconds, so idle timeouts are checked here and its own only remove sockets that stay after
+ * a close. In a worker thread the listener must be closed before the thread is terminated, otherwise the process
+ * aborts.
+ */
+import type * as UwsModule from 'uWebSockets.js';
+import type { HttpResponse, TemplatedApp, WebSocket } from 'uWebSockets.js';
+import { announcedVersion, PROTOCOL_VERSION } from '../../protocol/versions.js';
+import { NO_PAGES } from './exchange-text.js';
+import { openHttpListener } from './http-listener.js';
+import { LinkEnd, ownCopy, type Wire } from './link-end.js';
+import { LinkTimeouts } from './link-timeouts.js';
+import {
+  checkAddress, closeOnce, limitsWith, LINK_PATH, type Listener, type ListenOptions, PROOF_HEADER, TICKET_HEADER,
+  type Transport, type TransportLimits, type TransportLoad, VERSION_HEADER,
+} from './transport.js';
+import { addressText } from './uws-text.js';
+import { connect } from './ws-connect.js';
+import { FRAME_SLACK_BYTES } from './ws-wire.js';
+
+type Uws = typeof UwsModule;
+type NativeSocket = WebSocket<LinkData>;
+type ListenSocket = Parameters<Uws['us_socket_local_port']>[0];
+
+interface LinkData {
+  /** null after the socket is closed; it must not be used then. */
+  link: LinkEnd | null;
+  readonly protocolVersion: number;
+}
+
+/** Option of the library for exclusive use of a port; by default it can be shared. */
+const EXCLUSIVE_PORT = 1;
+
+/** Results of the library's `send`: sent, and dropped. */
+const GONE = 1;
+const DROPPED = 2;
+
+/** How long a closing listener waits for close handshakes. */
+const CLOSING_MS = 200;
+
+/** Limits of the library's own idle timeout, in seconds. */
+const MIN_IDLE_S = 8;
+const MAX_IDLE_S = 960;
+
+/** Loads the native module, or returns why it cannot be loaded. */
+export async function loadUws(): Promise<TransportLoad> {
+  try {
+    const uws = await import('uWebSockets.js');
+    const transport: Transport = {
+      name: 'uws',
+      listen: (options) => listen(uws, options),
+      connect,
+    };
+    return { transport };
+  } catch (error) {
+    return { reasons: [error instanceof Error ? error.message : String(error)] };
+  }
+}
+
+async function listen(uws: Uws, options: ListenOptions): Promise<Listener> {
+  const { host, onLink, tls, onFault = () => undefined } = options;
+  checkAddress(options.host, options.port);
+  const limits = limitsWith(options.limits);
+  const watch = new LinkTimeouts(limits, true);
+  // The library contains a TLS implementation of its own, which is not used (docs/adr/0013).
+  const isUsed = onLink !== undefined && tls === undefined;
+  const native = isUsed ? await openNative(uws, { ...options, limits, watch, onFault, onLink }) : null;
+  const http = await openHttpListener({ ...options, limits, watch, onFault, nativePort: native?.port ?? null }).catch(
+    (error: unknown) => {
+      native?.close();
+      throw error;
+    },
+  );
+  return {
+    host,
+    port: http.port,
+    get linkCount() {
+      return watch.links.size;
+    },
+    // the library does not check its pointers: a second close would access freed memory
+    close: closeOnce(async (reason) => {
+      native?.stopListening();
+      watch.endAll(reason);
+      await http.close();
+      await native?.linger();
+      native?.close();
+    }),
+  };
+}
+
+interface NativeOptions extends ListenOptions {
+  readonly onLink: NonNullable<ListenOptions['onLink']>;
+  readonly limits: TransportLimits;
+  readonly watch: LinkTimeouts;
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The native port of a listener. */
+interface Native {
+  readonly port: number;
+  stopListening(): void;
+  /** Resolves after the time for close handshakes. */
+  linger(): Promise<void>;
+  /** Closes all remaining sockets. */
+  close(): void;
+}
+
+/** null if the library cannot listen; the HTTP listener then reports the reason, or serves the connections. */
+async function openNative(uws: Uws, options: NativeOptions): Promise<Native | null> {
+  const { host, limits } = options;
+  const app = uws.App();
+  /** Connections before the WebSocket handshake. */
+  let silent = 0;
+  let hadLinks = false;
+  app.filter((response, change) => {
+    silent += change;
+    if (change > 0 && silent > limits.maxStrangers) response.close();
+  });
+  app.any('/*', (response) => refuse(response, '421 Misdirected Request', 'WebSocket connections only'));
+  serveLinks(app, options, () => {
+    silent--;
+    hadLinks = true;
+  });
+  const socket = await new Promise<ListenSocket | false>((resolve) => listenAt(app, host, resolve));
+  if (socket === false) {
+    app.close();
+    return null;
+  }
+  return {
+    port: uws.us_socket_local_port(socket),
+    stopListening: () => uws.us_listen_socket_close(socket),
+    async linger() {
+      if (hadLinks) await new Promise((resolve) => setTimeout(resolve, CLOSING_MS));
+    },
+    close: () => void app.close(),
+  };
+}
+
+/** The package's types lack `listen` with host and options. */
+function listenAt(app: TemplatedApp, host: string, done: (socket: ListenSocket | false) => void): void {
+  type Listen = (host: string, port: number, options: number, done: (socket: ListenSocket | false) => void) => void;
+  (app.listen as unknown as Listen).call(app, host, 0, EXCLUSIVE_PORT, done);
+}
+
+function serveLinks(
+  app: TemplatedApp,
+  { onLink, limits, watch, onFault, admission }: NativeOptions,
+  onUpgraded: () => void,
+): void {
+  const receivedPing = (ws: NativeSocket): void => ws.getUserData().link?.receivedPing();
+  app.ws<LinkData>(LINK_PATH, {
+    maxPayloadLength: limits.maxFrameBytes + FRAME_SLACK_BYTES,
+    maxBackpressure: limits.maxBufferedBytes + FRAME_SLACK_BYTES,
+    idleTimeout: Math.min(MAX_IDLE_S, MIN_IDLE_S + Math.ceil(limits.idleTimeoutMs / 500)),
+    sendPingsAutomatically: false,
+    upgrade(response, request, context) {
+      const isFull = watch.links.size >= limits.maxLinks;
+      if (isFull) return refuse(response, '503 Service Unavailable', 'too many connections');
+      if (request.getHeader('origin') !== '') return refuse(response, '403 Forbidden', NO_PAGES);
+      if (admission !== undefined) {
+        const [ticket, proof] = [request.getHeader(TICKET_HEADER), request.getHeader(PROOF_HEADER)];
+        const isAdmitted = admission.admits(addressText(response.getRemoteAddress()), ticket, proof);
+        if (!isAdmitted) return refuse(response, '403 Forbidden', 'authenticate at the HTTP port');
+      }
+      const key = request.getHeader('sec-websocket-key');
+      const protocolVersion = announcedVersion(request.getHeader(VERSION_HEADER));
+      onUpgraded();
+      response.writeStatus('101 Switching Protocols').writeHeader(VERSION_HEADER, String(PROTOCOL_VERSION));
+      response.upgrade<LinkData>({ link: null, protocolVersion }, key, '', '', context);
+    },
+    open(ws) {
+      const data = ws.getUserData();
+      const link = new LinkEnd({ wire: uwsWire(ws, data), limits, onFault, onEnd: (end) => watch.delete(end) });
+      data.link = link;
+      watch.add(link);
+      link.accept(onLink);
+    },
+    message(ws, bytes, isBinary) {
+      const { link } = ws.getUserData();
+      if (isBinary) link?.received(ownCopy(new Uint8Array(bytes)));
+      else link?.receivedText();
+    },
+    drain(ws) {
+      const data = ws.getUserData();
+      // Deferred: the library does not continue writing data that is sent inside this handler and does not fit.
+      setImmediate(() => data.link?.bufferDrained());
+    },
+    ping: receivedPing,
+    pong: receivedPing,
+    close(ws, code, reason) {
+      const data = ws.getUserData();
+      const { link } = data;
+      data.link = null;
+      link?.lost(code, closeText(code, Buffer.from(reason).toString(), limits));
+    },
+  });
+}
+
+/** The library has its own reasons for connections that it closes itself. */
+function closeText(code: number, text: string, limits: TransportLimits): string {
+  if (code !== 1006) return text;
+  const isTooBig = text === 'Received too big message';
+  if (isTooBig) return `received a frame over the limit of ${limits.maxFrameBytes} bytes`;
+  return text.startsWith('Received TCP FIN') || text === '' ? '' : `invalid WebSocket data (${text})`;
+}
+
+function refuse(response: HttpResponse, status: string, text: string): void {
+  response.cork(() => response.writeStatus(status).writeHeader('Content-Type', 'text/plain').end(text, true));
+}
+
+function uwsWire(ws: NativeSocket, data: LinkData): Wire {
+  /** False if frames were dropped: pongs for a peer that pings without reading can fill the buffer. */
+  let areTaken = true;
+  /** The buffer is known to be empty, so the library is not queried. */
+  let isClear = true;
+  const writeOne = (frame: Uint8Array): void => {
+    const result = ws.send(frame, true);
+    areTaken &&= result !== DROPPED;
+    isClear = result === GONE;
+  };
+  const writeCorked = (frames: readonly Uint8Array[]): void => {
+    ws.cork(() => frames.forEach(writeOne));
+    isClear = false; // corked data is written now, and may be buffered
+  };
+  return {
+    remote: addressText(ws.getRemoteAddress()),
+    protocolVersion: data.protocolVersion,
+    bufferedBytes: () => (data.link === null || isClear ? 0 : ws.getBufferedAmount()),
+    write(frames) {
+      if (data.link === null) return true;
+      if (frames.length === 1) writeOne(frames[0]!);
+      else writeCorked(frames);
+      return areTaken;
+    },
+    ping() {
+      if (data.link !== null) ws.ping();
+    },
+    close(code, reason) {
+      if (data.link !== null) ws.end(code, reason);
+    },
+  };
+}

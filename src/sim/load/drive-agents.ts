@@ -1,0 +1,178 @@
+/** The simulated agents of one process, each with its own native connection. */
+import type { Link } from '../../base/link.js';
+import { decodeColumns } from '../../protocol/codec/codec.js';
+import { countRows } from '../../protocol/codec/columns.js';
+import type { AgentEvent } from '../../protocol/messages/messages.js';
+import type { TaskId } from '../../protocol/schema/schema.js';
+import { parseAttributes } from '../../resources/attributes.js';
+import { attributesToMessages, resourcesToMessages } from '../../resources/message-form.js';
+import { parseResources } from '../../resources/parse-text.js';
+import {
+  agentReceives, createSimulatedAgent, onTaskTimer, registration, retryUpdates, type SimulatedAgent,
+  type SimulatedAgentOptions, UPDATE_RETRY_MS,
+} from '../workloads/model/simulated-agent.js';
+import type { AgentGroup } from '../workloads/model/workload.js';
+import type { Outbox } from './message-batcher.js';
+import { countReceived, type WorkerContext } from './worker-context.js';
+import { createReconnectBackoff } from './backoff.js';
+
+export interface DrivenAgents {
+  /** Number of agents that are currently registered. */
+  readonly registered: number;
+  /** Tasks of this test's frameworks that are running or whose terminal update is not acknowledged. */
+  readonly tasks: () => number;
+  /** Retries unacknowledged status updates of some agents; called every few milliseconds. */
+  readonly advance: (nowMs: number) => void;
+  /** Drops the connection of one agent; the same `unit` (0 to 1) selects the same agent. */
+  readonly drop: (unit: number) => void;
+  /** Unregisters one agent with all its tasks, and starts a new one like it. */
+  readonly replace: (unit: number) => void;
+  /** `leave`: unregister the agents first. */
+  readonly close: (leave: boolean) => void;
+}
+
+interface DrivenAgent {
+  readonly agent: SimulatedAgent;
+  readonly retryUpdates: (atMs: number) => number;
+  readonly drop: () => void;
+  /** Unregisters the agent. */
+  readonly leave: () => void;
+  readonly close: (leave: boolean) => void;
+}
+
+/** The master's close reason after UNREGISTER_AGENT. */
+const UNREGISTERED = /unregistered/;
+
+/** Close reasons that reject the agent itself. */
+const REJECTED = /not authenticated|not authorized|agent version|domain/i;
+
+/** Drives agents `worker`, `worker + parts` … of all. */
+export function driveAgents(groups: readonly AgentGroup[], context: WorkerContext): DrivenAgents {
+  const all: DrivenAgent[] = [];
+  const counts = { registered: 0, hasOthers: false };
+  const countOwnTasks = ({ tasks }: SimulatedAgent): number => {
+    let count = 0;
+    for (const { frameworkInfo } of tasks.values()) if (frameworkInfo.name.endsWith(context.nameSuffix)) count++;
+    return count;
+  };
+  let ordinal = 0;
+  for (const { count, resources, attributes } of groups) {
+    const common = {
+      resources: resourcesToMessages(parseResources(resources)),
+      attributes: attributesToMessages(parseAttributes(attributes ?? '')),
+    };
+    for (let i = 0; i < count; i++, ordinal++) {
+      if (ordinal % context.workers === context.worker) all.push(driveAgent({ ...common, ordinal }, context, counts));
+    }
+  }
+  const agentCount = ordinal;
+  /** Every agent is visited once per retry interval, a few at each call. */
+  let retriedMs = context.nowMs();
+  let next = 0;
+  const retrySome = (nowMs: number): void => {
+    const due = Math.min(all.length, Math.floor(((nowMs - retriedMs) * all.length) / UPDATE_RETRY_MS));
+    if (due === 0) return;
+    retriedMs = nowMs;
+    for (let i = 0; i < due; i++, next++) {
+      context.measures.counts.toldAgain += all[next % all.length]!.retryUpdates(nowMs);
+    }
+  };
+  return {
+    get registered() {
+      return counts.registered;
+    },
+    advance: retrySome,
+    tasks: () => all.reduce((sum, { agent }) => sum + (counts.hasOthers ? countOwnTasks(agent) : agent.tasks.size), 0),
+    drop: (unit) => all[Math.floor(unit * all.length)]?.drop(),
+    replace(unit) {
+      const position = Math.floor(unit * all.length);
+      const previous = all[position];
+      if (previous?.agent.isRegistered !== true) return;
+      previous.leave();
+      context.measures.counts.agentsLeft++;
+      all[position] = driveAgent({ ...previous.agent, ordinal: previous.agent.ordinal + agentCount }, context, counts);
+    },
+    close: (leave) => all.forEach(({ close }) => close(leave)),
+  };
+}
+
+function driveAgent(
+  options: SimulatedAgentOptions,
+  context: WorkerContext,
+  counts: { registered: number; hasOthers: boolean },
+): DrivenAgent {
+  const { timers, dialer, batcher, nowMs } = context;
+  const agent = createSimulatedAgent({ ...options, nameSuffix: context.nameSuffix });
+  const outbox = batcher.open();
+  const backoff = createReconnectBackoff(context.setRefusal);
+  let isClosed = false;
+  let isLeaving = false;
+  const timerHandler = { due: (atMs: number, key: string) => onTaskTimer(agent, atMs, key as TaskId, outlet) };
+  const setTimer = (atMs: number, taskId: TaskId): void => timers.add(atMs, timerHandler, taskId);
+  const outlet = { send: outbox.send, sendStatus: outbox.sendStatus, setTimer };
+  /** Rejection by the master on this connection. */
+  let refusal: string | null = null;
+  const frame = (link: Link, bytes: Uint8Array): void => {
+    const messages = decodeColumns(bytes) as AgentEvent[];
+    countReceived(context, countRows(messages), bytes.length);
+    const atMs = nowMs();
+    const wasRegistered = agent.isRegistered;
+    for (const message of messages) {
+      if (message.type === 'RUN_TASK') counts.hasOthers ||= !message.frameworkInfo.name.endsWith(context.nameSuffix);
+      if (agentReceives(agent, atMs, message, outlet)) continue;
+      // An agent with an id was removed, which is normal; one without an id was rejected.
+      if (agent.id === null && message.type === 'SHUTDOWN_AGENT') {
+        context.onFault(new Error(`the master rejected an agent: ${message.message}`));
+        refusal = message.message;
+      }
+      resetAgent(agent, link);
+    }
+    if (!agent.isRegistered || wasRegistered) return;
+    counts.registered++;
+    backoff.succeeded();
+    if (isLeaving) unregister(agent, outbox); // a failed master did not store the removal
+  };
+  const closed = (_link: Link, reason: string): void => {
+    const wasRegistered = agent.isRegistered;
+    outbox.link = null;
+    agent.isRegistered = false;
+    if (wasRegistered) counts.registered--;
+    if (isClosed || (isLeaving && UNREGISTERED.test(reason))) return;
+    if (wasRegistered) return connect();
+    backoff.failed(refusal ?? (REJECTED.test(reason) ? reason : null));
+    setTimeout(connect, backoff.delayMs).unref();
+  };
+  const connect = (): void => {
+    dialer.dial({ frame, closed }, (link) => {
+      outbox.link = link;
+      refusal = null;
+      outbox.send(registration(agent));
+    });
+  };
+  connect();
+  return {
+    agent,
+    retryUpdates: (atMs) => retryUpdates(agent, atMs, outlet),
+    drop: () => outbox.link?.close('connection dropped by the load test'),
+    leave() {
+      isLeaving = true;
+      unregister(agent, outbox);
+    },
+    close(leave) {
+      isClosed = true;
+      if (leave) unregister(agent, outbox);
+      batcher.defer(() => outbox.link?.close('the load test has ended'));
+    },
+  };
+}
+
+function unregister({ id }: SimulatedAgent, { send }: Outbox): void {
+  if (id !== null) send({ type: 'UNREGISTER_AGENT', agentId: id });
+}
+
+/** The master has removed the agent with all its tasks. It registers as a new agent, as real ones do. */
+function resetAgent(agent: SimulatedAgent, link: Link): void {
+  agent.id = null;
+  agent.tasks.clear();
+  link.close('the master removed this agent');
+}

@@ -1,0 +1,187 @@
+/**
+ * Connects a simulated framework over Mesos' v1 API: events arrive on the response stream of SUBSCRIBE, calls use a
+ * second connection.
+ */
+import { type ClientRequest, type IncomingMessage, request } from 'node:http';
+import { request as requestWithTls } from 'node:https';
+import { basicAuthorization } from '../../daemon/settings/credentials.js';
+import { createRecordReader } from '../../platform/http/record-io.js';
+import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
+import { callToProtobuf, eventFromProtobuf } from '../../protocol/protobuf/calls.js';
+import type { FrameworkId } from '../../protocol/schema/schema.js';
+import { callToV1, eventFromV1 } from '../../protocol/v1/calls.js';
+import { requestsOfDemand } from '../../protocol/v1/demand-requests.js';
+import { clientOptions, type TlsIdentity } from '../../platform/tls/tls.js';
+import type { ConnectionHandlers, FrameworkConnection } from './framework-connection.js';
+import { type CallPipe, openCallPipe } from './http-calls.js';
+import { countReceived, countSent, type WorkerContext } from './worker-context.js';
+import { createReconnectBackoff } from './backoff.js';
+
+interface Encoding {
+  readonly type: string;
+  readonly write: (message: SchedulerCall, frameworkId: FrameworkId | undefined) => Uint8Array;
+  readonly read: (record: Uint8Array) => SchedulerEvent;
+}
+
+function callOf(given: SchedulerCall, frameworkId: FrameworkId | undefined) {
+  // In the v1 API demand is stated by REQUEST, which also revives suppressed roles.
+  const message: SchedulerCall =
+    given.type === 'REVIVE' && given.demand !== undefined
+      ? { type: 'REQUEST', requests: requestsOfDemand(given.demand) }
+      : given;
+  return { message, ...(frameworkId === undefined ? {} : { frameworkId }) };
+}
+
+const ENCODINGS: Readonly<Record<'json' | 'protobuf', Encoding>> = {
+  json: {
+    type: 'application/json',
+    write: (message, id) => Buffer.from(JSON.stringify(callToV1('scheduler', callOf(message, id)))),
+    read: (record) => eventFromV1('scheduler', JSON.parse(Buffer.from(record).toString())),
+  },
+  protobuf: {
+    type: 'application/x-protobuf',
+    write: (message, id) => callToProtobuf('scheduler', callOf(message, id)),
+    read: (record) => eventFromProtobuf('scheduler', record),
+  },
+};
+
+/** Maximum length of the reported rejection. */
+const MAX_REFUSAL_LENGTH = 500;
+
+const OK = 200;
+
+export function openHttpConnection(
+  context: WorkerContext,
+  api: 'json' | 'protobuf',
+  handlers: ConnectionHandlers,
+): FrameworkConnection {
+  const encoding = ENCODINGS[api];
+  const headers = headersOf(encoding, context);
+  const backoff = createReconnectBackoff(context.setRefusal);
+  const address = { ...parseAddress(context.master()), ...context.dialer.nextSource() };
+  let frameworkId: FrameworkId | undefined;
+  let stream: ClientRequest | null = null;
+  /** Of the subscription. The master closes a connection without a request, so the first call opens the pipe. */
+  let streamId: string | null = null;
+  let pipe: CallPipe | null = null;
+  let retryTimer: NodeJS.Timeout | undefined;
+  let isClosed = false;
+  const encoded = (message: SchedulerCall): Uint8Array => countSent(context, encoding.write(message, frameworkId));
+  const lost = (): void => {
+    if (stream === null) return;
+    stream.destroy();
+    stream = null;
+    streamId = null;
+    pipe?.close();
+    pipe = null;
+    handlers.lost();
+    if (!isClosed) retryTimer = setTimeout(handlers.opened, backoff.delayMs);
+  };
+  const opened = (id: string): CallPipe =>
+    openCallPipe({
+      ...address,
+      tls: context.tls ?? null,
+      headers: headerLines({ ...headers, 'mesos-stream-id': id }),
+      defer: context.batcher.defer,
+      onRejected: (status, text) => context.onFault(new Error(`the master rejected a call: ${status} ${text}`)),
+      onLost: lost,
+    });
+  const received = (events: readonly SchedulerEvent[]): void => {
+    for (const event of events) if (event.type === 'SUBSCRIBED') ({ frameworkId } = event);
+    handlers.received(events);
+  };
+  const subscribe = (message: SchedulerCall): void => {
+    if (isClosed) return;
+    const body = encoded(message);
+    Object.assign(address, parseAddress(context.master()));
+    const subscription = post(address, headers, body, context.tls ?? null).on('error', lost);
+    stream = subscription;
+    subscription.on('response', (response) => {
+      // The body is read before the connection is closed, because the backoff depends on it.
+      if (response.statusCode !== OK) readRefusal(response, context, backoff.failed);
+      response.on('close', () => {
+        if (stream === subscription) lost();
+      });
+      if (response.statusCode !== OK) return;
+      backoff.succeeded();
+      streamId = String(response.headers['mesos-stream-id']);
+      readEvents(response, encoding, context, received);
+    });
+  };
+  setImmediate(handlers.opened);
+  return {
+    call(message) {
+      if (message.type === 'SUBSCRIBE') subscribe(message);
+      else if (streamId !== null) (pipe ??= opened(streamId)).post(encoded(message));
+    },
+    close() {
+      isClosed = true;
+      streamId = null;
+      clearTimeout(retryTimer);
+      pipe?.close();
+      setImmediate(() => stream?.destroy());
+    },
+  };
+}
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+function post(
+  address: Address,
+  headers: Readonly<Record<string, string>>,
+  body: Uint8Array,
+  tls: TlsIdentity | null,
+): ClientRequest {
+  const common = { method: 'POST', path: '/api/v1/scheduler', agent: false };
+  const options = { ...address, ...common, headers: { ...headers, 'content-length': body.length } };
+  return (tls === null ? request(options) : requestWithTls({ ...options, ...clientOptions(tls, 'master') })).end(body);
+}
+
+function parseAddress(master: string): Address {
+  const [host = '', port = ''] = master.split(/:(?=\d+$)/);
+  return { host, port: Number(port) };
+}
+
+function headersOf({ type }: Encoding, { credential }: WorkerContext): Record<string, string> {
+  const authorization = credential === null ? {} : { authorization: basicAuthorization(credential) };
+  return { 'content-type': type, accept: type, ...authorization };
+}
+
+function headerLines(headers: Readonly<Record<string, string>>): string {
+  return Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`).join('');
+}
+
+/** Reports a rejection (4xx). Other statuses mean that the master is unavailable: null. */
+function readRefusal(
+  response: IncomingMessage,
+  { onFault }: WorkerContext,
+  failed: (refusal: string | null) => void,
+): void {
+  const { statusCode: status = 0 } = response;
+  let text = '';
+  response.setEncoding('utf8').on('error', () => undefined); // 'close' follows
+  response.on('data', (piece: string) => (text = `${text}${piece}`.slice(0, MAX_REFUSAL_LENGTH)));
+  response.on('close', () => {
+    if (status < 400 || status >= 500) return failed(null);
+    onFault(new Error(`SUBSCRIBE failed: ${status} ${text}`));
+    failed(text === '' ? `SUBSCRIBE failed: ${status}` : text);
+  });
+}
+
+function readEvents(
+  response: IncomingMessage,
+  encoding: Encoding,
+  context: WorkerContext,
+  received: (events: readonly SchedulerEvent[]) => void,
+): void {
+  const reader = createRecordReader();
+  response.on('error', () => undefined); // 'close' follows
+  response.on('data', (chunk: Buffer) => {
+    const events = reader.read(chunk).map(encoding.read);
+    countReceived(context, events.length, chunk.length);
+    received(events);
+  });
+}

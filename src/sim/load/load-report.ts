@@ -1,0 +1,200 @@
+/** The result of a load test as a report with charts, and its facts as text. */
+import { counted } from '../../base/counted.js';
+import { workText } from '../../master/core/preemption/text.js';
+import type { LineChart, Part, Point, Report, Section, Series } from '../report/report.js';
+import { valueText } from '../report/units.js';
+import { type Figure, FIGURE_NAMES } from './figures.js';
+import { LATENCIES, type Latency, LATENCY_NAMES } from './histograms.js';
+import { rampFacts, rampSection } from './ramp.js';
+import type { LoadResult } from './result.js';
+
+type Lines = readonly (readonly [figure: string, name: string])[];
+
+interface Chart {
+  readonly title: string;
+  readonly unit: string;
+  readonly lines: Lines;
+}
+
+const LATENCY_TITLES: Readonly<Record<Latency, string>> = {
+  offerLatencyMs: 'Offer latency',
+  startLatencyMs: 'Launch to running',
+  taskLatencyMs: 'Task latency',
+  probeLatencyMs: 'Probe latency',
+};
+
+const WORK: readonly Chart[] = [
+  {
+    title: 'Tasks per second',
+    unit: 'tasks/s',
+    lines: [['submittedPerSecond', 'submitted'], ['launchesPerSecond', 'launched'], ['endsPerSecond', 'ended']],
+  },
+  { title: 'Tasks', unit: '', lines: [['liveTasks', 'launched, not ended'], ['waitingTasks', 'waiting for an offer']] },
+];
+
+const MASTER: readonly Chart[] = [
+  { title: 'CPUs used', unit: 'cpus', lines: [['masterCpus', 'master'], ['generatorCpus', 'generator']] },
+  { title: 'Cluster utilization', unit: 'share', lines: [['clusterUse', 'cpus or memory']] },
+  { title: 'Memory', unit: 'bytes', lines: [['masterRssBytes', 'master'], ['generatorRssBytes', 'generator']] },
+  {
+    title: 'Event loop and allocations',
+    unit: 'ms',
+    lines: [['masterLoopDelayMs', 'event loop delay, maximum'], ['allocationMs', 'allocation cycle, p99']],
+  },
+  { title: 'Events queued in the master', unit: '', lines: [['masterQueue', 'events']] },
+  { title: 'Messages per second', unit: 'messages/s', lines: [['messagesPerSecond', 'in and out']] },
+  { title: 'Registered agents and frameworks', unit: '', lines: [['agents', 'agents'], ['frameworks', 'frameworks']] },
+];
+
+export function pointsOf({ rows }: LoadResult, figures: readonly string[]): Point[] {
+  const shown = rows.filter(({ phase }) => phase !== 'joining');
+  return shown.map(({ atMs, figures: row }) => [atMs, ...figures.map((name) => row[name] ?? null)]);
+}
+
+function lineChart(result: LoadResult, { title, unit, lines }: Chart): LineChart {
+  const series = lines.map(([figure, name]): Series => ({ name, points: pointsOf(result, [figure]) }));
+  return { kind: 'lines', title, unit, series, marks: marksOf(result) };
+}
+
+function marksOf({ marks, setup }: LoadResult): NonNullable<LineChart['marks']> {
+  const { warmUpMs } = setup.parameters;
+  const warm = warmUpMs > 0 ? [{ at: warmUpMs, text: 'end of warm-up' }] : [];
+  return [...warm, ...marks.map(({ atMs, text }) => ({ at: atMs, text }))];
+}
+
+function latencyCharts(result: LoadResult): LineChart[] {
+  const levels = ['p50', 'p90', 'p99'];
+  return LATENCY_NAMES.filter((name) => result.latencies[name] !== undefined).map((name) => {
+    const points = pointsOf(result, levels.map((level) => `${name}.${level}`));
+    const series = [{ name: LATENCY_TITLES[name], levels, points }];
+    return { kind: 'lines', title: LATENCY_TITLES[name], unit: 'ms', scale: 'log', series, marks: marksOf(result) };
+  });
+}
+
+/** Facts of a result, for pages and terminals. */
+export function factsOf(result: LoadResult): [name: string, value: string][] {
+  const { machine, master, api, processes, memory, steady, startedAt, program } = result;
+  const figure = (name: string): string => valueText(steady[name] ?? NaN, FIGURE_NAMES.get(name)!.unit);
+  const facts: [string, string][] = [
+    ...rampFacts(result),
+    ...makespanFacts(result),
+    ['tasks ended', figure('endsPerSecond')],
+    ['tasks launched', figure('launchesPerSecond')],
+    ['offer latency p50, p99', `${figure('offerLatencyMs.p50')}, ${figure('offerLatencyMs.p99')}`],
+    ['task latency p50, p99', `${figure('taskLatencyMs.p50')}, ${figure('taskLatencyMs.p99')}`],
+    ['CPU time per task', `master ${figure('masterTaskMs')}, generator ${figure('generatorTaskMs')}`],
+    ['CPUs used', `master ${figure('masterCpus')}, generator ${figure('generatorCpus')}`],
+    ['master memory', figure('masterRssBytes')],
+  ];
+  const { bytesPerAgent, bytesPerTask } = memory;
+  if (bytesPerAgent !== null) facts.push(['master memory per agent', valueText(bytesPerAgent, 'bytes')]);
+  if (bytesPerTask !== null) facts.push(['master memory per task', valueText(bytesPerTask, 'bytes')]);
+  if (steady['probeLatencyMs.p50'] !== undefined) {
+    facts.push(['probe latency p50, p99', `${figure('probeLatencyMs.p50')}, ${figure('probeLatencyMs.p99')}`]);
+  }
+  facts.push(...failoverFacts(result));
+  return [
+    ...facts,
+    ...turnoverFacts(result),
+    ...preemptionFacts(result),
+    ...settingFacts(result),
+    ['master', `${masterText(master)}, ${master.engine} engine`],
+    ['generator', `${counted(processes, 'process', 'processes')}, API ${api}`],
+    ['machine', `${machineText(result)}, load before ${machine.load.toFixed(1)}`],
+    ['when', `${startedAt}, mete ${program}`],
+  ];
+}
+
+function makespanFacts({ makespanMs, counts }: LoadResult): [name: string, value: string][] {
+  if (makespanMs === undefined) return [];
+  return [['all tasks ended after', `${valueText(makespanMs, 'ms')}, ${counts.ended} tasks`]];
+}
+
+function turnoverFacts({ counts }: LoadResult): [name: string, value: string][] {
+  const { agentsLeft = 0, frameworksLeft = 0, lost } = counts; // absent in results of earlier versions
+  if (agentsLeft + frameworksLeft === 0) return [];
+  return [
+    ['replaced', `${agentsLeft} agents, ${frameworksLeft} frameworks`],
+    ['lost and relaunched', `${lost} tasks`],
+  ];
+}
+
+function preemptionFacts({ lostWork }: LoadResult): [name: string, value: string][] {
+  if (lostWork === undefined) return [];
+  return [['preempted', `${lostWork.tasks} tasks, ${workText('cpu', lostWork.cpuSeconds)} lost`]];
+}
+
+function settingFacts({ setup }: LoadResult): [name: string, value: string][] {
+  const { parameters: { masterFlag }, trace } = setup;
+  return [
+    ...(trace === undefined ? [] : [['trace', trace.files.join(', ')] as [string, string]]),
+    ...(masterFlag === undefined ? [] : [['master settings', masterFlag.join(', ')] as [string, string]]),
+  ];
+}
+
+/** Events after the kill of the master; with leader election also the session timeout, which is a part of them. */
+function failoverFacts({ marks, master: { elected } }: LoadResult): [name: string, value: string][] {
+  const [killed, ...later] = marks;
+  if (killed === undefined) return [];
+  const facts = later.map(({ atMs, text }): [string, string] => {
+    return [text, `${valueText(atMs - killed.atMs, 'ms')} after the kill`];
+  });
+  if (elected === undefined) return facts;
+  return [['session timeout', valueText(elected.sessionTimeoutMs, 'ms')], ...facts];
+}
+
+export function machineText({ machine: { cpus, model, node } }: LoadResult): string {
+  return `${cpus} × ${model}, Node ${node}`;
+}
+
+export function masterText({ isOwn, address, elected }: LoadResult['master']): string {
+  if (!isOwn) return address;
+  return elected === undefined ? 'started for the test' : `${elected.from} started for the test, with leader election`;
+}
+
+const AGGREGATE_TEXTS: Readonly<Record<NonNullable<Figure['over']>, string>> = { mean: ', mean', most: ', maximum' };
+
+function steadyTable({ steady }: LoadResult): Part {
+  const known = [...FIGURE_NAMES].filter(([name]) => steady[name] !== undefined);
+  const rows = known.map(([name, { about, unit, over }]) => {
+    return [name, valueText(steady[name]!, unit), `${about}${over === undefined ? '' : AGGREGATE_TEXTS[over]}`];
+  });
+  const columns = [{ title: 'figure' }, { title: 'value' }, { title: 'description', text: true }];
+  return { kind: 'table', columns, rows };
+}
+
+/** The failure of a test as a sentence; null if there is none. */
+export function faultOf({ problems, isCut }: LoadResult): string | null {
+  if (isCut) return 'The test was interrupted.';
+  return problems.length > 0 ? `The check at the end failed: ${problems.join('; ')}.` : null;
+}
+
+function verdict(result: LoadResult): Part {
+  const fault = faultOf(result);
+  if (fault !== null) return { kind: 'text', tone: 'bad', text: fault };
+  const text = `Nothing lost: ${result.counts.ended} tasks ended exactly once, and the master has none left.`;
+  return { kind: 'text', text };
+}
+
+export function loadReport(result: LoadResult): Report {
+  const { scenario, parameters, seed } = result.setup;
+  const given = Object.entries(parameters).map(([name, value]) => [name, String(value)]);
+  const settings: Part = {
+    kind: 'table',
+    columns: [{ title: 'parameter' }, { title: 'value', text: true }],
+    rows: [...given, ['seed', String(seed)]],
+  };
+  const sections: Section[] = [
+    ...(result.objective === undefined ? [] : [rampSection(result.objective)]),
+    { title: 'Throughput', parts: [verdict(result), ...WORK.map((chart) => lineChart(result, chart))] },
+    {
+      title: 'Latencies',
+      about: LATENCY_NAMES.map((name) => `${LATENCY_TITLES[name]}: ${LATENCIES[name]}.`).join(' '),
+      parts: latencyCharts(result),
+    },
+    { title: 'Master and generator', parts: MASTER.map((chart) => lineChart(result, chart)) },
+    { title: 'Steady state', parts: [steadyTable(result)] },
+    { title: 'Parameters', parts: [settings] },
+  ];
+  return { title: `Load test: ${scenario}`, facts: factsOf(result), sections };
+}

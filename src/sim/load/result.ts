@@ -1,0 +1,83 @@
+/** The stored result of a load test: everything needed to show, draw and compare it later. */
+import { rejectValue } from '../../daemon/settings/setting.js';
+import { readJsonFile } from '../../daemon/settings/text-file.js';
+import type { Row } from './figures.js';
+import type { PackedLatencies } from './histograms.js';
+import type { LostWork } from './lost-work.js';
+import type { Counts } from './measures.js';
+import type { Api } from './worker-context.js';
+import type { Setup } from './scenarios.js';
+import type { TimedRow } from './watch.js';
+
+const FORMAT = 1;
+
+/** An event during the test, in milliseconds since the first submission. */
+export interface Mark {
+  readonly atMs: number;
+  readonly text: string;
+}
+
+/** One step of a growing rate. */
+export interface Step {
+  /** Target rate, in tasks per second. */
+  readonly rate: number;
+  readonly figures: Row;
+}
+
+export interface Measured {
+  readonly rows: readonly TimedRow[];
+  /** The whole steady state; with an objective the last step before it was reached, or the first step. */
+  readonly steady: Row;
+  readonly latencies: PackedLatencies;
+  readonly marks: readonly Mark[];
+  /**
+   * With an objective: the steps until it was reached or the master stopped launching tasks. `isReached` refers to the
+   * last step.
+   */
+  readonly objective?: { readonly text: string; readonly isReached: boolean; readonly steps: readonly Step[] };
+  /** From the first submission to the last end, of a workload that ended with its last task. */
+  readonly makespanMs?: number;
+  /** Memory of the master per agent, and per task at the maximum of tasks; null: too few for a meaningful value. */
+  readonly memory: { readonly bytesPerAgent: number | null; readonly bytesPerTask: number | null };
+  /** Absent if the master does not preempt. */
+  readonly lostWork?: LostWork;
+  readonly counts: Counts;
+  /** The test was interrupted. */
+  readonly isCut: boolean;
+  /** Problems found at the end; empty if every task ended once and none is left. */
+  readonly problems: readonly string[];
+}
+
+export interface LoadResult extends Measured {
+  readonly format: typeof FORMAT;
+  /** Version of mete. */
+  readonly program: string;
+  readonly startedAt: string;
+  readonly machine: { readonly cpus: number; readonly model: string; readonly node: string; readonly load: number };
+  readonly master: {
+    readonly address: string;
+    readonly isOwn: boolean;
+    readonly engine: string;
+    /** Absent if the master was not started for the test, or in results of earlier versions. */
+    readonly transport?: string;
+    /** Number of masters in the election, and the session timeout of its servers. */
+    readonly elected?: { readonly from: number; readonly sessionTimeoutMs: number };
+  };
+  readonly api: Api;
+  readonly processes: number;
+  readonly setup: Setup;
+}
+
+export function resultOf(measured: Measured, more: Omit<LoadResult, keyof Measured | 'format'>): LoadResult {
+  return { format: FORMAT, ...more, ...measured };
+}
+
+/** Reads a file written by `--json`. Throws MeteError INVALID_ARGUMENT. */
+export function readResult(path: string): LoadResult {
+  const hint = 'give the path of a file written by mete load --json';
+  const content = readJsonFile(path, 'result', hint);
+  if (typeof content === 'object' && content !== null && (content as LoadResult).format === FORMAT) {
+    return content as LoadResult;
+  }
+  return rejectValue('result', path, 'it is not a result of this version of mete load', hint);
+}

@@ -1,0 +1,279 @@
+/** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
+import { MeteError } from '../../base/errors.js';
+import { type JobTraits, withJobTraits } from '../workloads/model/job-traits.js';
+import { PRESETS } from '../workloads/model/presets.js';
+import type { TraceFormatName } from '../workloads/model/trace-formats.js';
+import type { DecimalSign } from '../workloads/model/trace-number.js';
+import { withBehavior, type Workload } from '../workloads/model/workload.js';
+import { agentGroupsOf, type MixParameters, mixedWorkload } from './mixed-workload.js';
+
+/** Churn rates, per second. */
+export interface Turnover {
+  /** Dropped agent connections; the agents reconnect. */
+  readonly linkDrops: number;
+  /** Agents that unregister and are replaced; their tasks are lost and launched again. */
+  readonly agentTurnover: number;
+  /** Frameworks that finish their tasks, are torn down and replaced. */
+  readonly frameworkTurnover: number;
+}
+
+export interface ScenarioParameters extends MixParameters, JobTraits, Turnover {
+  /** Frameworks state what their waiting tasks need. */
+  readonly demand?: boolean | undefined;
+  /** Frameworks state their demand, and the master preempts tasks. */
+  readonly preemption?: boolean | undefined;
+  /** Frameworks state their demand, with the durations of tasks. */
+  readonly durations?: boolean | undefined;
+  /** How long tasks are submitted, including the warm-up; shorter if `tasks` is reached. 0: until all have ended. */
+  readonly durationMs: number;
+  /** When the master is killed and restarted; 0: never. */
+  readonly restartAtMs: number;
+  /** One of the `sizes` of the scenario. */
+  readonly size?: string | undefined;
+  /** Settings of a master that is started for the test, as its flags without dashes: `role-sorter=hdrf`. */
+  readonly masterFlag?: readonly string[] | undefined;
+}
+
+export interface Scenario {
+  readonly about: string;
+  /** The named workload that is played; absent: tasks are generated from the parameters. */
+  readonly preset?: keyof typeof PRESETS;
+  readonly parameters: ScenarioParameters;
+  /** Variants that `--size` selects: their named workloads, and the parameters that differ. */
+  readonly sizes?: Readonly<Record<string, { readonly preset: string } & Partial<ScenarioParameters>>>;
+  /** Offer timeout of the master; absent: none. */
+  readonly offerTimeoutMs?: number;
+}
+
+/** Trace files that are played in real time. */
+export interface TraceSource {
+  readonly files: readonly string[];
+  /** Absent: detected. */
+  readonly format?: TraceFormatName;
+  readonly decimal?: DecimalSign;
+  /** Maximum number of frameworks; further users share them. */
+  readonly frameworks: number;
+  /** Maximum number of tasks. */
+  readonly limit?: number;
+  /** Tasks are submitted this many times as fast. */
+  readonly speedUp: number;
+}
+
+/** A scenario with its effective parameters; stored in results. */
+export interface Setup {
+  /** A name in SCENARIOS, or `trace`. */
+  readonly scenario: string;
+  /** Only of `trace`. */
+  readonly trace?: TraceSource;
+  readonly parameters: ScenarioParameters;
+  readonly seed: number;
+}
+
+const STEADY: ScenarioParameters = {
+  agents: 100,
+  agentResources: 'cpus:64;mem:256000',
+  mix: 'batch:20',
+  roles: 0,
+  rate: 1000,
+  fill: 0.9,
+  arrivals: 'poisson',
+  growth: 1,
+  stepMs: 5000,
+  tasks: 0,
+  guaranteed: 0,
+  lengthSpread: 0,
+  durationMs: 20_000,
+  warmUpMs: 3000,
+  linkDrops: 0,
+  agentTurnover: 0,
+  frameworkTurnover: 0,
+  restartAtMs: 0,
+};
+
+/** Parameters of a workload that does not come from them: a trace or a named workload. */
+const PLAYED: ScenarioParameters = { ...STEADY, mix: '', rate: 0, fill: 0, durationMs: 0, warmUpMs: 0 };
+
+/** The default parameters of a trace. */
+export const TRACE_PARAMETERS: ScenarioParameters = { ...PLAYED, agentResources: 'cpus:64;mem:262144' };
+
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  steady: { about: 'short tasks at a steady rate', parameters: STEADY },
+  c1m: {
+    about: '1,000 jobs of 1,000 tasks on 5,000 agents, all running at once, as in the C1M challenge of Nomad',
+    parameters: {
+      ...STEADY,
+      agents: 5000,
+      mix: 'service:100',
+      jobTasks: 1000,
+      taskCpus: 0.1,
+      taskMem: 32,
+      rate: 100_000,
+      tasks: 1_000_000,
+      durationMs: 600_000,
+      warmUpMs: 0,
+    },
+  },
+  'mesos-paper': {
+    about: '200 frameworks with an endless backlog of 30 s tasks, and latency of 10 s probes, as in the Mesos paper',
+    parameters: {
+      ...STEADY,
+      agents: 1000,
+      agentResources: 'cpus:2;mem:1024',
+      mix: 'batch:200,probe:10',
+      lengthSpread: 0.33,
+      jobTasks: 1,
+      taskCpus: 1,
+      taskMem: 512,
+      taskLengthMs: 30_000,
+      rate: 0,
+      fill: 1.5,
+      durationMs: 120_000,
+      warmUpMs: 60_000,
+    },
+  },
+  'one-by-one': {
+    about: '200 frameworks that launch one task at a time on a nearly full cluster',
+    parameters: {
+      ...STEADY,
+      agents: 1000,
+      agentResources: 'cpus:2;mem:4096',
+      mix: 'batch:200,probe:10',
+      jobTasks: 1,
+      taskCpus: 1,
+      taskMem: 512,
+      taskLengthMs: 30_000,
+      rate: 0,
+      fill: 0.95,
+      durationMs: 90_000,
+      warmUpMs: 35_000,
+      demand: true,
+    },
+  },
+  failover: {
+    about: 'the master is killed and restarted with its registry: time until all agents have reregistered',
+    parameters: { ...STEADY, agents: 1000, rate: 200, taskLengthMs: 5000, restartAtMs: 8000, durationMs: 25_000 },
+  },
+  churn: {
+    about: 'agents and frameworks are replaced, connections drop, some frameworks kill half of their tasks',
+    parameters: {
+      ...STEADY,
+      agents: 500,
+      mix: 'churn:20,batch:20',
+      rate: 500,
+      durationMs: 30_000,
+      linkDrops: 5,
+      agentTurnover: 2,
+      frameworkTurnover: 1,
+    },
+  },
+  'many-frameworks': {
+    about: '1,000 frameworks, each with its own role',
+    parameters: { ...STEADY, agents: 1000, mix: 'batch:1000', jobTasks: 10, rate: 1000 },
+  },
+  'quota-pressure': {
+    about: '200 roles with quota guarantees for 90 % of a full cluster',
+    parameters: {
+      ...STEADY,
+      agents: 200,
+      agentResources: 'cpus:8;mem:16384',
+      mix: 'batch:200',
+      guaranteed: 0.9,
+      jobTasks: 20,
+      taskCpus: 1,
+      taskMem: 512,
+      taskLengthMs: 5000,
+      rate: 0,
+      fill: 1,
+    },
+  },
+  restart: {
+    about: 'the master of 5,000 agents with 28 tasks each is killed and restarted: time until a new task runs',
+    parameters: {
+      ...STEADY,
+      agents: 5000,
+      agentResources: 'cpus:29;mem:64000',
+      mix: 'service:20',
+      taskCpus: 1,
+      jobTasks: 28,
+      rate: 20_000,
+      tasks: 140_000,
+      warmUpMs: 0,
+      restartAtMs: 1000,
+      durationMs: 600_000,
+    },
+  },
+  kueue: {
+    about: "Kueue's performance tests: 15,000 tasks in 30 queues; --size large: 50,000 in 1,000; topology: gangs",
+    sizes: {
+      small: { preset: 'kueue' },
+      large: { preset: 'kueue-large', agents: 10, agentResources: 'cpus:2000;mem:100000' },
+      topology: { preset: 'kueue-topology', agents: 640, agentResources: 'cpus:96;mem:262144', durations: true },
+    },
+    preset: 'kueue',
+    parameters: { ...PLAYED, agents: 5, agentResources: 'cpus:120;mem:100000' },
+  },
+  greedy: {
+    about: 'frameworks that hold unused offers; the master rescinds them after 2 s',
+    parameters: { ...STEADY, agents: 200, mix: 'greedy:5,batch:20', taskCpus: 1, rate: 200 },
+    offerTimeoutMs: 2000,
+  },
+  soak: {
+    about: 'half an hour of mixed load, to check that memory and latencies are stable',
+    parameters: {
+      ...STEADY,
+      agents: 1000,
+      mix: 'batch:50,ci:50,dispatcher:20,picky:10,churn:10',
+      rate: 1000,
+      durationMs: 1_800_000,
+      warmUpMs: 60_000,
+    },
+  },
+};
+
+/** Throws MeteError INVALID_ARGUMENT for an unknown name or size. */
+export function findScenario(name: string, size?: string): Scenario {
+  const found = Object.hasOwn(SCENARIOS, name) ? SCENARIOS[name] : undefined;
+  if (found !== undefined) return size === undefined ? found : sized(name, found, size);
+  throw new MeteError('INVALID_ARGUMENT', {
+    field: 'scenario',
+    value: name,
+    reason: 'there is no such scenario',
+    hint: `use one of ${Object.keys(SCENARIOS).join(', ')}`,
+  });
+}
+
+function sized(name: string, scenario: Scenario, size: string): Scenario {
+  const { sizes = {}, parameters } = scenario;
+  const names = Object.keys(sizes);
+  if (!names.includes(size)) {
+    const hint = names.length === 0 ? 'remove it, or use the scenario kueue' : `use one of ${names.join(', ')}`;
+    throw new MeteError('INVALID_ARGUMENT', { field: '--size', value: size, reason: `${name} has no such size`, hint });
+  }
+  const { preset, ...own } = sizes[size]!;
+  return { ...scenario, preset, parameters: { ...parameters, ...own } };
+}
+
+/** The workload of a scenario, not of a trace. Throws MeteError INVALID_ARGUMENT for invalid parameters. */
+export function workloadOf({ scenario, parameters, seed }: Setup): Workload {
+  const { preset } = findScenario(scenario, parameters.size);
+  if (preset !== undefined) return played(PRESETS[preset]!(), parameters);
+  return stating(withJobTraits(mixedWorkload(scenario, parameters, seed), parameters, seed), parameters);
+}
+
+/** A workload that does not come from the parameters, with their agents and behavior of frameworks. */
+export function played(workload: Workload, parameters: ScenarioParameters): Workload {
+  return stating({ ...workload, agents: agentGroupsOf(parameters) }, parameters);
+}
+
+function stating(workload: Workload, { demand, durations = false, preemption }: ScenarioParameters): Workload {
+  const isStated = demand === true || durations || preemption === true;
+  return isStated ? withBehavior(workload, { statesDemand: true, statesDurations: durations }) : workload;
+}
+
+/** Number of tasks in a workload that ends with its last task; undefined for other scenarios. */
+export function countTasks({ scenario }: Setup, { batches }: Workload): number | undefined {
+  if (findScenario(scenario).preset === undefined) return undefined;
+  let count = 0;
+  for (const batch of batches()) count += batch.count;
+  return count;
+}

@@ -1,0 +1,30 @@
+/** Amounts of scalar resources by name; ranges and sets are omitted. */
+import type { Resource } from '../../../protocol/messages/common.js';
+import { resourcesToMessages } from '../../../resources/message-form.js';
+import { parseResources } from '../../../resources/parse-text.js';
+import type { Workload } from './workload.js';
+
+/** `cpus:8;mem:16384` as `{ cpus: 8, mem: 16384 }`. Throws MeteError INVALID_RESOURCES. */
+export function amountsOf(resources: string): Record<string, number> {
+  return amountsOfMessages(resourcesToMessages(parseResources(resources)));
+}
+
+export function amountsOfMessages(resources: readonly Resource[]): Record<string, number> {
+  const amounts: Record<string, number> = {};
+  for (const { name, scalar } of resources) if (scalar !== undefined) amounts[name] = (amounts[name] ?? 0) + scalar;
+  return amounts;
+}
+
+export interface RoleQuota {
+  readonly role: string;
+  readonly guarantees: Record<string, number>;
+  readonly limits: Record<string, number>;
+}
+
+/** The quota of each role that has guarantees or limits. */
+export function quotasOfWorkload({ quotas = {}, limits = {} }: Pick<Workload, 'quotas' | 'limits'>): RoleQuota[] {
+  const of = (texts: Readonly<Record<string, string>>, role: string): Record<string, number> =>
+    Object.hasOwn(texts, role) ? amountsOf(texts[role]!) : {};
+  const roles = Object.keys({ ...quotas, ...limits });
+  return roles.map((role) => ({ role, guarantees: of(quotas, role), limits: of(limits, role) }));
+}

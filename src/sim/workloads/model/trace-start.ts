@@ -1,0 +1,99 @@
+/**
+ * Finds the first row of a trace and its format. Spreadsheets separate cells by commas, semicolons or tabs, have titles
+ * above the header, and empty cells at the end of lines.
+ */
+import { MeteError } from '../../../base/errors.js';
+import type { TraceFormat } from './trace-formats.js';
+import {
+  cellsOf,
+  checkWidth,
+  hasColumnNames,
+  isNumber,
+  publishedHeader,
+  readHeader,
+  type TraceHeader,
+} from './trace-line.js';
+import type { DecimalSign, NumberStyle } from './trace-number.js';
+
+type Columns = Omit<TraceFormat, 'about' | 'files' | 'reader'>;
+
+export interface TraceStart {
+  readonly head: TraceHeader;
+  readonly separator: string;
+  /** The line is a header without values. */
+  readonly isHeader: boolean;
+}
+
+/** The separators that are rarest inside cells come first. */
+const SEPARATORS = ['\t', ';', ','] as const;
+
+/** Maximum number of title lines above the rows. */
+const MAX_TITLE_LINES = 20;
+
+export interface StartFinder {
+  /** Parses a line as the start; null for a title. Throws MeteError if it is neither. */
+  parseLine(text: string): TraceStart | null;
+  /** Throws MeteError if there were only titles. */
+  end(): void;
+}
+
+/** `decimal`: the decimal separator, if known. */
+export function createStartFinder(file: string, format: Columns, decimal?: DecimalSign): StartFinder {
+  let titles = 0;
+  let refusal: MeteError | null = null;
+  return {
+    parseLine(text) {
+      const separator = separatorOf(text, format);
+      const cells = cellsOf(text, separator);
+      const numbers = { decimal: decimal ?? null, assumed: separator === ',' ? '.' : null } as const;
+      try {
+        return { separator, ...headerOf(file, format, cells, { ...numbers }) };
+      } catch (error) {
+        if (!(error instanceof MeteError)) throw error;
+        refusal ??= error;
+        const filled = cells.filter((cell) => cell.trim() !== '').length;
+        if (filled * 2 >= format.columns.length || ++titles > MAX_TITLE_LINES) throw refusal;
+        return null;
+      }
+    },
+    end() {
+      if (refusal !== null) throw refusal;
+    },
+  };
+}
+
+/** The separator for which the line is a row or header of the format. */
+function separatorOf(text: string, format: Columns): string {
+  const { columns, hasExtraColumns = false, optional = [], separator } = format;
+  const fits = (own: string): boolean => {
+    const cells = cellsOf(text, own);
+    if (hasColumnNames(cells, columns, optional)) return true;
+    return hasExtraColumns ? cells.length >= columns.length : hasAllColumns(cells, columns);
+  };
+  return SEPARATORS.find(fits) ?? separator;
+}
+
+/** At least as many cells as columns; additional ones must be empty. */
+function hasAllColumns(cells: readonly string[], columns: Columns['columns']): boolean {
+  return cells.length >= columns.length && cells.slice(columns.length).every((cell) => cell.trim() === '');
+}
+
+/** Parses the header, or derives it from the format. Throws MeteError. */
+function headerOf(
+  file: string,
+  format: Columns,
+  cells: readonly string[],
+  numbers: NumberStyle,
+): { head: TraceHeader; isHeader: boolean } {
+  const { columns, hasHeader } = format;
+  const isHeader = hasHeader === 'always' || !cells.some(isNumber);
+  // Files published without a header often get one in copies, with different names.
+  if (isHeader && hasHeader !== 'never') return { head: readHeader(file, cells, format, numbers), isHeader };
+  if (!hasAllColumns(cells, columns)) checkWidth(file, cells, format);
+  return { head: publishedHeader(file, columns, numbers), isHeader };
+}
+
+/** The maximum number of cells over all separators. */
+export function widthOf(text: string): number {
+  return Math.max(...SEPARATORS.map((separator) => cellsOf(text, separator).length));
+}

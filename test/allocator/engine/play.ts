@@ -1,0 +1,75 @@
+/** Executes programs on engines and records all results as text for comparison. */
+import {
+  type AllocationEngine, type EngineFactory, type EngineOptions, GRANT_STRIDE, GRANT_WHOLE,
+} from '../../../src/allocator/engine/engine.js';
+
+/** A call of the engine. */
+export type Step =
+  | { readonly kind: 'apply'; readonly program: readonly number[] }
+  | { readonly kind: 'cycle'; readonly run: number; readonly all: boolean }
+  | { readonly kind: 'sort'; readonly root: number }
+  | { readonly kind: 'shuffle'; readonly root: number; readonly salt: number }
+  | { readonly kind: 'read'; readonly node: number };
+
+/** The exact text of a number, also of -0. */
+function exact(value: number): string {
+  return Object.is(value, -0) ? '-0' : String(value);
+}
+
+/** The grants of the last cycle, each with its amounts and the tasks of each request. */
+export function grantsOf(engine: AllocationEngine, count: number): string[] {
+  const grants: string[] = [];
+  for (let g = 0; g < count; g++) {
+    const [client, agent, shape, offset] = engine.grants.subarray(g * GRANT_STRIDE, (g + 1) * GRANT_STRIDE);
+    const length = shape === GRANT_WHOLE ? 0 : engine.kinds + 2 * shape!;
+    const end = offset! + length;
+    const tasks = shape === GRANT_WHOLE ? 0 : engine.amounts[end]!;
+    const numbers = [...engine.amounts.subarray(offset, end), ...engine.amounts.subarray(end + 1, end + 1 + tasks)];
+    const amounts = numbers.map(exact);
+    grants.push(`${client} ${agent} ${shape}${amounts.map((amount) => ` ${amount}`).join('')}`);
+  }
+  return grants;
+}
+
+const out = new Int32Array(1 << 16);
+
+/** The output of a step: results, or the error. */
+export function play(engine: AllocationEngine, step: Step): string {
+  try {
+    switch (step.kind) {
+      case 'apply':
+        engine.ops.set(step.program);
+        engine.apply(step.program.length);
+        return 'ok';
+      case 'cycle': {
+        const count = engine.cycle(step.run, step.all);
+        return [`grants ${count}`, ...grantsOf(engine, count)].join('\n');
+      }
+      case 'sort':
+        return `sorted ${out.subarray(0, engine.sort(step.root, out)).join(' ')}`;
+      case 'shuffle':
+        return `shuffled ${out.subarray(0, engine.shuffle(step.root, step.salt, out)).join(' ')}`;
+      case 'read': {
+        const state = new Float64Array(2 + engine.kinds);
+        engine.readNode(step.node, state);
+        return `state ${Array.from(state, exact).join(' ')}`;
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    return `${error.name}: ${error.message}`;
+  }
+}
+
+/** The output of all steps, followed by the work counters. */
+export function playAll(factory: EngineFactory, options: EngineOptions, steps: readonly Step[]): string[] {
+  const engine = factory(options);
+  const shown = steps.map((step, i) => `${i} ${describe(step)}: ${play(engine, step)}`);
+  const counters = Object.entries(engine.counters()).map(([name, value]) => `${name} ${value}`);
+  engine.close();
+  return [...shown, `counters: ${counters.sort().join(', ')}`];
+}
+
+function describe(step: Step): string {
+  return Object.values(step).map(String).join(' ');
+}

@@ -1,0 +1,184 @@
+/** Certificates that `mete certs` makes and revokes. */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
+import { loadConfig } from '../../../src/daemon/settings/config.js';
+import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
+import { issueCertificate } from '../../../src/platform/tls/certificates.js';
+import { isPasswordOf, readHash } from '../../../src/platform/tls/password-hash.js';
+import { mete, type Printed } from './run-mete.js';
+
+interface Secrets {
+  readonly credentials: readonly { readonly secret: string }[];
+}
+
+interface Entry {
+  readonly principal: string;
+  readonly secret_hash: string;
+}
+
+function certsIn(t: TestContext): { dir: string; certs: (...args: string[]) => Promise<Printed> } {
+  const parent = mkdtempSync(join(tmpdir(), 'mete-certs-'));
+  t.after(() => rmSync(parent, { recursive: true, force: true }));
+  const dir = join(parent, 'certs');
+  return { dir, certs: (...args) => mete('certs', ...args, '--dir', dir) };
+}
+
+function serial(path: string): string {
+  return new X509Certificate(readFileSync(path)).serialNumber;
+}
+
+test('[B95] two commands make the certificates and settings of a cluster', async (t) => {
+  const { dir, certs } = certsIn(t);
+  assert.equal((await certs('init')).code, 0);
+  const { code, out } = await certs('issue', 'm1=10.77.0.1,m1.lan', 'ops');
+  assert.equal(code, 0);
+  assert.match(out, /m1: for a master, 10\.77\.0\.1, m1\.lan, localhost, 127\.0\.0\.1, ::1, 365 days/);
+  assert.match(out, /ops: for a user, 365 days/);
+  const secrets = ['tls.key', 'credentials.json', 'executors.key'].map((name) => `m1/${name}`);
+  for (const name of ['ca.key', 'credentials.json', 'ops/tls.key', ...secrets]) {
+    assert.equal(statSync(join(dir, name)).mode & 0o777, 0o600, name);
+  }
+  assert.ok(!existsSync(join(dir, 'ops', 'master.json')) && !existsSync(join(dir, 'm1', 'ca.key')));
+  const master = loadConfig(MASTER_SETTINGS, {}, {}, join(dir, 'm1', 'master.json'));
+  assert.equal(master.tlsKey, join(dir, 'm1', 'tls.key'));
+  assert.equal(master.credentials, join(dir, 'm1', 'credentials.json'));
+  const agent = loadConfig(AGENT_SETTINGS, {}, {}, join(dir, 'm1', 'agent.json'));
+  assert.equal(agent.tlsCa, join(dir, 'm1', 'ca.crt'));
+  assert.ok(master.authenticateHttpReadwrite && agent.authenticateHttpReadwrite);
+});
+
+test('[B95] existing certificates are replaced only on request, and keep their hosts then', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1');
+  const path = join(dir, 'm1', 'tls.crt');
+  const first = serial(path);
+  const again = await certs('issue', 'm1=10.77.0.1');
+  assert.match(again.err, /m1\/tls\.crt.*exists already; add --renew/);
+  assert.match((await certs('init')).err, /ca\.crt.*exists already/);
+  assert.equal(serial(path), first);
+  assert.match((await certs('issue', 'm1', '--renew')).out, /for a master, 10\.77\.0\.1, localhost/);
+  assert.notEqual(serial(path), first);
+});
+
+test('[B95] machines that are not for the master get no password, and certificates only for agents', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  const { out } = await certs('issue', 'm1=10.77.0.1', 'm2=10.77.0.2', 'ops');
+  assert.match(out, /m1: for a master.*\n.*m2: for an agent.*\n.*ops: for a user/);
+  assert.ok(existsSync(join(dir, 'm1', 'credentials.json')));
+  const secret = (JSON.parse(readFileSync(join(dir, 'credentials.json'), 'utf8')) as Secrets).credentials[0]!.secret;
+  for (const file of readdirSync(join(dir, 'm2'))) {
+    assert.ok(!readFileSync(join(dir, 'm2', file), 'utf8').includes(secret), file);
+  }
+  const agent = loadConfig(AGENT_SETTINGS, {}, {}, join(dir, 'm2', 'agent.json'));
+  assert.ok(agent.tlsRequirePurpose && agent.httpCredentials === undefined);
+  assert.match((await certs('issue', 'm2', '--renew', '--for', 'master')).out, /m2: for a master, 10\.77\.0\.2/);
+  const standby = loadConfig(MASTER_SETTINGS, {}, {}, join(dir, 'm2', 'master.json'));
+  assert.ok(existsSync(standby.credentials!));
+  assert.match((await certs('issue', 'm2', '--renew')).out, /m2: for a master/);
+  await certs('issue', 'm2', '--renew', '--for', 'agent');
+  assert.ok(!existsSync(join(dir, 'm2', 'credentials.json')));
+  assert.match((await certs('issue', 'dev', '--for', 'agent')).err, /dev has no host; write dev=HOST/);
+  assert.match((await certs('issue', 'm4=10.77.0.4', '--for', 'user')).err, /m4 has hosts, and users have none/);
+});
+
+test('[B90] masters get hashes of the passwords: the same ones until a password changes', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const textOf = (...path: string[]): string => readFileSync(join(dir, ...path), 'utf8');
+  const hashOf = (name: string): string => {
+    const [entry, ...more] = (JSON.parse(textOf(name, 'credentials.json')) as { credentials: Entry[] }).credentials;
+    assert.deepEqual([Object.keys(entry!), more], [['principal', 'secret_hash'], []]);
+    return entry!.secret_hash;
+  };
+  const password = (): string => (JSON.parse(textOf('credentials.json')) as Secrets).credentials[0]!.secret;
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1');
+  await certs('issue', 'm2=10.77.0.2', '--for', 'master');
+  assert.ok(isPasswordOf(password(), readHash(hashOf('m1'))!));
+  assert.equal(hashOf('m1'), hashOf('m2'));
+  assert.equal(textOf('m1', 'sessions.key'), textOf('m2', 'sessions.key'));
+  const former = password();
+  const { out } = await certs('password');
+  assert.match(out, /^changed the password of admin: see .*\nnext: copy .*m1\/credentials.json, .*m2\/cred.* to/);
+  assert.notEqual(password(), former);
+  assert.ok(isPasswordOf(password(), readHash(hashOf('m1'))!));
+  assert.equal(hashOf('m1'), hashOf('m2'));
+});
+
+test('[B90] a password of its own is stored only as a hash', async (t) => {
+  const { dir, certs } = certsIn(t);
+  assert.match((await certs('password')).err, /it has no passwords; run mete certs init first/);
+  await certs('init');
+  const path = join(dir, 'new');
+  writeFileSync(path, 'my own\n', { mode: 0o600 });
+  assert.equal((await certs('password', 'ops', '--secret-file', path)).out, 'added the password of ops');
+  const { credentials } = JSON.parse(readFileSync(join(dir, 'credentials.json'), 'utf8')) as { credentials: Entry[] };
+  assert.ok(isPasswordOf('my own', readHash(credentials[1]!.secret_hash)!));
+  const printed = JSON.parse((await mete('certs', 'hash', 'dev', '--secret-file', path)).out) as Entry;
+  assert.equal(printed.principal, 'dev');
+  assert.ok(isPasswordOf('my own', readHash(printed.secret_hash)!));
+});
+
+/** Replaces a certificate by one as earlier versions issued it. */
+function issueFormer(dir: string, name: string, hosts: readonly string[]): void {
+  const read = (file: string): string => readFileSync(join(dir, file), 'utf8');
+  const made = issueCertificate({ cert: read('ca.crt'), key: read('ca.key') }, { name, hosts, days: 9 });
+  writeFileSync(join(dir, name, 'tls.crt'), made.cert);
+  writeFileSync(join(dir, name, 'tls.key'), made.key);
+}
+
+test('[B95] certificates of earlier versions keep their use until they are renewed with a purpose', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1', 'm2=10.77.0.2');
+  for (const [name, host] of [['m1', '10.77.0.1'], ['m2', '10.77.0.2']] as const) issueFormer(dir, name, [host]);
+  const settings = (name: string): unknown => JSON.parse(readFileSync(join(dir, name, 'agent.json'), 'utf8'));
+  const { out } = await certs('issue', 'm2', '--renew');
+  assert.match(out, /m2: for any purpose, .*\n +add --for master or --for agent/);
+  assert.ok(!('tls_require_purpose' in (settings('m2') as object)));
+  assert.match((await certs('issue', 'm2', '--renew', '--for', 'agent')).out, /m2: for an agent/);
+  assert.match((await certs('issue', 'm3=10.77.0.3')).out, /m3: for an agent/);
+  assert.ok(!('tls_require_purpose' in (settings('m3') as object)));
+  assert.match((await certs('issue', 'm1', '--renew', '--for', 'master')).out, /m1: for a master/);
+  assert.ok('tls_require_purpose' in (settings('m1') as object));
+});
+
+test('[B95] settings that the operator has changed are kept', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1');
+  const path = join(dir, 'm1', 'master.json');
+  const changed = readFileSync(path, 'utf8').replace('{', '{ "cluster": "lab",');
+  writeFileSync(path, changed);
+  await certs('issue', 'm1', '--renew');
+  assert.equal(readFileSync(path, 'utf8'), changed);
+});
+
+test('[B95] revoking a certificate adds a list to the authorities of all machines', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1', 'ops', 'dev');
+  assert.equal((await certs('revoke', 'ops')).code, 0);
+  assert.equal((await certs('revoke', 'dev')).code, 0);
+  const list = readFileSync(join(dir, 'm1', 'ca.crt'), 'utf8');
+  assert.equal(list.match(/BEGIN X509 CRL/g)?.length, 1);
+  assert.equal(list, readFileSync(join(dir, 'ca.crt'), 'utf8'));
+  assert.equal((JSON.parse(readFileSync(join(dir, 'revoked.json'), 'utf8')) as unknown[]).length, 2);
+  assert.equal((await certs('issue', 'm2=10.77.0.2')).code, 0);
+});
+
+test('[B95] invalid names, hosts and lifetimes are rejected before anything is written', async (t) => {
+  const { dir, certs } = certsIn(t);
+  assert.match((await certs('issue', 'm1')).err, /run mete certs init first/);
+  await certs('init');
+  assert.match((await certs('issue', 'm1=10.77.0.1', '../x=h')).err, /"\.\.\/x": it is not a name/);
+  assert.match((await certs('issue', 'm1=10.77.0.1,a b')).err, /neither a host name nor an IP address/);
+  assert.match((await certs('issue', 'm1', '--days', '0')).err, /--days/);
+  assert.ok(!existsSync(join(dir, 'm1')));
+});

@@ -1,0 +1,49 @@
+/** Clients without a master: refused connections are retried, then reported. */
+import assert from 'node:assert/strict';
+import { createServer, type Server } from 'node:net';
+import { test } from 'node:test';
+import { clientLog } from '../../../src/clients/cli/client-log.js';
+import { reachMaster, withReachableMaster } from '../../../src/clients/cli/reach-master.js';
+
+function listen(port: number): Promise<Server> {
+  const server = createServer((socket) => socket.destroy());
+  return new Promise((resolve) => server.listen(port, '127.0.0.1', () => resolve(server)));
+}
+
+async function freePort(): Promise<number> {
+  const server = await listen(0);
+  const { port } = server.address() as { port: number };
+  await new Promise((resolve) => server.close(resolve));
+  return port;
+}
+
+test('reports the address that refuses connections', async () => {
+  const port = await freePort();
+  const refusal = new RegExp(`UNAVAILABLE: --master "127\\.0\\.0\\.1:${port}": connection refused.*--connect-timeout`);
+  await assert.rejects(reachMaster([`127.0.0.1:${port}`], 0), refusal);
+});
+
+test('accepts a master that starts later, or one of several', async () => {
+  const port = await freePort();
+  const reached = reachMaster([`127.0.0.1:${port}`], 60_000);
+  const server = await listen(port);
+  await reached;
+  await reachMaster([`127.0.0.1:${await freePort()}`, `127.0.0.1:${port}`], 0);
+  server.close();
+});
+
+test('cancels a client if all masters refuse connections', async () => {
+  const cancel = new AbortController();
+  const client = (): Promise<string> =>
+    new Promise((resolve) => cancel.signal.addEventListener('abort', () => resolve('cancelled')));
+  const address = `127.0.0.1:${await freePort()}`;
+  await assert.rejects(withReachableMaster([address], cancel, client), /connection refused/);
+});
+
+test('prints log lines of a client with their reason, without duplicates', async () => {
+  const lines: string[] = [];
+  const { log } = await clientLog('run', { logLevel: 'warn' }, (line) => lines.push(line));
+  log('info', 'hidden');
+  for (const reason of ['a', 'a', 'b']) log('warn', 'no link', { reason });
+  assert.deepEqual(lines, ['mete: no link (a)', 'mete: no link (b)']);
+});

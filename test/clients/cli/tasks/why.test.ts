@@ -1,0 +1,70 @@
+/** `mete why` against a master's responses: layout, objects by part of an id, and names as text. */
+import assert from 'node:assert/strict';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { after, before, test } from 'node:test';
+import { wrapWords } from '../../../../src/clients/cli/table.js';
+import { mete } from '../run-mete.js';
+
+const EXPLANATION = {
+  summary: 'Framework spa\u001b[2Jrk has had no offer for 5m: its filters refuse 12 of 14 agents for another 4m.',
+  reasons: [
+    { reason: 'refused', agents: 12, text: 'its filters refuse 12 of 14 agents for another 4m' },
+    { reason: 'used', agents: 2, text: '2 of 14 agents have no free resources' },
+  ],
+  agents: [{ id: 'M-S1', hostname: 'node1', free: { cpus: 2, mem: 1024 }, text: 'refused by a filter' }],
+};
+
+let server: Server;
+let address = '';
+const asked: string[] = [];
+
+before(async () => {
+  const framework = { id: 'M-0007', name: 'spark', active: true, unregistered_time: 0 };
+  const responses: Readonly<Record<string, unknown>> = {
+    '/overview': { frameworks: [framework], completed_frameworks: [] },
+    '/roles': { roles: [{ name: 'eng' }] },
+    '/why': EXPLANATION,
+  };
+  server = createServer((request, response) => {
+    const [path = ''] = request.url!.split('?');
+    if (path === '/why') asked.push(request.url!);
+    response.setHeader('content-type', 'application/json');
+    response.end(JSON.stringify(responses[path] ?? { total: 0, tasks: [] }));
+  });
+  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+  address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+});
+after(() => void server.close());
+
+test('one sentence, the other reasons, the closest agents', async () => {
+  const { code, out } = await mete('why', '07', '--master', address);
+  assert.equal(code, 0);
+  assert.deepEqual(out.split('\n'), [
+    'Framework spa [2Jrk has had no offer for 5m: its filters refuse 12 of 14 agents',
+    'for another 4m.',
+    '',
+    'Also:',
+    '- 2 of 14 agents have no free resources',
+    '',
+    'Agents with the most free resources:',
+    'AGENT\tFREE\tNOT OFFERED',
+    'node1\tcpus:2; mem:1024\trefused by a filter',
+  ]);
+  assert.equal(asked.at(-1), '/why?framework=M-0007');
+  await mete('why', 'eng', '--master', address);
+  assert.equal(asked.at(-1), '/why?role=eng');
+});
+
+test('JSON is the response of the master; unknown objects are errors with a hint', async () => {
+  const { out } = await mete('why', 'spark', '--json', '--master', address);
+  assert.deepEqual(JSON.parse(out), EXPLANATION);
+  const { code, err } = await mete('why', 'nothing', '--master', address);
+  assert.equal(code, 64);
+  assert.match(err, /no id or name matches; see mete frameworks, mete tasks, mete roles/);
+});
+
+test('lines break at spaces; long words stay whole', () => {
+  assert.equal(wrapWords('- one two three', 8, '  '), '- one\n  two\n  three');
+  assert.equal(wrapWords('a-very-long-word', 4), 'a-very-long-word');
+});

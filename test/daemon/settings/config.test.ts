@@ -1,0 +1,235 @@
+/** Sources of settings, the tables of all processes, and docs/reference/configuration.md. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'node:test';
+import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
+import {
+  choice, configTexts, flagDeclarations, kebabArguments, loadConfig,
+} from '../../../src/daemon/settings/config.js';
+import { duration, FLAG, integer, TEXT } from '../../../src/daemon/settings/value-types.js';
+import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
+import { EXECUTE_SETTINGS } from '../../../src/daemon/settings/execute-settings.js';
+import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
+import {
+  flagOf, optional, publicName, setting, type Settings, spellings, variableOf,
+} from '../../../src/daemon/settings/setting.js';
+import { UP_SETTINGS } from '../../../src/daemon/settings/up-settings.js';
+import { agentExposure, isLoopback, loopbackWarning, masterExposure } from '../../../src/daemon/settings/warnings.js';
+import { hostnameOf } from '../../../src/daemon/hostname.js';
+import { externalAddress } from '../../../src/platform/transport/external-address.js';
+import { configurationPage } from './page.js';
+
+const TABLES: readonly Settings[] = [MASTER_SETTINGS, AGENT_SETTINGS, RUN_SETTINGS, EXECUTE_SETTINGS, UP_SETTINGS];
+
+const SETTINGS = {
+  pingTimeoutMs: setting(duration({ min: 1 }), 1_000, 'a time', 'agent_ping_timeout'),
+  retryMs: setting(duration(), 5, 'another'),
+  workDir: optional(TEXT, 'a place', 'work_dir'),
+  count: setting(integer(), 3, 'a number'),
+  check: setting(FLAG, true, 'a flag'),
+  mode: choice(['a', 'b'], 'a', 'a word'),
+};
+
+function withFile(content: string, run: (path: string) => void): void {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-config-'));
+  try {
+    const path = join(directory, 'mete.json');
+    writeFileSync(path, content);
+    run(path);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+test('[B1] loads a value from flag, environment, file or default, in this order', () => {
+  const defaults = { pingTimeoutMs: 1_000, retryMs: 5, workDir: undefined, count: 3, check: true, mode: 'a' };
+  assert.deepEqual(loadConfig(SETTINGS, {}, {}, undefined), defaults);
+  withFile('{"agent_ping_timeout": "3secs", "count": 7}', (path) => {
+    const environment = { METE_COUNT: '8' };
+    const config = loadConfig(SETTINGS, {}, environment, path);
+    assert.deepEqual(config, { ...defaults, pingTimeoutMs: 3_000, count: 8 });
+    assert.equal(loadConfig(SETTINGS, { count: '9' }, environment, path).count, 9);
+    assert.equal(loadConfig(SETTINGS, {}, { METE_COUNT: '' }, path).count, 7);
+  });
+});
+
+test('[B1] accepts the names of Mesos in all spellings', () => {
+  const read = (flags: Record<string, unknown>, environment = {}): number =>
+    loadConfig(SETTINGS, flags, environment, undefined).pingTimeoutMs;
+  for (const name of ['pingTimeoutMs', 'agentPingTimeout', 'agent_ping_timeout', 'agent-ping-timeout']) {
+    assert.equal(read({ [name]: '2secs' }), 2_000);
+    withFile(JSON.stringify({ [name]: '2secs' }), (path) => {
+      assert.equal(loadConfig(SETTINGS, {}, {}, path).pingTimeoutMs, 2_000);
+    });
+  }
+  assert.equal(read({}, { METE_AGENT_PING_TIMEOUT: '2secs' }), 2_000);
+  assert.equal(read({}, { METE_PING_TIMEOUT_MS: '2000' }), 2_000);
+  assert.equal(read({}, { MESOS_AGENT_PING_TIMEOUT: '2secs' }), 2_000);
+  assert.equal(read({}, { MESOS_AGENT_PING_TIMEOUT: '2secs', METE_AGENT_PING_TIMEOUT: '4secs' }), 4_000);
+  assert.equal(loadConfig(SETTINGS, {}, { MESOS_COUNT: '9' }, undefined).count, 3);
+  assert.equal(loadConfig(SETTINGS, { retry: '1secs' }, {}, undefined).retryMs, 1_000);
+  assert.deepEqual(kebabArguments(['--work_dir=a_b', '--x_y', 'c_d', '-e_f', '--', '--g_h']), [
+    '--work-dir=a_b', '--x-y', 'c_d', '-e_f', '--', '--g_h',
+  ]);
+});
+
+test('rejects invalid values and unknown names, with their source', () => {
+  assert.throws(() => loadConfig(SETTINGS, { count: 'x' }, {}, undefined), /INVALID_ARGUMENT: --count "x": /);
+  assert.throws(() => loadConfig(SETTINGS, { agentPingTimeout: 0 }, {}, undefined), /--agent-ping-timeout 0: .*range/);
+  const environment = { MESOS_AGENT_PING_TIMEOUT: 'x' };
+  assert.throws(() => loadConfig(SETTINGS, {}, environment, undefined), /MESOS_AGENT_PING_TIMEOUT "x"/);
+  withFile('{"count": "x"}', (path) => {
+    assert.throws(() => loadConfig(SETTINGS, {}, {}, path), /count in .*mete\.json "x": /);
+  });
+  withFile('{"coutn": 1}', (path) => {
+    assert.throws(() => loadConfig(SETTINGS, {}, {}, path), /"coutn": unknown setting; use .*work_dir, count/);
+  });
+  withFile('[1]', (path) => assert.throws(() => loadConfig(SETTINGS, {}, {}, path), /not a JSON object/));
+  withFile('{', (path) => assert.throws(() => loadConfig(SETTINGS, {}, {}, path), /configuration file/));
+  assert.throws(() => loadConfig(SETTINGS, {}, {}, '/nowhere.json'), /ENOENT/);
+});
+
+test('reads a duration without a unit as milliseconds and warns below 1,000', () => {
+  const load = (flags: Record<string, unknown>, environment = {}, path?: string): [unknown, string[]] => {
+    const warnings: string[] = [];
+    return [loadConfig(SETTINGS, flags, environment, path, (text) => warnings.push(text)).pingTimeoutMs, warnings];
+  };
+  const how = 'a number without a unit is milliseconds; write 30s for seconds, or 30ms';
+  assert.deepEqual(load({ agentPingTimeout: '30' }), [30, [`--agent-ping-timeout "30": ${how}`]]);
+  assert.deepEqual(load({}, { MESOS_AGENT_PING_TIMEOUT: '30' }), [30, [`MESOS_AGENT_PING_TIMEOUT "30": ${how}`]]);
+  withFile('{"agent_ping_timeout": 30}', (path) => {
+    assert.deepEqual(load({}, {}, path), [30, [`agent_ping_timeout in ${path} 30: ${how}`]]);
+  });
+  assert.deepEqual(load({ agentPingTimeout: '30s' }), [30_000, []]);
+});
+
+test('[B1] declares flags and prints values', () => {
+  assert.deepEqual(flagDeclarations(SETTINGS), [
+    { flags: '--agent-ping-timeout <duration>', doc: 'a time (default: 1secs, $METE_AGENT_PING_TIMEOUT)' },
+    { flags: '--retry <duration>', doc: 'another (default: 5ms, $METE_RETRY)' },
+    { flags: '--work-dir <text>', doc: 'a place ($METE_WORK_DIR)' },
+    { flags: '--count <n>', doc: 'a number (default: 3, $METE_COUNT)' },
+    { flags: '--check [true|false]', doc: 'a flag (default: true, $METE_CHECK)' },
+    { flags: '--no-check', doc: 'disable --check' },
+    { flags: '--mode <a|b>', doc: 'a word (default: a, $METE_MODE)' },
+  ]);
+  const config = loadConfig(SETTINGS, { check: false }, {}, undefined);
+  const texts = { agent_ping_timeout: '1secs', retry: '5ms', count: '3', check: 'false', mode: 'a' };
+  assert.deepEqual(configTexts(SETTINGS, config), texts);
+});
+
+test('settings have unique names in all spellings and valid defaults', () => {
+  for (const table of TABLES) {
+    const seen = new Map<string, string>();
+    for (const [name, entry] of Object.entries(table)) {
+      for (const spelling of new Set(spellings(name, entry).map(flagOf))) {
+        assert.equal(seen.get(spelling), undefined, `${spelling} of ${name}`);
+        seen.set(spelling, name);
+      }
+      assert.match(entry.doc, /^[a-z].*[^.]$/);
+      const text = entry.print(entry.default);
+      if (text !== '') assert.deepEqual(entry.read(text, name), entry.default, name);
+    }
+  }
+});
+
+test('[B32] limits ping settings', () => {
+  const load = (flags: Record<string, unknown>): unknown => loadConfig(MASTER_SETTINGS, flags, {}, undefined);
+  for (const agentPingTimeout of ['1secs', '15mins']) load({ agentPingTimeout });
+  load({ maxAgentPingTimeouts: 1 });
+  assert.throws(() => load({ agentPingTimeout: '999ms' }), /--agent-ping-timeout "999ms": .*; give 1secs to 15mins/);
+  assert.throws(() => load({ agentPingTimeout: '901secs' }), /give 1secs to 15mins/);
+  assert.throws(() => load({ maxAgentPingTimeouts: 0 }), /--max-agent-ping-timeouts 0: .*out of range/);
+});
+
+test('master and agent have the defaults of Mesos', () => {
+  const master = loadConfig(MASTER_SETTINGS, {}, {}, undefined);
+  assert.equal(master.port, 5050);
+  assert.equal(master.allocationIntervalMs, 1_000);
+  assert.equal(master.agentPingTimeoutMs * master.maxAgentPingTimeouts, 75_000);
+  assert.equal(master.agentReregisterTimeoutMs, 600_000);
+  assert.equal(master.offerTimeoutMs, undefined);
+  const histories = [master.maxCompletedFrameworks, master.maxCompletedTasksPerFramework];
+  assert.deepEqual([...histories, master.maxUnreachableTasksPerFramework], [50, 1000, 1000]);
+  const agent = loadConfig(AGENT_SETTINGS, {}, {}, undefined);
+  assert.equal(agent.port, 5051);
+  assert.equal(agent.executorRegistrationTimeoutMs, 60_000);
+  assert.equal(agent.executorShutdownGracePeriodMs, 5_000);
+  assert.equal(agent.registrationBackoffFactorMs, 1_000);
+  assert.equal(agent.reconfigurationPolicy, 'equal');
+  assert.deepEqual([agent.statusUpdateRetryMinMs, agent.statusUpdateRetryMaxMs], [10_000, 600_000]);
+  assert.deepEqual([agent.maxCompletedExecutorsPerFramework, agent.maxCompletedTasksPerExecutor], [150, 200]);
+});
+
+test('selects the advertised hostname', () => {
+  const flags = { ip: '10.0.0.1', hostname: 'h', advertiseIp: '1.2.3.4', advertise_port: '80', hostnameLookup: '0' };
+  for (const table of [MASTER_SETTINGS, AGENT_SETTINGS]) {
+    const config = loadConfig(table, flags, {}, undefined);
+    assert.deepEqual([config.ip, config.hostname, config.hostnameLookup], ['10.0.0.1', 'h', false]);
+    assert.deepEqual([config.advertiseIp, config.advertisePort], ['1.2.3.4', 80]);
+  }
+});
+
+test('without hostname lookup, an address that others can reach is advertised', () => {
+  const advertised = (flags: object): string | undefined =>
+    hostnameOf(loadConfig(AGENT_SETTINGS, { hostnameLookup: false, ...flags }, {}, undefined));
+  assert.equal(advertised({ ip: '10.0.0.1' }), '10.0.0.1');
+  assert.equal(advertised({ advertiseIp: '1.2.3.4' }), '1.2.3.4');
+  for (const ip of ['0.0.0.0', '::']) assert.equal(advertised({ ip }), externalAddress());
+  assert.equal(advertised({ hostnameLookup: true }), undefined);
+});
+
+test('[B2] warns about a loopback address', () => {
+  const loopback = ['127.0.0.1', '127.1.2.3', '::1', 'localhost', '::ffff:127.0.0.1'];
+  const elsewhere = ['0.0.0.0', '::', '10.0.0.127', 'host', '128.0.0.1'];
+  assert.deepEqual([...loopback, ...elsewhere].filter(isLoopback), loopback);
+  assert.equal(
+    loopbackWarning('master', '127.0.0.1'),
+    'Master bound to loopback interface! Cannot communicate with remote schedulers or agents. ' +
+      "You might want to set '--ip' flag to a routable IP address.",
+  );
+  assert.match(loopbackWarning('agent', '::1') ?? '', /^Agent bound .* remote master\(s\)\./);
+  assert.equal(loopbackWarning('master', '0.0.0.0'), null);
+});
+
+test('masters and agents warn if anyone who reaches them can run commands, and name the missing flags', () => {
+  const master = (flags: Record<string, unknown>): string | null =>
+    masterExposure(loadConfig(MASTER_SETTINGS, flags, {}, undefined));
+  const agent = (flags: Record<string, unknown>, isRoot: boolean): string | null =>
+    agentExposure(loadConfig(AGENT_SETTINGS, flags, {}, undefined), isRoot);
+  const authenticates = { authenticateAgents: true, authenticateFrameworks: true, authenticateHttpFrameworks: true };
+  assert.match(master({}) ?? '', /^everyone who reaches 0\.0\.0\.0:5050 can run commands .* --credentials FILE --auth/);
+  const almost = master({ ip: '::', ...authenticates, credentials: 'file' }) ?? '';
+  assert.match(almost, /\[::\]:5050 .* authentication: --authenticate-http-readwrite \(/);
+  assert.equal(master({ ...authenticates, credentials: 'file', authenticateHttpReadwrite: true }), null);
+  assert.deepEqual([master({ ip: '127.0.0.1' }), master({ insecure: true })], [null, null]);
+  const both = agent({}, true) ?? '';
+  assert.match(both, /^everyone who reaches 0\.0\.0\.0:5051 can run commands as root\. .*; tasks may run as root/);
+  assert.match(agent({ ip: '127.0.0.1' }, true) ?? '', /^tasks may run as root.*--task-users 60578-61183 \(/);
+  assert.doesNotMatch(agent({ defaultTaskUser: 'nobody' }, true) ?? '', /tasks may run/);
+  assert.deepEqual([agent({ ip: '127.0.0.1' }, false), agent({ insecure: true }, true)], [null, null]);
+});
+
+test('environment variables of executors are an object of strings', () => {
+  const read = (value: string): unknown =>
+    loadConfig(AGENT_SETTINGS, { executorEnvironmentVariables: value }, {}, undefined).executorEnvironmentVariables;
+  assert.deepEqual(read('{"A": "1"}'), { A: '1' });
+  assert.throws(() => read('{"A": 1}'), /not an object of strings/);
+  assert.throws(() => read('["A"]'), /not an object of strings/);
+});
+
+test('docs/reference/configuration.md lists all settings', () => {
+  const page = configurationPage();
+  for (const table of TABLES) {
+    for (const [name, entry] of Object.entries(table)) {
+      const known = publicName(name, entry);
+      assert.ok(page.includes(`| \`${flagOf(known)}`), known);
+      assert.ok(page.includes(`\`${variableOf(known)}\``), known);
+    }
+  }
+  for (const line of page.split('\n').filter((text) => text.startsWith('|'))) {
+    assert.equal(line.replaceAll('\\|', '').split('|').length, 7, line);
+  }
+});

@@ -1,0 +1,60 @@
+/** The JSON examples of docs/operate/security.md and docs/operate/deploy.md are accepted as they stand there. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { readAcls } from '../../../src/master/authorizer/acls.js';
+import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
+import { loadConfig } from '../../../src/daemon/settings/config.js';
+import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
+import { projectFiles } from '../../tidy/sources.js';
+
+/** Each example with its line. */
+function examplesOf(path: string): { readonly place: string; readonly json: string }[] {
+  const [page] = projectFiles(new RegExp(`^${path.replaceAll('.', '\\.')}$`));
+  return [...page!.text.matchAll(/^```json\n(.*?)^```$/gms)].map(({ index, 1: json = '' }) => {
+    return { place: `${path}:${page!.text.slice(0, index).split('\n').length}`, json };
+  });
+}
+
+function readsAsSettings(content: string, settings: typeof MASTER_SETTINGS | typeof AGENT_SETTINGS): void {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-examples-'));
+  try {
+    const file = join(directory, 'settings.json');
+    writeFileSync(file, content);
+    loadConfig(settings, {}, {}, file, assert.fail);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** What an example is, by the text that begins it. An example of another kind needs a line here. */
+const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[] = [
+  [/^\{\s*"register_/, (json) => void readAcls(JSON.parse(json))],
+  [/^\{"limits"/, (json) => readsAsSettings(`{"rate_limits": ${json}}`, MASTER_SETTINGS)],
+  [/^\{ "ip"/, (json) => readsAsSettings(json, MASTER_SETTINGS)],
+  [/^\{ "master"/, (json) => readsAsSettings(json, AGENT_SETTINGS)],
+  // Part of a TaskInfo, and entries of the audit log.
+  [/^\{\s*"command"/, (json) => void JSON.parse(json)],
+  [/^\{"time"/, (json) => json.trim().split('\n').forEach((line) => void JSON.parse(line))],
+];
+
+test('the examples of ACLs and settings in the documentation are valid', () => {
+  const examples = ['docs/operate/security.md', 'docs/operate/deploy.md'].flatMap(examplesOf);
+  for (const { place, json } of examples) {
+    const [, check] = KINDS.find(([begin]) => begin.test(json)) ?? [];
+    assert.ok(check !== undefined, `${place}: an example of an unknown kind; add it to KINDS`);
+    assert.doesNotThrow(() => check(json), place);
+  }
+  for (const [begin] of KINDS) {
+    assert.ok(examples.some(({ json }) => begin.test(json)), `no example begins with ${begin}`);
+  }
+});
+
+test('the rule for secrets in docs/operate/security.md is valid', () => {
+  const [page] = projectFiles(/^docs\/security\.md$/);
+  const rules = [...page!.text.matchAll(/`(\{"principals": [^`]+)`/g)].map(([, rule = '']) => rule);
+  assert.equal(rules.length, 1);
+  readAcls({ use_secrets: rules.map((rule) => JSON.parse(rule) as unknown) });
+});

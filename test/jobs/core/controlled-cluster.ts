@@ -1,0 +1,115 @@
+/** A simulated cluster without faults of its own, for tests of the job controller. */
+import assert from 'node:assert/strict';
+import { checkJob } from '../../../src/jobs/core/check-job.js';
+import type { JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
+import { summarizeJob, viewJob, viewService } from '../../../src/jobs/core/view.js';
+import type { JobNotification, JobSummary, JobView } from '../../../src/protocol/job-responses.js';
+import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import type { TaskInfo } from '../../../src/protocol/messages/task.js';
+import { Cluster, type ClusterOptions } from '../../../src/sim/cluster/cluster.js';
+import type { JobAnswer } from '../../../src/sim/cluster/job-controller.js';
+import { Network } from '../../../src/sim/cluster/network.js';
+import { createWorld } from '../../../src/sim/cluster/world.js';
+
+const { factory: engine } = chooseEngine('typescript');
+
+export class ControlledCluster {
+  readonly world = createWorld();
+  readonly network = new Network({
+    world: this.world,
+    delayMs: (from, to) => (from === to ? 0 : 1),
+    timeoutMs: () => 5000,
+    deliveredOnBreak: () => 0,
+  });
+  readonly cluster: Cluster;
+  /** The requests that the webhook has got, and how it responds. */
+  readonly notified: JobNotification[] = [];
+  response: WebhookResult = { outcome: 'delivered' };
+  private readonly answers = new Map<number, JobAnswer>();
+
+  constructor(agents = 2, attributes: readonly string[] = [], master: ClusterOptions['master'] = {}) {
+    this.cluster = new Cluster({
+      world: this.world,
+      network: this.network,
+      engine,
+      seed: 1,
+      master: { agentPingTimeoutMs: 1000, maxAgentPingTimeouts: 3, agentReregisterTimeoutMs: 20_000, ...master },
+      storeMs: () => 5,
+      executorFate: () => ({ startMs: 10, bootMs: 20, outcome: 'runs' }),
+      jobAnswered: (answer) => void this.answers.set(answer.request, answer),
+      webhook: ({ body }) => {
+        this.notified.push(JSON.parse(body) as JobNotification);
+        return this.response;
+      },
+      defect: (name, error) => assert.fail(`${name}: ${String(error)}`),
+    });
+    for (let n = 1; n <= agents; n++) {
+      this.cluster.addAgent(`a${n}`, 'cpus:8;mem:4096;ports:[31000-31009]', attributes[n - 1] ?? '');
+    }
+    this.advance(1000);
+  }
+
+  advance(ms: number): void {
+    this.world.runUntil(this.world.nowMs + ms);
+  }
+
+  /** Makes a call; returns its status and message after it was answered. */
+  call(call: JobCall): JobAnswer {
+    const request = this.cluster.callJobs(call);
+    this.advance(50);
+    return this.answers.get(request) ?? assert.fail('no answer');
+  }
+
+  /** Adds a job and expects success. Its tasks run until they are killed, unless its labels say otherwise. */
+  create(spec: Partial<JobSpec> = {}): void {
+    const answer = this.call({ type: 'CREATE', spec: { name: 'web', command: 'x', restart: 'always', ...spec } });
+    assert.equal(answer.status, 200, answer.message);
+  }
+
+  /** Adds or changes a job and expects success. */
+  apply(spec: JobSpec): void {
+    const answer = this.call({ type: 'APPLY', spec: checkJob(spec) });
+    assert.equal(answer.status, 200, answer.message);
+  }
+
+  /** Restarts the master after it was down for a time. */
+  failOver(downMs = 0): void {
+    this.cluster.masters.crash('master');
+    this.advance(downMs);
+    this.cluster.masters.start('master');
+  }
+
+  /** The ids of the healthy tasks. */
+  listed(name = 'web'): string[] {
+    return viewService(this.cluster.jobs!.state.jobs.get(name)!).instances.map(({ task_id: id }) => id);
+  }
+
+  /** The tasks that really run. */
+  infos(): TaskInfo[] {
+    return [...this.cluster.executors.values()].flatMap(({ process, ended }) =>
+      (ended || process === null ? [] : [...process.state.tasks.values()].map(({ info }) => info)));
+  }
+
+  job(name = 'web'): JobSummary {
+    const { state } = this.cluster.jobs!;
+    return summarizeJob(state, state.jobs.get(name) ?? assert.fail(`there is no job ${name}`));
+  }
+
+  view(name = 'web'): JobView {
+    const { state } = this.cluster.jobs!;
+    return viewJob(state, state.jobs.get(name)!, 1000);
+  }
+
+  /** The ids of the tasks that really run, by name. */
+  tasks(): Map<string, string[]> {
+    const found = new Map<string, string[]>();
+    for (const { name, taskId } of this.infos()) found.set(name, [...(found.get(name) ?? []), taskId].sort());
+    return new Map([...found].sort(([a], [b]) => (a < b ? -1 : 1)));
+  }
+}
+
+/** Labels for the simulated executor: the task ends after a time. */
+export function ends(end: 'finish' | 'fail', afterMs: number): Record<string, string> {
+  return { for: String(afterMs), end };
+}

@@ -1,0 +1,70 @@
+/** Calls for jobs are always answered, also by a master that stops or fails. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createJobService, type JobService } from '../../../src/jobs/shell/job-service.js';
+import type { MasterRegistrar } from '../../../src/master/shell/drive-master.js';
+import { createWebhooks } from '../../../src/jobs/shell/webhooks.js';
+import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
+import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
+import { createHandClock, type HandClock } from '../../platform/runner/fixtures.js';
+
+interface Served {
+  readonly jobs: JobService;
+  readonly clock: HandClock;
+  readonly defects: unknown[];
+  /** Adds the job `web`; returns the statuses of the responses so far. */
+  readonly submit: (principal: string | null) => readonly number[];
+}
+
+function serve(registrar: MasterRegistrar): Served {
+  const clock = createHandClock();
+  const defects: unknown[] = [];
+  const driver = { open: () => 1, receive: () => 'accepted' as const, gone: () => undefined };
+  const onDefect = (error: unknown): void => void defects.push(error);
+  const own = { user: 'ann', address: 'master:5050', webhooks: createWebhooks([]) };
+  const jobs = createJobService({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
+  jobs.recover(registrar);
+  return {
+    jobs,
+    clock,
+    defects,
+    submit(principal) {
+      const statuses: number[] = [];
+      jobs.call(principal, { type: 'CREATE', spec: { name: 'web', command: 'x' } }, (status) => statuses.push(status));
+      return statuses;
+    },
+  };
+}
+
+test('a master that stops answers the calls whose changes are not stored, and later ones', () => {
+  const { jobs, clock, submit } = serve({ registry: emptyRegistry(), store: () => undefined });
+  const statuses = submit(null);
+  clock.settle();
+  assert.deepEqual(statuses, [], 'a call is not answered before its change is stored');
+  const queued = submit(null);
+  jobs.stop();
+  assert.deepEqual([statuses, queued, submit(null)], [[503], [503], [503]]);
+});
+
+test('a defect of a job controller leaves no call without a response', () => {
+  const failure = new Error('a bug');
+  const { clock, defects, submit } = serve({
+    registry: emptyRegistry(),
+    store: () => {
+      throw failure;
+    },
+  });
+  const statuses = submit(null);
+  clock.settle();
+  assert.deepEqual([statuses, defects], [[503], [failure]]);
+});
+
+test('of two principals that add a job of the same name at once, one gets it', async () => {
+  const { jobs, clock, submit } = serve(createMemoryRegistrar());
+  const [first, second] = [submit('ann'), submit('bob')];
+  clock.settle();
+  await new Promise(setImmediate); // the registry has stored it
+  clock.settle();
+  assert.deepEqual([first, second], [[200], [409]]);
+  assert.deepEqual(jobs.list().map(({ job }) => job.stored.principal), ['ann']);
+});

@@ -1,0 +1,120 @@
+/** The HTTP API of jobs: who may see and change them, and its errors. */
+import assert from 'node:assert/strict';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import { test, type TestContext } from 'node:test';
+import type { Realm } from '../../../src/platform/http/access.js';
+import type { MasterOptions } from '../../../src/master/shell/start-master.js';
+import type { JobView } from '../../../src/protocol/job-responses.js';
+import { master, TestAgent } from '../../master/shell/v1/fixtures.js';
+
+interface Answer {
+  readonly status: number;
+  readonly text: string;
+}
+
+type Ask = (path: string, body?: object, principal?: string) => Promise<Answer>;
+
+async function serving(t: TestContext, more: Partial<MasterOptions> = {}): Promise<{ port: number; ask: Ask }> {
+  const { port } = await master(t, more);
+  const ask: Ask = async (path, body, principal) => {
+    const authorization = `Basic ${Buffer.from(`${principal}:secret`).toString('base64')}`;
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+      headers: { 'content-type': 'application/json', ...(principal === undefined ? {} : { authorization }) },
+      ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),
+    });
+    return { status: response.status, text: await response.text() };
+  };
+  return { port, ask };
+}
+
+const SPEC = { name: 'web', command: 'x', restart: 'always', env: { TOKEN: 'hidden' } };
+
+test('errors name the field; jobs that do not exist are not found', async (t) => {
+  const { ask } = await serving(t);
+  const typo = await ask('/jobs', { ...SPEC, cuont: 3 });
+  assert.equal(typo.status, 400);
+  assert.match(typo.text, /cuont 3: unknown field; did you mean count\?/);
+  assert.equal((await ask('/jobs/web')).status, 404);
+  assert.equal((await ask('/jobs/web/stop', {})).status, 404);
+  assert.equal((await ask('/jobs', SPEC)).status, 200);
+  assert.equal((await ask('/jobs', SPEC)).status, 409);
+  assert.match((await ask('/jobs/db', SPEC)).text, /the address is of the job db/);
+  assert.match((await ask('/jobs/web/scale', { count: 'x' })).text, /send {"count": 3}/);
+  assert.equal((await ask('/jobs/web?version=0', SPEC)).status, 409);
+  assert.equal((await ask('/master/jobs')).status, 200);
+});
+
+test('a job whose webhook is not on an allowed host is rejected', async (t) => {
+  const { ask } = await serving(t, { notifyHosts: ['chat.invalid'] });
+  const { status, text } = await ask('/jobs', { ...SPEC, notify: { url: 'https://other.invalid/' } });
+  assert.deepEqual([status, /--notify-hosts other\.invalid$/.test(text)], [403, true]);
+  assert.equal((await ask('/jobs', { ...SPEC, notify: { url: 'https://chat.invalid/' } })).status, 200);
+});
+
+test('a master without jobs says so', async (t) => {
+  const { port, ask } = await serving(t, { jobs: false });
+  const { id } = await TestAgent.join(t, port);
+  const drain: unknown = JSON.parse((await ask(`/drains/${id}`)).text);
+  assert.deepEqual(drain, { agent_id: id, state: null, deadline: null, tasks: [] });
+  assert.deepEqual(await ask('/jobs'), { status: 404, text: 'This master was started with --no-jobs' });
+});
+
+test('a master whose uid has no account starts, and runs jobs as nobody', async (t) => {
+  const userInfo = t.mock.method(os, 'userInfo', () => {
+    throw new Error('uv_os_get_passwd returned ENOENT');
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    userInfo.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const { port, ask } = await serving(t);
+  const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
+  assert.equal((await ask('/jobs', SPEC)).status, 200);
+  assert.equal((await agent.next('RUN_TASK')).frameworkInfo.user, 'nobody');
+});
+
+test('jobs run in a framework of their principal, whose permissions apply', async (t) => {
+  const credentials = new Map([['ann', 'secret'], ['bob', 'secret']]);
+  const authorizer = {
+    approves: (subject: unknown, action: string, object = ''): boolean =>
+      action !== 'TEARDOWN_FRAMEWORK' || subject === object,
+  };
+  const access = { credentials, realms: new Set<Realm>(['readonly', 'readwrite']), authorizer };
+  const { port, ask } = await serving(t, { core: { authenticateFrameworks: true }, access });
+  const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
+  assert.equal((await ask('/jobs', SPEC)).status, 401);
+  assert.equal((await ask('/jobs', SPEC, 'ann')).status, 200);
+  const { frameworkInfo } = await agent.next('RUN_TASK');
+  assert.equal(frameworkInfo.principal, 'ann');
+  const view = async (principal: string): Promise<JobView> =>
+    JSON.parse((await ask('/jobs/web', undefined, principal)).text) as JobView;
+  assert.deepEqual((await view('ann')).spec.env, SPEC.env);
+  assert.deepEqual((await view('bob')).spec.env, {}, 'values of variables may be secret');
+  assert.equal((await ask('/jobs/web/stop', {}, 'bob')).status, 403);
+  assert.equal((await ask('/jobs/web', { ...SPEC, count: 9 }, 'bob')).status, 403);
+  assert.equal((await ask('/jobs/web/stop', {}, 'ann')).status, 200);
+});
+
+test('the services that have ports are listed, also as a stream of changes', async (t) => {
+  const { port, ask } = await serving(t);
+  await ask('/jobs', SPEC);
+  const response = await fetch(`http://127.0.0.1:${port}/services?watch`);
+  assert.equal(response.headers.get('content-type'), 'application/x-ndjson');
+  const input = Readable.fromWeb(response.body!);
+  const lines = createInterface({ input })[Symbol.asyncIterator]();
+  const next = async (): Promise<unknown> => {
+    const line = (await lines.next()).value as string;
+    return line === '' ? next() : JSON.parse(line);
+  };
+  assert.deepEqual(await next(), { services: [] });
+  await ask('/jobs', { ...SPEC, name: 'api', ports: ['http'] });
+  const api = { name: 'api', ports: ['http'], instances: [] };
+  assert.deepEqual(await next(), { services: [api] });
+  input.destroy();
+  assert.deepEqual(JSON.parse((await ask('/services/api')).text), api);
+  assert.equal((await ask('/services/db?watch')).status, 404);
+});

@@ -1,0 +1,95 @@
+/**
+ * `npm run test:clients [-- --only TEXT] [-- --write]`: installs third-party Mesos clients from their registries, and
+ * runs them unmodified against real masters and agents. --write writes the results into docs/mesos/compatibility.md;
+ * without it the page must have the same results.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { openGround } from '../../e2e/ground.js';
+import { AVMESOS } from './avmesos.js';
+import { type Check, type Client, MissingTool, Unavailable } from './client.js';
+import { FLINK } from './flink.js';
+import { JAVA_DRIVERS } from './java-drivers.js';
+import { MESOS_GO } from './mesos-go.js';
+import { NAGIOS } from './nagios.js';
+import { checkPage, FEATURES, type Passed, writePage } from './page.js';
+import { PYMESOS } from './pymesos.js';
+import { SINGULARITY } from './singularity.js';
+import { SPARK } from './spark.js';
+import { TFMESOS2 } from './tfmesos2.js';
+
+const CLIENTS: readonly Client[] = [
+  PYMESOS, MESOS_GO, AVMESOS, JAVA_DRIVERS, SPARK, SINGULARITY, TFMESOS2, FLINK, NAGIOS,
+];
+
+const { values } = parseArgs({ options: { only: { type: 'string' }, write: { type: 'boolean' } } });
+const only = values.only?.toLowerCase() ?? '';
+const isCi = (process.env['CI'] ?? '') !== '';
+
+const passed: Passed[] = [];
+const skipped: string[] = [];
+let failed = 0;
+
+/** Maximum length of a printed reason, which may contain the state of a cluster. */
+const MAX_CHARACTERS = 4000;
+
+function report(result: 'ok' | 'FAILED' | 'skipped', text: string, reason = ''): void {
+  const shown = reason.length <= MAX_CHARACTERS ? reason : `${reason.slice(0, MAX_CHARACTERS)}…`;
+  console.log(`${result.padEnd(7)} ${text}${shown === '' ? '' : `\n${shown.replace(/^/gm, '    ')}`}`);
+}
+
+async function play(client: Client, directory: string): Promise<void> {
+  const { name, version } = client;
+  const sinceMs = performance.now();
+  const seconds = (): string => `${((performance.now() - sinceMs) / 1000).toFixed(0)} s`;
+  const ground = await openGround();
+  const check = async ({ program, what }: Check, run: () => Promise<void>): Promise<void> => {
+    const text = `${name} ${version}, ${program}: ${what.replace(FEATURES, '')}`;
+    try {
+      await run();
+      passed.push({ client, program, what });
+      report('ok', `${text} (${seconds()})`);
+    } catch (error) {
+      failed++;
+      report('FAILED', text, (error as Error).message);
+    }
+  };
+  try {
+    mkdirSync(directory);
+    await client.run({ directory, ground, check });
+  } catch (error) {
+    const text = `${name} ${version}`;
+    if (error instanceof Unavailable && !(isCi && error instanceof MissingTool)) {
+      skipped.push(name);
+      report('skipped', text, error.message);
+    } else {
+      failed++;
+      report('FAILED', text, (error as Error).message);
+    }
+  }
+  try {
+    await ground.close();
+  } catch (error) {
+    // The other clients continue and clean up.
+    failed++;
+    report('FAILED', `${name} ${version}: processes are left`, (error as Error).message);
+  }
+}
+
+const root = mkdtempSync(join(tmpdir(), 'mete-clients-'));
+const chosen = CLIENTS.filter(({ name }) => name.toLowerCase().includes(only));
+try {
+  await Promise.all(chosen.map((client) => play(client, join(root, client.name))));
+} finally {
+  rmSync(root, { recursive: true, force: true });
+}
+const isWhole = failed === 0 && skipped.length === 0 && chosen.length === CLIENTS.length;
+if (isWhole && values.write === true) writePage(passed);
+else if (isWhole && !checkPage(passed)) {
+  failed++;
+  report('FAILED', 'docs/mesos/compatibility.md', 'it differs from this run: npm run test:clients -- --write');
+}
+console.log(`${passed.length} passed, ${failed} failed${skipped.length === 0 ? '' : `, ${skipped.length} skipped`}`);
+process.exitCode = failed === 0 && (passed.length > 0 || skipped.length > 0) ? 0 : 1;

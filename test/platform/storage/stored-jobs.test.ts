@@ -1,0 +1,77 @@
+/** Jobs in the registry: after random operations the stored registry equals the current one, and backups keep them. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from '../../property.js';
+import type { FrameworkId } from '../../../src/protocol/schema/schema.js';
+import type { JobOperation, StoredInstance, StoredJob } from '../../../src/protocol/stored/jobs.js';
+import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/registry.js';
+import { restoreRegistry, snapshotRegistry } from '../../../src/protocol/stored/registry-snapshot.js';
+import { readRegistry, RegistryForm } from '../../../src/protocol/stored/registry-form.js';
+import { refuses } from '../../resources/refuses.js';
+
+const names = fc.constantFrom('web', 'web-1', 'sweep');
+const indices = fc.integer({ min: 0, max: 300 });
+
+const jobOf = (name: string, version: number): StoredJob => {
+  const spec = { name, command: 'x', env: { B: '1', A: '2' } };
+  return { spec, revision: 1, version, createdMs: 1.7e12, changedMs: 1.7e12 };
+};
+
+const operations = fc.oneof<fc.Arbitrary<JobOperation>[]>(
+  fc.tuple(names, fc.nat(9)).map(([name, version]) => ({ type: 'SET_JOB', job: jobOf(name, version) })),
+  names.map((name) => ({ type: 'REMOVE_JOB', name })),
+  fc.tuple(names, fc.array(indices), fc.array(indices)).map(([name, added, removed]) => {
+    const instances = added.map((index): StoredInstance => ({ index, state: 'LAUNCHED', revision: 1 }));
+    return { type: 'SET_INSTANCES', name, instances, removed };
+  }),
+  names.map((name) => ({ type: 'SET_JOB_FRAMEWORK', principal: name, frameworkId: `F-${name}` as FrameworkId })),
+);
+
+/** The entries of a storage after writes. */
+function stored(batches: readonly (readonly JobOperation[])[]) {
+  const registry = emptyRegistry();
+  const form = new RegistryForm(registry);
+  const entries = new Map<string, Uint8Array>();
+  for (const batch of batches) {
+    const changed = batch.filter((operation) => {
+      const outcome = applyToRegistry(registry, operation);
+      return outcome.ok && outcome.changed;
+    });
+    for (const [key, value] of form.writesOf(changed)) {
+      if (value === null) entries.delete(key);
+      else entries.set(key, value);
+    }
+  }
+  return { registry, entries };
+}
+
+test('after random operations the stored jobs equal the current ones', () => {
+  fc.assert(
+    fc.property(fc.array(fc.array(operations, { maxLength: 4 }), { minLength: 1, maxLength: 12 }), (batches) => {
+      const { registry, entries } = stored(batches);
+      const read = readRegistry([...entries], 'memory');
+      assert.deepEqual(read.registry.jobs, registry.jobs);
+      assert.deepEqual(restoreRegistry(JSON.parse(JSON.stringify(snapshotRegistry(registry)))).jobs, registry.jobs);
+      const anew = new Map(new RegistryForm(read.registry).writesOfAll());
+      assert.deepEqual([...anew.keys()].sort(), [...entries.keys()].sort());
+    }),
+  );
+});
+
+test('former releases reject a registry with jobs, and read one whose jobs were never there', () => {
+  const formOf = (batches: readonly (readonly JobOperation[])[]): unknown => {
+    const head = Buffer.from(stored(batches).entries.get('head')!).toString();
+    return (JSON.parse(head) as { form: number }).form;
+  };
+  assert.equal(formOf([[]]), 1);
+  assert.equal(formOf([[{ type: 'SET_JOB', job: jobOf('web', 1) }]]), 3);
+});
+
+test('an instance without its job is reported', () => {
+  const instances = [{ index: 0, state: 'LAUNCHED' as const }];
+  const { entries } = stored([
+    [{ type: 'SET_JOB', job: jobOf('web', 1) }, { type: 'SET_INSTANCES', name: 'web', instances, removed: [] }],
+  ]);
+  entries.delete('job/web');
+  refuses('REGISTRY_CORRUPT', () => readRegistry([...entries], 'memory'), 'belongs to no job');
+});

@@ -1,0 +1,90 @@
+/** Reports of a growing rate, and comparison of load tests. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { comparisonText, resultText } from '../../../src/clients/cli/load/output.js';
+import type { Row } from '../../../src/sim/load/figures.js';
+import { noCounts } from '../../../src/sim/load/measures.js';
+import { type LoadResult, resultOf, type Step } from '../../../src/sim/load/result.js';
+import { findScenario } from '../../../src/sim/load/scenarios.js';
+
+const CALM: Row = { masterCpus: 0.4, generatorCpus: 0.2, clusterUse: 0.3, machineUse: 0.5 };
+
+function step(rate: number, figures: Row): Step {
+  return { rate, figures: { submittedPerSecond: rate, launchesPerSecond: rate, ...CALM, ...figures } };
+}
+
+function result(more: Partial<LoadResult> = {}): LoadResult {
+  return {
+    ...resultOf(
+      {
+        rows: [],
+        steady: { endsPerSecond: 10 },
+        latencies: {},
+        marks: [],
+        counts: noCounts(),
+        memory: { bytesPerAgent: 15_000, bytesPerTask: null },
+        isCut: false,
+        problems: [],
+      },
+      {
+        program: '0.1.0',
+        startedAt: '2026',
+        api: 'native',
+        processes: 1,
+        machine: { cpus: 2, model: 'C', node: 'v20', load: 0 },
+        master: { address: 'm:1', isOwn: true, engine: 'native' },
+        setup: { scenario: 'steady', parameters: findScenario('steady').parameters, seed: 1 },
+      },
+    ),
+    ...more,
+  };
+}
+
+function ramp(isReached: boolean, ...steps: Step[]): LoadResult {
+  return result({ objective: { text: 'offerLatencyMs.p99 > 100', isReached, steps } });
+}
+
+test('a growing rate reports the sustained rate, the rate that reached the objective, and the bottleneck', () => {
+  const resultWith = (last: Row): string => resultText(ramp(true, step(1000, {}), step(2000, last)));
+  const text = resultWith({ 'masterCpus': 0.97, 'offerLatencyMs.p99': 250 });
+  assert.match(text, /^sustained rate +1,000 tasks\/s$/m);
+  assert.match(text, /^objective +offerLatencyMs\.p99 > 100: reached at 2,000 tasks\/s$/m);
+  assert.match(text, /^bottleneck +master CPU 97 %$/m);
+  assert.match(text, /^ +2,000 .* 250 ms /m, 'each step has a line');
+  assert.match(resultWith({ clusterUse: 1 }), /^bottleneck +cluster 100 %$/m);
+  assert.match(resultWith({}), /^bottleneck +none: master CPU 40 %, /m);
+  const { masterCpus: _, ...silent } = CALM;
+  const last = { rate: 2000, figures: silent };
+  assert.match(resultText(ramp(true, step(1000, {}), last)), /^bottleneck +unknown: the master did not/m);
+});
+
+test('an objective that is never reached, or at once, has no sustained rate before it', () => {
+  const unreached = resultText(ramp(false, step(1000, {})));
+  assert.match(unreached, /^sustained rate +1,000 [^]*: not reached up to 1,000 tasks\/s$/m);
+  assert.match(resultText(ramp(true, step(1000, {}))), /^sustained rate +none$/m);
+  assert.match(resultText(ramp(false)), /the test ended during the first step/);
+});
+
+test('failures and different settings are reported before the figures of load tests', () => {
+  const { setup } = result();
+  const other = result({
+    api: 'json',
+    problems: ['5 tasks are still waiting for an offer'],
+    setup: { ...setup, parameters: { ...setup.parameters, agents: 7 } },
+  });
+  const lines = comparisonText(['a', 'b', 'c'], [result(), other, result({ isCut: true })]).split('\n');
+  assert.deepEqual(lines.slice(0, 3), [
+    'b: The check at the end failed: 5 tasks are still waiting for an offer.',
+    'c: The test was interrupted.',
+    '',
+  ]);
+  const rows = lines.map((line) => line.trim().split(/ {2,}/));
+  assert.deepEqual(rows.slice(5, 7), [['agents', '100', '7', '100'], ['api', 'native', 'json', 'native']]);
+  assert.deepEqual(rows.at(-1), ['bytesPerAgent', '15 kB', '15 kB (1.00×)', '15 kB (1.00×)']);
+});
+
+test('sustained rates are compared', () => {
+  const text = comparisonText(['a', 'b'], [ramp(true, step(1000, {}), step(2000, {})), ramp(false, step(1500, {}))]);
+  assert.match(text, /^heldRate +1,000 tasks\/s +1,500 tasks\/s \(1\.50×\)$/m);
+  assert.doesNotMatch(text, /^setting /m);
+});
