@@ -38,7 +38,6 @@ import suppressOffers from './suppress-offers/scenario.js';
 import taskHistory from './task-history/scenario.js';
 import taskLife from './task-life/scenario.js';
 import transport from './transport/scenario.js';
-import twoLevels from './two-levels/scenario.js';
 import updateAllocation from './update-allocation/scenario.js';
 import wordcount from './wordcount/scenario.js';
 
@@ -78,7 +77,6 @@ export const PROBLEMS: readonly Problem[] = [
   agentRestart,
   services,
   taskLife,
-  twoLevels,
   placeTasks,
   taskHistory,
   commandTasks,
