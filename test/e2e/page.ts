@@ -7,7 +7,7 @@ import { ROOT } from '../../scripts/lib/process.mjs';
 /** The text of a section, without its subsections. */
 export function sectionOf(page: string, heading: string): string {
   const text = readFileSync(join(ROOT, 'docs', page), 'utf8');
-  const [, section] = text.split(new RegExp(`^##+ ${heading}\n`, 'm'));
+  const [, section] = text.split(new RegExp(`^#+ ${heading}\n`, 'm'));
   assert.ok(section !== undefined, `docs/${page} has a section "${heading}"`);
   return section.split(/^##+ /m)[0]!;
 }

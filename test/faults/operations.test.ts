@@ -1,6 +1,6 @@
 /**
- * Executes the commands of docs/operate/operations.md on three machines with the documented addresses: ZooKeeper,
- * masters, agents, a job, and the registry.
+ * Executes the commands of docs/operate/high-availability.md on three machines with the documented addresses:
+ * ZooKeeper, masters, agents, a job, and the registry.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { type Network, NO_NETWORK, openNetwork } from './network.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
-const PAGE = 'operate/operations.md';
+const PAGE = 'operate/high-availability.md';
 const SUBNET = '10.77.0';
 const MACHINES = [1, 2, 3];
 
@@ -30,7 +30,7 @@ const ZOOKEEPER = `java -Xmx128m -cp ${JARS} -Dzookeeper.admin.enableServer=fals
 
 const skip = NO_ZOOKEEPER === false ? NO_NETWORK : NO_ZOOKEEPER;
 
-describe('docs/operate/operations.md', { skip }, () => {
+describe('docs/operate/high-availability.md', { skip }, () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-operations-'));
   const terminals: Terminal[] = [];
   let network: Network;
@@ -85,7 +85,7 @@ describe('docs/operate/operations.md', { skip }, () => {
   });
 
   test('[B17] the registry is shown, checked, saved and restored, with ZooKeeper and in a directory', async () => {
-    const commands = linesOf(blocksOf(PAGE, 'Registry')[0]);
+    const commands = linesOf(blocksOf('operate/backup.md', 'Registry and backup')[0]);
     assert.deepEqual(commands.map((line) => line.split(/\s+/)[2]), ['show', 'check', 'backup', 'restore']);
     const [somewhere, other] = terminals as [Terminal, Terminal];
     for (const line of commands) {
