@@ -74,7 +74,7 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('daemon/settings', 5),
   // The job controllers run in the master's process.
   moduleAt('master/shell', 6, {}, { also: ['jobs/shell'] }),
-  moduleAt('jobs/files', 6),
+  moduleAt('jobs/files', 6, { yaml: 'job-syntax' }),
   moduleAt('agent/shell', 6),
   moduleAt('agent/executor', 6, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
   moduleAt('framework/driver/shell', 6, { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' }, {
