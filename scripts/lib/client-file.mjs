@@ -1,13 +1,15 @@
 /**
- * dist/client/main.js: the commands that only talk to a running cluster, bundled into one file. Loading their modules
- * one by one takes more time than most of them run. Modules that few of them need, as for elections in ZooKeeper, are
- * loaded from dist/src. The licenses of bundled packages are in LICENSES.txt.
+ * dist/client: the commands that only talk to a running cluster. Loading their modules one by one takes more time than
+ * most of them run, so they are bundled into main.cjs. It is a script, which start.cjs runs with V8's code cache.
+ * Modules that few of them need, as for elections in ZooKeeper, are loaded from dist/src. The licenses of bundled
+ * packages are in LICENSES.txt.
  */
+import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { licencesOf } from './licences.mjs';
-import { FOR_COMMON_JS, NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
+import { NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
 import { ROOT } from './process.mjs';
 
 /** `mete run` is among them if it runs a command, not a job. */
@@ -33,17 +35,70 @@ const onDemand = {
   },
 };
 
-/** Writes the file to a folder. @param {string} outdir */
+/** Modules that take a millisecond or more to load, and that most commands import but do not use. */
+const LAZY_BUILT_IN = [
+  'child_process', 'crypto', 'dns/promises', 'fs/promises', 'https', 'os', 'readline/promises', 'stream/promises',
+  'timers/promises', 'tls', 'tty', 'zlib',
+];
+const LAZY = new RegExp(`^(?:(?:node:)?(?:${LAZY_BUILT_IN.join('|')})|log-update|cli-table3)$`);
+
+/** A module that loads another when an export is first read. The proxy is its prototype, because esbuild copies the own
+ * properties of a module. @param {string} name */
+function lazyModule(name) {
+  const loaded = `require(${JSON.stringify(name)})`;
+  if (name === 'cli-table3') return `module.exports = function (options) { return new (${loaded})(options); };`;
+  const get = `(_, key) => key === '__esModule' ? undefined : (loaded ??= ${loaded})[key]`;
+  return `let loaded; module.exports = Object.create(new Proxy({}, { get: ${get} }));`;
+}
+
+/** @type {import('esbuild').Plugin} */
+const lazyModules = {
+  name: 'lazy modules',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: LAZY, namespace: 'file' }, ({ path }) => ({ path, namespace: 'lazy' }));
+    onLoad({ filter: /./, namespace: 'lazy' }, ({ path }) => ({ contents: lazyModule(path), resolveDir: ROOT }));
+  },
+};
+
+/** The bundle as a function expression in ASCII. A script from a code cache cannot use `import()`, so it receives a
+ * function for that. @param {string} code */
+function asFunction(code) {
+  const escaped = (/** @type {string} */ character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const body = code
+    .replace(/^#!.*\n/, '')
+    .replace(/\bimport\((?="(?:\.\.\/|node:))/g, 'meteImport(')
+    // esbuild escapes such characters except in regular expressions.
+    .replace(/[\u0080-\uffff]/g, escaped);
+  return `(function (require, __filename, __dirname, meteImport, meteUrl) {'use strict';${body}\n})`;
+}
+
+/** @param {string} hash of main.cjs */
+const startWith = (hash) => `import { pathToFileURL } from 'node:url';
+import { join } from 'node:path';
+import { startClient } from './src/bin/start-client.ts';
+const path = join(__dirname, 'main.cjs');
+const parameters = [module.require.bind(module), path, __dirname, (name) => import(name), pathToFileURL(path).href];
+startClient({ path, hash: '${hash}', parameters });`;
+
+/** Writes the files to a folder. @param {string} outdir */
 export async function buildClientFile(outdir) {
-  const { metafile } = await build({
+  const { metafile, outputFiles } = await build({
     ...NODE_BUNDLE,
-    entryPoints: { main: 'src/bin/mete.ts' },
-    outdir,
-    // Its native part takes longer to load than it can save here.
-    define: { 'process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED': '"true"' },
+    format: 'cjs',
+    entryPoints: ['src/bin/mete.ts'],
+    write: false,
+    define: {
+      // Its native part takes longer to load than it can save here.
+      'process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED': '"true"',
+      'import.meta.url': 'meteUrl',
+    },
     external: OPTIONAL_NATIVE,
-    plugins: [onDemand],
-    banner: { js: FOR_COMMON_JS },
+    plugins: [onDemand, lazyModules],
   });
+  const code = asFunction(outputFiles.map(({ text }) => text).join(''));
+  const contents = startWith(createHash('sha256').update(code).digest('hex').slice(0, 32));
+  const outfile = join(outdir, 'start.cjs');
+  await build({ ...NODE_BUNDLE, format: 'cjs', stdin: { contents, resolveDir: ROOT }, outfile });
+  writeFileSync(join(outdir, 'main.cjs'), code);
   writeFileSync(join(outdir, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));
 }

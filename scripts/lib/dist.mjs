@@ -17,15 +17,15 @@ const SCRIPTS = ['dist', 'node-bundle', 'licences', 'entry-points', ...BUNDLERS]
 const INPUTS = ['src', 'bench', 'tsconfig.json', 'tsconfig.build.json', 'package-lock.json', ...SCRIPTS];
 const STAMP = 'dist/stamp.json';
 
-/** Starts the bundle of a command, if it has one.
+/** Starts the bundle of a command, if it has one. It is CommonJS, which Node starts faster than an ES module.
  * @param {readonly string[]} client commands in dist/client @param {readonly string[]} server those in dist/server */
 const programWith = (client, server) => `#!/usr/bin/env node
 const [, , command, ...rest] = process.argv;
 const isPlainExecutor = command === 'executor' && rest.every((argument) => argument === '--jobs');
 const isClient = ${JSON.stringify(client)}.includes(command) || (command === 'run' && rest.includes('--'));
 const isServer = ${JSON.stringify(server)}.includes(command);
-const bundle = isPlainExecutor ? 'executor' : isClient ? 'client' : isServer ? 'server' : null;
-await import(bundle === null ? '../src/bin/mete.js' : \`../\${bundle}/main.js\`);
+if (isClient) require('../client/start.cjs');
+else import(isPlainExecutor ? '../executor/main.js' : isServer ? '../server/main.js' : '../src/bin/mete.js');
 `;
 
 /** Translates every module by itself; messages go to standard error. @param {string} outdir */
@@ -81,6 +81,7 @@ export async function buildDist() {
 function addEntryPoints(folder, program) {
   mkdirSync(join(folder, 'bin'), { recursive: true });
   writeFileSync(join(folder, 'bin/mete.js'), program, { mode: 0o755 });
+  writeFileSync(join(folder, 'bin/package.json'), '{ "type": "commonjs" }\n');
   for (const [name, { module }] of Object.entries(ENTRY_POINTS)) {
     writeFileSync(join(folder, `${name}.js`), `export * from './${module}.js';\n`);
     // For a package, types-file.mjs replaces it.

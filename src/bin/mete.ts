@@ -32,10 +32,16 @@ if (!process.traceDeprecation) process.noDeprecation = true;
 const args = rawArguments(process.argv.slice(2));
 // Commands are loaded on demand, since loading takes longer than most of them run.
 if (args.length === 1 && args[0] === '--version') process.stdout.write(`${describeVersion(null)}\n`);
-else process.exitCode = await run();
+else void main();
 
-// A shell waits for its candidates, but not for a master that does not respond.
-if (args[0] === '__complete') process.exit();
+/** Not awaited at the top level: the client's bundle is CommonJS. */
+async function main(): Promise<void> {
+  // The status if the event loop runs empty before the command has a result.
+  process.exitCode = ExitCode.DEFECT;
+  process.exitCode = await run();
+  // A shell waits for its candidates, but not for a master that does not respond.
+  if (args[0] === '__complete') process.exit();
+}
 
 async function run(): Promise<number> {
   const { runCli } = await import('../clients/cli/program.js');

@@ -5,12 +5,11 @@ import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { basicAuthorization, type PrincipalSecret } from '../../daemon/settings/credentials.js';
 import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
-import { fetchWith } from '../../platform/tls/fetch.js';
+import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
 import { printableCell } from './table.js';
 
-/** The default address of a master. */
 const TIMEOUT_MS = 10_000;
 
 /**
@@ -158,17 +157,17 @@ interface RequestOptions {
 
 /** The chunks of a response. The time between them is limited, except for that which the reader takes. */
 async function* chunksOf(
-  response: Response,
+  response: HttpResponse,
   deadline: Deadline,
   failure: (error: unknown) => MeteError,
 ): AsyncGenerator<Uint8Array> {
-  const reader = response.body?.getReader();
+  const reader = response.body[Symbol.asyncIterator]();
   try {
     for (;;) {
       deadline.start();
-      const next = await reader?.read().catch((error: unknown) => Promise.reject(failure(error)));
+      const next = await reader.next().catch((error: unknown) => Promise.reject(failure(error)));
       deadline.stop();
-      if (next?.value === undefined) return;
+      if (next.done === true) return;
       yield next.value;
     }
   } finally {
@@ -201,7 +200,7 @@ async function request(
   };
   const isForm = body instanceof URLSearchParams;
   const deadline = deadlineAfter(timeoutMs, cancel);
-  let response: Response;
+  let response: HttpResponse;
   let text: string;
   try {
     const headers = {
@@ -213,7 +212,7 @@ async function request(
     deadline.start();
     const { signal } = deadline;
     const url = `${tls === null ? 'http' : 'https'}://${address}${path}`;
-    response = await fetchWith(tls, url, { headers, ...call, signal, redirect: 'manual', server: 'master' });
+    response = await sendRequest(tls, url, { headers, ...call, signal, server: 'master' });
     text = response.ok && read !== undefined ? '' : await textOf(response, deadline);
   } catch (error) {
     throw failure(error);
@@ -221,9 +220,8 @@ async function request(
     deadline.stop();
   }
   if (response.ok && read !== undefined) return read(chunksOf(response, deadline, failure));
-  const leader = response.headers.get('location');
-  if (response.status === 307 && leader !== null && !isRedirected) {
-    // `fetch` would not send the credential to another address.
+  const leader = response.headers.location;
+  if (response.status === 307 && leader !== undefined && !isRedirected) {
     return request(new URL(leader, `http://${address}`).host, path, { ...options, isRedirected: true }, body);
   }
   if (response.ok) return text === '' ? null : JSON.parse(text);

@@ -1,4 +1,5 @@
 /** Limits the pauses of HTTP responses, not the whole: lists of large clusters and directories take long. */
+import type { HttpResponse } from '../../platform/tls/fetch.js';
 
 /** Aborts a request after a time, or with `cancel`. */
 export interface Deadline {
@@ -30,10 +31,10 @@ export function deadlineAfter(timeoutMs: number, cancel?: AbortSignal): Deadline
 }
 
 /** The whole response. Each chunk starts the deadline again. */
-export async function textOf(response: Response, deadline: Deadline): Promise<string> {
+export async function textOf(response: HttpResponse, deadline: Deadline): Promise<string> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of response.body ?? []) {
-    chunks.push(chunk as Uint8Array);
+  for await (const chunk of response.body) {
+    chunks.push(chunk);
     deadline.start();
   }
   return Buffer.concat(chunks).toString();

@@ -1,6 +1,10 @@
-/** `fetch` with the certificates of a cluster, which that of Node cannot use. */
-import { Readable } from 'node:stream';
-import type { ReadableStream } from 'node:stream/web';
+/**
+ * HTTP requests with the certificates of a cluster, which Node's `fetch` cannot use. Loading Node's `fetch` also takes
+ * longer than most commands run.
+ */
+import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { explainTls } from './tls-errors.js';
@@ -11,41 +15,75 @@ export interface FetchOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | URLSearchParams;
   readonly signal?: AbortSignal;
-  readonly redirect?: 'manual' | 'follow';
   /** What the certificate of the server must be for. Default: anything. */
   readonly server?: Purpose;
 }
 
-/** With an identity the URL is one of `https:`, and redirects are not followed. */
-export async function fetchWith(
+export interface HttpResponse {
+  readonly status: number;
+  /** The status is 200 to 299. */
+  readonly ok: boolean;
+  readonly headers: IncomingHttpHeaders;
+  /** Decompressed. The connection stays open until the body is read or the request is aborted. */
+  readonly body: AsyncIterable<Uint8Array>;
+  text(): Promise<string>;
+  json(): Promise<unknown>;
+}
+
+/** An aborted request fails with the reason of its signal. */
+async function* bodyOf(message: IncomingMessage, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+  const isCompressed = message.headers['content-encoding'] === 'gzip';
+  // The pipeline passes errors to its last stream.
+  const stream = isCompressed ? pipeline(message, createGunzip(), () => undefined) : message;
+  try {
+    for await (const chunk of stream) yield chunk as Uint8Array;
+  } catch (error) {
+    signal?.throwIfAborted();
+    throw error;
+  }
+}
+
+function responseOf(message: IncomingMessage, signal?: AbortSignal): HttpResponse {
+  const { statusCode: status = 0, headers } = message;
+  const body = bodyOf(message, signal);
+  const text = async (): Promise<string> => {
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of body) chunks.push(chunk);
+    return Buffer.concat(chunks).toString();
+  };
+  const json = async (): Promise<unknown> => JSON.parse(await text()) as unknown;
+  return { status, ok: status >= 200 && status < 300, headers, body, text, json };
+}
+
+/** With an identity the URL is one of `https:`. Redirects are not followed. */
+export async function sendRequest(
   tls: TlsIdentity | null,
   url: string,
   options: FetchOptions = {},
-): Promise<Response> {
-  const { server = null, ...plain } = options;
-  const own = { [PROGRAM_HEADER]: '1', ...options.headers };
-  if (tls === null) return fetch(url, { ...plain, headers: own });
-  const { request } = await import('node:https');
-  const { method = 'GET', body, signal } = options;
+): Promise<HttpResponse> {
+  const { method = 'GET', body, signal, server = null } = options;
   const isForm = body instanceof URLSearchParams;
   const headers = {
+    'accept-encoding': 'gzip',
     ...(isForm ? { 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' } : {}),
     ...(body === undefined ? {} : { 'content-length': String(Buffer.byteLength(String(body))) }),
-    ...own,
+    [PROGRAM_HEADER]: '1',
+    ...options.headers,
   };
+  const send = tls === null ? request : (await import('node:https')).request;
+  const settings = { ...(tls === null ? {} : clientOptions(tls, server)), method, headers, signal, agent: false };
   return new Promise((resolve, reject) => {
-    const settings = { ...clientOptions(tls, server), method, headers, agent: false };
-    const call = request(url, signal === undefined ? settings : { ...settings, signal }, (message) => {
-      const { statusCode: status = 0, statusMessage: statusText = '' } = message;
-      const fields = Object.entries(message.headersDistinct).flatMap(([name, values = []]) =>
-        values.map((value): [string, string] => [name, value]));
-      const content = [204, 205, 304].includes(status) ? null : (Readable.toWeb(message) as ReadableStream<Uint8Array>);
-      resolve(new Response(content, { status, statusText, headers: fields }));
-    });
+    const call = send(url, settings, (message) => resolve(responseOf(message, signal)));
     call.on('error', (error: NodeJS.ErrnoException) => {
-      const explained = explainTls(error, 'server');
+      const explained = tls === null ? null : explainTls(error, 'server');
       reject(explained === null ? error : new Error(`${explained.reason}; ${explained.hint}`, { cause: error }));
     });
     call.end(body === undefined ? undefined : String(body));
   });
+}
+
+/** As `sendRequest`, with a standard response. */
+export async function fetchWith(tls: TlsIdentity | null, url: string, options: FetchOptions): Promise<Response> {
+  const response = await sendRequest(tls, url, options);
+  return new Response((await response.text()) || null, { status: response.status });
 }

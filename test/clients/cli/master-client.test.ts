@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { MeteError } from '../../../src/base/errors.js';
 import { clientAt, masterClient } from '../../../src/clients/cli/master-client.js';
 
@@ -76,4 +77,14 @@ test('a long response may take longer than the timeout, which applies to pauses'
   });
   const list = (await clientAt(address, null, timeoutMs)('/state')) as number[];
   assert.equal(list.length, chunks + 1);
+});
+
+test('a compressed response is decompressed; a truncated one is an error', async (t) => {
+  const packed = gzipSync(JSON.stringify({ name: 'ü'.repeat(5000) }));
+  const address = await serve(t, ({ url, headers }, response) => {
+    assert.equal(headers['accept-encoding'], 'gzip');
+    response.writeHead(200, { 'content-encoding': 'gzip' }).end(url === '/whole' ? packed : packed.subarray(0, -9));
+  });
+  assert.deepEqual(await masterClient(address, {})('/whole'), { name: 'ü'.repeat(5000) });
+  await assert.rejects(masterClient(address, {})('/part'), { code: 'UNAVAILABLE', reason: /unexpected end/ });
 });

@@ -5,7 +5,7 @@ import { basicAuthorization, type PrincipalSecret } from '../../../daemon/settin
 import type { LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
-import { fetchWith } from '../../../platform/tls/fetch.js';
+import { sendRequest } from '../../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import { deadlineAfter, textOf } from '../response-deadline.js';
 
@@ -32,7 +32,7 @@ async function requestJson(url: string, authorization: string | undefined, tls: 
   const deadline = deadlineAfter(TIMEOUT_MS);
   deadline.start();
   try {
-    const response = await fetchWith(tls, url, { headers, signal: deadline.signal, server: 'agent' });
+    const response = await sendRequest(tls, url, { headers, signal: deadline.signal, server: 'agent' });
     const text = await textOf(response, deadline);
     if (!response.ok) throw new StatusError(response.status, text);
     return JSON.parse(text);
