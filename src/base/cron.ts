@@ -12,6 +12,27 @@ export type TimeZone = (atMs: number) => number;
 /** Finds a time zone by its IANA name. */
 export type TimeZones = (name: string) => TimeZone | null;
 
+/**
+ * Abbreviations that ICU accepts for compatibility with Java, and its zones for them. They are not IANA names, and
+ * people mean other zones with them, such as British Summer Time.
+ */
+const MISLEADING_ZONES: ReadonlyMap<string, string> = new Map(Object.entries({
+  ACT: 'Australia/Darwin', AGT: 'America/Buenos_Aires', ART: 'Africa/Cairo', AST: 'America/Anchorage',
+  BET: 'America/Sao_Paulo', BST: 'Asia/Dhaka', CNT: 'America/St_Johns', CST: 'America/Chicago', CTT: 'Asia/Shanghai',
+  ECT: 'Europe/Paris', IET: 'America/Indianapolis', IST: 'Asia/Kolkata', MIT: 'Pacific/Apia', NET: 'Asia/Yerevan',
+  NST: 'Pacific/Auckland', PLT: 'Asia/Karachi', PNT: 'America/Phoenix', PRT: 'America/Puerto_Rico',
+  SST: 'Pacific/Guadalcanal', VST: 'Asia/Ho_Chi_Minh',
+}));
+
+/** Throws MeteError (INVALID_ARGUMENT) for an ambiguous abbreviation. */
+export function checkZoneName(name: string): void {
+  const zone = MISLEADING_ZONES.get(name.toUpperCase());
+  if (zone === undefined) return;
+  const reason = `the abbreviation is ambiguous, and would mean ${zone}`;
+  const hint = 'use an IANA name, such as Europe/London';
+  throw new MeteError('INVALID_ARGUMENT', { field: 'timezone', value: name, reason, hint });
+}
+
 export interface Cron {
   /** Ascending. */
   readonly minutesOfDay: readonly number[];
@@ -71,8 +92,9 @@ function valuesOf(item: string, { name, min, max, words = [] }: Field, refuse: R
     return refuse(`there is no ${name} ${word}`, `use ${min} to ${max}${words.length > 0 ? `, or ${words[1]!}` : ''}`);
   };
   const first = from === undefined ? min : read(from);
-  const isToEnd = from === undefined || (to === undefined && step !== undefined) || (to === 'sun' && first > 0);
-  const last = to !== undefined && !isToEnd ? read(to) : isToEnd ? max : first;
+  const given = to !== undefined ? read(to) : from === undefined || step !== undefined ? max : first;
+  // Sunday is 0 and 7.
+  const last = name === 'weekday' && given === 0 && first > 0 ? max : given;
   if (last < first) refuse(`the range ${item} runs backwards`, `write two ranges: ${first}-${max},${min}-${last}`);
   const by = Number(step ?? 1);
   if (by < 1 || by > max - min + 1) {

@@ -1,5 +1,5 @@
 /**
- * Compares strings by their UTF-8 bytes, without encoding them.
+ * Compares and measures strings by their UTF-8 bytes, without encoding them.
  *
  * The order of UTF-8 bytes is the order of code points. JavaScript's `<` compares UTF-16 code units, which differs for
  * characters outside the BMP: their surrogates (d800 to dfff) sort before e000 to ffff, although the characters sort
@@ -20,4 +20,14 @@ export function compareUtf8(a: string, b: string): number {
 
 function compareAt(a: string, b: string, index: number): number {
   return (a.codePointAt(index) ?? 0) - (b.codePointAt(index) ?? 0);
+}
+
+/** The length of a text in UTF-8. A lone surrogate counts as two bytes. */
+export function utf8Length(text: string): number {
+  let bytes = text.length;
+  for (let i = 0; i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit >= 0x80) bytes += unit < 0x800 || (unit >= 0xd800 && unit <= 0xdfff) ? 1 : 2;
+  }
+  return bytes;
 }

@@ -20,6 +20,11 @@ test('reads lists, ranges, steps, names and macros', () => {
   const from = '2026-01-01T00:00';
   assert.deepEqual(next('10-50/20 3 * * *', 'UTC', from, 3).map((time) => time.slice(11)), ['03:10', '03:30', '03:50']);
   assert.deepEqual(next('0 0 * FEB sat-sun', 'UTC', from, 2), ['2026-02-01T00:00', '2026-02-07T00:00']);
+  for (const weekend of ['6-0', 'sat-0', '6-7']) {
+    assert.deepEqual(parseCron(`0 3 * * ${weekend}`).weekdays, new Set([6, 0]));
+  }
+  assert.deepEqual(parseCron('0 3 * * 0-0').weekdays, new Set([0]));
+  assert.throws(() => parseCron('0 3 * 2-sun *'), /there is no month sun/);
   assert.deepEqual(next('0 0 * * 7', 'UTC', from, 1), next('@weekly', 'UTC', from, 1));
   assert.deepEqual(next('0 0 29 2 *', 'UTC', '2096-03-01T00:00', 1), ['2104-02-29T00:00']);
   assert.deepEqual(next('0 0 3 * mon', 'UTC', from, 2), ['2026-01-03T00:00', '2026-01-05T00:00'], 'either day');

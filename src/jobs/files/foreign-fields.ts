@@ -132,6 +132,36 @@ export function fetchedFile(url: string, extract: boolean, executable = false, n
   return { name: name ?? last, url: url.replace(/^file:\/\/(?=\/)/, ''), ...how };
 }
 
+/** `fetch` and `uris`. The responses of both schedulers have the same files in both. */
+export function filesIn(job: Fields, nameFields: readonly string[]): JobFile[] {
+  const fetched = job.objects('fetch').map((item) => {
+    const name = nameFields.map((field) => item.text(field)).find((text) => text !== undefined);
+    const file = fetchedFile(item.text('uri') ?? '', item.flag('extract') ?? true, item.flag('executable'), name);
+    item.finish({ cache: ['ignored', 'files are fetched for each task'] });
+    return file;
+  });
+  const urls = new Set(fetched.map(({ url }) => url));
+  return [...fetched, ...job.texts('uris').map((uri) => fetchedFile(uri, true)).filter(({ url }) => !urls.has(url))];
+}
+
+/** Both schedulers set it to the hostname of the agent. Masters of earlier versions do not set `METE_HOST`. */
+export const HOST_ASSIGNMENT = 'HOST=${METE_HOST:-$(uname -n)}';
+
+/** Sets variables before a command line. Their values are known only when the task starts. */
+export function withVariables(command: string, assignments: readonly string[]): string {
+  return assignments.length === 0 ? command : `export ${assignments.join(' ')}; ${command}`;
+}
+
+/** The same for a program and its arguments. */
+export function argsWithVariables(args: readonly string[], assignments: readonly string[]): string[] {
+  return ['sh', '-c', withVariables('exec "$@"', assignments), 'sh', ...args];
+}
+
+/** An amount as Scala prints it; scripts cut off its `.0`. */
+export function amountText(amount: number): string {
+  return Number.isInteger(amount) ? amount.toFixed(1) : String(amount);
+}
+
 /** The only value that a regular expression matches; null if there may be others. Dots count as themselves. */
 function literalOf(pattern: string): string | null {
   return /^(?:[\w.-]|\\[.-])+$/.test(pattern) ? pattern.replaceAll('\\', '') : null;

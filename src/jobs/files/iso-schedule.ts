@@ -1,11 +1,17 @@
 /** Converts Chronos' schedules, repeating intervals of ISO 8601 such as `R/2024-01-01T02:00:00Z/P1D`, to crontab's. */
+import { parseCron, timesAfter } from '../../base/cron.js';
+import { timeZones } from '../../platform/runner/time-zones.js';
 import { type Fields, invalidField } from './foreign-fields.js';
 
 const INTERVAL = /^R(\d*)\/([^/]*)\/(P[^/]*)$/;
 const START = /^(\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 const PERIOD = /^P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/;
 const DAY_MINUTES = 24 * 60;
-const DAY_MS = DAY_MINUTES * 60_000;
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+
+const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 /** Without a start Chronos begins when it gets the job; a file must mean the same every time. This is a Monday. */
 const NO_START = '2001-01-01';
@@ -14,13 +20,48 @@ export function isIsoSchedule(value: unknown): boolean {
   return typeof value === 'string' && /^R\d*\//.test(value);
 }
 
-/** The clock of the start in the UTC fields of a date. With a time zone, Chronos ignores the offset of the start. */
-function startOf(text: string, hasZone: boolean): Date | null {
-  const [, day, time = '00:00', seconds = ':00', given = 'Z'] = START.exec(text || NO_START) ?? [];
-  const offset = hasZone ? 'Z' : given.replace(/^([+-]\d\d):?(\d\d)?$/, (_, h: string, m = '00') => `${h}:${m}`);
-  const start = new Date(`${day}T${time}${seconds}${offset}`);
+interface Start {
+  /** The time as it is written, in the UTC fields of a date. */
+  readonly clock: Date;
+  readonly offsetMs: number;
+}
+
+function startOf(text: string): Start | null {
+  const [, day = '', time = '00:00', seconds = ':00', offset = 'Z'] = START.exec(text || NO_START) ?? [];
+  const clock = new Date(`${day}T${time}${seconds}Z`);
   // Dates accept the 30th of February.
-  return Number.isNaN(start.getTime()) || !new Date(day!).toISOString().startsWith(day!) ? null : start;
+  if (Number.isNaN(clock.getTime()) || !new Date(day).toISOString().startsWith(day)) return null;
+  return { clock, offsetMs: offsetOf(offset) };
+}
+
+/** Of `Z`, `+2`, `-0530` or `+05:30`. */
+function offsetOf(text: string): number {
+  const [, sign, hours = 0, minutes = 0] = /^([+-])(\d\d?):?(\d\d)?$/.exec(text) ?? [];
+  return (sign === '-' ? -1 : 1) * (Number(hours) * HOUR_MS + Number(minutes) * MINUTE_MS);
+}
+
+/** IANA has zones for whole hours, with the opposite sign. Throws MeteError INVALID_ARGUMENT. */
+function fixedZone(offsetMs: number, job: Fields, field: string): string {
+  const hours = offsetMs / HOUR_MS;
+  if (Number.isInteger(hours)) return `Etc/GMT${hours > 0 ? '-' : '+'}${Math.abs(hours)}`;
+  const hint = 'set scheduleTimeZone to an IANA name, such as Asia/Kolkata';
+  throw invalidField(job.pathOf(field), job.any(field), 'no time zone has this offset as its name', hint);
+}
+
+/**
+ * The zone of a schedule, and the start on its clock. With `scheduleTimeZone` Chronos ignores the offset of the start.
+ * Without it, it counts in that offset; UTC gives the same times, unless months begin on another day there.
+ */
+function zonedStart(job: Fields, { clock, offsetMs }: Start, period: string): { timezone?: string; clock: Date } {
+  const name = job.text('scheduleTimeZone');
+  if (name !== undefined) {
+    const isOffset = /^GMT[+-]\d\d?(?::?\d\d)?$/.test(name);
+    return { clock, timezone: isOffset ? fixedZone(offsetOf(name.slice(3)), job, 'scheduleTimeZone') : name };
+  }
+  const utc = new Date(clock.getTime() - offsetMs);
+  const isMonthly = /^P[^T]*[YM]/.test(period);
+  if (!isMonthly || utc.getUTCDate() === clock.getUTCDate()) return { clock: utc };
+  return { clock, timezone: fixedZone(offsetMs, job, 'schedule') };
 }
 
 /** Every `step`-th of `size` values from `lowest` on, with `at` among them; null if the steps would be uneven. */
@@ -40,8 +81,9 @@ function crontabOf(start: Date, period: string): string | null {
   const line = (...fields: readonly (string | number | null)[]): string | null =>
     fields.includes(null) ? null : fields.join(' ');
   if (months > 0) {
-    // Not all months have later days.
-    return minutes > 0 || day > 28 ? null : line(minute, hour, day, every(months, 12, start.getUTCMonth() + 1, 1), '*');
+    const month = start.getUTCMonth();
+    const lacksDay = MONTH_DAYS.some((days, i) => (i - month) % months === 0 && day > days);
+    return minutes > 0 || lacksDay ? null : line(minute, hour, day, every(months, 12, month + 1, 1), '*');
   }
   if (minutes === 7 * DAY_MINUTES) return line(minute, hour, '*', '*', start.getUTCDay());
   if (minutes >= 60) return line(minute, every(minutes / 60, 24, hour), '*', '*', '*');
@@ -50,24 +92,32 @@ function crontabOf(start: Date, period: string): string | null {
 
 /** `schedule` and `timezone` of a job; none for one that runs once, now. Throws MeteError INVALID_ARGUMENT. */
 export function scheduleIn(job: Fields, nowMs: number): { schedule?: string; timezone?: string } {
-  const [text, timezone] = [job.text('schedule'), job.text('scheduleTimeZone')];
+  const text = job.text('schedule');
   if (text === undefined) return {};
   const [, repeats, given = '', period = ''] = INTERVAL.exec(text) ?? [];
-  const start = repeats === undefined ? null : startOf(given, timezone !== undefined);
+  const start = repeats === undefined ? null : startOf(given);
   if (start === null) {
     const [reason, hint] = ['it is not a repeating interval of ISO 8601', 'write R/2024-01-01T02:00:00Z/P1D'];
     throw invalidField(job.pathOf('schedule'), text, reason, hint);
   }
+  const { clock, timezone } = zonedStart(job, start, period);
+  // The master rejects an unknown zone.
+  const zone = timeZones(timezone ?? 'UTC') ?? ((): number => 0);
   if (repeats === '1') {
-    if (start.getTime() > nowMs) job.remark('unsupported', 'schedule', 'a single run starts at once');
+    if (clock.getTime() > nowMs + zone(nowMs)) job.remark('unsupported', 'schedule', 'a single run starts at once');
     return {};
   }
-  const schedule = crontabOf(start, period);
+  const schedule = crontabOf(clock, period);
   if (schedule === null) {
-    const hint = 'use a period that divides an hour, a day or a year evenly, or P1W; months must start by the 28th';
+    const hint = 'use a period that divides an hour, a day or a year evenly, or P1W, and a day that its months have';
     throw invalidField(job.pathOf('schedule'), text, `crontab cannot express ${period} from this start`, hint);
   }
+  // In Chronos' responses the start is the next run. That is no difference, however far ahead it is.
+  const nextMs = timesAfter(parseCron(schedule), zone, nowMs).next().value;
+  const earlyMs = clock.getTime() - (nextMs + zone(nextMs));
   if (repeats !== '') job.remark('unsupported', 'schedule', `it would not end after ${repeats} runs`);
-  if (start.getTime() > nowMs + DAY_MS) job.remark('unsupported', 'schedule', `it would begin now, not on ${given}`);
+  else if (given === '') job.remark('ignored', 'schedule start', `the runs are at ${schedule}, not counted from now`);
+  if (earlyMs >= DAY_MS) job.remark('unsupported', 'schedule', `it would run before ${given}`);
+  else if (earlyMs >= MINUTE_MS) job.remark('ignored', 'schedule start', `the job also runs before ${given}`);
   return { schedule, ...(timezone === undefined ? {} : { timezone }) };
 }

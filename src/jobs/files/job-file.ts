@@ -1,13 +1,15 @@
 /** Reads a job file: mete's own, or one of Marathon or Chronos. It has one job, or a list. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
+import { dirname } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { MIB } from '../../base/size.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { printableCell } from '../../clients/columns/spreadsheet.js';
+import { type JobFile, type JobSpec, jobSpec } from '../../protocol/messages/job.js';
+import { nodeOf } from '../../protocol/schema/shape.js';
 import { checkJob } from '../core/check-job.js';
-import type { JobSpec } from '../../protocol/messages/job.js';
 import { chronosJobs, isChronos } from './chronos.js';
-import { Fields, isObject, type Remark } from './foreign-fields.js';
+import { Fields, invalidField, isObject, type Remark } from './foreign-fields.js';
 import { isMarathon, marathonJobs } from './marathon.js';
 
 const STANDARD_INPUT = '-';
@@ -18,67 +20,111 @@ export interface JobFileContent {
   readonly remarks: readonly Remark[];
 }
 
-function invalidFile(path: string, reason: string, hint: string, cause?: unknown): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field: 'file', value: path, reason, hint, cause });
+/** An item of `files` that names a file or directory of this machine. */
+export interface LocalFile extends Partial<Pick<JobFile, 'name' | 'executable' | 'extract'>> {
+  readonly path: string;
 }
 
-function readBytes(path: string): Uint8Array {
-  const bytes = Buffer.allocUnsafe(MAX_BYTES + 1);
+/** Reads local files; a relative path begins in `directory`. Throws Error. */
+export type EmbedFiles = (local: LocalFile, directory: string) => JobFile[];
+
+interface Origin {
+  readonly placeOf?: (field: string) => string;
+  readonly embed?: (local: LocalFile) => JobFile[];
+}
+
+async function readBytes(path: string): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
   let length = 0;
   try {
-    const file = path === STANDARD_INPUT ? 0 : openSync(path, 'r');
-    try {
-      for (let more = 1; more > 0; length += more) more = readSync(file, bytes, length, bytes.length - length, null);
-    } finally {
-      if (file !== 0) closeSync(file);
+    const stream: AsyncIterable<Buffer> = path === STANDARD_INPUT ? process.stdin : createReadStream(path);
+    for await (const chunk of stream) {
+      chunks.push(chunk);
+      length += chunk.length;
+      if (length > MAX_BYTES) break;
     }
-  } catch (cause) {
-    throw invalidFile(path, (cause as Error).message, 'give the path of a job file', cause);
-  }
-  if (length > MAX_BYTES) throw invalidFile(path, `it is larger than ${MAX_BYTES / MIB} MiB`, 'split it');
-  return bytes.subarray(0, length);
-}
-
-/** Errors name the job if there may be several, or if its fields are not those of the file. */
-function checkNamed(job: unknown, isNamed: boolean): JobSpec {
-  try {
-    return checkJob(job);
   } catch (error) {
-    const name = isObject(job) ? job['name'] : undefined;
-    if (!(error instanceof MeteError) || !isNamed || typeof name !== 'string' || error.field === 'name') throw error;
+    throw invalidField('file', path, (error as Error).message, 'give the path of a job file');
+  }
+  if (length > MAX_BYTES) throw invalidField('file', path, `it is larger than ${MAX_BYTES / MIB} MiB`, 'split it');
+  return Buffer.concat(chunks);
+}
+
+/** Null if the item has its content or URL. */
+function localFileIn(item: unknown, field: string): LocalFile | null {
+  if (typeof item === 'string') return { path: item };
+  if (!isObject(item) || !Object.hasOwn(item, 'path')) return null;
+  const types = { path: 'string', name: 'string', executable: 'boolean', extract: 'boolean' };
+  for (const [name, value] of Object.entries(item)) {
+    if (Object.entries(types).some(([known, type]) => known === name && type === typeof value)) continue;
+    const hint = 'give `path` and `name` as text, `executable` and `extract` as true or false, and nothing else';
+    throw invalidField(`${field}.${name}`, value, 'it does not describe a local file', hint);
+  }
+  return item as unknown as LocalFile;
+}
+
+/** A job in mete's format as the master takes it: with the content of local files, and without `$schema`. */
+function ownJob(item: unknown, { embed }: Origin): unknown {
+  if (!isObject(item)) throw invalidField('job', item, 'it is not an object', 'docs/run/job-files.md has an example');
+  const { $schema: _schema, ...job } = item;
+  if (embed === undefined || !Array.isArray(job['files'])) return job;
+  const files = job['files'].flatMap((file: unknown, i) => {
+    const local = localFileIn(file, `files[${i}]`);
+    try {
+      return local === null ? [file] : embed(local);
+    } catch (error) {
+      const hint = 'give a small file or directory, relative to the job file; large files need a `url`';
+      throw invalidField(`files[${i}]`, local?.path, printableCell((error as Error).message), hint);
+    }
+  });
+  return { ...job, files };
+}
+
+/** Runs `work`. Its errors get the place of their field below `at`, and the name of `job`. */
+function located<T>(work: () => T, { placeOf }: Origin, at: string, job?: unknown): T {
+  try {
+    return work();
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
     const { field, value, reason, hint } = error;
-    throw new MeteError(error.code, { field, value, reason: `in job ${name.slice(0, 63)}: ${reason}`, hint });
+    const name = isObject(job) && field !== 'name' ? job['name'] : undefined;
+    const where = [
+      ...(placeOf === undefined ? [] : [`at ${placeOf(`${at}.${field}`)}`]),
+      ...(typeof name === 'string' ? [`in job ${printableCell(name.slice(0, 63))}`] : []),
+    ].join(' ');
+    throw where === '' ? error : new MeteError(error.code, { field, value, reason: `${where}: ${reason}`, hint });
   }
 }
 
-/** The jobs in the JSON of a file. Throws MeteError INVALID_ARGUMENT. */
-export function jobsIn(value: unknown, nowMs: number): JobFileContent {
+/** The jobs in the value of a file. Throws MeteError INVALID_ARGUMENT. */
+export function jobsIn(value: unknown, nowMs: number, origin: Origin = {}): JobFileContent {
   const remarks: Remark[] = [];
+  const names = new Set<string>();
+  const check = (job: unknown): JobSpec => {
+    const spec = checkJob(job);
+    if (names.has(spec.name)) throw invalidField('name', spec.name, 'two jobs have this name', 'use different names');
+    names.add(spec.name);
+    return spec;
+  };
   const isList = Array.isArray(value);
   const items: readonly unknown[] = isList ? value : [value];
   const jobs = items.flatMap((item, i) => {
-    if (!isMarathon(item) && !isChronos(item)) return [checkNamed(item, isList)];
-    const fields = new Fields(item, isList ? `[${i}]` : '', remarks);
-    return (isMarathon(item) ? marathonJobs(fields) : chronosJobs(fields, nowMs)).map((job) => checkNamed(job, true));
+    const at = isList ? `[${i}]` : '';
+    if (!isMarathon(item) && !isChronos(item)) {
+      return [located(() => check(ownJob(item, origin)), origin, at, isList ? item : undefined)];
+    }
+    const fields = new Fields(item, at, remarks);
+    const converted = located(() => (isMarathon(item) ? marathonJobs(fields) : chronosJobs(fields, nowMs)), origin, '');
+    return converted.map((job) => located(() => check(job), origin, at, job));
   });
   return { jobs, remarks };
 }
 
 /** `-` is standard input. Throws MeteError INVALID_ARGUMENT. */
-export function readJobFile(path: string): JobFileContent {
-  const text = decodeText(readBytes(path), { field: 'file', value: path });
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    const reason = `it is not JSON: ${printableCell((cause as Error).message)}`;
-    throw invalidFile(path, reason, 'docs/run/services.md has an example', cause);
-  }
-  const content = jobsIn(value, Date.now());
-  const names = new Set<string>();
-  for (const { name } of content.jobs) {
-    if (names.has(name)) throw invalidFile(path, `it has two jobs called ${name}`, 'use different names');
-    names.add(name);
-  }
-  return content;
+export async function readJobFile(path: string, embedFiles: EmbedFiles): Promise<JobFileContent> {
+  const text = decodeText(await readBytes(path), { field: 'file', value: path });
+  // Other commands share a bundle with this one, and should not load the YAML parser.
+  const { parseJobText } = await import('./job-syntax.js');
+  const { value, placeOf } = parseJobText(path, text, nodeOf(jobSpec));
+  return jobsIn(value, Date.now(), { placeOf, embed: (local) => embedFiles(local, dirname(path)) });
 }

@@ -3,9 +3,9 @@
  * `EnvironmentHelper.scala` of Marathon.
  */
 import { portVariable } from '../core/task.js';
-import type { JobFile } from '../../protocol/messages/job.js';
 import {
-  constraintsIn, fetchedFile, type Fields, invalidField, isObject, jobNameOf, type Rules, unlessEmpty, withoutUndefined,
+  amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, invalidField, isObject,
+  jobNameOf, type Rules, unlessEmpty, withoutUndefined, withVariables,
 } from './foreign-fields.js';
 
 const BACKOFF = 'the backoff is 1 s, doubled up to 5 minutes';
@@ -33,7 +33,7 @@ export const APP_RULES: Rules = {
   storeUrls: ['unsupported', 'there is no artifact store; use fetch'],
   tty: ['unsupported', 'instances have no terminal'],
   ...Object.fromEntries([
-    'version', 'versionInfo', 'tasks', 'tasksStaged', 'tasksRunning', 'tasksHealthy', 'tasksUnhealthy', 'tasksStats',
+    'versionInfo', 'tasks', 'tasksStaged', 'tasksRunning', 'tasksHealthy', 'tasksUnhealthy', 'tasksStats',
     'taskStats', 'deployments', 'lastTaskFailure', 'readinessCheckResults',
   ].map((name) => [name, 'output'])),
 };
@@ -104,39 +104,58 @@ function portsIn(app: Fields, mappings: readonly Fields[]): Port[] {
   return first.length === 0 && isUnstated ? [{ name: 'default', asked: 0 }] : first;
 }
 
-/**
- * Sets Marathon's variables before a command, except for those that the app sets itself. `HOST` only if the command
- * uses it: images may lack `uname`.
- */
-function withPorts(command: string, ports: readonly Port[], own: ReadonlySet<string>): string {
+/** Marathon's variables that depend on the task, except for those that the app sets itself. */
+function assignmentsFor(ports: readonly Port[], own: ReadonlySet<string>): string[] {
   const values = ports.map(({ name }) => `$${portVariable(name)}`);
-  const assignments = [
+  return [
     ...(ports.length === 0 ? [] : [`PORT=${values[0]}`, `PORTS=${values.join(',')}`]),
     ...values.map((value, i) => `PORT${i}=${value}`),
     ...ports.flatMap(({ asked }, i) => (Number.isInteger(asked) && asked > 0 ? [`PORT_${asked}=${values[i]}`] : [])),
-    ...(/\$\{?HOST\b/.test(command) ? ['HOST=$(uname -n)'] : []),
+    HOST_ASSIGNMENT,
   ].filter((text) => !own.has(text.slice(0, text.indexOf('='))));
-  return assignments.length === 0 ? command : `export ${assignments.join(' ')}; ${command}`;
 }
 
-function commandIn(app: Fields, hasImage: boolean, ports: readonly Port[], own: ReadonlySet<string>): object {
+/** Marathon leaves longer labels out of the environment. */
+const MAX_LABEL = 511;
+const LABEL_PREFIX = 'MARATHON_APP_LABEL_';
+
+/** Marathon's variables that describe the app. */
+function descriptionOf(app: Fields, id: string, image: string | undefined): Record<string, string> {
+  const labels = app.object('labels');
+  const short = labels.names()
+    .map((name) => [name.replace(/\W+/g, '_').toUpperCase(), labels.text(name) ?? ''] as const)
+    .filter(([name, value]) => LABEL_PREFIX.length + name.length <= MAX_LABEL && value.length <= MAX_LABEL);
+  return withoutUndefined({
+    MARATHON_APP_ID: id,
+    MARATHON_APP_VERSION: app.text('version'),
+    MARATHON_APP_DOCKER_IMAGE: image,
+    MARATHON_APP_RESOURCE_CPUS: amountText(app.number('cpus') ?? 1),
+    MARATHON_APP_RESOURCE_MEM: amountText(app.number('mem') ?? 128),
+    MARATHON_APP_RESOURCE_DISK: amountText(app.number('disk') ?? 0),
+    MARATHON_APP_RESOURCE_GPUS: String(app.number('gpus') ?? 0),
+    MARATHON_APP_LABELS: short.map(([name]) => name).join(' '),
+    ...Object.fromEntries(short.map(([name, value]) => [LABEL_PREFIX + name, value])),
+  });
+}
+
+function commandIn(app: Fields, hasImage: boolean, ports: readonly Port[], assignments: readonly string[]): object {
   const [cmd, args] = [app.text('cmd'), app.texts('args')];
-  if (cmd !== undefined) return { command: withPorts(cmd, ports, own), args: unlessEmpty(args) };
+  if (cmd !== undefined) return { command: withVariables(cmd, assignments), args: unlessEmpty(args) };
   if (!hasImage) {
     if (args.length === 0) throw invalidField(app.pathOf('cmd'), cmd, 'it is missing', 'give cmd, args or an image');
-    return { args: ports.length === 0 ? args : ['sh', '-c', withPorts('exec "$@"', ports, own), 'sh', ...args] };
+    return { args: argsWithVariables(args, assignments) };
   }
   if (args.length > 0) app.remark('unsupported', 'args', 'they would replace ENTRYPOINT of the image');
-  if (ports.length > 0) {
-    app.remark('ignored', 'cmd', `without it PORT0 is not set; the port is in ${portVariable(ports[0]!.name)}`);
-  }
+  const [port] = ports;
+  const ofPort = port === undefined ? '' : `, nor is PORT0; the port is in ${portVariable(port.name)}`;
+  app.remark('ignored', 'cmd', `without it HOST is not set${ofPort}`);
   return { args: unlessEmpty(args) };
 }
 
 const CHECK_TYPES: Readonly<Record<string, string>> = { HTTP: 'http', TCP: 'tcp', COMMAND: 'command' };
 
 /** With Marathon's defaults. */
-function healthIn(app: Fields, ports: readonly Port[], own: ReadonlySet<string>): object | undefined {
+function healthIn(app: Fields, ports: readonly Port[], assignments: readonly string[]): object | undefined {
   const [check, ...others] = app.objects('healthChecks');
   if (check === undefined) return undefined;
   if (others.length > 0) app.remark('unsupported', 'healthChecks[1]', 'a job has one health check');
@@ -159,7 +178,7 @@ function healthIn(app: Fields, ports: readonly Port[], own: ReadonlySet<string>)
     type: CHECK_TYPES[protocol],
     port: protocol === 'COMMAND' ? undefined : ports[index]!.name,
     path: protocol === 'HTTP' ? path?.replace(/^\/?/, '/') : undefined,
-    command: protocol === 'COMMAND' && command !== undefined ? withPorts(command, ports, own) : undefined,
+    command: protocol === 'COMMAND' && command !== undefined ? withVariables(command, assignments) : undefined,
     interval: `${check.number('intervalSeconds') ?? 60}secs`,
     timeout: `${check.number('timeoutSeconds') ?? 20}secs`,
     gracePeriod: `${check.number('gracePeriodSeconds') ?? 300}secs`,
@@ -195,18 +214,6 @@ function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Reco
     env: Object.fromEntries(env.names().filter((name) => !isSecret(name)).map((name) => [name, env.any(name)])),
     secrets: Object.fromEntries(env.names().filter(isSecret).map((name) => [name, sourceOf(name)])),
   };
-}
-
-function filesIn(app: Fields): JobFile[] {
-  const fetched = app.objects('fetch').map((item) => {
-    const name = item.text('destPath') ?? item.text('outputFile');
-    const file = fetchedFile(item.text('uri') ?? '', item.flag('extract') ?? true, item.flag('executable'), name);
-    item.finish({ cache: ['ignored', 'files are fetched for each instance'] });
-    return file;
-  });
-  // Marathon's responses have the same files in both fields.
-  const uris = app.texts('uris').map((uri) => fetchedFile(uri, true));
-  return fetched.length > 0 ? fetched : uris;
 }
 
 function containerIn(app: Fields): { image: string | undefined; mappings: Fields[] } {
@@ -256,25 +263,25 @@ function jobOf(app: Fields, parent: string): object {
   const { image, mappings } = containerIn(app);
   const ports = portsIn(app, mappings);
   const { env, secrets } = variablesIn(app);
-  const own = new Set([...Object.keys(env), ...Object.keys(secrets)]);
+  const assignments = assignmentsFor(ports, new Set([...Object.keys(env), ...Object.keys(secrets)]));
   const amounts = { cpus: app.number('cpus'), mem: app.number('mem') };
   const optional = { disk: app.number('disk') || undefined, gpus: app.number('gpus') || undefined };
   const grace = app.number('taskKillGracePeriodSeconds');
   const job = withoutUndefined({
     name: jobNameOf(id),
-    ...commandIn(app, image !== undefined, ports, own),
+    ...commandIn(app, image !== undefined, ports, assignments),
     image,
     count,
     restart: 'always',
     unreachable: unreachableIn(app),
-    health: healthIn(app, ports, own),
+    health: healthIn(app, ports, assignments),
     update: updateIn(app, count),
     killTimeout: grace === undefined ? undefined : `${grace}secs`,
     resources: unlessEmpty(withoutUndefined({ ...amounts, ...optional })),
     ports: unlessEmpty(ports.map(({ name }) => name)),
-    env: { MARATHON_APP_ID: id, ...env },
+    env: { ...descriptionOf(app, id, image), ...env },
     secrets: unlessEmpty(secrets),
-    files: unlessEmpty(filesIn(app)),
+    files: unlessEmpty(filesIn(app, ['destPath', 'outputFile'])),
     ...placementIn(app),
     role: app.text('role'),
     user: app.text('user'),

@@ -56,7 +56,11 @@ test("Marathon's app becomes a service", () => {
     killTimeout: '20secs',
     resources: { cpus: 0.5, mem: 64 },
     ports: ['http', '1'],
-    env: { MARATHON_APP_ID: '/prod/web', MODE: 'fast' },
+    env: {
+      MARATHON_APP_ID: '/prod/web', MARATHON_APP_VERSION: '2020-01-01T00:00:00Z', MARATHON_APP_RESOURCE_CPUS: '0.5',
+      MARATHON_APP_RESOURCE_MEM: '64.0', MARATHON_APP_RESOURCE_DISK: '0.0', MARATHON_APP_RESOURCE_GPUS: '0',
+      MARATHON_APP_LABELS: 'TEAM', MARATHON_APP_LABEL_TEAM: 'a', MODE: 'fast',
+    },
     secrets: { TOKEN: 'token' },
     files: [
       { name: 'app.tgz', url: 'https://example.com/app.tgz?v=1', extract: true },
@@ -67,7 +71,7 @@ test("Marathon's app becomes a service", () => {
     labels: { team: 'a' },
   });
   assert.deepEqual(remarksOn(APP), []);
-  const printed = execFileSync('/bin/sh', ['-c', command!], { env: { PORT_HTTP: '5', PORT_1: '6' } });
+  const printed = execFileSync('/bin/sh', ['-c', command!], { env: { PORT_HTTP: '5', PORT_1: '6', METE_HOST: 'a' } });
   assert.equal(String(printed), '5 5 6 5,6\n');
 });
 
@@ -108,14 +112,18 @@ const NIGHTLY = {
 };
 
 test("Chronos' jobs become schedules and successors", () => {
-  assert.deepEqual(jobOf(NIGHTLY), {
+  const { command, ...job } = jobOf(NIGHTLY);
+  assert.match(command!, /; \.\/backup\.sh$/);
+  assert.deepEqual(job, {
     name: 'night-ly',
-    command: './backup.sh',
     schedule: '30 2 * * *',
     timezone: 'Europe/Berlin',
     retries: 2,
     resources: { cpus: 0.5, mem: 128 },
-    env: { CHRONOS_JOB_NAME: 'night.ly', A: 'b' },
+    env: {
+      A: 'b', CHRONOS_JOB_NAME: 'night.ly', CHRONOS_JOB_OWNER: 'ann@example.com', CHRONOS_RESOURCE_CPU: '0.5',
+      CHRONOS_RESOURCE_MEM: '128.0', CHRONOS_RESOURCE_DISK: '0.0',
+    },
     constraints: { rack: 'r1' },
     timeout: '600secs',
   });
@@ -142,6 +150,46 @@ test('repeating intervals become lines of crontab, or errors', () => {
   }
   for (const text of ['R5//P1D', 'R/2030-01-01/P1D', 'R1/2030-01-01/P1D']) {
     assert.deepEqual(remarksOn(every(text)), ['unsupported schedule'], text);
+  }
+  // An export has the next run as its start.
+  for (const text of ['R/2025-01-06T02:00:30Z/P1W', 'R/2025-01-28T00:30:00+01:00/P1M', 'R/2025-12-31/P1Y']) {
+    assert.deepEqual(remarksOn(every(text)), [], text);
+  }
+  assert.deepEqual(remarksOn(every('R/2025-01-01T12:00:00Z/PT1H')), ['ignored schedule start']);
+  assert.deepEqual(jobsIn(every('R0/2024-01-01/P1D'), NOW_MS).jobs, []);
+});
+
+test('months count in the offset of the start', () => {
+  const timesOf = (schedule: string, scheduleTimeZone = ''): unknown[] => {
+    const job = jobOf({ name: 'a', command: 'x', schedule, scheduleTimeZone });
+    return [job.schedule, job.timezone];
+  };
+  assert.deepEqual(timesOf('R/2023-03-01T00:30:00+01:00/P1M'), ['30 0 1 * *', 'Etc/GMT-1']);
+  assert.deepEqual(timesOf('R/2023-02-28T23:00:00-0800/P1M'), ['0 23 28 * *', 'Etc/GMT+8']);
+  assert.deepEqual(timesOf('R/2023-03-01T12:00:00+05:30/P1M'), ['30 6 1 * *', undefined]);
+  assert.deepEqual(timesOf('R/2023-03-01T12:00:00Z/P1D', 'GMT+2'), ['0 12 * * *', 'Etc/GMT-2']);
+  assert.throws(() => timesOf('R/2023-03-01T00:30:00+05:30/P1M'), /set scheduleTimeZone/);
+});
+
+test('programs get the arguments and variables that the other scheduler gives them', () => {
+  const run = ({ command, args = ['/bin/sh', '-c', command!] }: JobSpec): string => {
+    const env = { PATH: process.env['PATH'], METE_HOST: 'node7', MESOS_TASK_ID: 't', METE_SCHEDULED: '5' };
+    return String(execFileSync(args[0]!, args.slice(1), { env }));
+  };
+  assert.equal(run(jobOf({ id: 'a', cmd: 'printenv HOST' })), 'node7\n');
+  assert.equal(run(jobOf({ id: 'a', args: ['printenv', 'HOST'], ports: [] })), 'node7\n');
+  const job = { name: 'a', parents: ['b'], command: 'printenv', arguments: ['mesos_task_id', 'CHRONOS_JOB_RUN_TIME'] };
+  assert.equal(run(jobOf(job)), 't\n5000\n');
+  assert.equal(run(jobOf({ ...job, shell: false })), '5000\n');
+  assert.deepEqual(remarksOn({ ...job, shell: false }), ['ignored arguments[0]']);
+  const inDocker = jobOf({ ...job, shell: false, container: { image: 'debian' } });
+  assert.deepEqual(inDocker.args, ['printenv', ...job.arguments]);
+});
+
+test('a file in both fetch and uris is fetched once, and others are kept', () => {
+  const files = { fetch: [{ uri: 'https://a/x', executable: true }], uris: ['https://a/x', 'https://a/y'] };
+  for (const job of [{ id: 'a', cmd: 'x' }, NIGHTLY]) {
+    assert.deepEqual(jobOf({ ...job, ...files }).files?.map(({ name }) => name), ['x', 'y']);
   }
 });
 

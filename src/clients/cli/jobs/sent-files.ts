@@ -8,6 +8,7 @@ import { isatty } from 'node:tty';
 import { gzipSync } from 'node:zlib';
 import { MeteError } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
+import type { LocalFile } from '../../../jobs/files/job-file.js';
 import type { JobFile } from '../../../protocol/messages/job.js';
 import type { CommandContext } from '../context.js';
 import { invalidFlag } from './command-flags.js';
@@ -24,9 +25,10 @@ export function packed(path: string, name: string): PackedFile {
 }
 
 /** A path below the working directory stays as it is, so that the command finds it; of others the last part stays. */
-function nameInSandbox(path: string): string {
-  const below = relative('.', path);
-  return isAbsolute(path) || below.split(sep)[0] === '..' ? basename(resolve(path)) : below;
+function nameInSandbox(path: string, directory = '.'): string {
+  const whole = resolve(directory, path);
+  const below = relative(directory, whole);
+  return isAbsolute(path) || below.split(sep)[0] === '..' ? basename(whole) : below;
 }
 
 function* filesAt(path: string, name: string): Generator<PackedFile> {
@@ -90,17 +92,30 @@ export const MAX_EMBEDDED_BYTES = 16 * MIB;
 const SMALL_BYTES = 4096;
 
 /** The files as parts of a job; null if they are far too large. The agent extracts only what is not executable. */
-export function embedded(files: readonly PackedFile[]): JobFile[] | null {
+export function embedded(files: readonly PackedFile[], mayCompress = true): JobFile[] | null {
   if (files.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_EMBEDDED_BYTES) return null;
   const names = new Set(files.map(({ name }) => name));
   return files.map(({ name, path, isExecutable = false }) => {
     const bytes = readFileSync(path);
-    if (bytes.length > SMALL_BYTES && !isExecutable && !names.has(`${name}.gz`)) {
+    if (mayCompress && bytes.length > SMALL_BYTES && !isExecutable && !names.has(`${name}.gz`)) {
       return { name: `${name}.gz`, base64: gzipSync(bytes).toString('base64'), extract: true };
     }
     const content = isUtf8(bytes) ? { text: bytes.toString() } : { base64: bytes.toString('base64') };
     return { name, ...content, ...(isExecutable ? { executable: true } : {}) };
   });
+}
+
+/** The files at a path of a job file, which is in `directory`. Throws Error. */
+export function embedLocal({ path, name, executable, extract = false }: LocalFile, directory: string): JobFile[] {
+  if (path === '') throw new Error('it is empty');
+  const found: PackedFile[] = [];
+  for (const file of filesAt(resolve(directory, path), name ?? nameInSandbox(path, directory))) {
+    found.push(executable === undefined ? file : { ...file, isExecutable: executable });
+    if (found.length > MAX_FILES) throw new Error(`it has more than ${MAX_FILES} files`);
+  }
+  const files = embedded(extract ? found.map((file) => ({ ...file, isExecutable: false })) : found, !extract);
+  if (files === null) throw new Error('it is far larger than a job may be');
+  return extract ? files.map((file) => ({ ...file, extract })) : files;
 }
 
 /** Programs often start mete with a pipe to which they never write. */

@@ -11,6 +11,7 @@ import type { MasterClient } from '../../master-client.js';
 import { printableCell } from '../../table.js';
 import type { Remark } from '../../../../jobs/files/foreign-fields.js';
 import { readJobFile } from '../../../../jobs/files/job-file.js';
+import { embedLocal } from '../sent-files.js';
 import { changeLines } from './describe.js';
 import { findJob, type JobSummary, type JobView } from './requests.js';
 
@@ -64,7 +65,7 @@ async function confirm(context: CommandContext): Promise<boolean> {
 
 /** Returns whether the file is applied; false if the user has declined. */
 export async function applyFile(path: string, flags: ApplyFlags, context: CommandContext): Promise<boolean> {
-  const { jobs, remarks } = readJobFile(path);
+  const { jobs, remarks } = await readJobFile(path, embedLocal);
   reportRemarks(path, remarks, flags, context);
   if (flags.convert === true) {
     context.out(JSON.stringify(jobs.length === 1 ? jobs[0] : jobs, null, 2));

@@ -30,14 +30,20 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
     .action(async (name: string, flags: ShowFlags) => (await import('./show.js')).showJob(name, flags, context));
   withClientFlags(program.command('apply'))
     .summary('add or change the jobs in a file')
-    .description('add or change the jobs in a JSON file (docs/run/services.md): show what changes, ask, and apply it')
-    .argument('<file>', "mete's format, or that of Marathon or Chronos (docs/run/marathon.md); - for standard input")
+    .description('add or change the jobs in a YAML or JSON file (docs/run/job-files.md): show what changes, ask, apply')
+    .argument('[file]', "mete's format, or that of Marathon or Chronos (docs/run/marathon.md); - for standard input")
     .option('-y, --yes', 'do not ask')
     .option('--dry-run', 'print what would change')
     .option('--ignore-unsupported', 'leave out the fields of Marathon and Chronos that jobs do not have')
     .option('--convert', "only print the jobs in mete's format")
+    .option('--schema', 'only print the JSON Schema of job files, for editors')
     .option(...JSON_CHANGES)
-    .action(async (file: string, flags: ApplyFlags) => {
+    .action(async (file: string | undefined, flags: ApplyFlags & { schema?: boolean }, command: Command) => {
+      if (flags.schema === true) {
+        const { jobFileSchema } = await import('../../../../jobs/files/job-schema.js');
+        return context.out(JSON.stringify(jobFileSchema(), null, 2));
+      }
+      if (file === undefined) return command.error("missing required argument 'file'");
       done((await (await import('./apply.js')).applyFile(file, flags, context)) ? 0 : 1);
     });
   withClientFlags(program.command('scale'))

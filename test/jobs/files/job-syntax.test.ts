@@ -1,0 +1,99 @@
+/** Job files in YAML and JSON: values, places in errors, local files, and the JSON Schema. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { Compile } from 'typebox/compile';
+import { parseAllDocuments, stringify } from 'yaml';
+import { embedLocal } from '../../../src/clients/cli/jobs/sent-files.js';
+import { readJobFile } from '../../../src/jobs/files/job-file.js';
+import { parseJobText } from '../../../src/jobs/files/job-syntax.js';
+import { type JobSpec, jobSpec } from '../../../src/protocol/messages/job.js';
+import { nodeOf } from '../../../src/protocol/schema/shape.js';
+import { mete } from '../../clients/cli/run-mete.js';
+import { blocksOf } from '../../e2e/page.js';
+import fc from '../../property.js';
+
+const directory = mkdtempSync(join(tmpdir(), 'mete-job-syntax-'));
+after(() => rmSync(directory, { recursive: true }));
+
+async function read(text: string, name = 'a.yaml'): Promise<readonly JobSpec[]> {
+  writeFileSync(join(directory, name), text);
+  return (await readJobFile(join(directory, name), embedLocal)).jobs;
+}
+
+test('numbers and booleans stay as written where a text is expected', async () => {
+  const [job] = await read('name: 007\nargs: [sleep, 1e3, true]\nenv: {V: 1.10, 0x1: no}\ncount: 2\n');
+  assert.deepEqual(job, { name: '007', args: ['sleep', '1e3', 'true'], env: { V: '1.10', '0x1': 'no' }, count: 2 });
+});
+
+test('documents, lists and merges give several jobs, also with many aliases', async () => {
+  const others = Array.from({ length: 500 }, (_, i) => `- {name: j${i}, <<: *a}\n`).join('');
+  const jobs = await read(`---\n- &a {name: a, command: x}\n${others}---\nid: /web\ncmd: y\nports: [0]\n---\n`);
+  assert.deepEqual([jobs.length, jobs[500], jobs[501]?.name], [502, { name: 'j499', command: 'x' }, 'web']);
+});
+
+test('errors name line and column', async () => {
+  const cases: readonly (readonly [name: string, text: string, error: RegExp])[] = [
+    ['a.yaml', 'name: a\ncommand: x\nhealth:\n  type: tcp\n  intervall: 2s\n', /a\.yaml:5:3: unknown field; did you/],
+    ['a.yaml', 'name: a\ncommand: x\n---\nname: b\ncommand: x\nenv:\n  A.B: []\n', /a\.yaml:7:3 in job b: it is not a/],
+    ['a.yaml', '- {name: a, command: x}\n- {command: x, name: a}\n', /a\.yaml:2:16: two jobs/],
+    ['a.yaml', 'name: a\nschedule: */5 * * * *\n', /a\.yaml:2:\d+.*in quotes/],
+    ['a.yaml', 'name: a\ncommand: !run x\n', /a\.yaml:2:10.*Unresolved tag/],
+    ['a.yaml', 'name: a\ncount: 1\ncount: 2\n', /a\.yaml:3:1.*count is repeated/],
+    ['a.yaml', 'name: a\ncommand: x\nfiles:\n  - missing.txt\n', /"missing.txt": at .*a\.yaml:4:5: ENOENT/],
+    ['a.yaml', '# nothing\n', /it is empty/],
+    ['a.json', '[{"name": "a",\n\t"command": "x", "count": "2"}]', /a\.json:2:18 in job a: it is not an integer/],
+    ['a.json', '{"apps": [\n{"id": "a", "cmd": "x",\n "mem": "1G"}]}', /a\.json:3:2: it is not a number/],
+    ['a.json', '{"env": {"A": "\\":{", \n"\\u0041": ""}}', /a\.json:2:1.*A is repeated/],
+    ['a', '{"name": "a",\n  // note\n "command": "x"}', /a:2:3": it is not JSON/],
+    ['a', '{"args": ["a",\n]}', /a:2:1": it is not JSON/],
+  ];
+  for (const [name, text, error] of cases) await assert.rejects(read(text, name), error, text);
+});
+
+test('aliases that loop or multiply are refused', async () => {
+  await assert.rejects(read('&a {name: a, env: *a}'), /nested/);
+  const levels = Array.from({ length: 20 }, (_, i) => `- &a${i + 1} [${`*a${i}, `.repeat(9)}]\n`);
+  await assert.rejects(read(`- &a0 ${'x'.repeat(1000)}\n${levels.join('')}`), /expands/);
+});
+
+test('any value is read back from JSON and from YAML', () => {
+  const valueOf = (name: string, text: string): unknown => parseJobText(name, text, nodeOf(jobSpec)).value;
+  fc.assert(fc.property(fc.jsonValue(), (inner) => {
+    const text = JSON.stringify({ inner });
+    const value: unknown = JSON.parse(text);
+    assert.deepEqual(valueOf('a.json', text), value);
+    assert.deepEqual(valueOf('a.yaml', stringify(value, { defaultKeyType: 'QUOTE_DOUBLE' })), value);
+  }));
+});
+
+test('the example of the manual sends its local files, and matches the schema', async () => {
+  for (const name of ['public', 'scripts']) mkdirSync(join(directory, name));
+  const page = '<p>'.repeat(5000);
+  writeFileSync(join(directory, 'public/index.html'), page);
+  writeFileSync(join(directory, 'server.js'), 'serve()');
+  writeFileSync(join(directory, 'scripts/backup.sh'), 'tar', { mode: 0o755 });
+  const [example = ''] = blocksOf('run/job-files.md', 'Job files');
+  const [web, backup] = await read(example);
+  const [server, compressed] = web!.files!;
+  assert.deepEqual(server, { name: 'server.js', text: 'serve()' });
+  assert.deepEqual([compressed!.name, compressed!.extract], ['public/index.html.gz', true]);
+  assert.equal(String(gunzipSync(Buffer.from(compressed!.base64!, 'base64'))), page);
+  assert.deepEqual(backup!.files, [{ name: 'backup.sh', text: 'tar', executable: true }]);
+
+  const schema = Compile(JSON.parse((await mete('apply', '--schema')).out) as object);
+  const written = parseAllDocuments(example).map((document) => ({ ...(document.toJS() as object), env: {} }));
+  assert.ok(schema.Check(written) && schema.Check({ $schema: 'x', ...web }));
+  for (const wrong of [{ count: '1' }, { restart: 'yes' }, { comand: 'x' }, { files: [{ path: 'a', text: '' }] }]) {
+    assert.ok(!schema.Check({ name: 'a', ...wrong }), JSON.stringify(wrong));
+  }
+});
+
+test('a local archive is sent as it is', async () => {
+  writeFileSync(join(directory, 'a.tar'), 'x'.repeat(5000));
+  const [job] = await read('{$schema: s, name: a, command: x, files: [{path: a.tar, extract: true}]}');
+  assert.deepEqual(job, { name: 'a', command: 'x', files: [{ name: 'a.tar', text: 'x'.repeat(5000), extract: true }] });
+});
