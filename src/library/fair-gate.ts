@@ -1,15 +1,20 @@
 /**
  * FairGate: shares the resources of one process fairly among tenants. A job starts when its resources are free and its
- * tenant has the lowest dominant share of those that wait. The order of the tenants is kept by the sorter of the
- * allocation engine.
+ * tenant has the lowest dominant share of those that wait.
+ *
+ * Equal shares, such as those of tenants without a running job, are ordered as in self-clocked fair queueing. When a
+ * job becomes the first of its tenant, it gets a virtual finish time: the virtual time of the gate, plus its dominant
+ * share divided by the weight. Starting a job advances the virtual time to its finish time. So earlier work is neither
+ * credit nor debt, and a stream of new tenants cannot keep a job waiting.
  */
-import { SorterForest } from '../allocator/engine/sorter-forest.js';
-import { NodeState } from '../allocator/engine/opcodes.js';
+import { AsyncResource } from 'node:async_hooks';
 import { counted } from '../base/counted.js';
 import { MeteError } from '../base/errors.js';
 import { fromMilli, toMilli } from '../resources/amount.js';
 import { milliEntries } from '../resources/quantities.js';
-import { type Amounts, GateTenant, type Waiting } from './gate-tenant.js';
+import { checkNames, invalid } from './check-options.js';
+import { type Amounts, GateTenant, TenantOrder, type Waiting } from './gate-tenant.js';
+import { onAbort } from './on-abort.js';
 
 /** Amounts by resource name, such as `{ cpus: 1, memMb: 300 }`. The names are those of the gate. */
 export type GateResources = Readonly<Record<string, number>>;
@@ -38,16 +43,15 @@ export interface TenantUse {
 }
 
 /**
- * Jobs that do not fit yet are overtaken by smaller ones, but at most so many times. Then the gate starts nothing until
- * they fit, so that a large job does not wait for ever.
+ * A job that does not fit yet is overtaken by smaller ones, but at most so many times. Then the gate keeps what the job
+ * needs free for it, so that a large job does not wait for ever.
  */
 const MAX_OVERTAKEN = 100;
 
-const ROOT = 0;
+const DEFAULT_NAMES = ['weight', 'limit', 'maxWaiting'];
+const TENANT_NAMES = [...DEFAULT_NAMES, 'guarantee'];
 
-function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
+type Rules = Pick<GateTenant, 'weight' | 'guarantee' | 'limit' | 'maxWaiting'>;
 
 export class FairGate {
   private readonly names: readonly string[];
@@ -55,46 +59,39 @@ export class FairGate {
   private readonly free: Amounts;
   /** What guarantees keep free. */
   private readonly reserved: Amounts;
-  private readonly forest: SorterForest;
-  private readonly tenants = new Map<string, GateTenant>();
-  private readonly byNode: (GateTenant | undefined)[] = [undefined];
-  private readonly freeNodes: number[] = [];
-  private readonly vector: Float64Array;
   /** The sum of all guarantees. */
   private readonly guaranteed: Amounts;
-  /** What was free when the last search ended: no job that waited then fits into it. -1: some may. */
-  private readonly searched: Amounts;
+  private readonly nothing: Amounts;
+  /** No waiting job needs less; a full gate needs no search. */
+  private readonly least: Amounts;
+  private readonly defaults: Rules;
+  private readonly tenants = new Map<string, GateTenant>();
+  private readonly order = new TenantOrder();
   /** The needs of the job in `run`, before they are shared. */
   private readonly needs: Amounts;
   private latestNeeds: Amounts = [];
   private readonly starting: Waiting[] = [];
   private isStarting = false;
-  /** A job that was overtaken too often holds the others back. */
-  private isHeld = false;
-  /** Some tenant has a guarantee or a limit. */
-  private hasRules = false;
   private running = 0;
-  private ordinal = 0;
+  private virtualTime = 0;
+  private arrivals = 0;
   private readonly whenIdle: (() => void)[] = [];
   private isClosed = false;
 
   /** Throws MeteError INVALID_ARGUMENT. */
-  constructor(resources: GateResources, private readonly options: FairGateOptions = {}) {
+  constructor(resources: GateResources, options: FairGateOptions = {}) {
     const entries = milliEntries(resources, 'resources', 'INVALID_ARGUMENT').filter(([, milli]) => milli > 0);
     if (entries.length === 0) throw invalid('resources', resources, 'it is empty', 'write { cpus: 8, memMb: 16000 }');
+    checkNames(options, ['tenants', 'defaults']);
     this.names = entries.map(([name]) => name);
     this.capacity = entries.map(([, milli]) => milli);
+    this.nothing = this.capacity.map(() => 0);
     this.free = [...this.capacity];
-    this.reserved = this.capacity.map(() => 0);
-    this.guaranteed = this.capacity.map(() => 0);
-    this.searched = this.capacity.map(() => -1);
+    this.reserved = [...this.nothing];
+    this.guaranteed = [...this.nothing];
+    this.least = [...this.capacity];
     this.needs = [...this.capacity];
-    this.vector = new Float64Array(entries.length);
-    this.forest = new SorterForest(entries.length, true, false);
-    this.forest.addNode(ROOT, -1, 0, NodeState.INTERNAL, 1);
-    this.forest.totals.set(this.capacity);
-    this.forest.totalsChanged();
-    this.hasRules = options.defaults?.limit !== undefined;
+    this.defaults = this.rulesOf('other tenants', options.defaults ?? {}, DEFAULT_NAMES);
     for (const [name, given] of Object.entries(options.tenants ?? {})) this.configure(name, given);
   }
 
@@ -107,58 +104,70 @@ export class FairGate {
     tenant: string,
     needs: GateResources,
     job: () => T | PromiseLike<T>,
-    { signal }: { readonly signal?: AbortSignal | undefined } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<T> {
     // What is thrown here rejects the promise.
     return new Promise<T>((resolve, reject) => {
+      checkNames(options, ['signal']);
+      const { signal } = options;
       signal?.throwIfAborted();
       if (this.isClosed) throw this.closed();
+      if (typeof job !== 'function') throw invalid('job', job, 'it is not a function', 'write () => work()');
       const amounts = this.shared(this.amountsOf('needs', needs, undefined, this.needs));
       const owner = this.tenants.get(tenant) ?? this.admit(tenant);
-      const refusal = this.refusalOf(owner, amounts);
+      const waiting: Waiting = {
+        owner, amounts, job, resolve: resolve as Waiting['resolve'], reject, signal, overtaken: 0, isWaiting: true,
+        context: new AsyncResource('FairGate'), previous: null, next: null, ignoreSignal: null,
+      };
+      const refusal = this.refusalOf(waiting);
       if (refusal !== null) {
         this.dismiss(owner);
         throw refusal;
       }
-      const waiting: Waiting = {
-        owner, amounts, job, resolve: resolve as Waiting['resolve'], reject, signal, overtaken: 0,
-        previous: null, next: null, cancel: null,
-      };
-      if (signal !== undefined) {
-        waiting.cancel = () => this.cancel(waiting, signal.reason);
-        signal.addEventListener('abort', waiting.cancel, { once: true });
+      this.enqueue(waiting);
+      if (!waiting.isWaiting) return;
+      if (owner.waiting > owner.maxWaiting) {
+        const reason = `the job cannot start now, and its tenant may have ${counted(owner.maxWaiting, 'waiting job')}`;
+        const detail = { field: 'tenant', value: tenant, reason, hint: 'retry later' };
+        this.cancel(waiting, new MeteError('OVERLOADED', detail));
+      } else if (signal !== undefined) {
+        waiting.ignoreSignal = onAbort(signal, () => {
+          this.cancel(waiting, signal.reason);
+          this.dispatch();
+        });
       }
-      owner.push(waiting);
-      // A job behind others of its tenant changes nothing.
-      if (owner.first !== waiting) return;
-      this.forest.setState(owner.node, NodeState.ACTIVE);
-      if (this.fits(waiting)) this.dispatch();
     });
   }
 
-  /** Sets the options of a tenant, also while its jobs wait. Throws MeteError INVALID_ARGUMENT. */
+  /**
+   * Sets the options of a tenant, also while jobs wait. Waiting jobs that can then never start are rejected. Throws
+   * MeteError INVALID_ARGUMENT.
+   */
   configure(tenant: string, options: TenantOptions): void {
-    const { weight = 1, maxWaiting = Infinity } = options;
-    if (!(weight > 0 && Number.isFinite(weight))) {
-      throw invalid(`weight of ${tenant}`, weight, 'it is not a positive number', 'write 2 for a double share');
-    }
-    if (!(maxWaiting >= 0)) throw invalid(`maxWaiting of ${tenant}`, maxWaiting, 'it is negative', 'give 0 or more');
-    const guarantee = this.amountsOf(`guarantee of ${tenant}`, options.guarantee ?? {}, 0);
-    const limit = this.amountsOf(`limit of ${tenant}`, options.limit ?? {}, Infinity);
-    const known = this.tenants.get(tenant);
-    for (const [kind, amount] of guarantee.entries()) {
-      const sum = this.guaranteed[kind]! - (known?.guarantee[kind] ?? 0) + amount;
+    const rules = this.rulesOf(tenant, options, TENANT_NAMES);
+    const before = this.tenants.get(tenant)?.guarantee ?? this.nothing;
+    const added = rules.guarantee.map((amount, kind) => amount - before[kind]!);
+    for (const [kind, amount] of added.entries()) {
+      const sum = this.guaranteed[kind]! + amount;
       if (sum <= this.capacity[kind]!) continue;
       const reason = `all guarantees need ${fromMilli(sum)} ${this.names[kind]}, more than the gate has`;
       throw invalid(`guarantee of ${tenant}`, options.guarantee, reason, 'guarantee less');
     }
-    this.hasRules ||= (options.guarantee ?? options.limit) !== undefined;
-    const owner = known ?? this.admit(tenant);
+    const owner = this.tenants.get(tenant) ?? this.admit(tenant);
+    const isReweighted = rules.weight !== owner.weight;
+    added.forEach((amount, kind) => (this.guaranteed[kind]! += amount));
+    if (owner.first !== null) this.order.remove(owner);
     this.reserve(owner, -1);
-    guarantee.forEach((amount, kind) => (this.guaranteed[kind]! += amount - owner.guarantee[kind]!));
-    Object.assign(owner, { guarantee, limit, maxWaiting, isKept: true });
+    Object.assign(owner, rules, { isKept: true });
     this.reserve(owner, 1);
-    this.forest.setWeight(owner.node, weight);
+    if (isReweighted) this.stamp(owner);
+    this.place(owner);
+    for (const other of added.some((amount) => amount > 0) ? [...this.order.tenants] : [owner]) {
+      for (let job = other.first; job !== null; job = job.next) {
+        const refusal = this.refusalOf(job);
+        if (refusal !== null) this.cancel(job, refusal);
+      }
+    }
     this.dispatch();
   }
 
@@ -208,33 +217,33 @@ export class FairGate {
     throw invalid(field, given, 'it names no amount', `say what the job needs of ${this.names.join(', ')}`);
   }
 
+  private rulesOf(tenant: string, options: TenantOptions, names: readonly string[]): Rules {
+    checkNames(options, names);
+    const { weight = 1, maxWaiting = Infinity } = options;
+    if (!(weight > 0 && Number.isFinite(weight))) {
+      throw invalid(`weight of ${tenant}`, weight, 'it is not a positive number', 'write 2 for a double share');
+    }
+    if (!(maxWaiting >= 0)) throw invalid(`maxWaiting of ${tenant}`, maxWaiting, 'it is negative', 'give 0 or more');
+    const guarantee = this.amountsOf(`guarantee of ${tenant}`, options.guarantee ?? {}, 0);
+    const limit = this.amountsOf(`limit of ${tenant}`, options.limit ?? {}, Infinity);
+    return { weight, guarantee, limit, maxWaiting };
+  }
+
   private admit(name: string): GateTenant {
     if (typeof name !== 'string') throw invalid('tenant', name, 'it is not a string', 'give the name of the tenant');
-    const { weight = 1, limit, maxWaiting = Infinity } = this.options.defaults ?? {};
-    const node = this.freeNodes.pop() ?? this.byNode.length;
-    const limits = this.amountsOf('limit of other tenants', limit ?? {}, Infinity);
-    const owner = new GateTenant(name, node, limits, maxWaiting);
-    this.byNode[node] = owner;
+    const { weight, limit, maxWaiting } = this.defaults;
+    const owner = new GateTenant(name, weight, limit, maxWaiting);
     this.tenants.set(name, owner);
-    this.forest.addNode(node, ROOT, this.ordinal++, NodeState.INACTIVE, weight);
     return owner;
   }
 
   /** Forgets a tenant without jobs and options, so that tenants may be as many as users. */
   private dismiss(owner: GateTenant): void {
-    if (owner.running > 0 || owner.first !== null || owner.isKept) return;
-    this.tenants.delete(owner.name);
-    this.forest.removeNode(owner.node);
-    this.byNode[owner.node] = undefined;
-    this.freeNodes.push(owner.node);
+    if (owner.running === 0 && owner.first === null && !owner.isKept) this.tenants.delete(owner.name);
   }
 
-  /** Why a job can never start, or not now; null if it can wait. */
-  private refusalOf(owner: GateTenant, amounts: Amounts): MeteError | null {
-    if (owner.waiting >= owner.maxWaiting) {
-      const reason = `this tenant already has ${counted(owner.waiting, 'waiting job')}`;
-      return new MeteError('OVERLOADED', { field: 'tenant', value: owner.name, reason, hint: 'retry later' });
-    }
+  /** Why a job can never start; null if it can. */
+  private refusalOf({ owner, amounts }: Waiting): MeteError | null {
     for (let kind = 0; kind < amounts.length; kind++) {
       const amount = amounts[kind]!;
       const others = this.guaranteed[kind]! - owner.guarantee[kind]!;
@@ -255,33 +264,80 @@ export class FairGate {
     }
   }
 
-  /** Whether a job can start now. */
-  private fits({ owner: { guarantee, used, limit }, amounts }: Waiting): boolean {
+  private dominantShare(amounts: Amounts): number {
+    let share = 0;
+    for (let kind = 0; kind < amounts.length; kind++) share = Math.max(share, amounts[kind]! / this.capacity[kind]!);
+    return share;
+  }
+
+  /** Gives the first job of a tenant its virtual finish time. */
+  private stamp(owner: GateTenant): void {
+    if (owner.first === null) return;
+    owner.finish = this.virtualTime + this.dominantShare(owner.first.amounts) / owner.weight;
+    owner.arrival = this.arrivals++;
+  }
+
+  /** Inserts a tenant into the order if it has waiting jobs. */
+  private place(owner: GateTenant): void {
+    if (owner.first === null) return;
+    owner.share = this.dominantShare(owner.used) / owner.weight;
+    this.order.add(owner);
+  }
+
+  private enqueue(job: Waiting): void {
+    const { owner, amounts } = job;
+    const { least } = this;
+    const isOnly = this.order.tenants.length === 0;
+    for (let kind = 0; kind < least.length; kind++) {
+      if (isOnly || amounts[kind]! < least[kind]!) least[kind] = amounts[kind]!;
+    }
+    owner.push(job);
+    // A job behind others of its tenant changes nothing.
+    if (owner.first !== job) return;
+    this.stamp(owner);
+    this.place(owner);
+    if (this.fits(job, this.nothing)) this.dispatch();
+  }
+
+  private dequeue(job: Waiting): void {
+    const { owner } = job;
+    job.ignoreSignal?.();
+    if (owner.first !== job) return owner.remove(job);
+    this.order.remove(owner);
+    owner.remove(job);
+    this.stamp(owner);
+    this.place(owner);
+  }
+
+  /** Whether a job can start now, and leave `held` free. A tenant can always use its own guarantee. */
+  private fits({ owner: { guarantee, used, limit }, amounts }: Waiting, held: Amounts): boolean {
     for (let kind = 0; kind < amounts.length; kind++) {
       const amount = amounts[kind]!;
       if (amount === 0) continue;
+      const free = this.free[kind]!;
       const own = Math.max(0, guarantee[kind]! - used[kind]!);
-      if (amount > this.free[kind]! - this.reserved[kind]! + own || used[kind]! + amount > limit[kind]!) return false;
+      const open = Math.max(0, free - this.reserved[kind]! - held[kind]!);
+      if (amount > Math.min(free, own + open, limit[kind]! - used[kind]!)) return false;
     }
     return true;
   }
 
   /** The first job in the order of the tenants that can start. */
   private next(): Waiting | null {
-    const order = this.forest.children(ROOT);
-    const count = this.forest.childCount(ROOT);
-    for (let i = 0; i < count; i++) {
-      const job = this.byNode[order[i]!]!.first!;
-      if (this.fits(job)) {
+    const { least, free, order: { tenants } } = this;
+    for (let kind = 0; kind < least.length; kind++) if (free[kind]! < least[kind]!) return null;
+    let held = this.nothing;
+    for (let i = 0; i < tenants.length; i++) {
+      const job = tenants[i]!.first!;
+      if (this.fits(job, held)) {
         for (let before = 0; before < i; before++) {
-          const owner = this.byNode[order[before]!]!;
+          const owner = tenants[before]!;
           if (!owner.isAtLimit(owner.first!.amounts)) owner.first!.overtaken++;
         }
         return job;
       }
-      if (job.overtaken >= MAX_OVERTAKEN && !job.owner.isAtLimit(job.amounts)) {
-        this.isHeld = true;
-        return null;
+      if (held === this.nothing && job.overtaken >= MAX_OVERTAKEN && !job.owner.isAtLimit(job.amounts)) {
+        held = job.amounts;
       }
     }
     return null;
@@ -289,60 +345,40 @@ export class FairGate {
 
   /** Chooses the jobs that can start, then starts them; a job may call `run` at once. */
   private dispatch(): void {
-    const { starting, free, searched } = this;
-    this.isHeld = false;
-    let started = 0;
-    for (let job = this.next(); job !== null; started++) {
-      this.take(job);
+    const { starting } = this;
+    for (let job = this.next(); job !== null; job = this.next()) {
+      this.virtualTime = Math.max(this.virtualTime, job.owner.finish);
+      this.dequeue(job);
+      this.count(job, 1);
       starting.push(job);
-      job = started === 0 && this.isSearched(job.owner) ? null : this.next();
     }
-    for (let kind = 0; kind < free.length; kind++) searched[kind] = this.isHeld ? -1 : free[kind]!;
     if (this.isStarting) return;
     this.isStarting = true;
-    for (let i = 0; i < starting.length; i++) this.start(starting[i]!);
+    for (const job of starting) job.context.runInAsyncScope(() => this.start(job));
     // Setting the length would release the storage of the array.
     while (starting.length > 0) starting.pop();
     this.isStarting = false;
   }
 
-  /**
-   * Whether no job can start after one of this tenant took what had become free: usually jobs need the same. Limits and
-   * guarantees also depend on what else has ended.
-   */
-  private isSearched({ first }: GateTenant): boolean {
-    const { searched, free } = this;
-    if (this.hasRules) return false;
-    for (let kind = 0; kind < free.length; kind++) if (free[kind]! > searched[kind]!) return false;
-    return first === null || !this.fits(first);
-  }
-
-  private take(job: Waiting): void {
-    const { owner } = job;
-    owner.remove(job);
-    if (owner.first === null) this.forest.setState(owner.node, NodeState.INACTIVE);
-    if (job.cancel !== null) job.signal!.removeEventListener('abort', job.cancel);
-    owner.running++;
-    this.running++;
-    this.count(job, 1);
-  }
-
+  /** Counts a job as running (1) or ended (-1). */
   private count({ owner, amounts }: Waiting, sign: 1 | -1): void {
-    if (this.hasRules) this.reserve(owner, -1);
+    if (owner.first !== null) this.order.remove(owner);
+    owner.running += sign;
+    this.running += sign;
+    this.reserve(owner, -1);
     for (let kind = 0; kind < amounts.length; kind++) {
-      const amount = (this.vector[kind] = sign * amounts[kind]!);
-      this.free[kind]! -= amount;
-      owner.used[kind]! += amount;
+      this.free[kind]! -= sign * amounts[kind]!;
+      owner.used[kind]! += sign * amounts[kind]!;
     }
-    if (this.hasRules) this.reserve(owner, 1);
-    this.forest.adjust(owner.node, this.vector, 0, sign > 0 ? 1 : 0);
-    // The sorter moves one changed tenant, but sorts all if two of a few have changed.
-    this.forest.children(ROOT);
+    this.reserve(owner, 1);
+    this.place(owner);
   }
 
   private start(job: Waiting): void {
     let result: unknown;
     try {
+      // An earlier listener of its signal may have made room for it.
+      job.signal?.throwIfAborted();
       result = job.job();
     } catch (error) {
       this.finish(job);
@@ -367,23 +403,15 @@ export class FairGate {
   }
 
   private finish(job: Waiting): void {
-    const { owner } = job;
-    owner.running--;
-    this.running--;
     this.count(job, -1);
-    this.dismiss(owner);
+    this.dismiss(job.owner);
     this.dispatch();
     if (this.running === 0) for (const done of this.whenIdle.splice(0)) done();
   }
 
   private cancel(job: Waiting, reason: unknown): void {
-    const { owner } = job;
-    const wasFirst = owner.first === job;
-    owner.remove(job);
-    if (job.cancel !== null) job.signal!.removeEventListener('abort', job.cancel);
-    if (owner.first === null) this.forest.setState(owner.node, NodeState.INACTIVE);
-    this.dismiss(owner);
+    this.dequeue(job);
+    this.dismiss(job.owner);
     job.reject(reason);
-    if (wasFirst && !this.isClosed) this.dispatch();
   }
 }

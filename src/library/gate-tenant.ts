@@ -1,4 +1,5 @@
-/** A tenant of a FairGate, with its waiting jobs in the order of their arrival. */
+/** The tenants of a FairGate: their waiting jobs in the order of arrival, and the order of the tenants. */
+import type { AsyncResource } from 'node:async_hooks';
 
 /** Thousandths by number of the resource. */
 export type Amounts = number[];
@@ -10,7 +11,11 @@ export interface Waiting {
   readonly resolve: (value: unknown) => void;
   readonly reject: (reason: unknown) => void;
   readonly signal: AbortSignal | undefined;
-  cancel: (() => void) | null;
+  /** The async context of the caller of `run`. */
+  readonly context: AsyncResource;
+  /** Stops listening to the signal. */
+  ignoreSignal: (() => void) | null;
+  isWaiting: boolean;
   /** How many jobs of other tenants started although this one came first. */
   overtaken: number;
   previous: Waiting | null;
@@ -26,11 +31,15 @@ export class GateTenant {
   guarantee: Amounts;
   /** It has options of its own, so it is not forgotten without jobs. */
   isKept = false;
+  /** Its keys in the order: the dominant share divided by the weight, then `finish`, then `arrival`. */
+  share = 0;
+  /** The virtual finish time of its first job. */
+  finish = 0;
+  arrival = 0;
 
   constructor(
     readonly name: string,
-    /** In the sorter. */
-    readonly node: number,
+    public weight: number,
     public limit: Amounts,
     public maxWaiting: number,
   ) {
@@ -51,11 +60,41 @@ export class GateTenant {
     else job.previous.next = job.next;
     if (job.next === null) this.last = job.previous;
     else job.next.previous = job.previous;
+    job.isWaiting = false;
     this.waiting--;
   }
 
   /** Whether a job of these amounts waits for other jobs of this tenant. */
   isAtLimit(amounts: Amounts): boolean {
     return amounts.some((amount, kind) => amount > 0 && this.used[kind]! + amount > this.limit[kind]!);
+  }
+}
+
+function precedes(a: GateTenant, b: GateTenant): boolean {
+  if (a.share !== b.share) return a.share < b.share;
+  return a.finish === b.finish ? a.arrival < b.arrival : a.finish < b.finish;
+}
+
+/** The tenants that have waiting jobs, sorted. The keys of a tenant must not change while it is a member. */
+export class TenantOrder {
+  readonly tenants: GateTenant[] = [];
+
+  add(tenant: GateTenant): void {
+    this.tenants.splice(this.placeOf(tenant), 0, tenant);
+  }
+
+  remove(tenant: GateTenant): void {
+    if (this.tenants[0] === tenant) this.tenants.shift();
+    else this.tenants.splice(this.placeOf(tenant), 1);
+  }
+
+  private placeOf(tenant: GateTenant): number {
+    let low = 0;
+    for (let high = this.tenants.length; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (precedes(this.tenants[middle]!, tenant)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }
