@@ -9,6 +9,8 @@ export interface PeerCertificate {
   readonly name: string;
   /** Absent: the certificate does not state its purpose, and is accepted for all of them. */
   readonly purposes?: readonly Purpose[] | undefined;
+  /** Its issuer and serial number, by which it may be revoked later. Only certificates of clients have it. */
+  readonly id?: string | undefined;
 }
 
 export const ARTICLES: Readonly<Record<Purpose, string>> = { master: 'a master', agent: 'an agent', user: 'a user' };

@@ -130,6 +130,7 @@ async function startIn(
     port: config.port,
     advertise: { ip: config.advertiseIp, port: config.advertisePort, hostname: hostnameOf(config) },
     transport,
+    tls,
     limits: { maxConnections: clientLimit(config.maxConnections, warn) },
     engine: engine.factory,
     allocator: allocatorOptions(config),

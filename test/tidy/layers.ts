@@ -46,6 +46,7 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('master/authorizer', 1),
   moduleAt('sim/report', 1),
   moduleAt('containers/archive', 1, { zstddec: 'zstd' }, IMPURE),
+  moduleAt('master/authorizer/viewing.ts', 2),
   moduleAt('resources', 2),
   moduleAt('modules', 2),
   moduleAt('clients/columns', 2),

@@ -38,6 +38,8 @@ export interface AgentConfig {
   readonly executorEnvironment?: Readonly<Record<string, string>>;
   /** Whether executors run as the user of their task or framework. */
   readonly switchUser?: boolean;
+  /** Whether the agent runs as root. Otherwise it runs jobs that name no user as its own user. */
+  readonly isRoot?: boolean;
   /** The user of tasks that would run as root without naming it; null: root. */
   readonly defaultTaskUser?: string | null;
   /** Whether such tasks have a user for each principal or role instead; null: no. */
@@ -84,6 +86,7 @@ export const AGENT_DEFAULTS = {
   capabilities: CAPABILITIES,
   executorEnvironment: {},
   switchUser: true,
+  isRoot: true,
   defaultTaskUser: null,
   taskUsersBy: null,
   isolates: false,

@@ -2,6 +2,7 @@
  * Launches an executor: container, sandbox, user and environment. Facts: `addExecutor`, `executorEnvironment` of Mesos'
  * agent.
  */
+import { isJobsFramework } from '../../protocol/job-identity.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { AgentId, ContainerId, ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
@@ -46,7 +47,8 @@ export function launchExecutor(
   const containerId = uuidText(makeUuid(state.random)) as ContainerId;
   const directory = sandboxPath(config.workDir, agentIdOf(state), framework.id, id, containerId);
   const role = roleOf([info, ...tasks], framework.info);
-  const usual = userOfFramework(config, framework.info, role, defaultUser, info.container);
+  const keepsOwnUser = !config.isRoot && isJobsFramework(framework.info);
+  const usual = keepsOwnUser ? null : userOfFramework(config, framework.info, role, defaultUser, info.container);
   const user = config.switchUser ? (info.command?.user ?? usual) : null;
   const executor: Executor = {
     id,

@@ -2,6 +2,7 @@
  * The users of tasks that would run as root without naming it: a user of their own for each principal or role, or one
  * default user for all. ACLs call the user of one's own TASK_USER; the master chooses the first that they permit.
  */
+import { TASK_USER } from '../../master/authorizer/actions.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { Resource } from '../../protocol/messages/common.js';
@@ -9,8 +10,7 @@ import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { ExecutorInfo } from '../../protocol/messages/task.js';
 import type { ResolvedConfig, TaskUsersBy } from './config.js';
 
-/** The name in ACLs of the user that the tasks of a principal or role have for themselves. */
-export const TASK_USER = 'mete-task';
+export { TASK_USER };
 
 /** The master may also choose it for an image, which has a user of its own. */
 const ROOT = 'root';

@@ -4,6 +4,7 @@
  */
 import { posix } from 'node:path';
 import type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
+import { mayViewPart } from '../../master/authorizer/viewing.js';
 import type { Exchange } from '../../base/exchange.js';
 import type { FileEndpoint } from '../../platform/http/file-routes.js';
 import { respondText } from '../../platform/http/responses.js';
@@ -16,38 +17,35 @@ import { userOf } from './visible-state.js';
 const LOG = /^\/(slave|agent)\/log$/;
 const EXECUTOR = /^(?:\/slaves\/[^/]+)?\/frameworks\/([^/]+)\/executors\/([^/]+)\//;
 
-function userOfPath(state: AgentState, workDir: string, path: string): string | undefined {
+interface Place {
+  readonly state: AgentState;
+  readonly workDir: string;
+}
+
+function mayReadSandbox(authorizer: Authorizer, subject: Subject, { state, workDir }: Place, path: string): boolean {
   const below = path.startsWith(workDir) ? path.slice(workDir.length) : path;
   const match = EXECUTOR.exec(`${below}/`);
-  if (match === null) return undefined;
-  const [frameworkId, executorId] = [match[1] as FrameworkId, match[2] as ExecutorId];
+  const [frameworkId, executorId] = [match?.[1] as FrameworkId, match?.[2] as ExecutorId];
   const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
-  const ended = framework?.completedExecutors.find(({ id }) => id === executorId);
-  const executor = framework?.executors.get(executorId) ?? ended;
-  return executor === undefined ? framework?.info.user : userOf(executor);
+  if (framework === undefined) return authorizer.approves(subject, 'ACCESS_SANDBOX');
+  const { executors, completedExecutors } = framework;
+  const executor = executors.get(executorId) ?? completedExecutors.find(({ id }) => id === executorId);
+  return mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', framework.info, executor && userOf(executor));
 }
 
 /** Whether a subject may read a path. */
-export function mayReadPath(
-  authorizer: Authorizer | null,
-  subject: Subject,
-  { state, workDir }: { readonly state: AgentState; readonly workDir: string },
-  asked: string,
-): boolean {
+export function mayReadPath(authorizer: Authorizer | null, subject: Subject, place: Place, asked: string): boolean {
   if (authorizer === null) return true;
   const path = cleanPath(asked);
   // A path with `..` must be allowed both as given and resolved.
   return [path, posix.resolve(path)].every((way) =>
     LOG.test(way)
       ? authorizer.approves(subject, 'ACCESS_MESOS_LOG')
-      : authorizer.approves(subject, 'ACCESS_SANDBOX', userOfPath(state, workDir, way)));
+      : mayReadSandbox(authorizer, subject, place, way));
 }
 
 /** Authorizes a request for `/files/…`; if it returns false, the response was sent. */
-export function fileGuard(
-  access: Access,
-  where: { readonly state: AgentState; readonly workDir: string },
-): (exchange: Exchange, name: FileEndpoint) => boolean {
+export function fileGuard(access: Access, where: Place): (exchange: Exchange, name: FileEndpoint) => boolean {
   return (exchange, name) => {
     if (name === 'debug') {
       return authorizeRequest(access, exchange, 'readonly', 'GET_ENDPOINT_WITH_PATH', '/files/debug');

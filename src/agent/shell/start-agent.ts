@@ -94,6 +94,7 @@ function configOf(options: AgentOptions, port: number, workDir: string, startMs:
     endpoint: hostPort(listensEverywhere(options.host) ? ip : options.host, port),
     advertisedIp,
     switchUser,
+    isRoot: canSwitchUser(),
     isolates: options.isolation !== undefined || options.containerizers !== undefined,
     recover: options.recover === 'cleanup' ? 'cleanup' : 'reconnect',
     startMs,

@@ -2,8 +2,8 @@
  * Filters the state of an agent by authorization, so that views need no checks: frameworks, executors, tasks and
  * containers by the users they run as. Facts: `ObjectApprovers` in the handlers of Mesos' agent.
  */
-import type { Action } from '../../master/authorizer/actions.js';
 import type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
+import { mayViewFramework, mayViewPart, type ViewAction } from '../../master/authorizer/viewing.js';
 import type { AgentState, Executor, Framework, Task } from '../core/state.js';
 
 export function userOf({ info, framework }: Executor): string {
@@ -17,9 +17,10 @@ function userOfTask({ info, executor }: Task): string {
 /** The state visible to `subject`; unchanged without ACLs. */
 export function visibleState(state: AgentState, authorizer: Authorizer | null, subject: Subject): AgentState {
   if (authorizer === null) return state;
-  const sees = (action: Action, user: string): boolean => authorizer.approves(subject, action, user);
-  const seesTask = (task: Task): boolean => sees('VIEW_TASK', userOfTask(task));
-  const seesExecutor = (executor: Executor): boolean => sees('VIEW_EXECUTOR', userOf(executor));
+  const sees = (action: ViewAction, executor: Executor, user = userOf(executor)): boolean =>
+    mayViewPart(authorizer, subject, action, executor.framework.info, user);
+  const seesTask = (task: Task): boolean => sees('VIEW_TASK', task.executor, userOfTask(task));
+  const seesExecutor = (executor: Executor): boolean => sees('VIEW_EXECUTOR', executor);
   const executorSeen = (executor: Executor): Executor => ({
     ...executor,
     queued: only(executor.queued, seesTask),
@@ -37,14 +38,14 @@ export function visibleState(state: AgentState, authorizer: Authorizer | null, s
     };
   };
   const frameworksSeen = (frameworks: AgentState['frameworks']): AgentState['frameworks'] => {
-    const seen = [...frameworks].filter(([, { info }]) => sees('VIEW_FRAMEWORK', info.user));
+    const seen = [...frameworks].filter(([, { info }]) => mayViewFramework(authorizer, subject, info));
     return new Map(seen.map(([id, framework]) => [id, frameworkSeen(framework)]));
   };
   return {
     ...state,
     frameworks: frameworksSeen(state.frameworks),
     completedFrameworks: frameworksSeen(state.completedFrameworks),
-    containers: only(state.containers, (executor) => sees('VIEW_CONTAINER', userOf(executor))),
+    containers: only(state.containers, (executor) => sees('VIEW_CONTAINER', executor)),
   };
 }
 

@@ -4,7 +4,7 @@ import type { StoredJob } from '../../protocol/stored/jobs.js';
 import { followersOf } from './after.js';
 import { changedFields } from './changed-fields.js';
 import { countFault } from './check-job.js';
-import type { ControllerEffects, JobCall } from './events.js';
+import type { ControllerEffects, JobCall, JobCalled } from './events.js';
 import { needsOf } from './needs.js';
 import { countOf, isService } from './policies.js';
 import { changeRun, reschedule, runIfDue, startRun } from './schedule.js';
@@ -28,15 +28,29 @@ function conflict(message: string): Refusal {
   return { status: 409, message };
 }
 
-export function handleCall(state: ControllerState, request: number, call: JobCall, effects: ControllerEffects): void {
+export function handleCall(state: ControllerState, event: JobCalled, effects: ControllerEffects): void {
+  const { request, call } = event;
   const isSubmission = call.type === 'CREATE' || call.type === 'APPLY';
   const name = isSubmission ? call.spec.name : call.name;
   const before = state.jobs.get(name);
   if (before !== undefined) runIfDue(state, before, effects); // a change must not drop a run that is due
   const refusal = isSubmission ? submit(state, call, effects) : change(state, call, effects);
   if (before !== undefined) continueUpdateSoon(state, before, effects);
-  if (refusal === null) state.continuations.push({ type: 'answer', request, name });
-  else effects.push({ type: 'AnswerJobCall', request, name, ...refusal });
+  if (refusal !== null) {
+    effects.push({ type: 'AnswerJobCall', request, name, ...refusal });
+    return;
+  }
+  const job = state.jobs.get(name);
+  const { credential = isSubmission ? undefined : before?.stored.credential } = event;
+  if (job !== undefined && job.stored.credential !== credential) amend(state, job, { credential });
+  state.continuations.push({ type: 'answer', request, name });
+}
+
+/** Forgets a job without a write to the registry, where the job of another principal has replaced it. */
+export function forgetJob(state: ControllerState, name: string): void {
+  const job = state.jobs.get(name);
+  if (job !== undefined) removeJob(state, job);
+  state.removedJobs.delete(name);
 }
 
 type Submission = Extract<JobCall, { type: 'CREATE' | 'APPLY' }>;
@@ -87,6 +101,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
   const job: Job = {
     stored,
     needs: needsOf(stored.spec),
+    refusal: state.refusalOf(stored),
     instances: new Map(),
     counts: Object.fromEntries(PHASES.map((phase) => [phase, 0])) as Record<Phase, number>,
     ready: new Set(),

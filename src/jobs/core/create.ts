@@ -1,5 +1,6 @@
 /** Creates a controller, with the jobs of the registry. Tasks that may run are reconciled, not started again. */
 import type { TimeZones } from '../../base/cron.js';
+import { labelsOfUsers } from '../../protocol/job-identity.js';
 import type { JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
@@ -8,6 +9,7 @@ import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import { addJob } from './calls.js';
 import { launchNumber } from './launch.js';
+import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isService, shutdownDelayMsOf } from './policies.js';
 import {
   addInstance, type ControllerState, isBetweenRuns, isWanted, type Job, type Phase, setTask,
@@ -16,8 +18,10 @@ import {
 export interface ControllerOptions {
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;
-  /** Runs the tasks of jobs that name no user. */
+  /** The user of the framework: that of jobs that name none. */
   readonly user: string;
+  /** Absent: all jobs may start. */
+  readonly refusalOf?: ControllerState['refusalOf'];
   /** The address in `ConnectMaster`, and for the drivers of modules. */
   readonly master: string;
   readonly timeZones: TimeZones;
@@ -31,45 +35,36 @@ const FAILOVER_SECONDS = 365 * 86_400;
 
 type Identity = Pick<ControllerOptions, 'principal' | 'user' | 'master' | 'seed'>;
 
-function frameworkInfoOf(
-  { principal, user }: Identity,
-  id: FrameworkId | null,
-  roles: readonly string[],
-): FrameworkInfo {
-  return {
+/** A scheduler for the framework of these jobs. `id` null: it subscribes as a new one. */
+export function schedulerFor(identity: Identity, id: FrameworkId | null, jobs: readonly Job[]): SchedulerState {
+  const { principal, user, master, seed } = identity;
+  const roles = rolesInUse(jobs);
+  const frameworkInfo: FrameworkInfo = {
     name: JOBS_FRAMEWORK,
     user,
-    roles: roles.length === 0 ? ['*'] : [...roles],
+    roles,
+    labels: labelsOfUsers(usersOf(jobs, user)),
     capabilities: [...OWN_CAPABILITIES, { type: 'TASK_KILLING_STATE' }, { type: 'DEMAND' }],
     checkpoint: true,
     failoverTimeoutSeconds: FAILOVER_SECONDS,
     ...(principal === null ? {} : { principal }),
     ...(id === null ? {} : { id }),
   };
-}
-
-/** A scheduler for the framework of the jobs. `id` null: it subscribes as a new one. */
-export function schedulerFor(
-  identity: Identity,
-  id: FrameworkId | null,
-  roles: readonly string[],
-): SchedulerState {
   const demand = Object.fromEntries(roles.map((role) => [role, []]));
-  const { master, seed } = identity;
-  return createScheduler({ frameworkInfo: frameworkInfoOf(identity, id, roles), masters: [master], seed, demand });
+  return createScheduler({ frameworkInfo, masters: [master], seed, demand });
 }
 
 export function createController(options: ControllerOptions): ControllerState {
   const { principal, user, master, timeZones, seed, nowMs, registry } = options;
   const entries = [...registry.jobs.values()].filter(({ job }) => (job.principal ?? null) === principal);
-  const roles = [...new Set(['*', ...entries.map(({ job }) => job.spec.role ?? '*')])];
   const state: ControllerState = {
     seed,
     master,
     timeZones,
     user,
+    refusalOf: options.refusalOf ?? (() => ''),
     principal,
-    scheduler: schedulerFor(options, registry.frameworks.get(principal ?? '') ?? null, roles),
+    scheduler: schedulerFor(options, null, []),
     nowMs,
     clockOffsetMs: 0,
     rejection: '',
@@ -93,6 +88,7 @@ export function createController(options: ControllerOptions): ControllerState {
     recording: new Set(),
   };
   for (const { job, instances } of entries) recoverJob(state, addJob(state, job), instances);
+  state.scheduler = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
   reconcileTasks(state);
   return state;
 }

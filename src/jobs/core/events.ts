@@ -29,9 +29,22 @@ export type WebhookResult =
   | { readonly outcome: 'delivered' }
   | { readonly outcome: 'failed' | 'rejected'; readonly reason: string };
 
+export interface JobCalled {
+  readonly type: 'JobCalled';
+  readonly at: number;
+  readonly request: number;
+  readonly call: JobCall;
+  /** That of the owner, as stored with the job; absent: the job keeps the one that it has. */
+  readonly credential?: string | undefined;
+}
+
 export type ControllerEvent =
   | SchedulerInput
-  | { readonly type: 'JobCalled'; readonly at: number; readonly request: number; readonly call: JobCall }
+  | JobCalled
+  /** `refusalOf` may give other results now. */
+  | { readonly type: 'PermissionsChanged'; readonly at: number }
+  /** Another principal has replaced this job, which had ended, in the registry. */
+  | { readonly type: 'JobTakenOver'; readonly at: number; readonly name: string }
   | { readonly type: 'JobsStored'; readonly at: number; readonly write: number }
   /** The time of day is now `offsetMs` ahead of the time of events, which never jumps. */
   | { readonly type: 'ClockSet'; readonly at: number; readonly offsetMs: number }

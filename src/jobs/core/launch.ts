@@ -10,9 +10,12 @@ import { call } from '../../framework/driver/core/calls.js';
 import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
 import type { ControllerEffects } from './events.js';
 import { isSuitable, requestOf, type Share, takeFor } from './needs.js';
+import { joinRoles } from './permissions.js';
 import { hasHealth } from './policies.js';
 import { advanceSpreading, isSpreading, spreadRoom } from './spread.js';
-import { type ControllerState, type Instance, type Job, setPhase, setTask, TIMERS } from './state.js';
+import {
+  type ControllerState, type Instance, isStartable, type Job, roleOf, setPhase, setTask, TIMERS,
+} from './state.js';
 import { sizeOf, taskOf } from './task.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. */
@@ -22,10 +25,6 @@ const SIZE_PER_OFFER = 2 ** 23;
 const MAX_REQUESTS = 100;
 const MAX_CONSTRAINTS = 10;
 const MAX_COUNT = 1_000_000;
-
-export function roleOf({ stored }: Job): string {
-  return stored.spec.role ?? '*';
-}
 
 function byPriority(jobs: Iterable<Job>): Job[] {
   return [...jobs].sort(({ stored: a }, { stored: b }) => (b.spec.priority ?? 0) - (a.spec.priority ?? 0));
@@ -55,23 +54,17 @@ function demandOf(waiting: readonly Job[], role: string): DemandRequestMessage[]
 }
 
 function wholeDemand({ jobs }: ControllerState, roles: readonly string[]): DemandMessage {
-  const waiting = byPriority([...jobs.values()].filter(({ counts }) => counts.ready + counts.storing > 0));
+  const startable = [...jobs.values()].filter(isStartable);
+  const waiting = byPriority(startable.filter(({ counts }) => counts.ready + counts.storing > 0));
   return Object.fromEntries(roles.map((role) => [role, demandOf(waiting, role)]));
 }
 
-/** Joins the roles of all jobs, and states what is needed in each. */
+/** Joins the roles of the waiting jobs, and states what is needed in each. */
 export function stateDemand(state: ControllerState, effects: ControllerEffects): void {
   const { scheduler } = state;
-  const roles = new Set(rolesOf(scheduler.frameworkInfo));
-  const before = roles.size;
-  for (const job of state.jobs.values()) roles.add(roleOf(job));
-  if (roles.size > before) {
-    const { frameworkId: id } = scheduler;
-    const frameworkInfo = { ...scheduler.frameworkInfo, ...(id === null ? {} : { id }), roles: [...roles] };
-    call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
-  }
+  joinRoles(state, state.ready, effects);
   advanceSpreading(state, effects);
-  call(scheduler, { type: 'REVIVE', demand: wholeDemand(state, [...roles]) }, effects);
+  call(scheduler, { type: 'REVIVE', demand: wholeDemand(state, rolesOf(scheduler.frameworkInfo)) }, effects);
 }
 
 /** Uses or declines every offer. */

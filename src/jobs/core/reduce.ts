@@ -5,14 +5,14 @@
 import type { TaskId } from '../../protocol/schema/schema.js';
 import type { Notice } from '../../framework/driver/core/events.js';
 import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
-import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
-import { handleCall } from './calls.js';
+import { forgetJob, handleCall } from './calls.js';
 import { reconcileTasks, schedulerFor } from './create.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
 import { killIfDue, warmTimerFired } from './health.js';
 import { matchOffers, stateDemand, stateDemandSoon } from './launch.js';
 import { deliver, post, webhookPosted } from './notify.js';
+import { checkPermissions, joinRoles } from './permissions.js';
 import { jobsStored, storeChanges } from './record.js';
 import { awaitRun, runIfDue } from './schedule.js';
 import { type ControllerState, type Instance, type Job, type OwnTimer, TIMERS } from './state.js';
@@ -28,7 +28,9 @@ const REMOVED = /has been removed/;
 export function reduceController(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
   if (event.at > state.nowMs) state.nowMs = event.at;
   state.scheduler.nowMs = state.nowMs;
-  if (event.type === 'JobCalled') handleCall(state, event.request, event.call, effects);
+  if (event.type === 'JobCalled') handleCall(state, event, effects);
+  else if (event.type === 'PermissionsChanged') checkPermissions(state, state.jobs.values(), effects);
+  else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
   else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
   else if (event.type === 'WebhookPosted') webhookPosted(state, state.jobs.get(event.name)!, event.result, effects);
@@ -40,6 +42,10 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
     for (const notice of notices) handleNotice(state, notice, effects);
   }
   handleEnds(state, effects);
+  if (state.changedJobs.size > 0) {
+    checkPermissions(state, state.changedJobs, effects);
+    joinRoles(state, state.changedJobs, effects);
+  }
   subscribeIfNeeded(state, effects);
   storeChanges(state, effects);
   if (state.changedServices.size === 0) return;
@@ -145,6 +151,6 @@ function subscribeAgain(state: ControllerState): void {
   const { scheduler, rejection } = state;
   if (scheduler.phase !== 'STOPPED') return;
   const id = REMOVED.test(rejection) ? null : scheduler.frameworkId;
-  state.scheduler = schedulerFor(state, id, rolesOf(scheduler.frameworkInfo));
+  state.scheduler = schedulerFor(state, id, [...state.jobs.values()]);
   reconcileTasks(state);
 }

@@ -59,6 +59,8 @@ export interface Job {
   /** Replaced by every change. */
   stored: StoredJob;
   needs: Resources;
+  /** Why its identity may not start instances; empty if it may. */
+  refusal: string;
   readonly instances: Map<number, Instance>;
   /** Number of instances by phase. */
   readonly counts: Record<Phase, number>;
@@ -96,8 +98,10 @@ export interface ControllerState {
   /** The address in `ConnectMaster`. */
   readonly master: string;
   readonly timeZones: TimeZones;
-  /** Runs the tasks of jobs that name no user. */
+  /** The user of the framework: that of jobs that name none. */
   readonly user: string;
+  /** Why the master does not let a job start instances; empty if it does. */
+  readonly refusalOf: (job: StoredJob) => string;
   /** The principal of the jobs; null without authentication. */
   readonly principal: string | null;
   scheduler: SchedulerState;
@@ -112,7 +116,7 @@ export interface ControllerState {
   readonly delayed: Set<Instance>;
   /** When the timer for them fires. */
   delayedTimerMs: number;
-  /** Jobs with `ready` instances. */
+  /** Jobs with `ready` instances that may start them. */
   readonly ready: Set<Job>;
   /** Jobs whose instances are being replaced. */
   readonly updating: Set<Job>;
@@ -156,6 +160,10 @@ export function timerOf(kind: OwnTimer, id: string): string {
 /** The time of schedules and their runs. */
 export function timeOfDayMs({ nowMs, clockOffsetMs }: ControllerState): number {
   return nowMs + clockOffsetMs;
+}
+
+export function roleOf({ stored }: Job): string {
+  return stored.spec.role ?? '*';
 }
 
 export function isWanted({ stored, spares }: Job, index: number): boolean {
@@ -222,14 +230,22 @@ function updateSets(state: ControllerState, instance: Instance): void {
   const { job, phase } = instance;
   if (phase === 'ready') job.ready.add(instance);
   else job.ready.delete(instance);
-  if (job.ready.size === 0) state.ready.delete(job);
+  updateReady(state, job);
+  if (phase === 'delayed') state.delayed.add(instance);
+  else state.delayed.delete(instance);
+}
+
+export function isStartable({ refusal }: Job): boolean {
+  return refusal === '';
+}
+
+export function updateReady(state: ControllerState, job: Job): void {
+  if (job.ready.size === 0 || !isStartable(job)) state.ready.delete(job);
   else if (!state.ready.has(job)) {
     state.ready.add(job);
     job.spreadRound = 0;
     job.spreadUntilMs = null;
   }
-  if (phase === 'delayed') state.delayed.add(instance);
-  else state.delayed.delete(instance);
 }
 
 export function addInstance(state: ControllerState, job: Job, at: number, phase: Phase = 'ready'): Instance {

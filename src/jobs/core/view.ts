@@ -63,6 +63,7 @@ function delayIn({ updating }: ControllerState, job: Job): string {
 
 function messageOf(state: ControllerState, job: Job): string {
   const { spec: { timezone = 'UTC' }, message = '' } = job.stored;
+  if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
   const now = (job.isHeld ? obstacleFor(state, job) : null) ?? (failureIn(job) || delayIn(state, job));

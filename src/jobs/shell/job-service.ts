@@ -9,10 +9,15 @@ import type { ControllerEffect, ControllerEvent, JobCall } from '../core/events.
 import { reduceController } from '../core/reduce.js';
 import type { ControllerState, Job } from '../core/state.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
+import { JOBS_REMOTE } from '../../protocol/job-identity.js';
+import type { JobOperation, StoredJob } from '../../protocol/stored/jobs.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import { createRunner, type EffectBatch, type Runner } from '../../platform/runner/runner.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
+import { caseConflict, hasAddresses, nameConflict } from './names.js';
+import type { JobPolicy, Submitter } from './policy.js';
+import { nameIn } from './session.js';
 import type { Webhooks } from './webhooks.js';
 
 /** `status` is an HTTP status; with an error, `message` is the reason. */
@@ -25,8 +30,7 @@ export interface JobServiceOptions {
   readonly timeOfDayMs?: (() => number) | undefined;
   readonly log: LogFunction;
   readonly onDefect: (error: unknown) => void;
-  /** Runs the tasks of jobs that name no user. */
-  readonly user: string;
+  readonly policy: JobPolicy;
   /** Where the drivers of modules reach this master. */
   readonly address: string;
   readonly webhooks: Webhooks;
@@ -41,12 +45,13 @@ export interface FoundJob {
 }
 
 export interface JobService {
+  readonly policy: JobPolicy;
   /** Starts the jobs of the registry; this master leads. */
   recover(registrar: MasterRegistrar): void;
   find(name: string): FoundJob | undefined;
   list(): FoundJob[];
-  /** The call of a user for a job of `principal`, who owns it or will. It is always answered. */
-  call(principal: string | null, call: JobCall, answer: JobCallback): void;
+  /** An authorized call for a job of `owner`, or for a job that it will own. It is always answered. */
+  call(owner: Submitter, call: JobCall, answer: JobCallback): void;
   /** Calls `listener` when the healthy instances of a job have changed, until the result is called. */
   onServiceChange(listener: (name: string) => void): () => void;
   /** Answers the calls that wait with an error, and all later ones. */
@@ -66,6 +71,9 @@ type Batch = EffectBatch<ControllerEffect, SchedulerCall>;
 const CLOCK_CHECK_MS = 10_000;
 const CLOCK_TOLERANCE_MS = 1_000;
 
+/** A revocation stops jobs within this time after the master has read it. */
+const POLICY_CHECK_MS = 1_000;
+
 /** The registry may have the change already. */
 const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
 
@@ -81,9 +89,15 @@ class Controllers implements JobService {
   private requests = 0;
   private hasStopped = false;
   private clockOffsetMs = 0;
+  private policyGeneration = 0;
   private cancelClockCheck: (() => void) | null = null;
+  private cancelPolicyCheck: (() => void) | null = null;
 
   constructor(private readonly options: JobServiceOptions) {}
+
+  get policy(): JobPolicy {
+    return this.options.policy;
+  }
 
   recover(registrar: MasterRegistrar): void {
     this.registrar = registrar;
@@ -104,21 +118,28 @@ class Controllers implements JobService {
     return states.flatMap((state) => [...state.jobs.values()].map((job) => ({ state, job })));
   }
 
-  call(principal: string | null, call: JobCall, answer: JobCallback): void {
+  call({ principal, credential }: Submitter, given: JobCall, answer: JobCallback): void {
     if (this.hasStopped) return answer(503, STOPPED);
-    const name = 'spec' in call ? call.spec.name : call.name;
-    const url = 'spec' in call ? call.spec.notify?.url : undefined;
+    const name = nameIn(given);
+    const url = 'spec' in given ? given.spec.notify?.url : undefined;
     const refusal = url === undefined ? null : this.options.webhooks.refusal(url);
     if (refusal !== null) return answer(403, `notify: ${refusal}`);
-    // A name belongs to one principal, also while its job is being added.
+    // A name belongs to one principal and has one spelling, also while its job is being added.
     for (const other of this.waiting.values()) {
-      if (other.name !== name || other.principal === principal) continue;
-      return answer(409, `another principal is changing job ${name}; use a different name`);
+      const isSameJob = other.name === name && other.principal === principal;
+      if (isSameJob || other.name.toLowerCase() !== name.toLowerCase()) continue;
+      if (other.name === name) return answer(409, `another principal is changing job ${name}; use a different name`);
+      if ('spec' in given && hasAddresses(given.spec)) return answer(409, caseConflict(name, other.name));
     }
+    const conflict = 'spec' in given ? nameConflict(this, principal, given) : null;
+    if (conflict !== null) return answer(409, conflict);
     const controller = this.controllerOf(principal);
+    // The version is that of another principal's job, and was compared already.
+    const isTakeover = given.type === 'APPLY' && !controller.state.jobs.has(name) && this.find(name) !== undefined;
+    const call = isTakeover ? { ...given, version: 0 } : given;
     const request = ++this.requests;
     this.waiting.set(request, { principal, name, answer });
-    controller.push({ type: 'JobCalled', at: controller.now(), request, call });
+    controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
   }
 
   onServiceChange(listener: (name: string) => void): () => void {
@@ -129,6 +150,7 @@ class Controllers implements JobService {
   stop(): void {
     this.hasStopped = true;
     this.cancelClockCheck?.();
+    this.cancelPolicyCheck?.();
     this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
     const calls = [...this.waiting.values()];
@@ -139,12 +161,15 @@ class Controllers implements JobService {
   private controllerOf(principal: string | null): Controller {
     const found = this.controllers.get(principal);
     if (found !== undefined) return found;
-    const { clock, onDefect, mayAct, user, address: master } = this.options;
+    const { clock, onDefect, mayAct, policy, address: master } = this.options;
     const seed = randomBytes(4).readUInt32LE();
     const { jobs } = this.registrar!.registry;
+    const refusalOf = (job: StoredJob): string =>
+      policy.refusal({ principal, credential: job.credential }, job.spec) ?? '';
+    const identity = { principal, user: policy.user, refusalOf };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
-      state: createController({ principal, user, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
+      state: createController({ ...identity, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
       clock,
       perform: (batch) => {
         if (mayAct()) this.perform(controller, principal, batch);
@@ -156,6 +181,7 @@ class Controllers implements JobService {
     });
     this.controllers.set(principal, controller);
     if (this.cancelClockCheck === null) this.checkClock();
+    if (this.cancelPolicyCheck === null && policy.mayChange) this.checkPolicy();
     controller.push({ type: 'ClockSet', at: controller.now(), offsetMs: this.clockOffsetMs });
     controller.push({ type: 'Started', at: controller.now() });
     return controller;
@@ -172,6 +198,30 @@ class Controllers implements JobService {
     for (const each of this.controllers.values()) each.push({ type: 'ClockSet', at: each.now(), offsetMs });
   }
 
+  private checkPolicy(): void {
+    const { clock, policy } = this.options;
+    this.cancelPolicyCheck = clock.wakeAt(clock.nowMs() + POLICY_CHECK_MS, () => this.checkPolicy());
+    policy.refresh();
+    if (policy.generation === this.policyGeneration) return;
+    this.policyGeneration = policy.generation;
+    for (const each of this.controllers.values()) each.push({ type: 'PermissionsChanged', at: each.now() });
+  }
+
+  /** The operations that remove the jobs of other principals that these operations replace. */
+  private takeOver(controller: Controller, operations: readonly JobOperation[]): JobOperation[] {
+    const removals: JobOperation[] = [];
+    for (const operation of operations) {
+      if (operation.type !== 'SET_JOB') continue;
+      const { name } = operation.job.spec;
+      for (const other of this.controllers.values()) {
+        if (other === controller || !other.state.jobs.has(name)) continue;
+        other.push({ type: 'JobTakenOver', at: other.now(), name });
+        removals.push({ type: 'REMOVE_JOB', name });
+      }
+    }
+    return removals;
+  }
+
   private perform(controller: Controller, principal: string | null, { sends, rest }: Batch): void {
     const { driver, log, webhooks } = this.options;
     for (const { link, messages } of sends) for (const message of messages) driver.receive(link, message);
@@ -182,7 +232,7 @@ class Controllers implements JobService {
       else if (effect.type === 'StoreJobs') {
         const { write, operations } = effect;
         const stored = (): void => void controller.push({ type: 'JobsStored', at: controller.now(), write });
-        this.registrar!.store(operations, stored);
+        this.registrar!.store([...this.takeOver(controller, operations), ...operations], stored);
       } else if (effect.type === 'PublishService') {
         for (const listener of this.listeners) listener(effect.name);
       } else if (effect.type === 'PostWebhook') {
@@ -200,7 +250,7 @@ class Controllers implements JobService {
 
   private connect(controller: Controller, principal: string | null): void {
     const own = {
-      remote: 'jobs of this master',
+      remote: JOBS_REMOTE,
       send(messages: readonly unknown[]): void {
         for (const message of messages as readonly SchedulerEvent[]) {
           controller.push({ type: 'MessageReceived', at: controller.now(), link, message });

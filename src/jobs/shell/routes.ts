@@ -7,23 +7,22 @@ import { MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { checkJob } from '../core/check-job.js';
 import type { JobCall } from '../core/events.js';
-import { isService } from '../core/policies.js';
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
 import { respondJson, respondText } from '../../platform/http/responses.js';
 import type { Route } from '../../platform/http/router.js';
 import type { ListedService } from '../../protocol/job-responses.js';
-import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
-import { registrationRefusal } from '../../master/core/authorization.js';
+import { BY_PASSWORD } from '../../protocol/stored/jobs.js';
 import type { MasterState } from '../../master/core/state.js';
-import { validateAdmission } from '../../master/core/validation/index.js';
 import { visibilityOf } from '../../master/core/views/visibility.js';
 import { viewDrain } from '../../master/shell/drain-view.js';
-import type { FoundJob, JobService } from './job-service.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
+import type { FoundJob, JobService } from './job-service.js';
+import { hasAddresses } from './names.js';
 import { createServiceStreams } from './service-streams.js';
+import { JobSession, nameIn } from './session.js';
 
 const MAX_BODY_BYTES = 2 ** 20;
 
@@ -38,63 +37,18 @@ export interface JobRouteOptions {
   readonly jobs: JobService | null;
 }
 
-type Principal = string | null;
-
 const NO_JOBS = 'This master was started with --no-jobs';
-const FORBIDDEN = '403 Forbidden.';
 
 function notFound(name: string): MeteError {
   const [reason, hint] = ['there is no such job', 'see mete jobs or GET /jobs'];
   return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
 }
 
-function mayView(access: Access, principal: Principal, { state, job }: FoundJob): boolean {
-  const { role = '*', user = state.user } = job.stored.spec;
-  return access.approves(principal, 'VIEW_TASK', user) && access.approves(principal, 'VIEW_ROLE', role);
-}
-
-/** Changing the job of another principal requires the permission to tear down its frameworks. */
-function mayChange(access: Access, principal: Principal, { job }: FoundJob): boolean {
-  const owner = job.stored.principal ?? null;
-  return owner === principal || access.approves(principal, 'TEARDOWN_FRAMEWORK', owner ?? '');
-}
-
-/** Why the jobs of a principal cannot run as described. The master checks the same when tasks are launched. */
-function submissionRefusal(state: MasterState, principal: Principal, spec: JobSpec): string | null {
-  const { roles, rootSubmissions, authenticateFrameworks } = state.settings;
-  if (authenticateFrameworks && principal === null) return 'Jobs need an authenticated client, as frameworks must be';
-  const { role = '*', user = '' } = spec;
-  const info = { name: JOBS_FRAMEWORK, user, roles: [role], capabilities: [{ type: 'MULTI_ROLE' as const }] };
-  const named = principal === null ? info : { ...info, principal };
-  const allowedRoles = roles === undefined ? {} : { allowedRoles: new Set(roles) };
-  const refusal = validateAdmission(named, { rootSubmissions, ...allowedRoles, isCompleted: () => false });
-  if (refusal !== null) return refusal;
-  const isUserAllowed = user === '' || (state.authorizer?.approves(principal, 'RUN_TASK', user) ?? true);
-  return isUserAllowed ? registrationRefusal(state, named) : `Not authorized to run tasks as user ${user}`;
-}
-
-/** What a verb does. */
-function callOf(verb: string, name: string, body: unknown): JobCall {
-  switch (verb) {
-    case 'scale': {
-      const count = (body as { count?: unknown } | null)?.count;
-      if (typeof count === 'number') return { type: 'SCALE', name, count };
-      const [reason, hint] = ['it is not a number', 'send {"count": 3}'];
-      throw new MeteError('INVALID_ARGUMENT', { field: 'count', value: count, reason, hint });
-    }
-    case 'stop':
-      return { type: 'STOP', name };
-    case 'restart':
-      return { type: 'RESTART', name };
-    case 'retry':
-      return { type: 'RETRY', name };
-    case 'rollback':
-      return { type: 'ROLLBACK', name };
-    default: {
-      const [reason, hint] = ['jobs have no such action', 'use scale, stop, restart, retry or rollback'];
-      throw new MeteError('NOT_FOUND', { field: 'action', value: verb, reason, hint });
-    }
-  }
+async function countIn(exchange: Exchange): Promise<number> {
+  const count = ((await readJson(exchange, MAX_BODY_BYTES)) as { count?: unknown } | null)?.count;
+  if (typeof count === 'number') return count;
+  const [reason, hint] = ['it is not a number', 'send {"count": 3}'];
+  throw new MeteError('INVALID_ARGUMENT', { field: 'count', value: count, reason, hint });
 }
 
 /** Reads `?version=`. */
@@ -111,48 +65,93 @@ function limitIn({ request }: Exchange): number {
   return Number.isSafeInteger(limit) && limit >= 0 ? limit : LISTED_INSTANCES;
 }
 
-type Handler = (exchange: Exchange, principal: Principal, jobs: JobService, name: string) => void | Promise<void>;
+/** Reads the call of a POST request. `name`: that in its path. */
+type ReadCall = (exchange: Exchange, name: string) => JobCall | Promise<JobCall>;
+
+/** The routes that change jobs, by path. The session authorizes their calls, and the audit log records them. */
+const CHANGES: Readonly<Record<string, ReadCall>> = {
+  '/jobs': async (exchange) => ({ type: 'CREATE', spec: checkJob(await readJson(exchange, MAX_BODY_BYTES)) }),
+  '/jobs/:name': async (exchange, name) => {
+    const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
+    if (spec.name === name) return { type: 'APPLY', spec, ...versionIn(exchange) };
+    const [reason, hint] = [`the address is of the job ${name}`, 'use the same name'];
+    throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: spec.name, reason, hint });
+  },
+  '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: await countIn(exchange) }),
+  '/jobs/:name/stop': (_exchange, name) => ({ type: 'STOP', name }),
+  '/jobs/:name/restart': (_exchange, name) => ({ type: 'RESTART', name }),
+  '/jobs/:name/retry': (_exchange, name) => ({ type: 'RETRY', name }),
+  '/jobs/:name/rollback': (_exchange, name) => ({ type: 'ROLLBACK', name }),
+};
+
+/** A handler reaches jobs only through the session of its client. */
+type Handler = (exchange: Exchange, session: JobSession, name: string) => void | Promise<void>;
+
+/** The routes that read jobs, by path. */
+const READS: Readonly<Record<string, Handler>> = {
+  '/jobs': (exchange, session) => {
+    respondJson(exchange, { jobs: session.list().map(({ state, job }) => summarizeJob(state, job)) });
+  },
+  '/jobs/:name': (exchange, session, name) => {
+    const found = session.find(name);
+    if (found === undefined) throw notFound(name);
+    const view = viewJob(found.state, found.job, limitIn(exchange));
+    const isWhole = session.mayReadSecrets(found);
+    respondJson(exchange, isWhole ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
+  },
+};
+
+function changing({ audit }: Access, readCall: ReadCall): Handler {
+  return async (given, session, name) => {
+    const call = await readCall(given, name);
+    const { type, ...request } = call;
+    const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) } });
+    session.call(call, (status, message) => {
+      const changed = session.find(nameIn(call));
+      if (status !== 200 || changed === undefined) respondText(exchange, status, message);
+      else respondJson(exchange, summarizeJob(changed.state, changed.job));
+    });
+  };
+}
 
 function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string, handle: Handler): Route {
-  const { access, leadershipStatus } = options;
+  const { access, leadershipStatus, jobs } = options;
   return {
     method,
     path,
     async handle(exchange, { name = '' }) {
       const principal = authenticatePrincipal(access, exchange, method === 'GET' ? 'readonly' : 'readwrite');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
-      if (options.jobs === null) return respondText(exchange, 404, NO_JOBS);
-      await handle(exchange, principal, options.jobs, name);
+      if (jobs === null) return respondText(exchange, 404, NO_JOBS);
+      const { certificate } = exchange.request;
+      const used = certificate?.name === principal ? certificate.id : BY_PASSWORD;
+      const credential = principal !== null && jobs.policy.hasCertificates ? used : undefined;
+      await handle(exchange, new JobSession(jobs, access.authorizer, { principal, credential }), name);
     },
   };
 }
 
-function hasAddresses({ job: { stored: { spec } } }: FoundJob): boolean {
-  return isService(spec) && (spec.ports ?? []).length > 0;
-}
-
 /** `GET /services` and `/services/NAME`; with `?watch` as streams. */
-function serviceRoutes(options: JobRouteOptions): Route[] {
-  const { access } = options;
+function serviceReads({ jobs }: JobRouteOptions): Record<string, Handler> {
   const toJson = ({ job }: FoundJob): string =>
     JSON.stringify({ ...viewService(job), ports: job.stored.spec.ports ?? [] } satisfies ListedService);
-  const streams = createServiceStreams(toJson, (listener) => options.jobs!.onServiceChange(listener));
-  return [
-    routeOf(options, 'GET', '/services', (exchange, principal, jobs) => {
+  const streams = createServiceStreams(toJson, (listener) => jobs!.onServiceChange(listener));
+  return {
+    '/services': (exchange, session) => {
       streams.respond(exchange, (textOf) => {
-        const visible = jobs.list().filter((found) => hasAddresses(found) && mayView(access, principal, found));
+        const visible = session.list().filter(({ job }) => hasAddresses(job.stored.spec));
         visible.sort((a, b) => a.job.stored.createdMs - b.job.stored.createdMs);
         return ['{"services":[', ...visible.flatMap((found, i) => [i === 0 ? '' : ',', textOf(found)]), ']}'];
       });
-    }),
-    routeOf(options, 'GET', '/services/:name', (exchange, principal, jobs, name) => {
+    },
+    '/services/:name': (exchange, session, name) => {
       const isAnswered = streams.respond(exchange, (textOf) => {
-        const found = jobs.find(name);
-        return found === undefined || !mayView(access, principal, found) ? null : [textOf(found)];
+        const found = session.find(name);
+        return found === undefined ? null : [textOf(found)];
       });
       if (!isAnswered) throw notFound(name);
-    }),
-  ];
+    },
+  };
 }
 
 /** `GET /drains/AGENT`, also on a master without jobs. */
@@ -173,64 +172,10 @@ function drainRoute({ access, leadershipStatus, state, jobs }: JobRouteOptions):
 }
 
 export function jobRoutes(options: JobRouteOptions): Route[] {
-  const { access, state } = options;
-  const route = (method: 'GET' | 'POST', path: string, handle: Handler): Route =>
-    routeOf(options, method, path, handle);
-  const find = (jobs: JobService, principal: Principal, name: string): FoundJob => {
-    const found = jobs.find(name);
-    if (found === undefined || !mayView(access, principal, found)) throw notFound(name);
-    return found;
-  };
-  const call = (given: Exchange, principal: Principal, owner: Principal, jobs: JobService, made: JobCall): void => {
-    const { type, ...request } = made;
-    const exchange = access.audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) } });
-    const existing = jobs.find('spec' in made ? made.spec.name : made.name);
-    if (existing !== undefined && !mayChange(access, principal, existing)) {
-      return respondText(exchange, 403, FORBIDDEN);
-    }
-    const refusal = 'spec' in made ? submissionRefusal(state, owner, made.spec) : null;
-    if (refusal !== null) return respondText(exchange, 403, refusal);
-    jobs.call(owner, made, (status, message) => {
-      const changed = jobs.find('spec' in made ? made.spec.name : made.name);
-      if (status !== 200 || changed === undefined) respondText(exchange, status, message);
-      else respondJson(exchange, summarizeJob(changed.state, changed.job));
-    });
-  };
-  const ownerOf = (jobs: JobService, principal: Principal, name: string): Principal => {
-    const found = jobs.find(name);
-    return found === undefined ? principal : (found.job.stored.principal ?? null);
-  };
+  const reads = Object.entries({ ...READS, ...serviceReads(options) });
   return [
-    route('GET', '/jobs', (exchange, principal, jobs) => {
-      const visible = jobs.list().filter((found) => mayView(access, principal, found));
-      respondJson(exchange, { jobs: visible.map((found) => summarizeJob(found.state, found.job)) });
-    }),
-    route('GET', '/jobs/:name', (exchange, principal, jobs, name) => {
-      const found = find(jobs, principal, name);
-      const view = viewJob(found.state, found.job, limitIn(exchange));
-      // Variables may have secrets.
-      const isOwn = mayChange(access, principal, found);
-      respondJson(exchange, isOwn ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
-    }),
-    ...serviceRoutes(options),
+    ...reads.map(([path, handle]) => routeOf(options, 'GET', path, handle)),
+    ...Object.entries(CHANGES).map(([path, read]) => routeOf(options, 'POST', path, changing(options.access, read))),
     drainRoute(options),
-    route('POST', '/jobs', async (exchange, principal, jobs) => {
-      const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
-      call(exchange, principal, ownerOf(jobs, principal, spec.name), jobs, { type: 'CREATE', spec });
-    }),
-    route('POST', '/jobs/:name', async (exchange, principal, jobs, name) => {
-      const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
-      if (spec.name !== name) {
-        const [reason, hint] = [`the address is of the job ${name}`, 'use the same name'];
-        throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: spec.name, reason, hint });
-      }
-      call(exchange, principal, ownerOf(jobs, principal, name), jobs, { type: 'APPLY', spec, ...versionIn(exchange) });
-    }),
-    ...['scale', 'stop', 'restart', 'retry', 'rollback'].map((verb) =>
-      route('POST', `/jobs/:name/${verb}`, async (exchange, principal, jobs, name) => {
-        const made = callOf(verb, name, verb === 'scale' ? await readJson(exchange, MAX_BODY_BYTES) : null);
-        find(jobs, principal, name);
-        call(exchange, principal, ownerOf(jobs, principal, name), jobs, made);
-      })),
   ];
 }

@@ -5,7 +5,7 @@
  */
 import { closestName } from '../../base/closest-name.js';
 import { MeteError } from '../../base/errors.js';
-import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind } from './actions.js';
+import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind, RANGE } from './actions.js';
 
 /** The principals or objects that a rule matches: any, none, or a list of names. */
 export type Entity = { readonly type: 'ANY' | 'NONE' } | { readonly type: 'SOME'; readonly values: readonly string[] };
@@ -60,7 +60,14 @@ function readEntity(value: unknown, field: string, kind: ObjectKind | 'principal
     const reason = `Path: '${unknownPath}' is not an authorizable path`;
     reject(`${field}.values`, unknownPath, reason, `use ${AUTHORIZABLE_PATHS.join(', ')}`);
   }
+  const badRange = kind === 'range' ? values.find((text) => !isRange(text)) : undefined;
+  if (badRange !== undefined) reject(`${field}.values`, badRange, 'it is not a range', 'write "5" or "1..10"');
   return { type, values };
+}
+
+function isRange(text: string): boolean {
+  const [, first, last = first] = RANGE.exec(text) ?? [];
+  return Number(first) <= Number(last);
 }
 
 function readRule(value: unknown, field: string, { objects, kind }: ListForm): Rule {

@@ -6,9 +6,15 @@
 /**
  * How objects are matched. `name`: exact match. `role`: exact match, and `a/%` matches all roles (or secrets) below
  * `a`. `path`: exact match against a fixed list of paths. `any`: the action has no named objects, so a rule can only
- * use ANY or NONE.
+ * use ANY or NONE. `range`: an integer, matched against values such as `5` and `1..10`.
  */
-export type ObjectKind = 'name' | 'role' | 'path' | 'any';
+export type ObjectKind = 'name' | 'role' | 'path' | 'any' | 'range';
+
+/** The name in ACLs of the user that the tasks of a principal or role have for themselves. */
+export const TASK_USER = 'mete-task';
+
+/** A value of the kind `range`. */
+export const RANGE = /^(\d{1,15})(?:\.\.(\d{1,15}))?$/;
 
 interface ActionRow {
   readonly list: string;
@@ -84,6 +90,8 @@ export const ACTIONS = {
   RUN_COMMAND: row('run_commands', 'roles', 'role'),
   /** Not in Mesos: secrets of agents that the tasks of a framework may reference. */
   USE_SECRET: row('use_secrets', 'secrets', 'role'),
+  /** Not in Mesos: priorities above 0 that jobs, demands and tasks may have. */
+  SET_PRIORITY: row('set_priorities', 'priorities', 'range'),
 } as const;
 
 export type Action = keyof typeof ACTIONS;

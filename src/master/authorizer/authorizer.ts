@@ -6,7 +6,7 @@
  * authenticate by a token with claims instead of a principal: they are authorized only for containers below their own.
  */
 import type { Acls, Entity, Rule } from './acls.js';
-import { type Action, ACTIONS, INSTEAD } from './actions.js';
+import { type Action, ACTIONS, INSTEAD, type ObjectKind, RANGE } from './actions.js';
 
 /** The claims of an executor's token, used instead of a principal. */
 export interface Claims {
@@ -28,8 +28,8 @@ export interface Authorizer {
 interface CompiledRule {
   readonly principals: ReadonlySet<string> | 'ANY' | 'NONE';
   readonly objects: ReadonlySet<string> | 'ANY' | 'NONE';
-  /** Prefix of the matching roles, such as `a/` for `a/%`; null if `objects` is used. */
-  readonly rolePrefix: string | null;
+  /** Matches the roles of `a/%` or the numbers of a range; null if `objects` is used. */
+  readonly pattern: ((object: string) => boolean) | null;
 }
 
 const EXECUTOR_ACTIONS: ReadonlySet<Action> = new Set([
@@ -55,18 +55,18 @@ export function createAuthorizer({ permissive, lists }: Acls): Authorizer {
     const instead = INSTEAD[action];
     const hasRules = instead === undefined || lists[ACTIONS[action].list] !== undefined;
     const { list, kind } = ACTIONS[hasRules ? action : instead];
-    rules.set(action, (lists[list] ?? []).flatMap((rule) => compileRule(rule, kind === 'role')));
+    rules.set(action, (lists[list] ?? []).flatMap((rule) => compileRule(rule, kind)));
   }
   return {
     approves(subject, action, object, container) {
       if (subject !== null && typeof subject !== 'string') return approvesExecutor(subject, action, container);
       const about = ACTIONS[action].kind === 'any' ? undefined : object;
       for (const rule of rules.get(action)!) {
-        const { principals, objects, rolePrefix } = rule;
+        const { principals, objects, pattern } = rule;
         if (!matches(principals, subject ?? undefined)) continue;
-        if (rolePrefix === null) {
+        if (pattern === null) {
           if (matches(objects, about)) return principals !== 'NONE' && objects !== 'NONE';
-        } else if (about !== undefined && about.startsWith(rolePrefix)) return principals !== 'NONE';
+        } else if (about !== undefined && pattern(about)) return principals !== 'NONE';
       }
       return permissive;
     },
@@ -83,19 +83,25 @@ function matches(entity: CompiledRule['objects'], value: string | undefined): bo
   return value !== undefined && entity.has(value);
 }
 
-/** Compiles a rule. Wildcard roles (`a/%`) become separate rules, placed before the exact names. */
-function compileRule({ principals, objects }: Rule, areRoles: boolean): CompiledRule[] {
+/** Compiles a rule. Wildcard roles (`a/%`) and ranges become separate rules, placed before the exact names. */
+function compileRule({ principals, objects }: Rule, kind: ObjectKind): CompiledRule[] {
   const subjects = compileEntity(principals);
-  if (!areRoles || objects.type !== 'SOME') {
-    return [{ principals: subjects, objects: compileEntity(objects), rolePrefix: null }];
+  if (objects.type !== 'SOME') return [{ principals: subjects, objects: objects.type, pattern: null }];
+  const compiled: CompiledRule[] = [];
+  const plain = new Set<string>();
+  for (const value of objects.values) {
+    const pattern = patternOf(value, kind);
+    if (pattern === null) plain.add(value);
+    else compiled.push({ principals: subjects, objects: new Set(), pattern });
   }
-  const wide = objects.values.filter((role) => role.endsWith('/%'));
-  const plain = objects.values.filter((role) => !role.endsWith('/%'));
-  const compiled: CompiledRule[] = wide.map((role) => {
-    return { principals: subjects, objects: new Set(), rolePrefix: role.slice(0, -1) };
-  });
-  if (plain.length > 0) compiled.push({ principals: subjects, objects: new Set(plain), rolePrefix: null });
-  return compiled;
+  return [...compiled, { principals: subjects, objects: plain, pattern: null }];
+}
+
+function patternOf(value: string, kind: ObjectKind): CompiledRule['pattern'] {
+  if (kind === 'role' && value.endsWith('/%')) return (role) => role.startsWith(value.slice(0, -1));
+  if (kind !== 'range') return null;
+  const [, first, last = first] = RANGE.exec(value) ?? [];
+  return (number) => Number(first) <= Number(number) && Number(number) <= Number(last);
 }
 
 function compileEntity(entity: Entity): CompiledRule['objects'] {

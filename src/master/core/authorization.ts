@@ -7,10 +7,12 @@ import type { Action } from '../authorizer/actions.js';
 import type { Subject } from '../authorizer/authorizer.js';
 import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
 import { hasImage } from '../../protocol/container-images.js';
+import { JOBS_REMOTE } from '../../protocol/job-identity.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import { type Reservation, type Resource, resource as resourceSchema } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { OperationMessage } from '../../protocol/messages/offer.js';
+import { labelValue, PREEMPTION_LABELS } from '../../protocol/messages/preemption-labels.js';
 import type { ExecutorInfo, TaskInfo } from '../../protocol/messages/task.js';
 import { printV1Json } from '../../protocol/v1/json.js';
 import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
@@ -23,7 +25,9 @@ const texts = new WeakMap<Acls, string>();
 /** The ACLs in a message to an agent, which applies them, too. */
 export function aclsForAgent({ settings: { acls } }: MasterState): { readonly acls?: string } {
   if (acls === undefined) return {};
-  const text = texts.get(acls) ?? JSON.stringify(aclsToJson(acls));
+  // Only masters check priorities, and agents of earlier releases reject lists that they do not know.
+  const { set_priorities: _priorities, ...lists } = acls.lists;
+  const text = texts.get(acls) ?? JSON.stringify(aclsToJson({ ...acls, lists }));
   texts.set(acls, text);
   return { acls: text };
 }
@@ -74,13 +78,26 @@ function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: T
   return user === undefined ? framework.info : { ...framework.info, user };
 }
 
+/** Why a principal may not set a priority. Without the list all are allowed, also if the ACLs are not permissive. */
+export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Refusal {
+  if (!(priority > 0) || state.settings.acls?.lists.set_priorities === undefined) return null;
+  if (state.authorizer?.approves(principal, 'SET_PRIORITY', String(priority)) ?? true) return null;
+  const who = principal ?? 'An unauthenticated client';
+  return `${who} is not authorized to set the priority ${priority} (ACL set_priorities)`;
+}
+
+function taskPriorityRefusal(state: MasterState, { info }: Framework, { labels }: TaskInfo): Refusal {
+  const priority = labels === undefined ? 0 : Number(labelValue(labels, PREEMPTION_LABELS.priority));
+  return priorityRefusal(state, info.principal ?? null, priority);
+}
+
 /** Why a framework is not authorized to launch a task, in Mesos' words. */
 export function launchRefusal(state: MasterState, framework: Framework, agent: Agent, task: TaskInfo): Refusal {
   const { authorizer } = state;
   if (authorizer === null) return null;
   const info = infoOn(state, framework, agent, task);
   const user = userOfTask(task, info);
-  if (authorizer.approves(info.principal ?? null, 'RUN_TASK', user)) return null;
+  if (authorizer.approves(info.principal ?? null, 'RUN_TASK', user)) return taskPriorityRefusal(state, framework, task);
   const hint = hintFor(framework, agent, user);
   return `Principal '${info.principal ?? ''}' no authorized to ${launchText(framework, task, user)}${hint}`;
 }
@@ -106,6 +123,7 @@ export function groupRefusal(
   let refusal: Refusal = null;
   for (const task of tasks) {
     const user = userOfTask(task, info);
+    refusal = taskPriorityRefusal(state, framework, task) ?? refusal;
     if (authorizer.approves(info.principal ?? null, 'RUN_TASK', user)) continue;
     refusal = `Task '${task.taskId}' is not authorized to${launchText(framework, task, user)}`;
   }
@@ -116,10 +134,19 @@ function launchText(framework: Framework, { taskId }: TaskInfo, user: string): s
   return `launch task ${taskId} of framework ${framework.id} under user '${user}'`;
 }
 
-/** Why a framework is not authorized to register with its roles. */
-export function registrationRefusal({ authorizer }: MasterState, info: FrameworkInfo): Refusal {
+/** Whether a connection is that of a job controller of this master. */
+export function isOfJobs(link: LinkRecord | undefined): boolean {
+  return link?.remote === JOBS_REMOTE;
+}
+
+/**
+ * Why a framework is not authorized to register with its roles. A job controller needs no role: it must still watch and
+ * stop the tasks of a principal that has lost its permissions.
+ */
+export function registrationRefusal({ authorizer }: MasterState, info: FrameworkInfo, link?: LinkRecord): Refusal {
   if (authorizer === null) return null;
   const roles = [...frameworkRoles(info)].sort();
+  if (roles.length === 0 && isOfJobs(link)) return null;
   const subject = info.principal ?? null;
   const isAllowed =
     roles.length === 0

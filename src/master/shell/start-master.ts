@@ -1,6 +1,6 @@
 /** Runs a master: core, transport, registry, election and HTTP routes. All decisions are made in the core. */
 import { randomUUID } from 'node:crypto';
-import { hostname as machineName, userInfo } from 'node:os';
+import { hostname as machineName } from 'node:os';
 import type { LogFunction } from '../../base/core.js';
 import { isLoopback } from '../../daemon/settings/warnings.js';
 import type { EngineFactory } from '../../allocator/engine/engine.js';
@@ -25,6 +25,8 @@ import {
 import type { MasterConfig } from '../core/config.js';
 import { MASTER_CAPABILITIES } from '../core/recovery.js';
 import { createMaster } from '../core/create-master.js';
+import type { MasterState } from '../core/state.js';
+import type { TlsIdentity } from '../../platform/tls/tls.js';
 import type { AccessOptions } from '../../platform/http/access.js';
 import type { Election } from '../../platform/ha/election.js';
 import { createStandaloneElection } from '../../platform/ha/standalone-election.js';
@@ -32,6 +34,7 @@ import { ipNumber } from '../../protocol/stored/master-znode.js';
 import { externalAddress } from '../../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from './drive-master.js';
 import { createJobService, type JobServiceOptions } from '../../jobs/shell/job-service.js';
+import { JobPolicy } from '../../jobs/shell/policy.js';
 import { createWebhooks } from '../../jobs/shell/webhooks.js';
 import { type HistorySettings, TaskHistory } from './history/history.js';
 import { createLeadership, type Leadership } from './leadership.js';
@@ -52,6 +55,8 @@ export interface MasterOptions {
     readonly hostname?: string | undefined;
   };
   readonly transport: Transport;
+  /** The certificates of `transport`; jobs of revoked ones stop starting instances. */
+  readonly tls?: TlsIdentity | null;
   readonly limits?: Partial<TransportLimits>;
   readonly engine: EngineFactory;
   readonly allocator: Omit<AllocatorOptions, 'engine'>;
@@ -186,25 +191,16 @@ function stackText(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** Jobs that name no user run as the user of this process, unless frameworks of root are rejected. */
-function jobUser({ core }: MasterOptions): string {
-  try {
-    const { username } = userInfo();
-    if (username !== 'root' || core.rootSubmissions !== false) return username;
-  } catch {
-    // The uid has no account, as in containers with a random one.
-  }
-  return 'nobody';
-}
-
 function jobOptions(
   options: MasterOptions,
   info: MasterInfo,
-): Pick<JobServiceOptions, 'user' | 'address' | 'webhooks' | 'timeOfDayMs'> {
+  state: MasterState,
+): Pick<JobServiceOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs'> {
   const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
   const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
   const timeOfDayMs = options.clock === undefined ? Date.now : undefined;
-  return { user: jobUser(options), address, webhooks: createWebhooks(notifyHosts), timeOfDayMs };
+  const policy = new JobPolicy(state, { credentials: options.access?.credentials, tls: options.tls });
+  return { policy, address, webhooks: createWebhooks(notifyHosts), timeOfDayMs };
 }
 
 /** The options of the routes that come from the options of the master. */
@@ -283,7 +279,9 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     ...(rateLimits === undefined ? {} : { messageLimit: new MessageLimit(rateLimits, () => performance.now()) }),
   }));
   const common = { driver, clock, log, onDefect, mayAct };
-  const jobs = options.jobs === false ? null : createJobService({ ...common, ...jobOptions(options, masterInfo) });
+  const jobs = options.jobs === false
+    ? null
+    : createJobService({ ...common, ...jobOptions(options, masterInfo, state) });
   let registrar: MasterRegistrar | null = null;
   const leadership = createLeadership({
     election: options.election ?? createStandaloneElection(),

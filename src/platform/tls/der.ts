@@ -1,4 +1,4 @@
-/** Writes DER (ITU-T X.690), the encoding of certificates. */
+/** Writes and reads DER (ITU-T X.690), the encoding of certificates. */
 
 export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
@@ -50,6 +50,24 @@ export function time(date: Date): Buffer {
   const digits = date.toISOString().replace(/\.\d+/, '').replace(/[-:T]/g, '');
   const isShort = date.getUTCFullYear() < 2050;
   return der(isShort ? 0x17 : 0x18, Buffer.from(isShort ? digits.slice(2) : digits));
+}
+
+export interface DerValue {
+  readonly tag: number;
+  readonly content: Uint8Array;
+}
+
+/** Splits bytes into consecutive values. A truncated value ends the list. */
+export function readValues(bytes: Uint8Array = new Uint8Array()): DerValue[] {
+  const values: DerValue[] = [];
+  for (let at = 0; at + 2 <= bytes.length; ) {
+    const [tag = 0, first = 0] = bytes.subarray(at);
+    const start = at + 2 + (first < 0x80 ? 0 : first & 0x7f);
+    const length = first < 0x80 ? first : bytes.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0);
+    at = start + length;
+    if (at <= bytes.length) values.push({ tag, content: bytes.subarray(start, at) });
+  }
+  return values;
 }
 
 export function pem(label: string, bytes: Uint8Array): string {

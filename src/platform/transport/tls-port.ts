@@ -10,6 +10,7 @@ import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { peerOf } from '../tls/certificates.js';
+import { certificateId } from '../tls/revocation.js';
 import { noPurposeText } from '../tls/purposes.js';
 import { causeOfAlert, doubtsAbout } from '../tls/rejected-identity.js';
 import { explainTls } from '../tls/tls-errors.js';
@@ -73,7 +74,7 @@ function clientOf(socket: TLSSocket, { verify, requiresPurpose = false }: TlsIde
     const peer = peerOf(certificate);
     const isUnclear = requiresPurpose && peer !== undefined && peer.purposes === undefined;
     const refusal = isUnclear ? { status: 403, text: `Certificate rejected: ${noPurposeText(peer.name)}` } : null;
-    return { certificate: peer, refusal, isLocal: false };
+    return { certificate: peer && { ...peer, id: certificateId(certificate) }, refusal, isLocal: false };
   }
   const code = socket.authorized ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
   const { reason, hint } = explainTls({ code, message: code }, 'client') ?? { reason: code, hint: '' };

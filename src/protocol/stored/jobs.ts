@@ -35,10 +35,14 @@ const address = object(
 );
 export type Address = Type.Static<typeof address>;
 
+/** The `credential` of a job that was submitted with a password. */
+export const BY_PASSWORD = 'password';
+
 export const storedJob = object(
   {
     spec: since(3, jobSpec),
     principal: optional(text('The principal that submitted it.')),
+    credential: since(4, optional(text('If the master accepts certificates: the id of that used, or `password`.'))),
     revision: integer('Counts the changes that replace its instances.'),
     version: integer('Counts all changes.'),
     previous: optional(

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createJobService, type JobService } from '../../../src/jobs/shell/job-service.js';
 import type { MasterRegistrar } from '../../../src/master/shell/drive-master.js';
+import { JobPolicy } from '../../../src/jobs/shell/policy.js';
 import { createWebhooks } from '../../../src/jobs/shell/webhooks.js';
 import { emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
+import { World } from '../../master/harness.js';
 import { createHandClock, type HandClock } from '../../platform/runner/fixtures.js';
 
 interface Served {
@@ -21,7 +23,7 @@ function serve(registrar: MasterRegistrar): Served {
   const defects: unknown[] = [];
   const driver = { open: () => 1, receive: () => 'accepted' as const, gone: () => undefined };
   const onDefect = (error: unknown): void => void defects.push(error);
-  const own = { user: 'ann', address: 'master:5050', webhooks: createWebhooks([]) };
+  const own = { policy: new JobPolicy(new World().state, {}), address: 'master:5050', webhooks: createWebhooks([]) };
   const jobs = createJobService({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
   jobs.recover(registrar);
   return {
@@ -30,7 +32,8 @@ function serve(registrar: MasterRegistrar): Served {
     defects,
     submit(principal) {
       const statuses: number[] = [];
-      jobs.call(principal, { type: 'CREATE', spec: { name: 'web', command: 'x' } }, (status) => statuses.push(status));
+      const spec = { name: 'web', command: 'x' };
+      jobs.call({ principal }, { type: 'CREATE', spec }, (status) => statuses.push(status));
       return statuses;
     },
   };

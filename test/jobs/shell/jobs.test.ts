@@ -1,7 +1,5 @@
 /** The HTTP API of jobs: who may see and change them, and its errors. */
 import assert from 'node:assert/strict';
-import { syncBuiltinESMExports } from 'node:module';
-import os from 'node:os';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
@@ -62,19 +60,13 @@ test('a master without jobs says so', async (t) => {
   assert.deepEqual(await ask('/jobs'), { status: 404, text: 'This master was started with --no-jobs' });
 });
 
-test('a master whose uid has no account starts, and runs jobs as nobody', async (t) => {
-  const userInfo = t.mock.method(os, 'userInfo', () => {
-    throw new Error('uv_os_get_passwd returned ENOENT');
-  });
-  syncBuiltinESMExports();
-  t.after(() => {
-    userInfo.mock.restore();
-    syncBuiltinESMExports();
-  });
-  const { port, ask } = await serving(t);
-  const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
-  assert.equal((await ask('/jobs', SPEC)).status, 200);
-  assert.equal((await agent.next('RUN_TASK')).frameworkInfo.user, 'nobody');
+test('a job without a user runs as a framework of root, or of nobody where that is rejected', async (t) => {
+  for (const [rootSubmissions, user] of [[true, 'root'], [false, 'nobody']] as const) {
+    const { port, ask } = await serving(t, { core: { rootSubmissions } });
+    const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
+    assert.equal((await ask('/jobs', SPEC)).status, 200);
+    assert.equal((await agent.next('RUN_TASK')).frameworkInfo.user, user);
+  }
 });
 
 test('jobs run in a framework of their principal, whose permissions apply', async (t) => {

@@ -94,10 +94,10 @@ test('[B91] without ACLs for an action `permissive` decides; the default is true
 
 test('[B92] every action has its own ACL, whose rules apply only to it', () => {
   assert.equal(new Set(ALL.map((action) => ACTIONS[action].list)).size, ALL.length);
-  assert.equal(ALL.length, 56);
+  assert.equal(ALL.length, 57);
   for (const action of ALL) {
     const { kind } = ACTIONS[action];
-    const what = kind === 'path' ? '/metrics/snapshot' : 'x';
+    const what = kind === 'path' ? '/metrics/snapshot' : '7';
     const objects = kind === 'any' ? ANYTHING : some(what);
     const others = kind === 'any' ? NOTHING : ANYTHING;
     const allowing = createAuthorizer(readAcls(aclsOf(action, [{ principals: some('ops'), objects }], false)));

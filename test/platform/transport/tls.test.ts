@@ -160,7 +160,9 @@ for (const transport of REAL) {
     const unclear = /certificate of "former" does not say what it is for/;
     await refused(master, withTls(transport, certified('former')), unclear, unclear);
     await connected(client, master.url);
-    assert.deepEqual(master.accepted.at(-1)!.link!.certificate, { name: 'm9', purposes: ['agent'] });
+    const { id, ...peer } = master.accepted.at(-1)!.link!.certificate!;
+    assert.deepEqual(peer, { name: 'm9', purposes: ['agent'] });
+    assert.match(id ?? '', /^[\da-f]{16}:[\da-f]{32}$/);
   });
 
   test(`[B95] ${name}: TLS 1.2 uses only ciphers with authenticated encryption`, async (t) => {

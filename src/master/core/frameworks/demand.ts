@@ -49,7 +49,7 @@ export function revive(
   const { demand = NO_DEMAND, roles: given = [] } = call;
   // Without roles those of the demand are revived, and without a demand all.
   const roles = given.length > 0 ? [...new Set(given)] : Object.keys(demand);
-  const refusal = validateDemand(state, framework.roles, call);
+  const refusal = validateDemand(state, framework.info, framework.roles, call);
   if (refusal !== null) {
     reject(framework, call.type, refusal, effects);
     return;

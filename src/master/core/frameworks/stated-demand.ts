@@ -2,8 +2,11 @@
 import { checkDemandCall, type DemandCall, demandFromMessage } from '../../../allocator/demand/demand-message.js';
 import { constraintCompiler } from '../../../allocator/filters/offer-constraints.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
+import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
+import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
+import { priorityRefusal } from '../authorization.js';
 import { noteNames } from '../preemption/text.js';
 import type { Framework, MasterState } from '../state.js';
 import { type Refusal, refusalOf } from '../validation/index.js';
@@ -11,19 +14,31 @@ import { type Refusal, refusalOf } from '../validation/index.js';
 export const NO_DEMAND: DemandMessage = {};
 
 /** Validates the demand that a framework with these roles states. */
-export function validateDemand({ settings }: MasterState, roles: ReadonlySet<string>, call: DemandCall): Refusal {
-  const compile = constraintCompiler(settings.allocator.offerConstraintLimits);
+export function validateDemand(
+  state: MasterState,
+  { principal }: FrameworkInfo,
+  roles: ReadonlySet<string>,
+  call: DemandCall,
+): Refusal {
+  const compile = constraintCompiler(state.settings.allocator.offerConstraintLimits);
   const check = (): void => checkDemandCall(call, roles, compile);
-  return refusalOf(check, (error) => `Stated demand is not valid: ${faultText(error)}`);
+  const invalid = refusalOf(check, (error) => `Stated demand is not valid: ${faultText(error)}`);
+  if (invalid !== null || state.authorizer === null) return invalid;
+  const demand = call.type === 'REQUEST' ? demandOfRequests(call.requests, roles) : (call.demand ?? NO_DEMAND);
+  for (const { priority = 0 } of Object.values(demand).flat()) {
+    const refusal = priorityRefusal(state, principal ?? null, priority);
+    if (refusal !== null) return refusal;
+  }
+  return null;
 }
 
 /** Validates a REQUEST, if it states a demand. */
 export function validateRequest(
   state: MasterState,
-  { capabilities, roles }: Framework,
+  { capabilities, roles, info }: Framework,
   call: MessageOf<'REQUEST'>,
 ): Refusal {
-  return capabilities.has('DEMAND') ? validateDemand(state, roles, call) : null;
+  return capabilities.has('DEMAND') ? validateDemand(state, info, roles, call) : null;
 }
 
 /**

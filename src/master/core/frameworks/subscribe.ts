@@ -7,7 +7,7 @@ import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { NO_DEMAND, stateDemand, validateDemand } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
-import { identityRefusal, registrationRefusal } from '../authorization.js';
+import { identityRefusal, isOfJobs, registrationRefusal } from '../authorization.js';
 import { frameworkUpdated } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import {
@@ -88,9 +88,10 @@ export function subscribe(
     return;
   }
   const identity = identityRefusal(state, link, frameworkInfo);
-  const demand = (): string | null => validateDemand(state, new Set(frameworkRoles(frameworkInfo)), call);
+  const roles = new Set(frameworkRoles(frameworkInfo));
+  const demand = (): string | null => validateDemand(state, frameworkInfo, roles, call);
   const invalid = admissionRefusal(state, call) ?? identity ?? optionsRefusal(state, call) ?? demand();
-  const refusal = invalid ?? registrationRefusal(state, frameworkInfo);
+  const refusal = invalid ?? registrationRefusal(state, frameworkInfo, link);
   if (refusal !== null) {
     sendError(link, call, refusal, effects);
     return;
@@ -156,7 +157,8 @@ function resubscribe(
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });
     return;
   }
-  const frameworkInfo = keepImmutable(known.info, call.frameworkInfo);
+  // Earlier releases ran the framework of jobs as the user of the master's process.
+  const frameworkInfo = isOfJobs(link) ? call.frameworkInfo : keepImmutable(known.info, call.frameworkInfo);
   const refusal = validatePrincipal(known.info, frameworkInfo);
   if (refusal !== null) {
     sendError(link, call, refusal, effects);
@@ -215,7 +217,7 @@ export function replaceInfo(
   const call = link === undefined ? given : withPrincipal(link, given);
   const refusal = updateRefusal(state, framework, call);
   if (refusal !== null) return { status: 400, body: refusal };
-  const forbidden = registrationRefusal(state, call.frameworkInfo);
+  const forbidden = registrationRefusal(state, call.frameworkInfo, link);
   if (forbidden !== null) return { status: 403, body: forbidden };
   const before = framework.info;
   updateFramework(state, framework, call.frameworkInfo, optionsOf(call), effects);

@@ -4,15 +4,15 @@
  * read-only handlers and its subscribers.
  */
 import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
+import { mayViewFramework, mayViewPart, type ViewedFramework } from '../../authorizer/viewing.js';
 import type { Resource } from '../../../protocol/messages/common.js';
-import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { OperatorEvent } from '../../../protocol/messages/operator.js';
 import type { OperatorAgent, OperatorFramework } from '../../../protocol/messages/operator-shapes.js';
 import type { Executor, Framework, MasterState, Task } from '../state.js';
 
 export interface Approvals {
-  frameworkInfo(info: Pick<FrameworkInfo, 'user'>): boolean;
+  frameworkInfo(info: ViewedFramework): boolean;
   framework(framework: Framework): boolean;
   task(task: Task): boolean;
   executor(executor: Executor): boolean;
@@ -26,11 +26,11 @@ export function visibilityOf(authorizer: Authorizer | null, subject: Subject): V
   if (authorizer === null) return null;
   const { approves } = authorizer;
   return {
-    frameworkInfo: ({ user }) => approves(subject, 'VIEW_FRAMEWORK', user),
-    framework: ({ info }) => approves(subject, 'VIEW_FRAMEWORK', info.user),
-    task: ({ user, framework }) => approves(subject, 'VIEW_TASK', user ?? framework.info.user),
+    frameworkInfo: (info) => mayViewFramework(authorizer, subject, info),
+    framework: ({ info }) => mayViewFramework(authorizer, subject, info),
+    task: ({ user, framework }) => mayViewPart(authorizer, subject, 'VIEW_TASK', framework.info, user),
     executor: ({ info, framework }) =>
-      approves(subject, 'VIEW_EXECUTOR', info.command?.user ?? framework.info.user),
+      mayViewPart(authorizer, subject, 'VIEW_EXECUTOR', framework.info, info.command?.user),
     role: (role) => approves(subject, 'VIEW_ROLE', role),
     flags: approves(subject, 'VIEW_FLAGS'),
   };

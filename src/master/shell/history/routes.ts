@@ -11,10 +11,13 @@ import { respondText } from '../../../platform/http/responses.js';
 import type { Route } from '../../../platform/http/router.js';
 import type { PeriodJson } from '../../../protocol/history-responses.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
+import { isJobsFramework } from '../../../protocol/job-identity.js';
+import { mayViewPart } from '../../authorizer/viewing.js';
 import { printViews, printWithLists } from '../../core/views/print.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import type { Coverage, TaskHistory } from './history.js';
 import type { Query } from './query.js';
+import type { Owner } from './record.js';
 import { parseCursor, TaskListReader, viewRecord } from './task-list.js';
 import { MAX_GROUPS, UsageReader } from './usage.js';
 
@@ -55,7 +58,7 @@ function parametersOf(exchange: Exchange, known: readonly string[]): Read {
   return (name, type) => (parameters.has(name) ? type.read(parameters.get(name), name) : undefined);
 }
 
-function queryOf(read: Read, { prices }: TaskHistory, isVisible: Query['isVisible']): Query {
+function queryOf(read: Read, { prices }: TaskHistory, mayView: Query['isVisible']): Query {
   const [since = 0, until = Infinity] = [read('since', SECONDS), read('until', SECONDS)];
   if (until <= since) rejectValue('until', until, 'it is not after since', 'give a later time');
   const states = read('state', TEXT)?.split(',').map((state) => STATE.read(state, 'state'));
@@ -69,7 +72,7 @@ function queryOf(read: Read, { prices }: TaskHistory, isVisible: Query['isVisibl
     framework: read('framework', TEXT),
     agent: read('agent', TEXT),
     states: states === undefined ? undefined : new Set(states),
-    isVisible,
+    isVisible: mayView,
     prices: read('prices', PRICES) ?? prices,
   };
 }
@@ -113,6 +116,15 @@ const sumUsage: Respond = async (history, query, read, isWanted) => {
   return printWithLists(() => head, { groups: printViews(groups, (group) => group) });
 };
 
+/** As in the lists of tasks. Each job of the master counts as a framework with the user of its tasks. */
+function isVisible({ authorizer }: Access, subject: string | null, owner: Owner): boolean {
+  if (authorizer === null) return true;
+  const { framework: name, principal, user, frameworkUser } = owner;
+  const framework = { name, user: isJobsFramework({ name }) ? user : frameworkUser, principal };
+  const actions = [['VIEW_FRAMEWORK', framework.user], ['VIEW_TASK', user]] as const;
+  return actions.every(([action, object]) => mayViewPart(authorizer, subject, action, framework, object));
+}
+
 export function historyRoutes({ access, leadershipStatus, history }: HistoryRouteOptions): Route[] {
   const route = (path: string, own: readonly string[], respond: Respond): Route => ({
     method: 'GET',
@@ -122,9 +134,7 @@ export function historyRoutes({ access, leadershipStatus, history }: HistoryRout
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
       if (history === undefined) return respondText(exchange, 404, NO_HISTORY);
       const read = parametersOf(exchange, [...SHARED, ...own]);
-      // As in the lists of tasks.
-      const query = queryOf(read, history, ({ user, frameworkUser }) =>
-        access.approves(principal, 'VIEW_FRAMEWORK', frameworkUser) && access.approves(principal, 'VIEW_TASK', user));
+      const query = queryOf(read, history, (owner) => isVisible(access, principal, owner));
       let isWanted = true;
       exchange.onAborted(() => (isWanted = false));
       const pieces = await respond(history, query, read, () => isWanted);

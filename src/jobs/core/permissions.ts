@@ -1,0 +1,46 @@
+/**
+ * What the identity of a job permits. A job that the master refuses keeps its running instances, but starts no others
+ * and has no demand. The framework joins only the roles of jobs that may start, so one refused job does not stop the
+ * other jobs of its principal.
+ */
+import { labelsOfUsers, usersInLabels } from '../../protocol/job-identity.js';
+import { call } from '../../framework/driver/core/calls.js';
+import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
+import type { ControllerEffects } from './events.js';
+import { stateDemandSoon } from './launch.js';
+import { type ControllerState, isOver, isStartable, type Job, roleOf, updateReady } from './state.js';
+
+/** Asks the master's policy about these jobs again. */
+export function checkPermissions(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
+  for (const job of jobs) {
+    const refusal = state.refusalOf(job.stored);
+    if (refusal === job.refusal) continue;
+    job.refusal = refusal;
+    updateReady(state, job);
+    stateDemandSoon(state, effects);
+  }
+}
+
+/** The roles in which these jobs may start instances. */
+export function rolesInUse(jobs: Iterable<Job>): string[] {
+  return [...new Set([...jobs].filter((job) => isStartable(job) && !isOver(job)).map(roleOf))];
+}
+
+/** The users of these jobs. `usual`: the user of the framework. */
+export function usersOf(jobs: Iterable<Job>, usual: string): string[] {
+  return [...new Set([...jobs].map(({ stored }) => stored.spec.user ?? usual))];
+}
+
+/**
+ * Adds the roles and users of these jobs to the framework. It never leaves a role while this master leads: the ACLs do
+ * not change in that time, and every update of a framework is sent to all agents.
+ */
+export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
+  const { frameworkInfo: before, frameworkId: id } = scheduler;
+  const [formerRoles, formerUsers] = [rolesOf(before), usersInLabels(before)];
+  const roles = new Set([...formerRoles, ...rolesInUse(jobs)]);
+  const users = new Set([...formerUsers, ...usersOf(jobs, user)]);
+  if (roles.size === formerRoles.length && users.size === formerUsers.length) return;
+  const frameworkInfo = { ...before, ...(id === null ? {} : { id }), roles: [...roles], labels: labelsOfUsers(users) };
+  call(scheduler, { type: 'UPDATE_FRAMEWORK', frameworkInfo }, effects);
+}

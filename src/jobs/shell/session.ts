@@ -1,0 +1,106 @@
+/**
+ * The jobs as one client may see and change them (docs/operate/security.md). Routes get a session and never the job
+ * service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
+ */
+import type { JobCall } from '../core/events.js';
+import { countOf } from '../core/policies.js';
+import { mayViewPart } from '../../master/authorizer/viewing.js';
+import type { Authorizer } from '../../platform/http/access.js';
+import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
+import type { FoundJob, JobCallback, JobService } from './job-service.js';
+import type { JobPolicy, Submitter } from './policy.js';
+
+/** The name of the job that a call changes. */
+export function nameIn(call: JobCall): string {
+  return 'spec' in call ? call.spec.name : call.name;
+}
+
+function ownerOf({ job }: FoundJob): string | null {
+  return job.stored.principal ?? null;
+}
+
+export class JobSession {
+  private readonly policy: JobPolicy;
+
+  constructor(
+    private readonly jobs: JobService,
+    private readonly authorizer: Authorizer | null,
+    private readonly client: Submitter,
+  ) {
+    this.policy = jobs.policy;
+  }
+
+  /** The jobs that the client may view. */
+  list(): FoundJob[] {
+    return this.jobs.list().filter((found) => this.mayView(found));
+  }
+
+  /** Undefined if there is no such job, or if the client may not view it. */
+  find(name: string): FoundJob | undefined {
+    const found = this.jobs.find(name);
+    return found !== undefined && this.mayView(found) ? found : undefined;
+  }
+
+  /** Whether the client may read variables, files and the webhook, which may contain secrets. */
+  mayReadSecrets(found: FoundJob): boolean {
+    return ownerOf(found) === this.client.principal || this.startRefusal(found, found.job.stored.spec) === null;
+  }
+
+  /** Authorizes a call and makes it. It is always answered. */
+  call(call: JobCall, answer: JobCallback): void {
+    const name = nameIn(call);
+    const isSubmission = 'spec' in call;
+    const found = isSubmission ? this.jobs.find(name) : this.find(name);
+    if (found === undefined && !isSubmission) return answer(404, `there is no job ${name}; mete jobs lists them`);
+    const refusal = this.callRefusal(call, found);
+    if (refusal !== null) return answer(403, refusal);
+    // A description always runs as the client that submits it. Other calls leave the identity of the job as it is.
+    const isOwn = isSubmission || found === undefined || ownerOf(found) === this.client.principal;
+    this.jobs.call(isOwn ? this.client : { principal: ownerOf(found) }, call, answer);
+  }
+
+  private callRefusal(call: JobCall, found: FoundJob | undefined): string | null {
+    if ('spec' in call) {
+      // An agent with another default user may have registered since the last refresh.
+      if (this.policy.refusal(this.client, call.spec) !== null) this.policy.refresh();
+      return this.policy.refusal(this.client, call.spec) ?? (found === undefined ? null : this.stopRefusal(found));
+    }
+    if (found === undefined) return null;
+    const { spec, previous } = found.job.stored;
+    switch (call.type) {
+      case 'STOP':
+        return this.stopRefusal(found);
+      case 'SCALE':
+        return call.count <= countOf(spec) ? this.stopRefusal(found) : this.startRefusal(found, spec);
+      case 'RESTART':
+      case 'RETRY':
+        return this.startRefusal(found, spec);
+      case 'ROLLBACK':
+        return this.startRefusal(found, previous?.spec ?? spec);
+    }
+  }
+
+  /** Ending the work of another principal needs the permission to tear down its frameworks. */
+  private stopRefusal(found: FoundJob): string | null {
+    const { principal } = this.client;
+    const owner = ownerOf(found);
+    if (owner === principal || (this.authorizer?.approves(principal, 'TEARDOWN_FRAMEWORK', owner ?? '') ?? true)) {
+      return null;
+    }
+    const { name } = found.job.stored.spec;
+    return `The job ${name} belongs to another principal, whose jobs you may not change (ACL teardown_frameworks)`;
+  }
+
+  /** Starting instances needs the permission to submit the same job. */
+  private startRefusal(found: FoundJob, spec: JobSpec): string | null {
+    return this.stopRefusal(found) ?? this.policy.refusal(this.client, spec);
+  }
+
+  private mayView({ job: { stored } }: FoundJob): boolean {
+    const { authorizer, client: { principal } } = this;
+    if (authorizer === null || stored.principal === principal) return true;
+    const { role = '*', user = this.policy.user } = stored.spec;
+    const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { name: JOBS_FRAMEWORK, user });
+    return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);
+  }
+}

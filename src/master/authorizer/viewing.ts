@@ -1,0 +1,38 @@
+/**
+ * Who may view a framework and its tasks, executors, containers and sandboxes: the one rule for masters and agents. As
+ * in Mesos, ACLs decide by user. There are two additions (docs/operate/authorization.md):
+ *
+ * - `mete-task` in a rule stands for the principal's own work that runs as root, or as the user that replaces root.
+ * - The framework of jobs has several users. A principal sees its own jobs; for others, each job counts as a framework.
+ */
+import { isJobsFramework, usersInLabels } from '../../protocol/job-identity.js';
+import type { FrameworkInfo } from '../../protocol/messages/framework.js';
+import { TASK_USER } from './actions.js';
+import type { Authorizer, Subject } from './authorizer.js';
+
+export type ViewAction = 'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX';
+
+export type ViewedFramework = Pick<FrameworkInfo, 'name' | 'user' | 'principal' | 'labels'>;
+
+/** Whether the subject may view a part of a framework that runs as `user`. */
+export function mayViewPart(
+  { approves }: Authorizer,
+  subject: Subject,
+  action: ViewAction,
+  framework: ViewedFramework,
+  user = framework.user,
+): boolean {
+  const isOwn = subject === framework.principal;
+  if (isJobsFramework(framework)) {
+    if (isOwn) return true;
+    if (action !== 'ACCESS_SANDBOX' && !approves(subject, 'VIEW_FRAMEWORK', user)) return false;
+  }
+  if (approves(subject, action, user)) return true;
+  return isOwn && (user === 'root' || user === '') && approves(subject, action, TASK_USER);
+}
+
+export function mayViewFramework(authorizer: Authorizer, subject: Subject, framework: ViewedFramework): boolean {
+  const users = isJobsFramework(framework) ? usersInLabels(framework) : [];
+  if (users.length === 0) return mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework);
+  return users.some((user) => mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework, user));
+}

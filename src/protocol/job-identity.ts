@@ -1,0 +1,23 @@
+/**
+ * How the identity of jobs appears in messages. All jobs of a principal share one framework, although their users may
+ * differ. So each task names its user, and labels of the framework list the users of all jobs.
+ */
+import type { FrameworkInfo } from './messages/framework.js';
+import { JOBS_FRAMEWORK } from './messages/job.js';
+
+/** The remote address of a job controller's connection inside the master. No socket has such an address. */
+export const JOBS_REMOTE = 'jobs of this master';
+
+const USER_LABEL = 'mete.user';
+
+export function isJobsFramework({ name }: Pick<FrameworkInfo, 'name'>): boolean {
+  return name === JOBS_FRAMEWORK;
+}
+
+export function labelsOfUsers(users: Iterable<string>): NonNullable<FrameworkInfo['labels']> {
+  return [...users].map((value) => ({ key: USER_LABEL, value }));
+}
+
+export function usersInLabels({ labels = [] }: Pick<FrameworkInfo, 'labels'>): string[] {
+  return labels.filter(({ key }) => key === USER_LABEL).map(({ value = '' }) => value);
+}
