@@ -36,7 +36,8 @@ export async function runNoOps(run: Run, tasks: number): Promise<void> {
   try {
     await runAlternating(run, tasks, master.address, agent.pid);
     const few = { tasks: Math.ceil(tasks / 20) };
-    const single = await runToEnd({ job: NO_OP, masters: [master.address], options: few, cpus: 1 });
+    const task = { resources: { cpus: 1 } };
+    const single = await runToEnd({ job: NO_OP, masters: [master.address], options: few, task });
     run.addSample('task, one at a time', (single.stats.workSeconds * 1000) / single.stats.tasks);
     run.addSample('start, p50', single.stats.startMs?.p50 ?? NaN);
     run.addSample('start, p99', single.stats.startMs?.p99 ?? NaN);

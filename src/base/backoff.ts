@@ -1,4 +1,12 @@
 /** Exponential backoff: the delay before a retry doubles with each attempt, up to a limit. */
+
+/** The delay after a failed attempt; the first attempt has the number 0. */
+export function backoffMs(attempt: number, firstMs: number, maxMs = Infinity): number {
+  // 2 ** 1024 is Infinity, and 0 * Infinity is NaN.
+  return Math.min(firstMs * 2 ** Math.min(attempt, 1000), maxMs);
+}
+
+/** Counts the attempts, for callers that keep no count of their own. */
 export interface Backoff {
   /** The delay before the next attempt, in milliseconds. */
   next(): number;
@@ -6,16 +14,12 @@ export interface Backoff {
   reset(): void;
 }
 
-export function createBackoff(initialMs: number, maxMs: number): Backoff {
-  let delayMs = initialMs;
+export function createBackoff(firstMs: number, maxMs: number): Backoff {
+  let attempt = 0;
   return {
-    next() {
-      const currentMs = delayMs;
-      delayMs = Math.min(maxMs, delayMs * 2);
-      return currentMs;
-    },
+    next: () => backoffMs(attempt++, firstMs, maxMs),
     reset() {
-      delayMs = initialMs;
+      attempt = 0;
     },
   };
 }

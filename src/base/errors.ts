@@ -167,3 +167,8 @@ function printObject(value: object | null): string {
     return Object.prototype.toString.call(value);
   }
 }
+
+/** The error for an argument, a flag or a field that is wrong: why, and how to correct it. */
+export function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+}

@@ -1,6 +1,5 @@
 /** Runs the functions of a program as tasks: what a real cluster and a test cluster have in common. */
-import { parseDuration } from '../base/duration.js';
-import { MeteError } from '../base/errors.js';
+import { invalid } from '../base/errors.js';
 import { noMasterError } from '../framework/task/shell/execute-errors.js';
 import type { Masters } from '../framework/driver/shell/master-source.js';
 import type { StackMapper } from '../framework/modules/shell/stack-mapper.js';
@@ -11,10 +10,10 @@ import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } fro
 import { mapCalls } from './map-calls.js';
 import type { RemoteBatch, RemoteResult } from './remote-function.js';
 import { type Call, closed, RoleClient, type RoleHost } from './role-client.js';
+import { templateOf, timeoutMsOf } from './task-options.js';
 import { thrownValue } from './thrown.js';
 
 export const CONNECT_MS = 10_000;
-const DEFAULT_MEM_MB = 128;
 /** The tasks of a `map` while nothing runs, and how many more there may be for each running one. */
 const SPARE_TASKS = 4;
 const HELD_RESULTS = 4;
@@ -41,28 +40,9 @@ export interface CallHost extends RoleHost {
   codeOf(call: RemoteCall<never, unknown>): Promise<CallCode>;
 }
 
-export function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
-
-function positive(field: string, value: number): number {
-  if (typeof value === 'number' && value > 0 && Number.isFinite(value)) return value;
-  throw invalid(field, value, 'it is not a positive number', `give ${field}, such as 1`);
-}
-
 function count(field: string, value: number, least: number): number {
   if ((Number.isInteger(value) || value === Infinity) && value >= least) return value;
   throw invalid(field, value, `it is not an integer from ${least} on`, `give ${field}, such as 2`);
-}
-
-/** The checked resources and timeout of a call. */
-export function limitsOf(options: CallOptions): { cpus: number; memMb: number; timeoutMs: number } {
-  const { cpus = 1, memMb = DEFAULT_MEM_MB, timeout = 0 } = options;
-  const ms = typeof timeout === 'number' ? timeout : parseDuration(timeout);
-  if (ms === null || !(ms >= 0) || !Number.isFinite(ms)) {
-    throw invalid('timeout', timeout, 'it is not a duration', "give milliseconds, or text such as '2m'");
-  }
-  return { cpus: positive('cpus', cpus), memMb: positive('memMb', memMb), timeoutMs: Math.ceil(ms) };
 }
 
 export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
@@ -156,18 +136,19 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   /** Checks the options, and makes the function available to agents. */
   private async prepare(call: RemoteCall<never, unknown>, options: CallOptions): Promise<Prepared> {
     this.checkOpen();
-    const { cpus, memMb, timeoutMs } = limitsOf(options);
+    const template = templateOf(options, this.options.role);
+    const limits = { memoryMb: template.resources!['mem']!, timeoutMs: timeoutMsOf(options) };
     const retries = count('retries', options.retries ?? 0, 0);
     if (typeof call !== 'function') {
       throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
     }
     const { job, mapStack } = await this.host.codeOf(call);
     const client = await this.clientOf(options.role);
-    const common = { name: job.name, code: call, cpus, memMb, progress: options.onProgress ?? (() => undefined) };
+    const common = { name: job.name, code: call, template, progress: options.onProgress ?? (() => undefined) };
     return {
       client,
       runTask: (piece, signal) => {
-        const task = { job, options: {}, piece, inputs: [], limits: { memoryMb: memMb, timeoutMs } };
+        const task = { job, options: {}, piece, inputs: [], limits };
         return this.host.wait(started(client, { ...common, task, losses: 0 }, signal)) as Promise<RemoteBatch>;
       },
       async resultOf(attempt) {

@@ -1,4 +1,5 @@
 /** Types of the client that `connect` returns. */
+import type { COMMAND_FIELDS, TaskSpec } from '../protocol/messages/task-spec.js';
 import type { RemoteContext } from './remote-function.js';
 import type { TlsFiles } from '../platform/tls/tls.js';
 import type { LogListener } from './service-types.js';
@@ -19,14 +20,17 @@ export interface ConnectOptions {
   readonly onLog?: LogListener;
 }
 
-export interface CallOptions {
-  readonly role?: string;
+/** The fields of a task that job files have, too, such as `role`, `priority`, `constraints` and `env`. */
+export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIELDS)[number] | 'timeout'>> {
   /** Default 1. */
   readonly cpus?: number;
   /** Memory; a call that uses more fails with LIMIT_EXCEEDED. Default 128. */
   readonly memMb?: number;
   /** Milliseconds, or text such as `2m`; then the call fails with TIMED_OUT. Default: no timeout. */
   readonly timeout?: number | string;
+}
+
+export interface CallOptions extends TaskOptions {
   /** Aborting it cancels the call, which rejects with the reason. */
   readonly signal?: AbortSignal;
   /** How often to run a function again that threw; default 0. Calls that are lost with an agent are always retried. */
@@ -45,10 +49,10 @@ export interface MapOptions extends CallOptions {
 export interface ExecOptions extends Omit<CallOptions, 'retries' | 'onProgress'> {
   /** Files to copy into the working directory of the command. */
   readonly files?: readonly string[];
+  /** The same as `env`. */
   readonly environment?: Readonly<Record<string, string>>;
   /** The image of its container, as in `docker pull`. */
   readonly image?: string;
-  readonly user?: string;
   /** Receives the output as it is written; `stdout` and `stderr` of the result are then empty. */
   readonly onOutput?: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void | Promise<void>;
 }

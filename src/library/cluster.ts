@@ -1,26 +1,26 @@
 /** The client of a cluster: functions and commands of a program run on agents. */
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { randomBytes } from 'node:crypto';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { MeteError } from '../base/errors.js';
+import { defined } from '../base/defined.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type { PrincipalSecret } from '../daemon/settings/credentials.js';
-import { listenHostFor, localAddressTowards } from '../framework/driver/shell/addresses.js';
+import { timeLimitMsOf } from '../framework/task/core/template.js';
 import { executeCommand } from '../framework/task/shell/execute.js';
 import { type JobServer, startJobServer } from '../framework/modules/shell/job-server.js';
 import { createMasterSource, type Masters } from '../framework/driver/shell/master-source.js';
-import { exitCodeOf } from '../framework/task/shell/exit-code.js';
-import type { InputFile } from '../modules/job.js';
+import { exitCodeOf, interruptionOf } from '../framework/task/shell/exit-code.js';
+import { placeTowards, type SentFile } from '../framework/task/shell/file-server.js';
 import { checkTaskResult } from '../modules/job-task.js';
 import { unpack } from '../protocol/codec/pack.js';
-import { parseResources } from '../resources/parse-text.js';
 import type { Tls } from '../platform/tls/tls.js';
-import { chooseTransport } from '../platform/transport/choose-transport.js';
-import { CallClient, type CallCode, type CallHost, CONNECT_MS, invalid, limitsOf } from './call-client.js';
+import { CallClient, type CallCode, type CallHost, CONNECT_MS } from './call-client.js';
 import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from './cluster-types.js';
 import { codeOf } from './function-code.js';
 import { type AnyFunction, siteOf } from './function-place.js';
 import { closed } from './role-client.js';
+import { templateOf } from './task-options.js';
 
 type Command = Parameters<Cluster['exec']>[0];
 
@@ -32,6 +32,13 @@ export interface ClusterPlace {
   readonly release: () => Promise<void>;
 }
 
+async function sentFile(path: string): Promise<SentFile> {
+  const full = resolve(path);
+  const found = await stat(full).catch(() => null);
+  if (found?.isFile() !== true) throw invalid('files', path, 'it is not a file', 'give paths of files');
+  return { name: basename(full), path: full, isExecutable: (found.mode & 0o100) !== 0 };
+}
+
 export class ClusterClient implements Cluster {
   readonly run: Cluster['run'];
   readonly map: Cluster['map'];
@@ -39,8 +46,6 @@ export class ClusterClient implements Cluster {
   private readonly codes = new WeakMap<AnyFunction, Promise<CallCode>>();
   /** A function in a loop or a handler is a new one each time, with the same code. */
   private readonly codesBySite = new Map<string, Promise<CallCode>>();
-  /** Files of commands, which agents download. */
-  private readonly files: InputFile[] = [];
   /** The running commands. */
   private readonly commands = new Map<AbortController, Promise<unknown>>();
   private server: JobServer | undefined;
@@ -81,16 +86,10 @@ export class ClusterClient implements Cluster {
     const source = createMasterSource(this.place.masters, undefined, this.place.tls);
     await source.close();
     this.directory = await mkdtemp(join(tmpdir(), 'mete-cluster-'));
-    const advertisedHost = this.options.advertisedHost ?? (await localAddressTowards(source.towards));
-    const { transport } = await chooseTransport();
     this.server = await startJobServer({
-      transport,
-      isSecure: source.tls !== null,
-      host: listenHostFor(advertisedHost),
-      port: this.options.port ?? 0,
-      advertisedHost,
+      ...(await placeTowards(source.towards, source.tls !== null, this.options)),
       code: { sha256: '', bytes: new Uint8Array() },
-      inputs: this.files,
+      inputs: [],
       directory: this.directory,
       expects: (taskId) => this.calls.expects(taskId),
     });
@@ -141,11 +140,13 @@ export class ClusterClient implements Cluster {
   }
 
   private async execute(command: Command, options: ExecOptions, signal: AbortSignal): Promise<ExecResult> {
-    const { files = [], environment = {}, image, onOutput } = options;
+    const { files = [], environment, image, onOutput } = options;
     const { masters, tls, credential } = this.place;
-    const { cpus, memMb, timeoutMs } = limitsOf(options);
-    const uris = await Promise.all(files.map((path) => this.serve(path)));
+    const template = templateOf({ ...options, env: { ...environment, ...options.env } }, this.options.role);
+    const program = typeof command === 'string' ? { command } : { args: [...command] };
+    const sent = await Promise.all(files.map(sentFile));
     signal.throwIfAborted();
+    const shared = this.server!.share(sent);
     const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
     let lost: string | null = null;
     const last = await executeCommand({
@@ -153,16 +154,8 @@ export class ClusterClient implements Cluster {
       ...(tls && { tls }),
       ...(credential && { credential }),
       name: `exec-${randomBytes(6).toString('hex')}`,
-      command,
-      image,
-      environment,
-      uris,
-      resources: parseResources(`cpus:${cpus};mem:${memMb}`),
-      role: options.role ?? this.options.role ?? '*',
-      user: options.user ?? userInfo().username,
-      killAfterMs: timeoutMs === 0 ? undefined : timeoutMs,
+      task: { ...template, ...program, ...defined({ image }), uris: shared.uris },
       connectTimeoutMs: this.options.connectTimeoutMs ?? CONNECT_MS,
-      onStatus: () => undefined,
       onOutput: (stream, bytes) => {
         if (onOutput === undefined) output[stream].push(Uint8Array.from(bytes));
         else return onOutput(stream, bytes);
@@ -170,29 +163,19 @@ export class ClusterClient implements Cluster {
       onOutputLost: (reason) => (lost = reason),
       ...(this.options.onLog && { onLog: this.options.onLog }),
       signal,
-    });
+    }).finally(() => shared.release());
     signal.throwIfAborted();
     const failure = (code: 'TIMED_OUT' | 'UNAVAILABLE', reason: string): MeteError =>
       new MeteError(code, { field: 'command', value: String(command), reason, hint: 'run it again' });
     if (last === null) throw failure('UNAVAILABLE', 'the connection was closed');
     if (last.reason === 'REASON_MAX_COMPLETION_TIME_REACHED') {
-      throw failure('TIMED_OUT', `it took over ${timeoutMs} ms`);
+      throw failure('TIMED_OUT', `it took over ${timeLimitMsOf(template)} ms`);
     }
+    const interruption = interruptionOf(last);
+    if (interruption !== null) throw failure('UNAVAILABLE', `it ${interruption}`);
     if (lost !== null) throw failure('UNAVAILABLE', `its output is missing: ${String(lost)}`);
     const text = (parts: readonly Uint8Array[]): string => Buffer.concat(parts).toString();
     return { stdout: text(output.stdout), stderr: text(output.stderr), exitCode: exitCodeOf(last) };
-  }
-
-  /** Serves a file to the agent that runs a command. */
-  private async serve(path: string): Promise<{ readonly value: string; readonly outputFile: string }> {
-    const full = resolve(path);
-    const found = await stat(full).catch(() => null);
-    if (found?.isFile() !== true) throw invalid('files', path, 'it is not a file', 'give paths of files');
-    const index = this.files.length;
-    this.files.push({ index, path: full, bytes: found.size, mtimeMs: found.mtimeMs });
-    const value = this.server!.inputUrl(index);
-    if (value.startsWith('http://')) return { value, outputFile: basename(full) };
-    throw invalid('files', path, 'clusters with TLS cannot download it', 'put the file where the agents have it');
   }
 
   close(): Promise<void> {

@@ -2,28 +2,28 @@
 import { randomBytes } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { MeteError } from '../base/errors.js';
+import { nameSalt } from '../base/mix32.js';
 import { OWN_CAPABILITIES } from '../framework/driver/core/calls.js';
-import { executorInfo } from '../framework/modules/shell/run-job.js';
 import { thrownText } from '../framework/modules/shell/stack-mapper.js';
 import { type Scheduler, SchedulerDriver } from '../framework/driver/shell/scheduler-driver.js';
 import type { SchedulerDriverOptions } from '../framework/driver/shell/scheduler-options.js';
+import { outcomeOf } from '../framework/task/core/outcome.js';
+import { executorOf, executorTaskOf } from '../framework/task/core/task-info.js';
+import { mayRunOn, requestOf, type Share, shareOf, type TaskTemplate } from '../framework/task/core/template.js';
 import { asTaskProgress, type JobTask } from '../modules/job-task.js';
 import { pack, unpack } from '../protocol/codec/pack.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
-import { isTerminal, type Reason, type TaskInfo, type TaskStatus } from '../protocol/messages/task.js';
+import type { ExecutorInfo, Reason, TaskInfo, TaskStatus } from '../protocol/messages/task.js';
 import type { AgentId, TaskId } from '../protocol/schema/schema.js';
-import { resourcesFromMessages, resourcesToMessages } from '../resources/message-form.js';
+import { resourcesFromMessages } from '../resources/message-form.js';
 import { parseResources } from '../resources/parse-text.js';
-import type { Resources } from '../resources/resources.js';
-import { takeForTask } from '../resources/task-resources.js';
 import type { RemoteCall } from './cluster-types.js';
 
 /** A call that waits for an offer, or runs. */
 export interface Call {
   readonly name: string;
   readonly code: RemoteCall<never, unknown>;
-  readonly cpus: number;
-  readonly memMb: number;
+  readonly template: TaskTemplate;
   /** The task without the URL for its result. */
   readonly task: Omit<JobTask, 'resultUrl'>;
   readonly done: (result: unknown) => void;
@@ -44,11 +44,10 @@ export interface RoleHost {
   wait<T>(promise: Promise<T>): Promise<T>;
 }
 
-/** The waiting calls that need the same resources, oldest first. */
+/** The waiting calls with equal templates, oldest first. */
 interface Queue {
-  readonly cpus: number;
-  readonly memMb: number;
-  readonly need: Resources;
+  readonly template: TaskTemplate;
+  readonly executor: ExecutorInfo;
   readonly calls: Set<Call>;
 }
 
@@ -66,8 +65,10 @@ const ERRORS: Partial<Record<Reason, 'LIMIT_EXCEEDED' | 'TIMED_OUT'>> = {
   REASON_MAX_COMPLETION_TIME_REACHED: 'TIMED_OUT',
 };
 
-function needOf({ cpus, memMb }: Call): string {
-  return `cpus:${cpus};mem:${memMb}`;
+const EXECUTOR_NEEDS = parseResources(`mem:${EXECUTOR_MEM_MB}`);
+
+function needOf({ template }: Call): string {
+  return JSON.stringify(template);
 }
 
 export class RoleClient {
@@ -75,10 +76,7 @@ export class RoleClient {
   /** No queue is empty. One that was served goes to the end, so that queues take turns. */
   private readonly waiting = new Map<string, Queue>();
   private readonly running = new Map<string, Call>();
-  /** Agents on which the executor of this framework runs. */
-  private readonly executors = new Set<AgentId>();
   private readonly prefix = randomBytes(4).toString('hex');
-  private readonly executor = executorInfo({ name: 'functions' }, EXECUTOR_MEM_MB);
   private readonly warned = new Set<string>();
   private count = 0;
   private isAsking = false;
@@ -98,8 +96,6 @@ export class RoleClient {
         resourceOffers: (_driver, offers) => this.useOffers(offers),
         statusUpdate: (_driver, status) => this.updated(status),
         frameworkMessage: (_driver, _executorId, _agentId, data) => this.progressed(data),
-        executorLost: (_driver, _executorId, agentId) => void this.executors.delete(agentId),
-        agentLost: (_driver, agentId) => void this.executors.delete(agentId),
         demandUnmet: (_driver, requests) => {
           for (const { message } of requests) this.warn(`no agent can run a call, so it waits: it ${message}`, log);
         },
@@ -155,9 +151,12 @@ export class RoleClient {
   }
 
   private enqueue(call: Call): void {
-    const { cpus, memMb } = call;
+    const { template } = call;
     const key = needOf(call);
-    const queue = this.waiting.get(key) ?? { cpus, memMb, need: parseResources(key), calls: new Set<Call>() };
+    const own = JSON.stringify([template.user, template.env, template.secrets]);
+    const name = own === '[null,null,null]' ? 'functions' : `functions-${nameSalt(own)}`;
+    const executor = executorOf(template, name, EXECUTOR_MEM_MB);
+    const queue = this.waiting.get(key) ?? { template, executor, calls: new Set<Call>() };
     queue.calls.add(call);
     this.waiting.set(key, queue);
     this.ask();
@@ -195,8 +194,8 @@ export class RoleClient {
     queueMicrotask(() => {
       this.isAsking = false;
       // The first task of an agent also needs room for the executor.
-      const demand = [...this.waiting.values()].slice(0, MAX_REQUESTS).map(({ cpus, memMb, calls }) => {
-        return { resources: { cpus, mem: memMb + EXECUTOR_MEM_MB }, count: calls.size };
+      const demand = [...this.waiting.values()].slice(0, MAX_REQUESTS).map(({ template, calls }) => {
+        return { ...requestOf(template, EXECUTOR_NEEDS)!, count: calls.size };
       });
       if (this.refusal === null && demand.length > 0) this.driver.reviveOffers({ demand });
     });
@@ -211,38 +210,40 @@ export class RoleClient {
     if (this.waiting.size > 0) this.ask();
   }
 
-  private tasksFor({ agentId, resources }: OfferMessage): TaskInfo[] {
-    let left = resourcesFromMessages(resources);
-    if (!this.executors.has(agentId)) {
-      const own = takeForTask(left, parseResources(`mem:${EXECUTOR_MEM_MB}`));
-      if (own === null) return [];
-      left = left.minus(own);
-    }
+  private tasksFor(offer: OfferMessage): TaskInfo[] {
+    let left = resourcesFromMessages(offer.resources);
+    const executors = new Set(offer.executorIds);
     const tasks: TaskInfo[] = [];
     for (const [key, queue] of [...this.waiting]) {
+      const { template, executor, calls } = queue;
+      const isNew = !executors.has(executor.executorId);
+      if (!mayRunOn(template, offer) || (isNew && !left.contains(EXECUTOR_NEEDS))) continue;
+      let rest = isNew ? left.minus(EXECUTOR_NEEDS) : left;
       const before = tasks.length;
-      for (const call of queue.calls) {
-        const used = takeForTask(left, queue.need);
-        if (used === null) break;
-        left = left.minus(used);
-        queue.calls.delete(call);
-        tasks.push(this.taskOf(call, agentId, used));
+      for (const call of calls) {
+        const share = shareOf(template, rest);
+        if (share === null) break;
+        rest = rest.minus(share.resources);
+        calls.delete(call);
+        tasks.push(this.taskOf(call, executor, offer.agentId, share));
       }
       if (tasks.length === before) continue;
+      left = rest;
+      executors.add(executor.executorId);
       this.waiting.delete(key);
-      if (queue.calls.size > 0) this.waiting.set(key, queue);
+      if (calls.size > 0) this.waiting.set(key, queue);
     }
-    if (tasks.length > 0) this.executors.add(agentId);
     return tasks;
   }
 
-  private taskOf(call: Call, agentId: AgentId, used: Resources): TaskInfo {
+  private taskOf(call: Call, executor: ExecutorInfo, agentId: AgentId, share: Share): TaskInfo {
     const taskId = `${call.name}-${this.prefix}-${++this.count}` as TaskId;
     this.running.set(taskId, call);
     const resultUrl = this.host.resultUrl(call, taskId);
     const data = pack({ ...call.task, resultUrl, runningAfterMs: RUNNING_AFTER_MS } satisfies JobTask);
-    const { executor } = this;
-    return { name: call.name, taskId, agentId, resources: resourcesToMessages(used), executor, data };
+    // The executor times each call by the limits in its data.
+    const { timeout: _timeout, ...template } = call.template;
+    return executorTaskOf(template, { name: call.name, taskId, agentId, share }, executor, data);
   }
 
   private progressed(data: Uint8Array): void {
@@ -258,15 +259,15 @@ export class RoleClient {
   private updated(status: TaskStatus): void {
     const { taskId, state, message = state, reason, data } = status;
     const call = this.running.get(taskId);
-    if (call === undefined || !isTerminal(state)) return;
+    const outcome = outcomeOf(status);
+    if (call === undefined || outcome === 'running') return;
     this.running.delete(taskId);
-    if (state === 'TASK_FINISHED') {
+    if (outcome === 'finished') {
       void this.deliver(call, taskId, data);
       return;
     }
     const code = reason === undefined ? undefined : ERRORS[reason];
-    const isLost = code === undefined && state !== 'TASK_FAILED' && state !== 'TASK_ERROR' && state !== 'TASK_KILLED';
-    if (isLost && ++call.losses < MAX_LOSSES) {
+    if (outcome === 'evicted' || outcome === 'not-launched' || (outcome !== 'failed' && ++call.losses < MAX_LOSSES)) {
       this.enqueue(call);
       return;
     }

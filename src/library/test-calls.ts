@@ -2,11 +2,11 @@
  * The client of a test cluster. Calls are scheduled as in production, as tasks in virtual time. When a task finishes,
  * its function runs in this process.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type { VirtualMasters } from '../framework/driver/shell/virtual-masters.js';
 import { pack, unpack } from '../protocol/codec/pack.js';
 import { sendable } from '../protocol/codec/sendable.js';
-import { CallClient, type CallHost, invalid } from './call-client.js';
+import { CallClient, type CallHost } from './call-client.js';
 import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from './cluster-types.js';
 import { nameOfFunction, remoteFunction } from './remote-function.js';
 import type { Call } from './role-client.js';

@@ -32,7 +32,8 @@ function rescinding(launched: Message, stated: unknown[] = []): ReturnType<typeo
     if (call.type === 'REVIVE') return [{ type: 'OFFERS', offers: [offer('O2')] }];
     if (call.type !== 'ACCEPT') return [];
     const isLate = call.offerIds[0] === ('O1' as never);
-    return [isLate ? update('TASK_DROPPED', { reason: 'REASON_INVALID_OFFERS' }) : launched];
+    const { taskId } = call.operations![0]!.launch!.taskInfos[0]!;
+    return [isLate ? update('TASK_DROPPED', { taskId, reason: 'REASON_INVALID_OFFERS' }) : launched];
   });
 }
 
@@ -43,12 +44,7 @@ test('a task whose offer was rescinded before its launch is launched on another 
   const last = await executeCommand({
     masters: [master.address],
     name: 'once',
-    command: 'true',
-    environment: {},
-    resources: parseResources('cpus:1'),
-    role: '*',
-    priority: 5,
-    user: 'nobody',
+    task: { command: 'true', resources: { cpus: 1, mem: 0 }, priority: 5, user: 'nobody' },
     connectTimeoutMs: 60_000,
     onStatus: ({ state }) => states.push(state),
   });
@@ -65,10 +61,8 @@ test('the driver of a detached job is launched on another offer if the first one
   const id = await launchDriver({
     masters: [master.address],
     frameworkInfo: { user: 'nobody', name: 'detached' },
-    role: '*',
     name: 'driver',
-    command: { value: 'true' },
-    resources: parseResources('cpus:1'),
+    template: { command: 'true', exactResources: parseResources('cpus:1') },
     connectTimeoutMs: 60_000,
     onMaster: () => undefined,
   });
@@ -90,13 +84,7 @@ test('without HEALTHCHECK of its image, a task has a health check of its own tha
     await executeCommand({
       masters: [master.address],
       name: 'once',
-      command: null,
-      image: 'web',
-      healthcheck,
-      environment: {},
-      resources: parseResources('cpus:1'),
-      role: '*',
-      user: 'nobody',
+      task: { image: 'web', ignoresImageHealthCheck: !healthcheck, resources: { mem: 0 }, user: 'nobody' },
       connectTimeoutMs: 60_000,
       onStatus: () => undefined,
     });
@@ -115,11 +103,7 @@ test('a command without an offer tells once that it waits', async (t) => {
   const last = await executeCommand({
     masters: [master.address],
     name: 'once',
-    command: 'true',
-    environment: {},
-    resources: parseResources('cpus:1'),
-    role: '*',
-    user: 'nobody',
+    task: { command: 'true', resources: { cpus: 1, mem: 0 }, user: 'nobody' },
     connectTimeoutMs: 60_000,
     onStatus: () => undefined,
     onWaiting: (frameworkId) => {

@@ -8,7 +8,7 @@ import type { SchedulerEvent } from '../../src/protocol/messages/messages.js';
 import { FakeCluster } from './fake-cluster.js';
 import { type FakeAgent, fakeJob, type Faults } from './fake-setup.js';
 
-const NEEDS = { cpus: 1, memMb: 100 };
+const TASK = { resources: { cpus: 1, mem: 100 } };
 
 function agents(count: number, cpus = 2, speed = 1000): FakeAgent[] {
   return Array.from({ length: count }, (_, i) => ({ id: `a${i}`, cpus, mem: 4096, speed }));
@@ -27,7 +27,7 @@ function assertCovered(cluster: FakeCluster, units: number): void {
 
 test('offers are filled with as many tasks as fit, on all agents, and no offer is held', () => {
   const units = 10_000_000;
-  const cluster = new FakeCluster({ needs: NEEDS, work: { units, unit: 'bytes' } }, agents(3, 4));
+  const cluster = new FakeCluster({ task: TASK, work: { units, unit: 'bytes' } }, agents(3, 4));
   assert.deepEqual(cluster.run(), { type: 'finished' });
   assertCovered(cluster, units);
   assert.equal(cluster.tally.most, 12);
@@ -40,7 +40,7 @@ test('offers are filled with as many tasks as fit, on all agents, and no offer i
 test('pieces are large at first and small at the end, within a minimum and maximum duration', () => {
   const units = 60_000_000;
   const work = { units, unit: 'bytes', unitsPerSecond: 1e6 };
-  const cluster = new FakeCluster({ needs: NEEDS, work }, agents(2));
+  const cluster = new FakeCluster({ task: TASK, work }, agents(2));
   cluster.run();
   assertCovered(cluster, units);
   const sizes = cluster.tally.pieces.toSorted((a, b) => a.from - b.from).map(({ from, to }) => to - from);
@@ -58,7 +58,7 @@ test('pieces are large at first and small at the end, within a minimum and maxim
 test('results that wait to be merged do not make the next pieces smaller', () => {
   const tasksWith = (mergeMs: number): number => {
     const work = { units: 60_000_000, unit: 'bytes', unitsPerSecond: 1e6 };
-    const cluster = new FakeCluster({ needs: NEEDS, work }, agents(2), { mergeMs });
+    const cluster = new FakeCluster({ task: TASK, work }, agents(2), { mergeMs });
     assert.deepEqual(cluster.run(), { type: 'finished' });
     return cluster.state.launchedTasks;
   };
@@ -69,7 +69,7 @@ test('results that wait to be merged do not make the next pieces smaller', () =>
 test('the measured speed corrects a wrong estimate of the job', () => {
   for (const unitsPerSecond of [1e3, 1e9]) {
     const units = 60_000_000;
-    const cluster = new FakeCluster({ needs: NEEDS, work: { units, unit: 'bytes', unitsPerSecond } }, agents(2));
+    const cluster = new FakeCluster({ task: TASK, work: { units, unit: 'bytes', unitsPerSecond } }, agents(2));
     cluster.run();
     assertCovered(cluster, units);
     const tookMs = cluster.nowMs - 1_000_000;
@@ -80,13 +80,13 @@ test('the measured speed corrects a wrong estimate of the job', () => {
 
 test('pieces respect stepUnits, exact and maxUnits', () => {
   const exact = new FakeCluster(
-    { needs: NEEDS, work: { units: 95, unit: 'items', stepUnits: 10, exact: true } }, agents(1));
+    { task: TASK, work: { units: 95, unit: 'items', stepUnits: 10, exact: true } }, agents(1));
   exact.run();
   assertCovered(exact, 95);
   const sizes = exact.tally.pieces.map(({ from, to }) => to - from).sort((a, b) => b - a);
   assert.deepEqual(sizes, [10, 10, 10, 10, 10, 10, 10, 10, 10, 5]);
   const bounded = new FakeCluster(
-    { needs: NEEDS, work: { units: 10_007, unit: 'bytes', stepUnits: 8, maxUnits: 100 } }, agents(2));
+    { task: TASK, work: { units: 10_007, unit: 'bytes', stepUnits: 8, maxUnits: 100 } }, agents(2));
   bounded.run();
   assertCovered(bounded, 10_007);
   for (const { from, to } of bounded.tally.pieces) {
@@ -95,14 +95,14 @@ test('pieces respect stepUnits, exact and maxUnits', () => {
 });
 
 test('a job without work ends at once, without a master', () => {
-  const cluster = new FakeCluster({ needs: NEEDS, work: { units: 0, unit: 'bytes' } }, agents(1));
+  const cluster = new FakeCluster({ task: TASK, work: { units: 0, unit: 'bytes' } }, agents(1));
   assert.deepEqual(cluster.run(), { type: 'finished' });
   assert.equal(cluster.tally.calls.size, 0);
 });
 
 test('spans completed by an earlier run are not repeated', () => {
   const done = [{ from: 100, to: 400 }, { from: 900, to: 1000 }];
-  const cluster = new FakeCluster({ needs: NEEDS, work: { units: 1000, unit: 'items' }, done }, agents(1));
+  const cluster = new FakeCluster({ task: TASK, work: { units: 1000, unit: 'items' }, done }, agents(1));
   cluster.run();
   assert.equal(cluster.tally.merged, 600);
   assert.ok(cluster.tally.pieces.every(({ from, to }) => done.every((span) => to <= span.from || from >= span.to)));
@@ -112,7 +112,7 @@ test('offers are suppressed when nothing is left to launch, and revived after a 
   let failed = false;
   for (let seed = 1; seed < 30 && !failed; seed++) {
     const work = { units: 400_000, unit: 'bytes', stepUnits: 100_000, exact: true };
-    const cluster = new FakeCluster({ needs: NEEDS, work }, agents(2, 4), { taskFails: 0.2 }, seed);
+    const cluster = new FakeCluster({ task: TASK, work }, agents(2, 4), { taskFails: 0.2 }, seed);
     assert.deepEqual(cluster.run(), { type: 'finished' });
     assert.ok((cluster.tally.calls.get('SUPPRESS') ?? 0) >= 1);
     if (cluster.state.failedTasks === 0) assert.equal(cluster.tally.calls.get('REVIVE'), undefined);
@@ -126,7 +126,7 @@ test('offers are suppressed when nothing is left to launch, and revived after a 
 
 test('a piece that fails three times on different agents fails the job with the reasons', () => {
   const work = { units: 10, unit: 'items', stepUnits: 10, exact: true };
-  const cluster = new FakeCluster({ needs: NEEDS, work }, agents(3), { taskFails: 1 });
+  const cluster = new FakeCluster({ task: TASK, work }, agents(3), { taskFails: 1 });
   const end = cluster.run();
   assert.equal(end?.type, 'failed');
   assert.equal(cluster.tally.launched, 3);
@@ -138,14 +138,14 @@ test('a piece that fails three times on different agents fails the job with the 
 
 test('with a single agent a failed piece is retried there', () => {
   const cluster = new FakeCluster(
-    { needs: NEEDS, work: { units: 10, unit: 'items', stepUnits: 10, exact: true } }, agents(1), { taskFails: 1 });
+    { task: TASK, work: { units: 10, unit: 'items', stepUnits: 10, exact: true } }, agents(1), { taskFails: 1 });
   assert.equal(cluster.run()?.type, 'failed');
   assert.equal(cluster.tally.launched, 3);
 });
 
 test('a slowly terminating executor does not use up the retries of a job', () => {
   const work = { units: 1000, unit: 'items', stepUnits: 100, exact: true };
-  const cluster = new FakeCluster({ needs: NEEDS, work }, agents(1), { executorsEndMs: 1_006_000 });
+  const cluster = new FakeCluster({ task: TASK, work }, agents(1), { executorsEndMs: 1_006_000 });
   assert.deepEqual(cluster.run(), { type: 'finished' });
   assertCovered(cluster, 1000);
   assert.notEqual(cluster.state.lostTasks, 0);
@@ -153,11 +153,11 @@ test('a slowly terminating executor does not use up the retries of a job', () =>
 
 test('unusable results are recomputed, up to three times', () => {
   const work = { units: 1000, unit: 'items', stepUnits: 100, exact: true };
-  const good = new FakeCluster({ needs: NEEDS, work }, agents(2), { resultIsBroken: 0.1 }, 3);
+  const good = new FakeCluster({ task: TASK, work }, agents(2), { resultIsBroken: 0.1 }, 3);
   assert.deepEqual(good.run(), { type: 'finished' });
   assertCovered(good, 1000);
   assert.ok(good.state.failedTasks > 0);
-  const bad = new FakeCluster({ needs: NEEDS, work }, agents(2), { resultIsBroken: 1 });
+  const bad = new FakeCluster({ task: TASK, work }, agents(2), { resultIsBroken: 1 });
   const end = bad.run();
   assert.deepEqual(end, { type: 'failed', unavailable: false, reasons: ['3 times, last result of piece 1: broken'] });
 });
@@ -166,7 +166,7 @@ test('a straggler gets a speculative attempt on another agent; the first result 
   let doubled = 0;
   for (let seed = 1; seed <= 20; seed++) {
     const work = { units: 4_000_000, unit: 'bytes', unitsPerSecond: 1e6 };
-    const cluster = new FakeCluster({ needs: NEEDS, work }, agents(2), { taskHangs: 0.1 }, seed);
+    const cluster = new FakeCluster({ task: TASK, work }, agents(2), { taskHangs: 0.1 }, seed);
     assert.deepEqual(cluster.run(), { type: 'finished' });
     assertCovered(cluster, 4_000_000);
     if (cluster.state.launchedTasks > cluster.state.finishedTasks) doubled++;
@@ -176,7 +176,7 @@ test('a straggler gets a speculative attempt on another agent; the first result 
 });
 
 test('a straggler that ends before its speculative attempt starts gets none, so it is merged once', () => {
-  const state = fakeJob({ needs: NEEDS, work: { units: 2, unit: 'items', stepUnits: 1, exact: true } }, 1);
+  const state = fakeJob({ task: TASK, work: { units: 2, unit: 'items', stepUnits: 1, exact: true } }, 1);
   const give = (event: JobInput): string[] => {
     const effects: JobEffect[] = [];
     reduceJob(state, event, effects);
@@ -186,7 +186,9 @@ test('a straggler that ends before its speculative attempt starts gets none, so 
     give({ type: 'MessageReceived', at: 1000, link: 1, message: message as SchedulerEvent });
   const offer = (agentId: string, cpus: number): object => {
     const amounts = Object.entries({ cpus, mem: 4096 });
-    return { id: `${agentId} ${cpus}`, agentId, resources: amounts.map(([name, scalar]) => ({ name, scalar })) };
+    return { id: `${agentId} ${cpus}`, agentId, resources: amounts.map(([
+      name, scalar,
+    ]) => ({ name, type: 'SCALAR', scalar })) };
   };
   const finish = (taskId: string): string[] =>
     receive({ type: 'UPDATE', status: { taskId, agentId: 'a', state: 'TASK_FINISHED', data: new Uint8Array(1) } });
@@ -203,7 +205,8 @@ test('a straggler that ends before its speculative attempt starts gets none, so 
 });
 
 test('offers too small for one task are declined and the reason is logged once', () => {
-  const cluster = new FakeCluster({ needs: { cpus: 4, memMb: 100 }, work: { units: 10, unit: 'items' } }, agents(2));
+  const task = { resources: { cpus: 4, mem: 100 } };
+  const cluster = new FakeCluster({ task, work: { units: 10, unit: 'items' } }, agents(2));
   assert.equal(cluster.run(60_000), null);
   assert.equal(cluster.tally.accepted, 0);
   assert.ok(cluster.tally.declined > 2);
@@ -214,13 +217,13 @@ test('offers too small for one task are declined and the reason is logged once',
 
 test('the memory of the executor counts only on agents where it does not run yet', () => {
   const small = { id: 'a', cpus: 8, mem: 332, speed: 1000 };
-  const cluster = new FakeCluster({ needs: NEEDS, work: { units: 100_000, unit: 'bytes' } }, [small]);
+  const cluster = new FakeCluster({ task: TASK, work: { units: 100_000, unit: 'bytes' } }, [small]);
   assert.deepEqual(cluster.run(), { type: 'finished' });
   assert.equal(cluster.tally.most, 3);
 });
 
 test('a cancelled job tears the framework down and merges nothing more', () => {
-  const cluster = new FakeCluster({ needs: NEEDS, work: { units: 1e9, unit: 'bytes' } }, agents(2));
+  const cluster = new FakeCluster({ task: TASK, work: { units: 1e9, unit: 'bytes' } }, agents(2));
   cluster.run(2000);
   cluster.give({ type: 'JobStopped', at: cluster.nowMs, reason: 'cancelled', byUser: true });
   assert.deepEqual(cluster.end, { type: 'cancelled', reason: 'cancelled' });
@@ -232,7 +235,7 @@ test('a cancelled job tears the framework down and merges nothing more', () => {
 
 test('the scheduler of a detached job subscribes, and keeps its framework until the result is delivered', () => {
   for (const units of [0, 1000]) {
-    const job = { needs: NEEDS, work: { units, unit: 'items' }, ownTaskId: 'own' as never };
+    const job = { task: TASK, work: { units, unit: 'items' }, ownTaskId: 'own' as never };
     const cluster = new FakeCluster(job, agents(1));
     const { calls } = cluster.tally;
     assert.deepEqual(cluster.run(), { type: 'finished' });
@@ -249,7 +252,7 @@ test('the scheduler of a detached job subscribes, and keeps its framework until 
 
 test('a job without a master fails as unavailable after the timeout', () => {
   const work = { units: 10, unit: 'items' };
-  const cluster = new FakeCluster({ needs: NEEDS, work, masterTimeoutMs: 5000 }, agents(1));
+  const cluster = new FakeCluster({ task: TASK, work, masterTimeoutMs: 5000 }, agents(1));
   const perform = cluster as unknown as { later: (ms: number, act: () => void) => void };
   perform.later = () => undefined;
   const end = cluster.run();
@@ -275,7 +278,7 @@ test('with random faults each unit is merged once and the job ends', () => {
     fc.property(setting, ({ faults: given, seed, agents: some, units, guess }) => {
       const fakes = some.map((one, i) => ({ id: `a${i}`, speed: 1000, ...one }));
       const work = { units, unit: 'bytes', ...(guess === undefined ? {} : { unitsPerSecond: guess }) };
-      const config = { needs: NEEDS, work, maxFailures: 20, maxLosses: 200 };
+      const config = { task: TASK, work, maxFailures: 20, maxLosses: 200 };
       const cluster = new FakeCluster(config, fakes, given, seed);
       assert.deepEqual(cluster.run(24 * 3_600_000), { type: 'finished' });
       assertCovered(cluster, units);
@@ -285,14 +288,14 @@ test('with random faults each unit is merged once and the job ends', () => {
 });
 
 test('the work of a preempted task is split again, however often, and is no failure', () => {
-  const state = fakeJob({ needs: NEEDS, work: { units: 1000, unit: 'items' } }, 1);
+  const state = fakeJob({ task: TASK, work: { units: 1000, unit: 'items' } }, 1);
   const receive = (message: unknown): void => {
     reduceJob(state, { type: 'MessageReceived', at: 1000, link: 1, message: message as SchedulerEvent }, []);
   };
   reduceJob(state, { type: 'Started', at: 1000 }, []);
   reduceJob(state, { type: 'MasterLinkOpened', at: 1000, link: 1 }, []);
   receive({ type: 'SUBSCRIBED', frameworkId: 'F' });
-  const resources = [{ name: 'cpus', scalar: 4 }, { name: 'mem', scalar: 4096 }];
+  const resources = [{ name: 'cpus', type: 'SCALAR', scalar: 4 }, { name: 'mem', type: 'SCALAR', scalar: 4096 }];
   const preempted = { agentId: 'a', state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' };
   for (let round = 0; round < 30; round++) {
     receive({ type: 'OFFERS', offers: [{ id: `O${round}`, agentId: 'a', resources }] });

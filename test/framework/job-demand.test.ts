@@ -12,10 +12,8 @@ test('a job states tasks with and without an executor, with its priority and dur
   const demand = jobDemand({
     config: {
       scheduler: { frameworkInfo: { user: 'u', name: 'n', roles: ['r'] } },
-      needs: { cpus: 1, memMb: 64 },
+      task: { resources: { cpus: 1, mem: 64 }, priority: 7, duration: '500ms' },
       executor: { resources: [{ name: 'mem', type: 'SCALAR', scalar: 32 }] },
-      priority: 7,
-      durationMs: 500,
     },
     splitter: { unassignedUnits: 10, shape: { stepUnits: 5 } },
     waiting: [1],
@@ -30,8 +28,8 @@ test('a job states tasks with and without an executor, with its priority and dur
 });
 
 test('a job states its GPUs and constraints, and launches only on offers that have them', () => {
-  const needs = { cpus: 1, memMb: 64, gpus: 1 };
-  const state = fakeJob({ needs, constraints: { rack: 'r1' }, work: { units: 100, unit: 'bytes', stepUnits: 1 } }, 1);
+  const task = { resources: { cpus: 1, mem: 64, gpus: 1 }, constraints: { rack: 'r1' } };
+  const state = fakeJob({ task, work: { units: 100, unit: 'bytes', stepUnits: 1 } }, 1);
   const attributeConstraints = [{ selector: { attributeName: 'rack' }, predicate: { textEquals: { value: 'r1' } } }];
   assert.deepEqual(jobDemand(state)['*']![1], {
     resources: { cpus: 1, mem: 64, gpus: 1 }, count: 100, constraints: { groups: [{ attributeConstraints }] },

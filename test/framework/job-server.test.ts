@@ -53,8 +53,11 @@ test('does not mix versions of an input that is changed while the job runs', asy
 
 test('serves only the code and the inputs, and nothing without the secret', async () => {
   const { origin, pathname } = new URL(server.codeUrl);
+  for (const path of [`/blobs/${sha256(CODE)}`, '/inputs/0', '/files/0']) {
+    assert.equal((await fetch(origin + path)).status, 401, path);
+  }
   const others = [
-    `${origin}/blobs/${sha256(CODE)}`, `${origin}/inputs/0`, server.inputUrl(1), `${server.inputUrl(0)}x`,
+    server.inputUrl(1), `${server.inputUrl(0)}x`,
     `${origin}${pathname.replace(/blobs.*/, 'inputs/..%2F..%2Fetc%2Fpasswd')}`, `${server.codeUrl.slice(0, -1)}0`,
   ];
   for (const url of others) assert.equal((await fetch(url)).status, 404, url);

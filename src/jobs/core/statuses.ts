@@ -2,8 +2,9 @@
  * Task statuses: when an instance runs, and what happens when its task has ended. The end is stored before it is
  * acknowledged, so it counts once even if the master crashes.
  */
-import { isTerminal, type Reason, type TaskState, type TaskStatus } from '../../protocol/messages/task.js';
+import type { TaskStatus } from '../../protocol/messages/task.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
+import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
 import type { ControllerEffects } from './events.js';
 import { killIfDue, noteHealth } from './health.js';
 import { stateDemandSoon } from './launch.js';
@@ -21,37 +22,6 @@ const BACKOFF_MAX_MS = 300_000;
 /** An instance that has failed so often in a row keeps failing: a new revision is rolled back. */
 const MAX_FAILURES = 3;
 
-const LOST_STATES: ReadonlySet<TaskState> = new Set([
-  'TASK_LOST', 'TASK_DROPPED', 'TASK_GONE', 'TASK_GONE_BY_OPERATOR', 'TASK_UNKNOWN',
-]);
-
-/** Reasons that are not the fault of the task: it ended with its executor or agent. */
-const LOST_REASONS: ReadonlySet<Reason> = new Set([
-  'REASON_EXECUTOR_TERMINATED',
-  'REASON_EXECUTOR_UNREGISTERED',
-  'REASON_EXECUTOR_REREGISTRATION_TIMEOUT',
-  'REASON_AGENT_REMOVED',
-  'REASON_AGENT_RESTARTED',
-  'REASON_AGENT_UNKNOWN',
-  'REASON_AGENT_DISCONNECTED',
-  'REASON_AGENT_DRAINING',
-]);
-
-/** The offer was void before the master got the task. */
-const NOT_LAUNCHED: ReadonlySet<Reason> = new Set(['REASON_INVALID_OFFERS', 'REASON_MASTER_DISCONNECTED']);
-
-type End = 'finished' | 'failed' | 'lost';
-
-function endOf({ state, reason }: TaskStatus): End {
-  if (state === 'TASK_FINISHED') return 'finished';
-  return LOST_STATES.has(state) || (reason !== undefined && LOST_REASONS.has(reason)) ? 'lost' : 'failed';
-}
-
-/** Whether a task is over: the master does not consider TASK_UNKNOWN terminal, but nothing more is known of it. */
-function hasEnded({ state }: TaskStatus): boolean {
-  return isTerminal(state) || LOST_STATES.has(state);
-}
-
 export function handleStatus(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
   const { taskId } = status;
   if (state.recording.has(taskId)) return; // it is acknowledged when its end is stored
@@ -66,7 +36,7 @@ export function handleStatus(state: ControllerState, status: TaskStatus, effects
     state.recording.add(taskId);
     state.continuations.push({ type: 'acknowledge', status });
   } else {
-    if (status.state === 'TASK_UNREACHABLE') unreachable(state, instance, effects);
+    if (outcomeOf(status) === 'unreachable') unreachable(state, instance, effects);
     else isAlive(state, instance, status, effects);
     acknowledge(state.scheduler, status, effects);
   }
@@ -75,7 +45,7 @@ export function handleStatus(state: ControllerState, status: TaskStatus, effects
 
 /** Ends a task that has been replaced while its agent was unreachable, or whose job was removed. */
 function killUnknown(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
-  if (hasEnded(status) || status.state === 'TASK_UNREACHABLE' || status.state === 'TASK_KILLING') return;
+  if (!needsKill(status)) return;
   const { taskId, agentId } = status;
   const message = { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) } as const;
   call(state.scheduler, message, effects);
@@ -127,7 +97,7 @@ function messageOf({ sickness }: Instance, { state, reason, healthy, message = '
 
 function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
   const { job, index, phase } = instance;
-  const { reason } = status;
+  const end = outcomeOf(status);
   forgetTask(state, instance);
   state.changedInstances.add(instance);
   if (!isWanted(job, index)) {
@@ -135,13 +105,12 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     return;
   }
   if (phase === 'stopping') instance.message = ''; // earlier failures are not those of its replacement
-  if (phase === 'stopping' || (reason !== undefined && NOT_LAUNCHED.has(reason))) {
+  if (phase === 'stopping' || end === 'not-launched') {
     startAgain(state, instance, 0, effects);
     return;
   }
-  const end = endOf(status);
   instance.message = messageOf(instance, status);
-  if (end !== 'finished' && (reason === 'REASON_CONTAINER_PREEMPTED' || reason === 'REASON_AGENT_DRAINING')) {
+  if (end === 'evicted') {
     startAgain(state, instance, 0, effects);
     return;
   }

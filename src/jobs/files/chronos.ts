@@ -1,6 +1,6 @@
 /** Converts jobs of Chronos (docs/run/marathon.md). Facts: its `JobDeserializer.scala` and `MesosTaskBuilder.scala`. */
 import { basename } from 'node:path';
-import type { JobFile } from '../../protocol/messages/job.js';
+import type { JobFile } from '../../protocol/messages/task-spec.js';
 import {
   amountText, argsWithVariables, constraintsIn, fetchedFile, type Fields, filesIn, HOST_ASSIGNMENT, isObject, jobNameOf,
   type Rules, unlessEmpty, withoutUndefined, withVariables,

@@ -1,7 +1,7 @@
 /** Reads the fields of an object in a job file of another scheduler, and names those that mete's jobs do not have. */
 import { closestName } from '../../base/closest-name.js';
 import { MeteError } from '../../base/errors.js';
-import type { JobFile } from '../../protocol/messages/job.js';
+import type { JobFile } from '../../protocol/messages/task-spec.js';
 
 /** What is not carried over. With `unsupported`, the job would work differently; `ignored` only tunes or describes. */
 export interface Remark {

@@ -2,7 +2,7 @@
  * Converts Marathon's apps and groups to services (docs/run/marathon.md). Facts: `app.raml`, `group.raml` and
  * `EnvironmentHelper.scala` of Marathon.
  */
-import { portVariable } from '../core/task.js';
+import { portVariable } from '../../framework/task/core/task-info.js';
 import {
   amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, invalidField, isObject,
   jobNameOf, type Rules, unlessEmpty, withoutUndefined, withVariables,

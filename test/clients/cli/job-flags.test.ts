@@ -84,9 +84,9 @@ test('a detached module passes what its tasks need on to its driver', async () =
   const flags = ['--count', '1', '--duration', '1m', '--no-preemptible'];
   const { module, args, preemptible } = await jobOf('run', ...flags, 'pi', '--points', '9');
   assert.deepEqual([module, preemptible], ['pi', false]);
-  assert.deepEqual(args, ['--preemptible=false', '--task-duration=1mins', '--user=ann', '--points', '9']);
+  assert.deepEqual(args, ['--duration=1mins', '--', '--preemptible=false', '--user=ann', '--points', '9']);
   const placed = await jobOf('run', '--count', '1', '--constraint', 'rack=r1', '--gpus', '2', '--timeout', '1m', 'pi');
-  assert.deepEqual(placed.args, ['--gpus=2', '--constraint=rack=r1', '--timeout=60000ms', '--', '--user=ann']);
+  assert.deepEqual(placed.args, ['--gpus=2', '--constraint=rack=r1', '--timeout=1mins', '--', '--user=ann']);
   const { err } = await mete('run', '--master', master, ...flags, 'pi', '--retries', '2');
   assert.match(err, /--retries .*unknown option of this job/);
 });

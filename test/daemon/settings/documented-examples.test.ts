@@ -53,7 +53,7 @@ test('the examples of ACLs and settings in the documentation are valid', () => {
 });
 
 test('the rule for secrets in docs/operate/security.md is valid', () => {
-  const [page] = projectFiles(/^docs\/security\.md$/);
+  const [page] = projectFiles(/^docs\/operate\/security\.md$/);
   const rules = [...page!.text.matchAll(/`(\{"principals": [^`]+)`/g)].map(([, rule = '']) => rule);
   assert.equal(rules.length, 1);
   readAcls({ use_secrets: rules.map((rule) => JSON.parse(rule) as unknown) });

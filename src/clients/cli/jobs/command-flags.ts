@@ -1,13 +1,17 @@
 /**
- * The flags of `mete run` and `mete execute` that describe a job. Each plain field of the job schema is a flag with its
- * description: `killTimeout` is `--kill-timeout`, `health.path` is `--health-path`. `mete run` gets them only if they
- * precede the name of a module, because modules have options of their own, perhaps with the same names.
+ * The flags of `mete run` and `mete execute` that describe a task or a job. Each field of the job schema is a flag with
+ * its description: `killTimeout` is `--kill-timeout`, `health.path` is `--health-path`, and the map `labels` is a
+ * repeatable `--label NAME=value`. `mete run` gets them only if they precede the name of a module, because modules have
+ * options of their own, perhaps with the same names.
  */
 import { type Command, Option } from 'commander';
-import { MeteError } from '../../../base/errors.js';
+import { printDuration } from '../../../base/duration.js';
+import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../daemon/settings/config.js';
 import { duration as durationType } from '../../../daemon/settings/value-types.js';
+import { shapeFault, taskFault } from '../../../framework/task/core/check-task.js';
 import { jobSpec } from '../../../protocol/messages/job.js';
+import { TASK_FIELDS, type TaskSpec, taskSpec } from '../../../protocol/messages/task-spec.js';
 import { type Node, nodeOf } from '../../../protocol/schema/shape.js';
 import { collect } from '../settings-flags.js';
 
@@ -26,20 +30,29 @@ interface FieldFlag {
   readonly help: string;
 }
 
-/** Fields that are operands or settings of the commands, or have the flags below. */
-const OTHERWISE = [
-  'name', 'command', 'image', 'module', 'role', 'priority', 'preemptible', 'user', 'timeout', 'duration', 'stdin',
-];
+/** Fields of a task that are settings of both commands: they also come from variables and configuration files. */
+const SETTING_FIELDS = ['image', 'role', 'priority', 'preemptible', 'user'] as const;
+/** Fields that are operands or settings, or whose flags are written out in `addCommandFlags`. */
+const OTHERWISE: readonly string[] = [...SETTING_FIELDS, 'name', 'command', 'module', 'resources', 'stdin', 'after'];
+/** Fields of a task whose flags make it a job of the master, as all other fields of a job do. */
+const ASKING_FOR_JOB: readonly string[] = ['health', 'secrets', 'killTimeout', 'minRuntime'];
 /** The inner fields that have the flag of their object. */
 const MAIN: ReadonlySet<string> = new Set(['health.type', 'notify.url']);
+/** Fields whose flags also take a number of milliseconds. */
+const TIME_LIMITS: readonly string[] = ['timeout', 'duration'];
+const EXAMPLES: Readonly<Record<string, string>> = {
+  '--constraint': 'rack=r1',
+  '--secret': 'TOKEN=api-token',
+  '--after': 'import=ended',
+};
 
 function fieldFlags(node: Node, schema: Described, outer?: string): FieldFlag[] {
   return (node.kind === 'object' ? node.fields : []).flatMap(({ name, node: inner }): FieldFlag[] => {
     const own = schema.properties![name]!;
     if (inner.kind === 'object') return fieldFlags(inner, own, name);
-    if (inner.kind === 'list' || inner.kind === 'map' || (outer === undefined && OTHERWISE.includes(name))) return [];
-    const last = MAIN.has(`${outer}.${name}`) ? '' : flagOf(name).slice(1);
-    const flag = outer === undefined ? flagOf(name) : flagOf(outer) + last;
+    if (inner.kind === 'list' || (outer === undefined && OTHERWISE.includes(name))) return [];
+    const word = flagOf(inner.kind === 'map' ? name.replace(/s$/, '') : name);
+    const flag = outer === undefined ? word : flagOf(outer) + (MAIN.has(`${outer}.${name}`) ? '' : word.slice(1));
     const help = own.description!.replace(/`|\.$/g, '').replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
     return [{ flag, path: outer === undefined ? [name] : [outer, name], node: inner, help }];
   });
@@ -47,57 +60,60 @@ function fieldFlags(node: Node, schema: Described, outer?: string): FieldFlag[] 
 
 const FIELD_FLAGS = fieldFlags(nodeOf(jobSpec), jobSpec as Described);
 
-function placeholderOf(node: Node): string {
-  if (node.kind === 'word') return node.words.join('|');
-  return node.kind === 'text' ? 'text' : 'n';
+function asksForJob({ path: [name] }: FieldFlag): boolean {
+  return !(name in TASK_FIELDS) || ASKING_FOR_JOB.includes(name);
+}
+
+function addFieldFlag(command: Command, { flag, path, node, help }: FieldFlag): void {
+  if (node.kind === 'flag') command.option(flag, help).addOption(new Option(`--no-${flag.slice(2)}`).hideHelp());
+  else if (node.kind === 'map') command.option(`${flag} <name=value>`, `${help}; repeatable`, collect);
+  else if (node.kind === 'word') command.option(`${flag} <${node.words.join('|')}>`, help);
+  else if (TIME_LIMITS.includes(path[0])) command.option(`${flag} <duration>`, help);
+  else command.option(`${flag} <${node.kind === 'text' ? 'text' : 'n'}>`, help);
 }
 
 export function addCommandFlags(command: Command): void {
   command
-    .optionsGroup('Options of commands:')
-    .option('--env <NAME=value>', 'environment variable; repeatable', collect)
+    .optionsGroup('Options of commands (of a module: for each task, but --timeout for all together):')
     .option('--file <path>', 'copy this file or directory into the sandbox; repeatable', collect)
     .option('--stdin <file>', 'standard input of the command; -: wait for that of mete, however long it takes')
-    .option('--constraint <name=value>', 'attribute that the agent must have, or hostname; repeatable', collect)
-    .option('--gpus <n>', 'number of GPUs; of a module: for each task')
-    .option('--timeout <duration>', 'kill the command, or all tasks of a module, after this time')
-    .option('--duration <duration>', 'the same, and the master plans with it; of a module: for each task')
+    .option('--gpus <n>', 'number of GPUs');
+  for (const field of FIELD_FLAGS) if (!asksForJob(field)) addFieldFlag(command, field);
+  command
     .optionsGroup('Options that make it a job of the master (docs/run/services.md):')
-    .option('--after <job[=state]>', 'start after this job has succeeded, failed or ended; repeatable', collect)
-    .option('--secret <NAME=secret>', 'environment variable from a secret of the agent; repeatable', collect);
+    .option('--after <job[=state]>', 'start after this job has succeeded, failed or ended; repeatable', collect);
   if (command.name() !== 'run') command.option('--port <names>', 'names of ports; http is in PORT_HTTP');
-  for (const { flag, node, help } of FIELD_FLAGS) command.option(`${flag} <${placeholderOf(node)}>`, help);
+  for (const field of FIELD_FLAGS) if (asksForJob(field)) addFieldFlag(command, field);
   command.optionsGroup('Options:');
 }
 
-export const TIME_LIMIT = durationType({ min: 1 });
-
-export function invalidFlag(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
+const TIME_LIMIT = durationType({ min: 1 });
 
 export function numberIn(flag: string, text: string): number {
   if (/^-?\d+(?:\.\d+)?$/.test(text.trim())) return Number(text);
-  throw invalidFlag(flag, text, 'it is not a number', `write ${flag} 3`);
+  throw invalid(flag, text, 'it is not a number', `write ${flag} 3`);
 }
 
-export function gpusIn(text: string | undefined): number {
-  const count = text === undefined ? 0 : numberIn('--gpus', text);
+function gpusIn(text: string): number {
+  const count = numberIn('--gpus', text);
   if (Number.isInteger(count) && count >= 0) return count;
-  throw invalidFlag('--gpus', text, 'it is not a whole number', 'write 1');
+  throw invalid('--gpus', text, 'it is not a whole number', 'write 1');
 }
 
 /** `NAME=value` of each use of a flag. */
-function pairsIn(flag: string, given: unknown, example: string): Record<string, string> {
-  return Object.fromEntries(((given ?? []) as readonly string[]).map((text) => {
+function pairsIn(flag: string, given: readonly string[]): Record<string, string> {
+  const hint = `write ${flag} ${EXAMPLES[flag] ?? 'NAME=value'}`;
+  return Object.fromEntries(given.map((text) => {
     const at = text.indexOf('=');
-    if (at < 1) throw invalidFlag(flag, text, 'it has no name or no value', `write ${flag} ${example}`);
+    if (at < 1) throw invalid(flag, text, 'it has no name or no value', hint);
     return [text.slice(0, at), text.slice(at + 1)];
   }));
 }
 
-function valueOf({ flag, node }: FieldFlag, text: string): unknown {
-  return node.kind === 'integer' || node.kind === 'number' ? numberIn(flag, text) : text;
+function valueOf({ flag, path, node }: FieldFlag, given: unknown): unknown {
+  if (node.kind === 'map') return pairsIn(flag, given as string[]);
+  if (node.kind === 'integer' || node.kind === 'number') return numberIn(flag, given as string);
+  return TIME_LIMITS.includes(path[0]) ? printDuration(TIME_LIMIT.read(given, flag)) : given;
 }
 
 /** The flag that has set a field of a job, for errors. */
@@ -105,19 +121,12 @@ export function flagOfField(field: string): string | undefined {
   return FIELD_FLAGS.find(({ path }) => path.join('.') === field)?.flag;
 }
 
-/** What applies to a command whether or not it is a job of the master. */
-export interface CommandFlags {
-  readonly env: Readonly<Record<string, string>>;
-  readonly constraints: Readonly<Record<string, string>>;
+export interface SplitFlags {
+  /** What applies to a task whether or not it belongs to a job of the master. `resources` has only `--gpus`. */
+  readonly task: TaskSpec;
+  /** `--file` */
   readonly files: readonly string[];
   readonly stdin: string | undefined;
-  readonly gpus: string | undefined;
-  readonly timeout: string | undefined;
-  readonly duration: string | undefined;
-}
-
-export interface SplitFlags {
-  readonly command: CommandFlags;
   /** Fields of a job, not validated; without any, no flag asks for a job of the master. */
   readonly fields: Readonly<Record<string, unknown>>;
   readonly others: Flags;
@@ -125,28 +134,59 @@ export interface SplitFlags {
 
 /** Throws MeteError INVALID_ARGUMENT. */
 export function splitFlags(flags: Flags): SplitFlags {
-  const { env, file = [], stdin, constraint, gpus, timeout, duration, after, secret, port, ...rest } = flags;
+  const { file = [], stdin, gpus, after, port, ...rest } = flags;
+  const task: Record<string, unknown> = {};
   const fields: Record<string, unknown> = {};
   const others = new Map(Object.entries(rest));
   for (const field of FIELD_FLAGS) {
     const key = new Option(field.flag).attributeName();
-    const [name, inner] = field.path;
     if (!others.has(key)) continue;
-    const value = valueOf(field, others.get(key) as string);
-    fields[name] = inner === undefined ? value : { ...(fields[name] as object | undefined), [inner]: value };
+    const [name, inner] = field.path;
+    const value = valueOf(field, others.get(key));
+    const target = asksForJob(field) ? fields : task;
+    target[name] = inner === undefined ? value : { ...(target[name] as object | undefined), [inner]: value };
     others.delete(key);
   }
+  const gpuCount = gpus === undefined ? 0 : gpusIn(gpus as string);
+  if (gpuCount > 0) task['resources'] = { gpus: gpuCount };
   const health = fields['health'] as object | undefined;
   if (health !== undefined) fields['health'] = { type: 'command' in health ? 'command' : 'http', ...health };
   // A number is the port of `mete run` itself.
   if (typeof port === 'string' && !/^\s*\d*\s*$/.test(port)) fields['ports'] = port.split(',');
   else if (port !== undefined) others.set('port', port);
-  if (secret !== undefined) fields['secrets'] = pairsIn('--secret', secret, 'TOKEN=api-token');
   const names = (after as readonly string[] | undefined)?.flatMap((text) => text.split(','));
   const states = names?.map((text) => (text.includes('=') ? text : `${text}=succeeded`));
-  if (states !== undefined) fields['after'] = pairsIn('--after', states, 'import=ended');
-  const texts = { stdin, gpus, timeout, duration } as Pick<CommandFlags, 'stdin' | 'gpus' | 'timeout' | 'duration'>;
-  const constraints = pairsIn('--constraint', constraint, 'rack=r1');
-  const pairs = { env: pairsIn('--env', env, 'NAME=value'), constraints };
-  return { command: { ...texts, ...pairs, files: file as string[] }, fields, others: Object.fromEntries(others) };
+  if (states !== undefined) fields['after'] = pairsIn('--after', states);
+  const sent = { files: file as string[], stdin: stdin as string | undefined };
+  return { task: checked(task), ...sent, fields, others: Object.fromEntries(others) };
+}
+
+function checked(task: TaskSpec): TaskSpec {
+  // A command that is not a job may have a longer timeout than the master stores.
+  const { timeout: _timeout, ...rest } = task;
+  const found = shapeFault(nodeOf(taskSpec), task) ?? taskFault(rest);
+  if (found === null) return task;
+  throw invalid(flagOfField(found.field) ?? found.field, found.value, found.reason, found.hint);
+}
+
+/** The flags that `splitFlags` turns into this task, for a driver. */
+export function taskArguments(task: TaskSpec): string[] {
+  const gpus = task.resources?.['gpus'];
+  const words = FIELD_FLAGS.flatMap(({ flag, path: [name, inner], node }) => {
+    const outer = (task as Flags)[name];
+    const value = inner === undefined ? outer : (outer as Flags | undefined)?.[inner];
+    if (value === undefined) return [];
+    if (node.kind === 'flag') return [value === true ? flag : `--no-${flag.slice(2)}`];
+    if (node.kind !== 'map') return [`${flag}=${value as string}`];
+    return Object.entries(value as Record<string, string>).map(([key, text]) => `${flag}=${key}=${text}`);
+  });
+  return [...(gpus === undefined ? [] : [`--gpus=${gpus}`]), ...words];
+}
+
+type TaskSettings = { readonly [K in (typeof SETTING_FIELDS)[number]]?: TaskSpec[K] | undefined };
+
+/** The fields of a task that the settings of a command give; the default role is left out. */
+export function taskOfSettings(config: TaskSettings): TaskSpec {
+  const given = SETTING_FIELDS.filter((name) => config[name] !== undefined && (name !== 'role' || config.role !== '*'));
+  return Object.fromEntries(given.map((name) => [name, config[name]]));
 }

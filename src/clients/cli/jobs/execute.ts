@@ -1,14 +1,18 @@
 /** `mete execute` and `mete run -- COMMAND`: their flags, as a request for a command. */
+import { printDuration } from '../../../base/duration.js';
+import { invalid } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
 import { EXECUTE_SETTINGS } from '../../../daemon/settings/execute-settings.js';
 import type { PublishedPort } from '../../../daemon/settings/port-mappings.js';
 import { RUN_SETTINGS } from '../../../daemon/settings/run-settings.js';
+import { DEFAULT_RESOURCES, type TaskTemplate } from '../../../framework/task/core/template.js';
+import { commandFramework } from '../../../protocol/messages/command-framework.js';
 import type { NetworkInfos } from '../../../protocol/messages/container.js';
 import { parseResources } from '../../../resources/parse-text.js';
 import type { CommandContext } from '../context.js';
 import { inContext } from '../contexts/choose-cluster.js';
 import { configOf } from '../settings-flags.js';
-import { invalidFlag, splitFlags } from './command-flags.js';
+import { splitFlags, taskOfSettings } from './command-flags.js';
 import type { Task } from './run-task.js';
 import { startCommand } from './start-command.js';
 
@@ -17,27 +21,34 @@ type Flags = Readonly<Record<string, unknown>>;
 /** `mete execute --command LINE`: returns the exit code of the command. */
 export async function runExecute(flags: Flags, context: CommandContext): Promise<number> {
   const { others: { detach, driverResources, port, ...settings }, ...split } = splitFlags(flags);
-  if (port !== undefined) throw invalidFlag('--port', port, 'it is not a name', 'write --port http');
+  if (port !== undefined) throw invalid('--port', port, 'it is not a name', 'write --port http');
   const config = inContext(configOf(EXECUTE_SETTINGS, settings, context), flags, context.environment);
   const { command = null, image } = config;
   if (command === null && image === undefined) {
     const hint = "add --command 'sleep 1', or an --image with a command";
-    throw invalidFlag('--command', undefined, 'it is missing', hint);
+    throw invalid('--command', undefined, 'it is missing', hint);
   }
   const { networks = [], publish = [], resources } = config;
   if (image === undefined && networks.length + publish.length > 0) {
     const [name, value] = networks.length > 0 ? ['--networks', networks] : ['--publish', publish];
-    throw invalidFlag(name, value, 'only containers with an image have networks', 'add --image');
+    throw invalid(name, value, 'only containers with an image have networks', 'add --image');
   }
   const ports = publish.map(({ hostPort }) => `${hostPort}-${hostPort}`).join(',');
   const held = ports === '' ? resources : resources.plus(parseResources(`ports:[${ports}]`));
   const networkInfos = networkInfosOf(networks, publish);
-  const limitFlag = '--kill-after';
-  const task: Task = { ...config, resources: held, networkInfos, command, environment: {}, limitFlag };
-  const own = { command: 'execute', name: `mete execute ${config.name}`, settings: EXECUTE_SETTINGS } as const;
+  const template: TaskTemplate = {
+    ...taskOfSettings(config),
+    ...(command === null ? {} : { command }),
+    ...(config.killAfterMs === undefined ? {} : { timeout: printDuration(config.killAfterMs) }),
+    exactResources: held,
+    networkInfos,
+    ignoresImageHealthCheck: image !== undefined && !config.healthcheck,
+  };
+  const task: Task = { ...config, template, limitFlag: '--kill-after' };
+  const own = { command: 'execute', ...commandFramework(config.name), settings: EXECUTE_SETTINGS } as const;
   const driver = detach === true ? { ...own, config, args: [], resources: driverResources } : null;
   const name = settings['name'] === undefined ? undefined : config.name;
-  return startCommand({ ...split, task, name, driver }, context);
+  return startCommand({ flags: split, task, name, driver }, context);
 }
 
 /** Ports are published in the first network. */
@@ -55,24 +66,22 @@ export async function runAsCommand(words: readonly string[], flags: Flags, conte
   const [refused] = ofJobs.filter(([, value]) => value !== undefined);
   if (refused !== undefined) {
     const [name, value] = refused;
-    throw invalidFlag(`--${name}`, value, 'it applies to jobs, not to commands', 'remove it, or run a job');
+    throw invalid(`--${name}`, value, 'it applies to jobs, not to commands', 'remove it, or run a job');
   }
-  const [program, ...programArguments] = words;
-  if (program === undefined) throw invalidFlag('command', undefined, 'it is missing', 'write mete run -- COMMAND');
+  if (words.length === 0) throw invalid('command', undefined, 'it is missing', 'write mete run -- COMMAND');
   const config = inContext(configOf(RUN_SETTINGS, settings, context), flags, context.environment);
-  const { name, cpus = 1, memBytes = 128 * MIB } = config;
-  const task: Task = {
-    ...config,
-    name: name ?? 'run',
-    resources: parseResources(`cpus:${cpus};mem:${memBytes / MIB}`),
-    killAfterMs: config.taskTimeoutMs,
-    limitFlag: '--task-timeout',
-    durationMs: config.taskDurationMs,
-    quiet: true,
-    command: [program, ...programArguments],
-    environment: {},
+  const { name, cpus = DEFAULT_RESOURCES.cpus, memBytes = DEFAULT_RESOURCES.mem * MIB } = config;
+  const { taskTimeoutMs, taskDurationMs } = config;
+  const template: TaskTemplate = {
+    ...taskOfSettings(config),
+    args: [...words],
+    ...(taskTimeoutMs === undefined ? {} : { timeout: printDuration(taskTimeoutMs) }),
+    ...(taskDurationMs === undefined ? {} : { duration: printDuration(taskDurationMs) }),
+    exactResources: parseResources(`cpus:${cpus};mem:${memBytes / MIB}`),
+    ignoresImageHealthCheck: config.image !== undefined && !config.healthcheck,
   };
-  const own = { command: 'run', name: `mete execute ${task.name}`, settings: RUN_SETTINGS } as const;
+  const task: Task = { ...config, name: name ?? 'run', template, limitFlag: '--task-timeout', quiet: true };
+  const own = { command: 'run', ...commandFramework(task.name), settings: RUN_SETTINGS } as const;
   const driver = detach === true ? { ...own, config, args: ['--', ...words], resources: driverResources } : null;
-  return startCommand({ ...split, task, name, driver }, context);
+  return startCommand({ flags: split, task, name, driver }, context);
 }

@@ -1,14 +1,18 @@
 /** Options and output of a job that the command line runs. */
 import { counted } from '../../../base/counted.js';
+import { defined } from '../../../base/defined.js';
+import { printDuration } from '../../../base/duration.js';
+import { MIB } from '../../../base/size.js';
 import { credentialOfClient } from '../../../daemon/settings/credentials.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../daemon/settings/run-settings.js';
 import type { JobOutcome, JobStats } from '../../../framework/modules/shell/job-outcome.js';
 import type { Masters } from '../../../framework/driver/shell/master-source.js';
 import { runJob, type RunJobOptions } from '../../../framework/modules/shell/run-job.js';
+import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { DEFAULT_CONNECT_MS } from '../reach-master.js';
 import { ExitCode, type CommandContext } from '../context.js';
-import type { ModuleFlags } from './module-flags.js';
+import { taskOfSettings } from './command-flags.js';
 
 /** A job with its options, inputs and output file. */
 export interface JobRequest {
@@ -17,10 +21,23 @@ export interface JobRequest {
   readonly inputs: readonly string[] | undefined;
   readonly copies: number | undefined;
   readonly out: string | undefined;
-  readonly flags?: ModuleFlags;
+  /** See `moduleFlagsOf`. */
+  readonly flags?: TaskSpec;
 }
 
-const MIB = 2 ** 20;
+/** The tasks of a module; its own needs apply unless the settings give others. */
+function taskOf({ flags = {} }: JobRequest, config: RunConfiguration): TaskSpec {
+  const { timeout: _ofJob, resources, ...rest } = flags;
+  const { cpus, memBytes, taskTimeoutMs, taskDurationMs } = config;
+  const mem = memBytes === undefined ? undefined : memBytes / MIB;
+  return {
+    ...taskOfSettings(config),
+    ...(taskTimeoutMs === undefined ? {} : { timeout: printDuration(taskTimeoutMs) }),
+    ...(taskDurationMs === undefined ? {} : { duration: printDuration(taskDurationMs) }),
+    ...rest,
+    resources: { ...defined({ cpus, mem }), ...resources },
+  };
+}
 
 /** Converts a request and a configuration to the options of `runJob`. */
 export function jobOptions(
@@ -34,18 +51,9 @@ export function jobOptions(
     inputs: request.inputs,
     copies: request.copies,
     out: request.out,
-    cpus: config.cpus,
-    memMb: config.memBytes === undefined ? undefined : config.memBytes / MIB,
-    gpus: request.flags?.gpus,
-    constraints: request.flags?.constraints,
-    taskTimeoutMs: config.taskTimeoutMs,
-    taskDurationMs: config.taskDurationMs,
+    task: taskOf(request, config),
     name: config.name,
     maxAttempts: config.maxAttempts,
-    role: config.role,
-    priority: config.priority,
-    preemptible: config.preemptible,
-    user: config.user,
     principal: config.principal,
     credential: credentialOfClient(config, warn) ?? undefined,
     failoverTimeoutSeconds: config.failoverTimeoutMs / 1000,
@@ -57,8 +65,7 @@ export function jobOptions(
     transport: config.transport,
     tls: tlsOfClient(config, environment, warn, driver?.certificate) ?? undefined,
   };
-  const set = Object.entries(given).filter(([, value]) => value !== undefined);
-  return { job: request.job, options: request.options, masters, ...Object.fromEntries(set) };
+  return { job: request.job, options: request.options, masters, ...defined(given) };
 }
 
 /** Statistics of a job in one line. */

@@ -1,19 +1,21 @@
 /** Runs a command as the only task of a framework, prints its output and returns its exit status. */
 import { createReadStream } from 'node:fs';
-import { userInfo } from 'node:os';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { credentialOfClient } from '../../../daemon/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { exitCodeIn } from '../../../containers/launch/wait-status.js';
+import type { TaskTemplate } from '../../../framework/task/core/template.js';
 import { executeCommand, type ExecuteOptions } from '../../../framework/task/shell/execute.js';
-import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
+import { exitCodeOf, interruptionOf } from '../../../framework/task/shell/exit-code.js';
+import type { FileServer } from '../../../framework/task/shell/file-server.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { clientLog } from '../client-log.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { DEFAULT_CONNECT_MS, withReachableMaster } from '../reach-master.js';
 import { withShortIds } from '../short-ids.js';
-import type { PackedFile, ServedFiles, ServerSettings } from './detached/package.js';
+import type { PackedFile, ServerSettings } from './detached/package.js';
+import type { ClientSettings } from './managed/submit.js';
 import { inputFile } from './sent-files.js';
 import { explainsWaiting } from './waiting.js';
 
@@ -24,11 +26,12 @@ function lineOf({ taskId, state, agentId, message, reason, source }: TaskStatus)
   return `${taskId}: ${[state, ...more.filter(Boolean)].join(', ')}`;
 }
 
+/** A command, and how this process reaches the cluster. */
 export interface Task
-  extends Omit<ExecuteConfiguration, 'command' | 'networks' | 'publish'>,
-  Pick<ServerSettings, 'advertiseIp' | 'port'>,
-  Pick<ExecuteOptions, 'command' | 'environment' | 'networkInfos' | 'constraints' | 'durationMs'> {
-  /** The flag that has set `killAfterMs`. */
+  extends ClientSettings, ServerSettings,
+  Pick<ExecuteConfiguration, 'name' | 'quiet' | 'zkSessionTimeoutMs' | 'logLevel' | 'logFile' | 'logFormat'> {
+  readonly template: TaskTemplate;
+  /** The flag that has set the shortest time limit. */
   readonly limitFlag: string;
   readonly files?: readonly PackedFile[];
   /** `--stdin` */
@@ -53,14 +56,17 @@ function explainFailure(last: TaskStatus, { name, limitFlag, quiet }: Task, { er
   }
 }
 
-/** Returns the exit status of the command, 128 + n if it was killed by signal n, or 1 if the task has none. */
+/**
+ * Returns the exit status of the command, 128 + n if it was killed by signal n, 75 if it was preempted or lost, or 1 if
+ * the task has none.
+ */
 export async function runTask(config: Task, context: CommandContext): Promise<number> {
   const masters = config.master ?? [DEFAULT_MASTER];
   const log = await clientLog('execute', config, context.err);
   const cancel = new AbortController();
   let atLineStart = true;
   let isComplete = true;
-  let served: ServedFiles | null = null;
+  let server: FileServer | null = null;
   const onSignal = (): void => cancel.abort();
   process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
   try {
@@ -69,27 +75,14 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
     const credential = driver?.credential ?? credentialOfClient(config, warn);
     const tls = tlsOfClient(config, context.environment, warn, driver?.certificate);
     const { files = [] } = config;
-    if (files.length > 0) served = await (await import('./detached/package.js')).serveFiles(files, config, tls);
+    if (files.length > 0) server = await (await import('./detached/package.js')).serveFiles(config, tls);
     const options: ExecuteOptions = {
       masters,
       ...(tls === null ? {} : { tls }),
       sessionTimeoutMs: config.zkSessionTimeoutMs,
       name: config.name,
-      command: config.command,
-      image: config.image,
-      healthcheck: config.healthcheck,
-      networkInfos: config.networkInfos ?? [],
-      environment: config.environment,
-      uris: served?.uris,
-      resources: config.resources,
-      constraints: config.constraints ?? {},
-      durationMs: config.durationMs,
-      role: config.role,
-      priority: config.priority,
-      preemptible: config.preemptible,
-      user: config.user ?? userInfo().username,
+      task: { ...config.template, uris: server?.share(files).uris ?? [] },
       principal: config.principal,
-      killAfterMs: config.killAfterMs,
       connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
       transport: config.transport,
       ...(credential === null ? {} : { credential }),
@@ -121,12 +114,17 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
       ? withReachableMaster(masters, cancel, () => executeCommand(options))
       : executeCommand(options));
     if (last === null) return ExitCode.CANCELLED;
+    const interruption = interruptionOf(last);
+    if (interruption !== null) {
+      context.err(`mete: ${config.name} ${interruption}; run it again, or as a job with --count 1`);
+      return ExitCode.TRY_AGAIN;
+    }
     const code = exitCodeOf(last);
     if (code === ExitCode.OK) return isComplete ? code : ExitCode.OUTPUT_LOST;
     explainFailure(last, config, context);
     return code;
   } finally {
-    await served?.close();
+    await server?.close();
     log.close();
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
   }

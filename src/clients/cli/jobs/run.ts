@@ -10,9 +10,10 @@ import type { Masters } from '../../../framework/driver/shell/master-source.js';
 import { runJob, type RunJobOptions } from '../../../framework/modules/shell/run-job.js';
 import type { JobProgress } from '../../../framework/modules/core/job-state.js';
 import { WaitNotice } from '../../../framework/driver/shell/wait-notice.js';
+import { msOf } from '../../../framework/task/core/template.js';
 import { clientLog } from '../client-log.js';
 import { inContext } from '../contexts/choose-cluster.js';
-import { splitFlags, TIME_LIMIT } from './command-flags.js';
+import { splitFlags } from './command-flags.js';
 import { describeJob } from './describe-job.js';
 import { moduleFlagsOf } from './module-flags.js';
 import { createJobProgress } from './progress.js';
@@ -63,14 +64,13 @@ export async function runCommand(
     return 0;
   }
   const { input: _input, copies: _copies, out: _out, agents, resources, ...others } = flags;
-  const { fields: asked, command, others: { detach, driverResources, ...settings } } = splitFlags(others);
-  const { env, duration } = command;
+  const split = splitFlags(others);
+  const { fields: asked, task: { env }, others: { detach, driverResources, ...settings } } = split;
   const isDetached = detach === true;
   const hasDriver = isDetached || Object.keys(asked).length > 0;
-  const own = moduleFlagsOf(command, hasDriver);
-  const fields = Object.keys(env).length > 0 ? { ...asked, env } : asked;
-  const planned = duration === undefined ? {} : { taskDurationMs: TIME_LIMIT.read(duration, '--duration') };
-  const given = { ...configOf(RUN_SETTINGS, settings, context), ...planned };
+  const own = moduleFlagsOf(split, hasDriver);
+  const fields = env === undefined ? asked : { ...asked, env };
+  const given = configOf(RUN_SETTINGS, settings, context);
   const config = given.local ? given : inContext(given, flags, context.environment);
   if (config.image !== undefined) {
     throw new MeteError('INVALID_ARGUMENT', {
@@ -135,12 +135,12 @@ interface TimeLimit {
   end(outcome: JobOutcome): JobOutcome;
 }
 
-function timeLimit(timeoutMs: number | undefined, cancel: AbortController): TimeLimit {
+function timeLimit(timeout: string | undefined, cancel: AbortController): TimeLimit {
   const reason = 'it exceeded its time limit (--timeout)';
   let timer: NodeJS.Timeout | undefined;
   return {
     start() {
-      if (timeoutMs !== undefined) timer ??= startTimer(() => cancel.abort(reason), timeoutMs).unref();
+      if (timeout !== undefined) timer ??= startTimer(() => cancel.abort(reason), msOf(timeout)).unref();
     },
     end(outcome) {
       clearTimeout(timer);
@@ -162,7 +162,7 @@ async function runOn(
   const log = await clientLog('run', config, (line) => progress.say(line));
   let code = null as number | null;
   let notice = new WaitNotice(undefined);
-  const limit = timeLimit(request.flags?.timeoutMs, cancel);
+  const limit = timeLimit(request.flags?.timeout, cancel);
   const deliver = (outcome: JobOutcome): number => {
     progress.close();
     return (code = report(request.job, limit.end(outcome), context));

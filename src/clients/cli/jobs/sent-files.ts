@@ -6,12 +6,11 @@ import { basename, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { isatty } from 'node:tty';
 import { gzipSync } from 'node:zlib';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
 import type { LocalFile } from '../../../jobs/files/job-file.js';
-import type { JobFile } from '../../../protocol/messages/job.js';
+import type { JobFile } from '../../../protocol/messages/task-spec.js';
 import type { CommandContext } from '../context.js';
-import { invalidFlag } from './command-flags.js';
 import type { PackedFile } from './detached/package.js';
 
 /** The agent copies each one with a process of its own. */
@@ -59,7 +58,7 @@ export function scriptOf([program = '', first = '']: readonly string[]): string[
 export function gatherFiles(paths: readonly string[]): PackedFile[] {
   const files = new Map<string, PackedFile>();
   for (const path of paths) {
-    const refusal = (reason: string, hint: string): MeteError => invalidFlag('--file', path, reason, hint);
+    const refusal = (reason: string, hint: string): MeteError => invalid('--file', path, reason, hint);
     try {
       for (const file of filesAt(path, nameInSandbox(path))) {
         const isTaken = ['stdout', 'stderr', INPUT_FILE].includes(file.name.split('/')[0]!);
@@ -83,7 +82,7 @@ export function inputFile(path: string): PackedFile {
     accessSync(path, constants.R_OK);
     return { ...packed(path, INPUT_FILE), isExecutable: false };
   } catch (error) {
-    throw invalidFlag('--stdin', path, (error as Error).message, 'give a file, or -');
+    throw invalid('--stdin', path, (error as Error).message, 'give a file, or -');
   }
 }
 

@@ -5,21 +5,25 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { printDuration } from '../../../base/duration.js';
+import { invalid } from '../../../base/errors.js';
+import { msOf, needsOf, type TaskTemplate } from '../../../framework/task/core/template.js';
+import { TASK_FIELDS } from '../../../protocol/messages/task-spec.js';
 import type { Lot } from '../../../resources/lot.js';
-import { parseResources } from '../../../resources/parse-text.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { Resources } from '../../../resources/resources.js';
 import { amountsFor, isPlain } from '../../../resources/task-resources.js';
 import type { CommandContext } from '../context.js';
 import { generatedName } from '../lookup/job-tasks.js';
-import { gpusIn, invalidFlag, type SplitFlags, TIME_LIMIT } from './command-flags.js';
+import { type SplitFlags, taskArguments } from './command-flags.js';
 import type { DetachedJob } from './detached/detach.js';
 import type { PackedFile } from './detached/package.js';
 import { connectJobs, type Refusal, specOf, startDetached, submitJob, tooLarge, userOfJob } from './managed/submit.js';
 import { runTask, type Task } from './run-task.js';
 import { gatherFiles, INPUT_FILE, MAX_EMBEDDED_BYTES, saveInput, scriptOf } from './sent-files.js';
 
-export interface CommandRequest extends Omit<SplitFlags, 'others'> {
+export interface CommandRequest {
+  readonly flags: Omit<SplitFlags, 'others'>;
+  /** What the settings say; `flags` adds to it. */
   readonly task: Task;
   /** `--name`, if it is given. */
   readonly name: string | undefined;
@@ -28,65 +32,52 @@ export interface CommandRequest extends Omit<SplitFlags, 'others'> {
 }
 
 /** Adds what the flags of commands say. */
-function withFlags({ task, command: flags }: CommandRequest): Task {
-  const { env, constraints, stdin, gpus, timeout } = flags;
-  const words = typeof task.command === 'string' ? task.command.trim().split(/\s+/) : (task.command ?? []);
-  const files = gatherFiles([...flags.files, ...(task.image === undefined ? scriptOf(words) : [])]);
-  const count = gpusIn(gpus);
-  const resources = count === 0 ? task.resources : task.resources.plus(parseResources(`gpus:${count}`));
-  const durationMs = flags.duration === undefined ? task.durationMs : TIME_LIMIT.read(flags.duration, '--duration');
-  const limits = [
-    { killAfterMs: task.killAfterMs, limitFlag: task.limitFlag },
-    { killAfterMs: timeout === undefined ? undefined : TIME_LIMIT.read(timeout, '--timeout'), limitFlag: '--timeout' },
-    { killAfterMs: durationMs, limitFlag: '--duration' },
-  ];
-  const limit = limits.reduce((a, b) => ((b.killAfterMs ?? Infinity) < (a.killAfterMs ?? Infinity) ? b : a));
-  return { ...task, ...limit, resources, environment: env, constraints, durationMs, files, stdin };
+function withFlags({ task, flags }: CommandRequest): Task {
+  const { command, args = [], image, timeout } = task.template;
+  const words = command?.trim().split(/\s+/) ?? args;
+  const files = gatherFiles([...flags.files, ...(image === undefined ? scriptOf(words) : [])]);
+  const { resources = {}, ...fields } = flags.task;
+  const exactResources = needsOf(task.template).plus(Resources.fromScalars(resources));
+  const template = { ...task.template, ...fields, exactResources };
+  const isShorter = (a?: string, b?: string): boolean => a !== undefined && (b === undefined || msOf(a) < msOf(b));
+  let limitFlag = '--timeout';
+  if (timeout !== undefined && !isShorter(fields.timeout, timeout)) {
+    template.timeout = timeout;
+    limitFlag = task.limitFlag;
+  }
+  if (isShorter(template.duration, template.timeout)) limitFlag = '--duration';
+  return { ...task, template, limitFlag, files, stdin: flags.stdin };
 }
 
 /** The flag that jobs of the master have no field for; null if there is none. */
-function flagBeyondJobs({ networkInfos = [], resources, healthcheck, image }: Task): string | null {
+function flagBeyondJobs(template: TaskTemplate): string | null {
+  const { networkInfos = [], ignoresImageHealthCheck = false } = template;
   if (networkInfos.length > 0) return '--networks or --publish';
-  if (image !== undefined && !healthcheck) return '--no-healthcheck';
+  if (ignoresImageHealthCheck) return '--no-healthcheck';
   const isAmount = ({ descriptor }: Lot): boolean => descriptor.type === 'SCALAR' && descriptor.reservedRole === null;
-  return resources.lots.every((lot) => isPlain(lot) && isAmount(lot)) ? null : '--resources';
+  return needsOf(template).lots.every((lot) => isPlain(lot) && isAmount(lot)) ? null : '--resources';
 }
 
 function refusalOf(task: Task): Refusal | null {
-  const beyond = flagBeyondJobs(task);
+  const beyond = flagBeyondJobs(task.template);
   if (beyond !== null) return { refusal: `jobs of the master cannot have its ${beyond}` };
   // Only a framework can name a principal without proving it.
   const isNamedOnly = task.principal !== undefined && (task.secretFile ?? task.credential) === undefined;
   return isNamedOnly ? { refusal: '--principal has no secret' } : null;
 }
 
-function fieldsOf(task: Task, hasInput: boolean): Record<string, unknown> {
-  const { command, image, role, priority, preemptible, environment, constraints, killAfterMs, durationMs } = task;
+function fieldsOf(template: TaskTemplate, hasInput: boolean): Record<string, unknown> {
   return {
-    ...(typeof command === 'string' ? { command } : { args: command ?? undefined }),
-    image,
-    resources: { cpus: 0, mem: 0, ...quantitiesToRecord(amountsFor(task.resources)) },
-    env: environment,
-    constraints,
-    role: role === '*' ? undefined : role,
-    priority,
-    preemptible,
-    timeout: killAfterMs === undefined || killAfterMs === durationMs ? undefined : printDuration(killAfterMs),
-    duration: durationMs === undefined ? undefined : printDuration(durationMs),
+    ...Object.fromEntries(Object.entries(template).filter(([name]) => name in TASK_FIELDS)),
+    resources: { cpus: 0, mem: 0, ...quantitiesToRecord(amountsFor(needsOf(template))) },
     stdin: hasInput ? INPUT_FILE : undefined,
   };
 }
 
 /** The flags with which a driver runs the command. */
-function argumentsOf({ command: flags }: CommandRequest, files: readonly PackedFile[]): string[] {
-  const pairs = (flag: string, values: object): string[] => Object.entries(values).map(([a, b]) => `${flag}=${a}=${b}`);
-  const texts = Object.entries({ gpus: flags.gpus, timeout: flags.timeout, duration: flags.duration });
-  return [
-    ...pairs('--env', flags.env),
-    ...pairs('--constraint', flags.constraints),
-    ...texts.flatMap(([name, text]) => (text === undefined ? [] : [`--${name}=${text}`])),
-    ...files.map(({ name }) => `${name === INPUT_FILE ? '--stdin' : '--file'}=./${name}`),
-  ];
+function argumentsOf({ flags }: CommandRequest, files: readonly PackedFile[]): string[] {
+  const sent = files.map(({ name }) => `${name === INPUT_FILE ? '--stdin' : '--file'}=./${name}`);
+  return [...taskArguments(flags.task), ...sent];
 }
 
 /** `directory`: for a copy of standard input. */
@@ -96,12 +87,12 @@ async function submit(
   directory: string,
   context: CommandContext,
 ): Promise<number> {
-  const { fields, name, driver } = request;
+  const { flags: { fields }, name, driver } = request;
   const isAsked = Object.keys(fields).length > 0;
-  const beyond = flagBeyondJobs(task);
+  const beyond = flagBeyondJobs(task.template);
   if (isAsked && beyond !== null) {
     const hint = beyond === '--resources' ? 'give plain amounts, and --port NAME for ports' : 'remove it';
-    throw invalidFlag(beyond, undefined, 'it does not apply to jobs of the master', hint);
+    throw invalid(beyond, undefined, 'it does not apply to jobs of the master', hint);
   }
   const waits = isAsked && fields['restart'] !== 'always' && fields['schedule'] === undefined;
   const maxBytes = isAsked ? MAX_EMBEDDED_BYTES : Infinity;
@@ -110,13 +101,13 @@ async function submit(
     context.err('mete: standard input is sent to the command; < /dev/null sends none');
   }
   const files = [...(task.files ?? []), ...(input === null ? [] : [input])];
-  const own = { name: generatedName(name ?? task.name), ...fieldsOf(task, input !== null) };
+  const own = { name: generatedName(name ?? task.name), ...fieldsOf(task.template, input !== null) };
   if (isAsked || driver === null) {
-    const spec = specOf({ ...own, name: name ?? own.name, user: userOfJob(task.user), ...fields }, files);
+    const spec = specOf({ ...own, name: name ?? own.name, user: userOfJob(task.template.user), ...fields }, files);
     if (spec === null) throw tooLarge(files);
     return submitJob(spec, await connectJobs(task, context), driver !== null, context);
   }
-  const detached = { ...own, user: task.user ?? userInfo().username };
+  const detached = { ...own, user: task.template.user ?? userInfo().username };
   const started = refusalOf(task) ?? (await startDetached(detached, files, await connectJobs(task, context), context));
   if (typeof started === 'number') return started;
   const { detach } = await import('./detached/detach.js');
@@ -127,7 +118,7 @@ async function submit(
 /** Returns the exit code. */
 export async function startCommand(request: CommandRequest, context: CommandContext): Promise<number> {
   const task = withFlags(request);
-  if (request.driver === null && Object.keys(request.fields).length === 0) return runTask(task, context);
+  if (request.driver === null && Object.keys(request.flags.fields).length === 0) return runTask(task, context);
   const directory = await mkdtemp(join(tmpdir(), 'mete-input-'));
   try {
     return await submit(request, task, directory, context);

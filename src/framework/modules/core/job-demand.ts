@@ -4,7 +4,8 @@
  */
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { ExecutorInfo } from '../../../protocol/messages/task.js';
-import { type RequiredAttributes, requiring } from '../../task/core/attributes.js';
+import { resourcesFromMessages } from '../../../resources/message-form.js';
+import { requestOf, type TaskTemplate } from '../../task/core/template.js';
 import { rolesOf, type SchedulerConfig } from '../../driver/core/scheduler-state.js';
 import type { WorkSplitter } from './work-splitter.js';
 
@@ -12,11 +13,8 @@ import type { WorkSplitter } from './work-splitter.js';
 interface WaitingJob {
   readonly config: {
     readonly scheduler: Pick<SchedulerConfig, 'frameworkInfo'>;
-    readonly needs: { readonly cpus: number; readonly memMb: number; readonly gpus?: number };
-    readonly constraints?: RequiredAttributes;
+    readonly task: TaskTemplate;
     readonly executor: Pick<ExecutorInfo, 'resources'>;
-    readonly priority?: number;
-    readonly durationMs?: number;
   };
   readonly splitter: Pick<WorkSplitter, 'unassignedUnits'> & {
     readonly shape: Pick<WorkSplitter['shape'], 'stepUnits'>;
@@ -35,20 +33,10 @@ function countTasks({ splitter, waiting, speculationWanted }: WaitingJob): numbe
 }
 
 export function jobDemand(state: WaitingJob): DemandMessage {
-  const { needs, constraints, executor, scheduler, priority, durationMs } = state.config;
+  const { task, executor, scheduler } = state.config;
   const [role = '*'] = rolesOf(scheduler.frameworkInfo);
-  const task = new Map([['cpus', needs.cpus], ['mem', needs.memMb], ['gpus', needs.gpus ?? 0]]);
-  const first = new Map(task);
-  for (const { name, scalar = 0 } of executor.resources ?? []) first.set(name, (first.get(name) ?? 0) + scalar);
   const count = countTasks(state);
-  const more = {
-    ...requiring(constraints),
-    ...(priority === undefined ? {} : { priority }),
-    ...(durationMs === undefined ? {} : { durationMs }),
-  };
-  const requests = [first, task].flatMap((amounts) => {
-    const resources = Object.fromEntries([...amounts].filter(([, amount]) => amount > 0));
-    return count === 0 || Object.keys(resources).length === 0 ? [] : [{ resources, count, ...more }];
-  });
-  return { [role]: requests };
+  const withExecutor = requestOf(task, resourcesFromMessages(executor.resources ?? []));
+  const requests = count === 0 ? [] : [withExecutor, requestOf(task)];
+  return { [role]: requests.filter((request) => request !== null).map((request) => ({ ...request, count })) };
 }

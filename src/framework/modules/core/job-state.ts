@@ -4,9 +4,8 @@
  * agent that may return. The first usable result wins, so each piece is merged exactly once.
  */
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import type { Label } from '../../../protocol/messages/common.js';
 import type { ExecutorInfo } from '../../../protocol/messages/task.js';
-import type { RequiredAttributes } from '../../task/core/attributes.js';
+import type { TaskTemplate } from '../../task/core/template.js';
 import { jobDemand } from './job-demand.js';
 import { createScheduler, type SchedulerConfig, type SchedulerState } from '../../driver/core/scheduler-state.js';
 import { createWorkSplitter, type Span, type WorkShape, type WorkSplitter } from './work-splitter.js';
@@ -15,16 +14,8 @@ export interface JobConfig {
   readonly scheduler: SchedulerConfig;
   /** Name of the job. Task names contain it. */
   readonly name: string;
-  /** Resources of one task. */
-  readonly needs: { readonly cpus: number; readonly memMb: number; readonly gpus?: number };
-  /** Tasks run only on agents with these attributes. */
-  readonly constraints?: RequiredAttributes;
-  /** Priority of the tasks within the role; default 0. */
-  readonly priority?: number;
-  /** A task takes at most so long; the master plans with it. */
-  readonly durationMs?: number;
-  /** Labels of the tasks. */
-  readonly labels?: Label[];
+  /** Its tasks; they need only plain amounts. */
+  readonly task: TaskTemplate;
   /** Executor of the tasks. Each agent runs one. */
   readonly executor: ExecutorInfo;
   readonly work: WorkShape;

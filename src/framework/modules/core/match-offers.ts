@@ -8,14 +8,14 @@ import type { UnmetRequest } from '../../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { AgentId, OfferId, TaskId } from '../../../protocol/schema/schema.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
-import { hasAttributes } from '../../task/core/attributes.js';
+import { resourcesFromMessages } from '../../../resources/message-form.js';
+import type { Resources } from '../../../resources/resources.js';
+import { executorTaskOf } from '../../task/core/task-info.js';
+import * as template from '../../task/core/template.js';
 import { call } from '../../driver/core/calls.js';
 import { jobDemand } from './job-demand.js';
 import type { JobEffects } from './job-events.js';
 import { agentOf, JOB_TIMERS, type JobState, newPiece, type Piece, setSpeculation, wantsOffers } from './job-state.js';
-import {
-  type MilliNeeds, milliNeeds, type Offered, offeredBy, offeredText, roomFor, takeExecutor, takeTask,
-} from '../../../resources/offered.js';
 import { nextSpan } from './work-splitter.js';
 
 /** Most tasks of one ACCEPT, which bounds the message size. */
@@ -28,7 +28,8 @@ const OTHER_AGENT_WAIT_MS = 10_000;
 
 interface OpenOffer {
   readonly offer: OfferMessage;
-  readonly offered: Offered;
+  /** What the executor and `tasks` leave of it. */
+  left: Resources;
   freeSlots: number;
   readonly tasks: TaskInfo[];
 }
@@ -38,11 +39,10 @@ export function matchOffers(state: JobState, offers: readonly OfferMessage[], ef
   const { scheduler, config } = state;
   if (state.awaitsOffers) effects.push({ type: 'ClearTimer', timer: JOB_TIMERS.offers });
   state.awaitsOffers = false;
-  const needs = milliNeeds(config.needs.cpus, config.needs.memMb, config.needs.gpus);
-  const suitable = wantsOffers(state) ? offers.filter((offer) => hasAttributes(offer, config.constraints)) : [];
-  const openOffers = suitable.map((offer) => toOpenOffer(state, offer, needs));
+  const suitable = wantsOffers(state) ? offers.filter((offer) => template.mayRunOn(config.task, offer)) : [];
+  const openOffers = suitable.map((offer) => toOpenOffer(state, offer));
   updateBlockedReason(state, openOffers, effects);
-  fill(state, openOffers, needs);
+  fill(state, openOffers);
   const unused = new Set<OfferId>(offers.map((offer) => offer.id));
   for (const { offer, tasks } of openOffers) {
     if (tasks.length === 0) continue;
@@ -106,9 +106,9 @@ export function offersTimerFired(state: JobState, effects: JobEffects): void {
   revive(state, effects);
 }
 
-function needsText({ config: { needs: { cpus, memMb, gpus = 0 }, constraints = {} } }: JobState): string {
-  const attributes = Object.entries(constraints).map(([name, value]) => `; ${name}=${value}`);
-  return `cpus:${cpus}; mem:${memMb}${gpus === 0 ? '' : `; gpus:${gpus}`}${attributes.join('')}`;
+function needsText({ config: { task } }: JobState): string {
+  const attributes = Object.entries(task.constraints ?? {}).map(([name, value]) => `; ${name}=${value}`);
+  return template.needsOf(task).toString() + attributes.join('');
 }
 
 function setBlockedReason(state: JobState, text: string, effects: JobEffects): void {
@@ -116,20 +116,22 @@ function setBlockedReason(state: JobState, text: string, effects: JobEffects): v
   state.blockedReason = text;
 }
 
-function executorNeeds(state: JobState): MilliNeeds {
-  const amount = (name: string): number =>
-    state.config.executor.resources?.find((resource) => resource.name === name)?.scalar ?? 0;
-  return milliNeeds(amount('cpus'), amount('mem'));
+function executorNeeds(state: JobState): Resources {
+  return resourcesFromMessages(state.config.executor.resources ?? []);
 }
 
-function toOpenOffer(state: JobState, offer: OfferMessage, needs: MilliNeeds): OpenOffer {
+function toOpenOffer(state: JobState, offer: OfferMessage): OpenOffer {
   const agent = agentOf(state, offer.agentId);
   const { executorId } = state.config.executor;
   // The offer lists the executors that run. An executor launched by a rejected ACCEPT is not among them.
   agent.hasExecutor = offer.executorIds?.includes(executorId) ?? false;
-  const offered = offeredBy(offer);
-  const fits = agent.hasExecutor || takeExecutor(offered, executorNeeds(state));
-  return { offer, offered, freeSlots: fits ? Math.min(roomFor(offered, needs), TASKS_PER_OFFER) : 0, tasks: [] };
+  const offered = resourcesFromMessages(offer.resources);
+  // The description of the executor is the same on all agents, so it cannot use reserved resources.
+  const needs = executorNeeds(state);
+  if (!agent.hasExecutor && !offered.contains(needs)) return { offer, left: offered, freeSlots: 0, tasks: [] };
+  const left = agent.hasExecutor ? offered : offered.minus(needs);
+  const freeSlots = Math.min(template.countFitting(state.config.task, left), TASKS_PER_OFFER);
+  return { offer, left, freeSlots, tasks: [] };
 }
 
 /** Logs once why no task can start: every offer is too small for one task. */
@@ -137,16 +139,15 @@ function updateBlockedReason(state: JobState, openOffers: readonly OpenOffer[], 
   const [first] = openOffers;
   if (first === undefined) return;
   const stuck = state.attempts.size === 0 && openOffers.every((openOffer) => openOffer.freeSlots === 0);
-  const needs = executorNeeds(state);
   const text = stuck
-    ? `a task needs ${needsText(state)} and its executor cpus:${needs.cpus / 1000}; ` +
-      `mem:${needs.mem / 1000}, but only ${offeredText(offeredBy(first.offer))} is offered`
+    ? `a task needs ${needsText(state)} and its executor ${executorNeeds(state).toString()}, ` +
+      `but only ${resourcesFromMessages(first.offer.resources).toString()} is offered`
     : '';
   setBlockedReason(state, text, effects);
 }
 
 /** Adds one task to each offer in turn until nothing fits or nothing is left. */
-function fill(state: JobState, openOffers: readonly OpenOffer[], needs: MilliNeeds): void {
+function fill(state: JobState, openOffers: readonly OpenOffer[]): void {
   let slots = openOffers.reduce((sum, openOffer) => sum + openOffer.freeSlots, 0);
   // A task whose result waits to be merged has ended.
   for (const { piece } of state.attempts.values()) if (piece.state !== 'merging') slots++;
@@ -159,7 +160,7 @@ function fill(state: JobState, openOffers: readonly OpenOffer[], needs: MilliNee
         continue;
       }
       openOffer.freeSlots--;
-      openOffer.tasks.push(launch(state, piece, openOffer, needs));
+      openOffer.tasks.push(launch(state, piece, openOffer));
     }
     open = open.filter((openOffer) => openOffer.freeSlots > 0);
   }
@@ -205,7 +206,7 @@ function runsOn(state: JobState, piece: Piece, agentId: AgentId): boolean {
   return false;
 }
 
-function launch(state: JobState, piece: Piece, openOffer: OpenOffer, needs: MilliNeeds): TaskInfo {
+function launch(state: JobState, piece: Piece, openOffer: OpenOffer): TaskInfo {
   const { agentId } = openOffer.offer;
   piece.launches++;
   piece.state = 'running';
@@ -222,13 +223,10 @@ function launch(state: JobState, piece: Piece, openOffer: OpenOffer, needs: Mill
   });
   state.launchedTasks++;
   state.firstLaunchMs ??= state.scheduler.nowMs;
-  return {
-    name: `${state.config.name} ${piece.from}-${piece.to}`,
-    taskId,
-    agentId,
-    resources: takeTask(openOffer.offered, needs),
-    executor: state.config.executor,
-    data: state.config.encodeTask(piece, taskId),
-    ...(state.config.labels === undefined ? {} : { labels: state.config.labels }),
-  };
+  const { name, task, executor, encodeTask } = state.config;
+  // The offer had a free slot.
+  const share = template.shareOf(task, openOffer.left)!;
+  openOffer.left = openOffer.left.minus(share.resources);
+  const launched = { name: `${name} ${piece.from}-${piece.to}`, taskId, agentId, share };
+  return executorTaskOf(task, launched, executor, encodeTask(piece, taskId));
 }

@@ -3,8 +3,9 @@
  * or was lost is relaunched on another agent, up to a limit; then the job fails with the reasons.
  */
 import type { AgentId, ExecutorId } from '../../../protocol/schema/schema.js';
-import { isTerminal, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
+import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { call, stop } from '../../driver/core/calls.js';
+import { hasFailedToStart, needsKill, outcomeOf } from '../../task/core/outcome.js';
 import type { JobEffects, JobEnd } from './job-events.js';
 import { agentOf, type Attempt, isDone, type JobState, type Piece, setSpeculation } from './job-state.js';
 import { awaitOffers, updateSuppression } from './match-offers.js';
@@ -20,33 +21,6 @@ const EXECUTOR_END_MS = 2_000;
 /** Start latencies kept for percentiles. */
 const START_TIMES_KEPT = 1024;
 
-/** How a task state counts. Absent: the task has not ended. */
-const ENDS: Partial<Record<TaskState, 'finished' | 'failed' | 'lost' | 'unreachable'>> = {
-  TASK_FINISHED: 'finished',
-  TASK_FAILED: 'failed',
-  TASK_ERROR: 'failed',
-  TASK_KILLED: 'lost',
-  TASK_LOST: 'lost',
-  TASK_DROPPED: 'lost',
-  TASK_GONE: 'lost',
-  TASK_GONE_BY_OPERATOR: 'lost',
-  TASK_UNKNOWN: 'lost',
-  TASK_UNREACHABLE: 'unreachable',
-};
-
-/** Reasons that are not the fault of the task: its executor or agent was lost, or it never started. */
-const INFRASTRUCTURE_REASONS: ReadonlySet<string> = new Set([
-  'REASON_EXECUTOR_TERMINATED',
-  'REASON_EXECUTOR_UNREGISTERED',
-  'REASON_EXECUTOR_REGISTRATION_TIMEOUT',
-  'REASON_EXECUTOR_REREGISTRATION_TIMEOUT',
-  'REASON_CONTAINER_LAUNCH_FAILED',
-  'REASON_AGENT_REMOVED',
-  'REASON_AGENT_RESTARTED',
-  'REASON_AGENT_UNKNOWN',
-  'REASON_AGENT_DISCONNECTED',
-]);
-
 export function handleStatus(state: JobState, status: TaskStatus, effects: JobEffects): void {
   if (status.taskId === state.config.ownTaskId) return;
   const attempt = state.attempts.get(status.taskId);
@@ -54,8 +28,8 @@ export function handleStatus(state: JobState, status: TaskStatus, effects: JobEf
     killUnknownTask(state, status, effects);
     return;
   }
-  const end = ENDS[status.state];
-  if (end === undefined) {
+  const end = outcomeOf(status);
+  if (end === 'running') {
     if (status.state === 'TASK_RUNNING') {
       noteStart(state, attempt);
     }
@@ -64,9 +38,9 @@ export function handleStatus(state: JobState, status: TaskStatus, effects: JobEf
   else if (end === 'unreachable') {
     attempt.unreachable = true;
     launchAgain(state, attempt.piece, attempt.agentId);
-  } else ended(state, attempt, end, status, effects);
+  } else ended(state, attempt, status, effects);
   updateSuppression(state, effects);
-  if (end !== undefined) awaitOffers(state, effects);
+  if (end !== 'running') awaitOffers(state, effects);
 }
 
 /** A task reached TASK_RUNNING, possibly not for the first time. */
@@ -84,8 +58,7 @@ function noteStart(state: JobState, attempt: Attempt): void {
 /** Kills a task that this job does not track: one of an earlier run, or of a completed piece. */
 function killUnknownTask(state: JobState, status: TaskStatus, effects: JobEffects): void {
   const { taskId, agentId } = status;
-  if (isTerminal(status.state) || status.state === 'TASK_UNREACHABLE' || status.state === 'TASK_UNKNOWN') return;
-  if (status.state === 'TASK_KILLING') return;
+  if (!needsKill(status)) return;
   call(state.scheduler, { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) }, effects);
 }
 
@@ -106,30 +79,24 @@ function finished(state: JobState, attempt: Attempt, status: TaskStatus, effects
   effects.push({ type: 'MergeResult', piece: piece.id, taskId, agentId, from: piece.from, to: piece.to, data });
 }
 
-function ended(
-  state: JobState,
-  attempt: Attempt,
-  end: 'failed' | 'lost',
-  status: TaskStatus,
-  effects: JobEffects,
-): void {
+function ended(state: JobState, attempt: Attempt, status: TaskStatus, effects: JobEffects): void {
+  const end = outcomeOf(status);
   const { piece, agentId } = attempt;
   removeAttempt(state, attempt);
   const { message = '', reason = '' } = status;
   const text = state.config.mapMessage?.(message) ?? message;
   const what = [status.state, reason, text].filter(Boolean).join(', ');
   const failure = { where: `task ${attempt.taskId} on ${agentId}`, what };
-  if (status.reason === 'REASON_INVALID_OFFERS') {
-    // The offer was rescinded before the ACCEPT arrived. Nothing was launched.
+  if (end === 'not-launched') {
     launchAgain(state, piece, null);
     return;
   }
-  if (status.reason === 'REASON_CONTAINER_PREEMPTED') {
+  if (end === 'evicted') {
     splitAgain(state, piece);
     return;
   }
-  const lost = end === 'lost' || INFRASTRUCTURE_REASONS.has(reason);
-  if (lost) {
+  // The executor is mete's own, so a piece is not the reason if that does not start.
+  if (end === 'lost' || hasFailedToStart(status)) {
     piece.losses++;
     state.lostTasks++;
     recordLoss(state, piece, failure, effects);
@@ -150,7 +117,7 @@ function ended(
   launchAgain(state, piece, agentId);
 }
 
-/** The work of a preempted piece is split anew, for the slots that are left. Neither piece nor agent has failed. */
+/** The work of an evicted piece is split anew, for the slots that are left. Neither piece nor agent has failed. */
 function splitAgain(state: JobState, piece: Piece): void {
   if (piece.state !== 'running' || piece.attempts.size > 0 || piece.failures + piece.losses > 0) {
     launchAgain(state, piece, null);

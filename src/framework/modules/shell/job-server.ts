@@ -1,9 +1,7 @@
 /**
- * The HTTP server of a job. Agents download the code of the job and ranges of its inputs, and upload results too large
- * for a status. All paths start with a random secret known only to tasks; only the job's own inputs are readable.
- * Uploaded results are stored in files until they are merged.
+ * The file server of a job. Agents download the code of the job and ranges of its inputs, and upload results too large
+ * for a status. Only the job's own inputs are readable. Uploaded results are stored in files until they are merged.
  */
-import { randomBytes } from 'node:crypto';
 import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
@@ -12,25 +10,14 @@ import { pathOf } from '../../../base/file-names.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { receiveFile, type Received } from '../../../platform/http/body.js';
 import { respondFile } from '../../../platform/http/files.js';
-import { createRouter } from '../../../platform/http/router.js';
+import type { Route } from '../../../platform/http/router.js';
 import type { InputFile } from '../../../modules/job.js';
-import { type Certificate, selfSignedCertificate } from '../../../platform/tls/certificates.js';
-import { pinOf } from '../../../platform/tls/pinned.js';
-import { identityInMemory } from '../../../platform/tls/tls.js';
-import { hostPort, type Transport } from '../../../platform/transport/transport.js';
+import { type FileServer, notServed, type ServerPlace, startFileServer } from '../../task/shell/file-server.js';
 
 /** The largest result of one task. */
 const MAX_RESULT_BYTES = 1024 * 1024 * 1024;
 
-export interface JobServerOptions {
-  readonly transport: Transport;
-  /** Listen address; port 0 selects a free port. */
-  readonly host: string;
-  readonly port: number;
-  /** The host in the URLs for agents. */
-  readonly advertisedHost: string;
-  /** Serve with TLS. */
-  readonly isSecure?: boolean;
+export interface JobServerOptions extends ServerPlace {
   readonly code: { readonly sha256: string; readonly bytes: Uint8Array };
   readonly inputs: readonly InputFile[];
   /** Directory for uploaded results. */
@@ -39,7 +26,7 @@ export interface JobServerOptions {
   readonly expects: (taskId: string) => boolean;
 }
 
-export interface JobServer {
+export interface JobServer extends FileServer {
   readonly codeUrl: string;
   /** Serves further code and returns its URL. */
   addCode(code: JobServerOptions['code']): string;
@@ -49,58 +36,51 @@ export interface JobServer {
   takeResult(taskId: string, sha256: string): Promise<Uint8Array>;
   /** Deletes the uploaded result of a task, if any. */
   dropResult(taskId: string): void;
-  close(): Promise<void>;
 }
 
 /** Starts the server. Throws the errors of `listen`. */
 export async function startJobServer(options: JobServerOptions): Promise<JobServer> {
   const { code, inputs, directory, expects } = options;
-  const secret = randomBytes(12).toString('hex');
   const received = new Map<string, Received>();
   const codes = new Map([[code.sha256, code.bytes]]);
   const fileOf = (taskId: string): string => join(directory, `result-${encodeURIComponent(taskId)}`);
 
   const putResult = async (exchange: Exchange, taskId: string): Promise<void> => {
-    if (!expects(taskId)) throw notFound('result', taskId);
+    if (!expects(taskId)) throw notServed('result', taskId);
     received.set(taskId, await receiveFile(exchange, fileOf(taskId), { maxBytes: MAX_RESULT_BYTES }));
     respondText(exchange, 204, '');
   };
   const getInput = async (exchange: Exchange, index: string): Promise<void> => {
     const input = /^\d+$/.test(index) ? inputs[Number(index)] : undefined;
-    if (input === undefined) throw notFound('input', index);
+    if (input === undefined) throw notServed('input', index);
     await checkUnchanged(input);
     await respondFile(exchange, input.path);
   };
   const getCode = (exchange: Exchange, sha256: string): void => {
     const bytes = codes.get(sha256);
-    if (bytes === undefined) throw notFound('code', sha256);
+    if (bytes === undefined) throw notServed('code', sha256);
     exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, bytes);
   };
 
-  const onExchange = createRouter([
-    { method: 'GET', path: `/${secret}/blobs/:id`, handle: (exchange, { id = '' }) => getCode(exchange, id) },
-    { method: 'GET', path: `/${secret}/inputs/:id`, handle: (exchange, { id = '' }) => getInput(exchange, id) },
-    { method: 'PUT', path: `/${secret}/results/:id`, handle: (exchange, { id = '' }) => putResult(exchange, id) },
-  ]);
-  const limits = { maxBodyBytes: MAX_RESULT_BYTES };
-  const { host, port, transport, advertisedHost } = options;
-  const certificate = options.isSecure === true ? jobCertificate() : null;
-  const tls = certificate === null ? {} : { tls: identityInMemory(certificate) };
-  const listener = await transport.listen({ host, port, onExchange, limits, ...tls });
-  const base = `http${certificate === null ? '' : 's'}://${hostPort(advertisedHost, listener.port)}/${secret}`;
-  const pin = certificate === null ? '' : pinOf(certificate.cert);
-  const codeUrl = (sha256: string): string => `${base}/blobs/${sha256}${pin}`;
+  const routes: Route[] = [
+    { method: 'GET', path: '/blobs/:id', handle: (exchange, { id = '' }) => getCode(exchange, id) },
+    { method: 'GET', path: '/inputs/:id', handle: (exchange, { id = '' }) => getInput(exchange, id) },
+    { method: 'PUT', path: '/results/:id', handle: (exchange, { id = '' }) => putResult(exchange, id) },
+  ];
+  const server = await startFileServer(options, routes, MAX_RESULT_BYTES);
+  const codeUrl = (sha256: string): string => server.secretUrlOf(`/blobs/${sha256}`);
   return {
+    ...server,
     codeUrl: codeUrl(code.sha256),
     addCode: ({ sha256, bytes }) => {
       codes.set(sha256, bytes);
       return codeUrl(sha256);
     },
-    inputUrl: (index) => `${base}/inputs/${index}${pin}`,
-    resultUrl: (taskId) => `${base}/results/${encodeURIComponent(taskId)}${pin}`,
+    inputUrl: (index) => server.secretUrlOf(`/inputs/${index}`),
+    resultUrl: (taskId) => server.secretUrlOf(`/results/${encodeURIComponent(taskId)}`),
     takeResult: async (taskId, sha256) => {
       const sent = received.get(taskId);
-      if (sent === undefined) throw notFound('result', taskId);
+      if (sent === undefined) throw notServed('result', taskId);
       if (sent.sha256 !== sha256) {
         throw new MeteError('WRONG_DIGEST', {
           field: 'result',
@@ -114,7 +94,6 @@ export async function startJobServer(options: JobServerOptions): Promise<JobServ
     dropResult: (taskId) => {
       if (received.delete(taskId)) void rm(fileOf(taskId), { force: true });
     },
-    close: () => listener.close('the job has ended'),
   };
 }
 
@@ -132,13 +111,4 @@ async function checkUnchanged({ path, bytes, mtimeMs, inode }: InputFile): Promi
     reason: found === null ? 'it was removed while the job was running' : 'it was changed while the job was running',
     hint: 'run the job again, on a copy if the file changes often',
   });
-}
-
-/** A certificate for one job. Its clients get it with their URLs. */
-export function jobCertificate(): Certificate {
-  return selfSignedCertificate({ name: 'job', days: 3650 });
-}
-
-function notFound(field: string, value: string): MeteError {
-  return new MeteError('NOT_FOUND', { field, value, reason: 'not found', hint: 'use the URLs of the task' });
 }

@@ -8,26 +8,28 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { LogFunction } from '../../../base/core.js';
+import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
-import type { AnyJob, InputFile, Needs, OptionValue, Work } from '../../../modules/job.js';
+import type { AnyJob, InputFile, OptionValue, Work } from '../../../modules/job.js';
 import { readOptions } from '../../../modules/job-module.js';
 import type { JobTask } from '../../../modules/job-task.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
-import { NOT_PREEMPTIBLE } from '../../../protocol/messages/preemption-labels.js';
-import type { RequiredAttributes } from '../../task/core/attributes.js';
+import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { executorOf } from '../../task/core/task-info.js';
+import { needsOf, roleOf } from '../../task/core/template.js';
+import { placeTowards } from '../../task/shell/file-server.js';
 import { createMasterSource, type Masters } from '../../driver/shell/master-source.js';
 import { pack } from '../../../protocol/codec/pack.js';
 import { sendable } from '../../../protocol/codec/sendable.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
-import type { ExecutorInfo } from '../../../protocol/messages/task.js';
 import { checkOutputs } from '../../../platform/storage/output-file.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import { withCredential } from '../../../platform/transport/credentialed-transport.js';
-import { chooseTransport, type TransportChoice } from '../../../platform/transport/choose-transport.js';
+import type { TransportChoice } from '../../../platform/transport/choose-transport.js';
 import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
 import { createJob, type JobConfig, type JobProgress, type JobState } from '../core/job-state.js';
 import { type Transport, withTls } from '../../../platform/transport/transport.js';
-import { listenHostFor, localAddressTowards } from '../../driver/shell/addresses.js';
 import { bundleJob, type JobBundle } from './bundle.js';
 import { gatherInputs } from './inputs.js';
 import { type JobOutcome, threwError } from './job-outcome.js';
@@ -52,26 +54,12 @@ export interface RunJobOptions {
   readonly copies?: number;
   /** Also writes the result to this file. */
   readonly out?: string;
-  /** Resources of one task; default: those in the job. */
-  readonly cpus?: number;
-  readonly memMb?: number;
-  readonly gpus?: number;
-  /** Tasks run only on agents with these attributes. */
-  readonly constraints?: RequiredAttributes;
-  /** Timeout of a task; 0: none. */
-  readonly taskTimeoutMs?: number;
-  /** A timeout, too; the master plans with it. */
-  readonly taskDurationMs?: number;
+  /** Its tasks. Their cpus and memory default to those in the job, their user to that of this process. */
+  readonly task?: TaskSpec;
   /** The job fails after so many failures of one piece; default 3. */
   readonly maxAttempts?: number;
   /** Name of the framework; default `mete JOB`. */
   readonly name?: string;
-  readonly role?: string;
-  /** Within the role; the highest first. Default 0. */
-  readonly priority?: number;
-  /** Whether the master may preempt the tasks; default true. */
-  readonly preemptible?: boolean;
-  readonly user?: string;
   readonly principal?: string;
   /** Whether tasks survive a restart of their agent; default true. */
   readonly checkpoint?: boolean;
@@ -106,10 +94,7 @@ export interface RunJobOptions {
   };
 }
 
-type GivenConfig = Pick<
-  JobConfig,
-  'maxFailures' | 'masterTimeoutMs' | 'reconnectTimeoutMs' | 'ownTaskId' | 'priority' | 'durationMs' | 'labels'
->;
+type GivenConfig = Pick<JobConfig, 'maxFailures' | 'masterTimeoutMs' | 'reconnectTimeoutMs' | 'ownTaskId'>;
 
 const DEFAULT_EXECUTOR_MEM_MB = 32;
 const DEFAULT_FAILOVER_SECONDS = 60;
@@ -125,11 +110,10 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
   const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
   let server: JobServer | null = null;
   try {
-    const { transport } = await chooseTransport(given.transport);
-    const [bundle, inputs, advertisedHost] = await Promise.all([
+    const [bundle, inputs, place] = await Promise.all([
       bundleJob(given.job, directory),
       gatherInputs(given.inputs ?? [], given.copies),
-      given.advertisedHost ?? localAddressTowards(masters.towards),
+      placeTowards(masters.towards, masters.tls !== null, given),
     ]);
     const { job } = bundle;
     if (job.takesInput === true && given.inputs === undefined) throw missing('input', 'pass the input files');
@@ -139,31 +123,26 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
     const work = splitWork(bundle, inputs, options);
     let state: JobState | null = null;
     server = await startJobServer({
-      transport,
-      isSecure: masters.tls !== null,
-      host: listenHostFor(advertisedHost),
-      port: given.port ?? 0,
-      advertisedHost,
+      ...place,
       code: { sha256: bundle.sha256, bytes: bundle.code },
       inputs,
       directory,
       expects: (taskId) => state?.attempts.has(taskId as TaskId) === true,
     });
-    const needs = { cpus: given.cpus ?? job.needs.cpus, memMb: given.memMb ?? job.needs.memMb, gpus: given.gpus ?? 0 };
-    const encode = taskEncoder(bundle, options, work, inputs, server, {
-      memoryMb: needs.memMb,
-      timeoutMs: timeoutMsOf(given),
-    });
+    const { cpus, memMb: mem } = job.needs;
+    // The user is that of the framework.
+    const { user: _user, ...spec } = given.task ?? {};
+    const task = { ...spec, resources: { cpus, mem, ...spec.resources } };
+    const encode = taskEncoder(bundle, options, work, inputs, server, { memoryMb: task.resources.mem, timeoutMs: 0 });
     state = createJob({
       scheduler: {
-        frameworkInfo: frameworkInfo(given, job, needs),
+        frameworkInfo: frameworkInfo(given, job, task),
         masters: masters.addresses,
         seed: randomBytes(4).readUInt32LE(),
       },
       name: job.name,
-      needs,
-      constraints: given.constraints ?? {},
-      executor: executorInfo(job, given.executorMemMb ?? DEFAULT_EXECUTOR_MEM_MB),
+      task,
+      executor: executorOf(task, job.name, given.executorMemMb ?? DEFAULT_EXECUTOR_MEM_MB),
       work,
       encodeTask: encode,
       mapMessage: bundle.mapStack,
@@ -176,7 +155,7 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
       inputs,
       server,
       masters,
-      transport: transportToMaster(transport, masters.tls, given.credential),
+      transport: transportToMaster(place.transport, masters.tls, given.credential),
       startMs,
       out: given.out,
       signal: given.signal,
@@ -201,23 +180,9 @@ function transportToMaster(
   return credential === undefined ? secure : withCredential(secure, credential);
 }
 
-/** The shorter one of the limits of a task; 0: none. */
-function timeoutMsOf({ taskTimeoutMs = 0, taskDurationMs = 0 }: RunJobOptions): number {
-  return Math.min(taskTimeoutMs || taskDurationMs, taskDurationMs || taskTimeoutMs);
-}
-
-/** What the master learns of the tasks, the limits after which a job fails, and the task of its scheduler. */
-function givenConfig(given: RunJobOptions): GivenConfig {
-  const { priority, taskDurationMs, preemptible, maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver } = given;
-  return {
-    ...(priority === undefined ? {} : { priority }),
-    ...(taskDurationMs === undefined ? {} : { durationMs: taskDurationMs }),
-    ...(preemptible === false ? { labels: [NOT_PREEMPTIBLE] } : {}),
-    ...(driver === undefined ? {} : { ownTaskId: driver.taskId }),
-    ...(maxAttempts === undefined ? {} : { maxFailures: maxAttempts }),
-    ...(masterTimeoutMs === undefined ? {} : { masterTimeoutMs }),
-    ...(reconnectTimeoutMs === undefined ? {} : { reconnectTimeoutMs }),
-  };
+/** The limits after which a job fails, and the task of its scheduler. */
+function givenConfig({ maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver }: RunJobOptions): GivenConfig {
+  return defined({ maxFailures: maxAttempts, masterTimeoutMs, reconnectTimeoutMs, ownTaskId: driver?.taskId });
 }
 
 function missing(field: string, hint: string): MeteError {
@@ -256,13 +221,13 @@ function failoverSecondsOf({ failoverTimeoutSeconds: given, driver }: RunJobOpti
   return driver === undefined ? (given ?? DEFAULT_FAILOVER_SECONDS) : given || DRIVER_FAILOVER_SECONDS;
 }
 
-function frameworkInfo(given: RunJobOptions, job: AnyJob, needs: Needs): FrameworkInfo {
-  const role = given.role ?? '*';
+function frameworkInfo(given: RunJobOptions, job: AnyJob, task: TaskSpec): FrameworkInfo {
+  const role = roleOf(task);
   // Offers too small for one task are not useful.
-  const least = { quantities: { cpus: needs.cpus, mem: needs.memMb } };
+  const least = { quantities: quantitiesToRecord(needsOf(task).scalarQuantities()) };
   const principal = given.principal ?? given.credential?.principal;
   return {
-    user: given.user ?? userInfo().username,
+    user: given.task?.user ?? userInfo().username,
     name: given.name ?? `mete ${job.name}`,
     failoverTimeoutSeconds: failoverSecondsOf(given),
     checkpoint: given.checkpoint ?? true,
@@ -272,17 +237,6 @@ function frameworkInfo(given: RunJobOptions, job: AnyJob, needs: Needs): Framewo
     capabilities: OWN_CAPABILITIES,
     ...(principal === undefined ? {} : { principal }),
     ...(given.driver === undefined ? {} : { id: given.driver.frameworkId }),
-  };
-}
-
-/** The built-in executor. It requests no cpus, since it uses next to none beside the threads of its tasks. */
-export function executorInfo(job: Pick<AnyJob, 'name'>, memMb: number): ExecutorInfo {
-  return {
-    type: 'CUSTOM',
-    executorId: `mete-${job.name}` as ExecutorInfo['executorId'],
-    name: `mete executor of ${job.name}`,
-    command: { shell: false, value: 'mete', arguments: ['mete', 'executor', '--jobs'] },
-    resources: [{ name: 'mem', type: 'SCALAR', scalar: memMb }],
   };
 }
 

@@ -17,10 +17,11 @@ import { quantitiesToRecord } from '../../../../resources/quantities.js';
 import { amountsFor } from '../../../../resources/task-resources.js';
 import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
+import { taskArguments, taskOfSettings } from '../command-flags.js';
 import {
   connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge,
 } from '../managed/submit.js';
-import { END_OF_FLAGS, moduleArguments } from '../module-flags.js';
+import { END_OF_FLAGS } from '../module-flags.js';
 import type { JobRequest } from '../run-job.js';
 import { packed } from '../sent-files.js';
 import { detach, mastersFor, refuseAttached, settingFlags } from './detach.js';
@@ -85,10 +86,10 @@ interface Packed {
 /** `inputs`: their paths on the driver's machine. */
 function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
   const { request, rest, config, driverResources, fields } = given;
-  const { master, role, priority, preemptible, user = userInfo().username } = config;
+  const { master, user = userInfo().username } = config;
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
-  const leading = moduleArguments(request.flags);
+  const leading = taskArguments(request.flags);
   // The master names only the leader. The address of an election may have a password.
   const hasMany = master !== undefined && (master.type === 'election' || master.addresses.length > 1);
   return {
@@ -99,9 +100,7 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
       ...settings, `--user=${user}`, ...flags, ...inputs.map((path) => `--input=${path}`), ...rest,
     ],
     resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
-    role: role === '*' ? undefined : role,
-    priority,
-    preemptible,
+    ...taskOfSettings(config),
     user,
     ...fields,
     env: { ...(hasMany ? { METE_MASTER: mastersFor(master, undefined) } : {}), ...(fields['env'] as object) },
@@ -176,7 +175,7 @@ export async function detachJob(given: DetachedRequest, context: CommandContext)
         name: config.name ?? `mete ${job.name}`,
         settings: RUN_SETTINGS,
         config,
-        args: [...moduleArguments(request.flags), ...flags, code === null ? request.job : `./${code.name}`, ...rest],
+        args: [...taskArguments(request.flags), ...flags, code === null ? request.job : `./${code.name}`, ...rest],
         inputs,
         files: code === null ? [] : [code],
         resources: driverResources,

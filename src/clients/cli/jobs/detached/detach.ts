@@ -3,6 +3,7 @@
  * Everything that can be checked here is checked before.
  */
 import { userInfo } from 'node:os';
+import { defined } from '../../../../base/defined.js';
 import { ensembleUrlText, type MasterLocator, printServer } from '../../../../base/ensemble-url.js';
 import { MeteError } from '../../../../base/errors.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
@@ -33,8 +34,9 @@ type Configuration = Pick<
 
 export interface DetachedJob extends Refusal {
   readonly command: 'run' | 'execute';
-  /** Name of the framework. */
+  /** Of the framework. */
   readonly name: string;
+  readonly labels?: FrameworkInfo['labels'];
   readonly settings: Settings;
   readonly config: Configuration;
   /** Flags that are not settings, and operands. */
@@ -73,7 +75,8 @@ function argumentsOf(job: DetachedJob, user: string, masters: string): string[] 
   return [job.command, `--master=${masters}`, `--user=${user}`, ...settingFlags(job), ...job.args];
 }
 
-function frameworkInfoOf({ name, config }: DetachedJob, user: string, principal: string | undefined): FrameworkInfo {
+function frameworkInfoOf(job: DetachedJob, user: string, principal: string | undefined): FrameworkInfo {
+  const { name, labels, config } = job;
   return {
     user,
     name,
@@ -82,7 +85,7 @@ function frameworkInfoOf({ name, config }: DetachedJob, user: string, principal:
     checkpoint: true,
     failoverTimeoutSeconds: (config.failoverTimeoutMs ?? 0) / 1000 || DRIVER_FAILOVER_SECONDS,
     capabilities: OWN_CAPABILITIES,
-    ...(principal === undefined ? {} : { principal }),
+    ...defined({ principal, labels }),
   };
 }
 
@@ -115,17 +118,13 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
       ...(tls === null ? {} : { tls }),
       ...(credential === null ? {} : { credential }),
       frameworkInfo: frameworkInfoOf(job, user, config.principal ?? credential?.principal),
-      role: config.role,
-      priority: config.priority,
-      preemptible: config.preemptible,
       name: `driver of ${name}`,
-      command: {
-        shell: false,
-        value: 'mete',
-        arguments: ['mete', 'driver'],
-        uris: [{ value: server.url, outputFile: PACKAGE_FILE, extract: false }],
+      template: {
+        ...defined({ role: config.role, priority: config.priority, preemptible: config.preemptible }),
+        meteArguments: ['driver'],
+        uris: [{ value: server.urlOf(`/${PACKAGE_FILE}`), outputFile: PACKAGE_FILE, extract: false }],
+        exactResources: resources,
       },
-      resources,
       connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
       onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
       onLog: log.log,

@@ -12,7 +12,7 @@ import { cancellable } from '../../interrupts.js';
 import { changeJob, type JobView, watchJob } from '../managed/requests.js';
 import { type JobClient, offerJob, progressPrinter, type Refusal } from '../managed/submit.js';
 import { packed } from '../sent-files.js';
-import { INPUT_LIST_FILE, type InputList, type PackedFile, placeOf, servePackage, urlAt } from './package.js';
+import { INPUT_LIST_FILE, type InputList, type PackedFile, placeOf, servePackage } from './package.js';
 
 export interface LargeJob {
   /** The fields of the job, without inputs. */
@@ -43,7 +43,7 @@ export async function submitWithInputs(
   const server = await servePackage({ ...place, inputs, onCopied: () => (isCopied = true) });
   try {
     const path = join(directory, INPUT_LIST_FILE);
-    await writeFile(path, JSON.stringify({ inputs, source: urlAt(server.url, '/') } satisfies InputList));
+    await writeFile(path, JSON.stringify({ inputs, source: server.urlOf('/') } satisfies InputList));
     const offered = await offerJob(fields, [...code, packed(path, INPUT_LIST_FILE)], client);
     if ('refusal' in offered) return offered;
     const [{ name }, { request }] = [offered, client];

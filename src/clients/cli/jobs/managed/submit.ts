@@ -1,6 +1,6 @@
 /** Submits a command or a module as a job of the master, and follows it. */
 import { userInfo } from 'node:os';
-import { MeteError } from '../../../../base/errors.js';
+import { invalid, MeteError } from '../../../../base/errors.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
@@ -17,7 +17,7 @@ import { reachMaster } from '../../reach-master.js';
 import { withShortIds } from '../../short-ids.js';
 import type { AgentAccess } from '../../tasks/agent-files.js';
 import { type FollowedJob, followJob, MAX_INSTANCES } from '../../tasks/job-output.js';
-import { flagOfField, invalidFlag } from '../command-flags.js';
+import { flagOfField } from '../command-flags.js';
 import type { PackedFile } from '../detached/package.js';
 import { embedded } from '../sent-files.js';
 import { reasonOfWaiting } from '../waiting.js';
@@ -77,7 +77,7 @@ export function specOf(fields: Fields, sent: readonly PackedFile[]): JobSpec | n
     if (error.field === 'job') return null;
     const hint = error.hint.replace(/"ports": \["http"\]/, '--port http').replace(/`(\w+)`/g, (text, field: string) =>
       flagOfField(field) ?? text);
-    throw invalidFlag(flagOfField(error.field) ?? error.field, error.value, error.reason, hint);
+    throw invalid(flagOfField(error.field) ?? error.field, error.value, error.reason, hint);
   }
 }
 
@@ -85,7 +85,7 @@ export function tooLarge(files: readonly PackedFile[]): MeteError {
   const [largest] = [...files].sort((a, b) => b.bytes - a.bytes);
   const reason = 'the registry stores a job with its files and standard input, at most 256 KiB after compression';
   const hint = 'put large files on a shared file system, or give their url in a job file';
-  return invalidFlag('job', largest?.name, reason, hint);
+  return invalid('job', largest?.name, reason, hint);
 }
 
 /** `--after import` also means a detached job that was given this name. */

@@ -1,6 +1,6 @@
-/** Validates the files and the standard input of a job. */
-import type { ErrorDetail } from '../../base/errors.js';
-import type { JobFile, JobSpec } from '../../protocol/messages/job.js';
+/** Validates the files and the standard input of a task. */
+import type { ErrorDetail } from '../../../base/errors.js';
+import type { JobFile, TaskSpec } from '../../../protocol/messages/task-spec.js';
 
 const MAX_FILES = 100;
 const MAX_NAME = 255;
@@ -33,7 +33,7 @@ function contentFault(field: string, { name, text, base64, url }: JobFile): Erro
   return fault('its `url` is not supported', 'use an absolute path, or file://, http:// or https://');
 }
 
-export function checkFiles({ files = [], stdin, command, args, module }: JobSpec): ErrorDetail | null {
+export function checkFiles({ files = [], stdin, command, args }: TaskSpec): ErrorDetail | null {
   if (files.length > MAX_FILES) {
     const hint = 'pack them into an archive, and set `extract`';
     return { field: 'files', value: files.length, reason: `there are more than ${MAX_FILES}`, hint };
@@ -48,7 +48,7 @@ export function checkFiles({ files = [], stdin, command, args, module }: JobSpec
   }
   if (stdin === undefined) return null;
   const fault = (reason: string, hint: string): ErrorDetail => ({ field: 'stdin', value: stdin, reason, hint });
-  if (module !== undefined || (command ?? args) === undefined) {
+  if ((command ?? args) === undefined) {
     return fault('only a command can read it', 'give `command` or `args`, and no `module`');
   }
   const mayExist = files.some(({ name, extract }) => name === stdin || extract === true);

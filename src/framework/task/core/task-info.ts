@@ -1,0 +1,150 @@
+/** The TaskInfo of a template: a command with its environment, files and health check, or a task of an executor. */
+import { defined } from '../../../base/defined.js';
+import type { CommandInfo } from '../../../protocol/messages/common.js';
+import type { ContainerInfo, HealthCheck, NetworkInfos } from '../../../protocol/messages/container.js';
+import { PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
+import type { JobFile } from '../../../protocol/messages/task-spec.js';
+import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
+import { resourcesToMessages } from '../../../resources/message-form.js';
+import { cached, msOf, type Share, type TaskTemplate, timeLimitMsOf } from './template.js';
+
+type Variables = NonNullable<NonNullable<CommandInfo['environment']>['variables']>;
+type Uri = NonNullable<CommandInfo['uris']>[number];
+
+/** What differs between the tasks of a template. */
+export interface Launch extends Pick<TaskInfo, 'name' | 'taskId' | 'agentId'> {
+  readonly share: Share;
+  /** Variables that the scheduler sets; those of the template take precedence. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** A health check that never runs. It replaces that of the image. */
+const NO_CHECK: HealthCheck = { type: 'COMMAND', command: { value: 'true' }, delaySeconds: 1e10 };
+
+/** `PORT_HTTP` for the port `http`. */
+export function portVariable(name: string): string {
+  return `PORT_${name.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`;
+}
+
+function environmentOf(
+  { env, secrets = {} }: TaskTemplate,
+  own: Readonly<Record<string, string>>,
+): Pick<CommandInfo, 'environment'> {
+  const plain = Object.entries({ ...own, ...env }).filter(([name]) => !Object.hasOwn(secrets, name));
+  const variables: Variables = plain.map(([name, value]) => ({ name, value }));
+  for (const [name, secret] of Object.entries(secrets)) {
+    variables.push({ name, type: 'SECRET', secret: { type: 'REFERENCE', reference: { name: secret } } });
+  }
+  return variables.length === 0 ? {} : { environment: { variables } };
+}
+
+/** Agents take `mete` for their own program. */
+function ownProgram(words: readonly string[]): CommandInfo {
+  return { shell: false, value: 'mete', arguments: ['mete', ...words] };
+}
+
+function programOf({ command, args, image, meteArguments, stdin }: TaskTemplate): CommandInfo {
+  if (meteArguments !== undefined) return ownProgram(meteArguments);
+  const redirect = stdin === undefined ? '' : `exec <"$MESOS_SANDBOX"/'${stdin.replaceAll("'", "'\\''")}'; `;
+  if (command !== undefined) return { value: redirect + command };
+  if (args === undefined) return { shell: false };
+  // Images may have no shell.
+  if (image !== undefined && stdin === undefined) return { shell: false, value: args[0]!, arguments: [...args] };
+  // The shell reports a program that cannot be started with the usual exit code, 126 or 127.
+  return { shell: false, value: '/bin/sh', arguments: ['sh', '-c', `${redirect}exec "$@"`, 'sh', ...args] };
+}
+
+function uriOf({ name, text = '', base64, url, executable = false, extract = false }: JobFile): Uri {
+  const value = url ?? (base64 === undefined ? `data:,${encodeURIComponent(text)}` : `data:;base64,${base64}`);
+  return { value, outputFile: name, executable, extract };
+}
+
+function containerOf(name: string, networkInfos: NetworkInfos = []): ContainerInfo {
+  const networks = networkInfos.length === 0 ? {} : { networkInfos };
+  return { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name } } }, ...networks };
+}
+
+function labelsOf({ priority = 0, preemptible, minRuntime, labels }: TaskTemplate): Record<string, string> {
+  return {
+    ...(priority === 0 ? {} : { [PREEMPTION_LABELS.priority]: String(priority) }),
+    ...(preemptible === false ? { [PREEMPTION_LABELS.preemptible]: 'false' } : {}),
+    ...(minRuntime === undefined ? {} : { [PREEMPTION_LABELS.minRuntime]: String(msOf(minRuntime) / 1000) }),
+    ...labels,
+  };
+}
+
+/** The fields that commands and tasks of executors have in common. */
+const commonFieldsOf = cached((template: TaskTemplate): Partial<TaskInfo> => {
+  const { killTimeout } = template;
+  const limitMs = timeLimitMsOf(template);
+  const labels = Object.entries(labelsOf(template)).map(([key, value]) => ({ key, value }));
+  return {
+    ...(limitMs === null ? {} : { maxCompletionTimeMs: limitMs }),
+    ...(killTimeout === undefined ? {} : { killPolicy: { gracePeriodMs: msOf(killTimeout) } }),
+    ...(labels.length === 0 ? {} : { labels }),
+  };
+});
+
+/** The command without its environment, which may differ between tasks. */
+const commandOf = cached((template: TaskTemplate): CommandInfo => {
+  const { user, files = [], uris: served = [] } = template;
+  const uris = [...files.map(uriOf), ...served];
+  return { ...programOf(template), ...(user === undefined ? {} : { user }), ...(uris.length === 0 ? {} : { uris }) };
+});
+
+function healthCheckOf(template: TaskTemplate, ports: readonly number[]): Pick<TaskInfo, 'healthCheck'> {
+  const { health, ports: names = [], ignoresImageHealthCheck = false } = template;
+  if (health === undefined) return ignoresImageHealthCheck ? { healthCheck: NO_CHECK } : {};
+  const { type, path = '/', command = '', interval = '2secs', timeout = '5secs', gracePeriod = '1mins' } = health;
+  const port = ports[health.port === undefined ? 0 : names.indexOf(health.port)]!;
+  const times = {
+    delaySeconds: 0,
+    intervalSeconds: msOf(interval) / 1000,
+    timeoutSeconds: msOf(timeout) / 1000,
+    gracePeriodSeconds: msOf(gracePeriod) / 1000,
+    consecutiveFailures: health.failures ?? 3,
+  };
+  if (type === 'http') return { healthCheck: { ...times, type: 'HTTP', http: { port, path } } };
+  if (type === 'tcp') return { healthCheck: { ...times, type: 'TCP', tcp: { port } } };
+  return { healthCheck: { ...times, type: 'COMMAND', command: { value: command } } };
+}
+
+/** A task that runs the command of a template. */
+export function commandTaskOf(template: TaskTemplate, { share, env, ...ids }: Launch): TaskInfo {
+  const { image, networkInfos, ports: names = [] } = template;
+  const ports = Object.fromEntries(names.map((name, i) => [portVariable(name), String(share.ports[i])]));
+  return {
+    ...ids,
+    resources: resourcesToMessages(share.resources),
+    command: { ...commandOf(template), ...environmentOf(template, { ...env, ...ports }) },
+    ...(image === undefined ? {} : { container: containerOf(image, networkInfos) }),
+    ...commonFieldsOf(template),
+    ...healthCheckOf(template, share.ports),
+  };
+}
+
+/**
+ * The built-in executor, with the user and the environment of a template. It requests no cpus, since it uses next to
+ * none beside the threads of its tasks. Templates that differ in these need different names.
+ */
+export function executorOf(template: TaskTemplate, name: string, memMb: number): ExecutorInfo {
+  const { user } = template;
+  return {
+    type: 'CUSTOM',
+    executorId: `mete-${name}` as ExecutorInfo['executorId'],
+    name: `mete executor of ${name}`,
+    command: { ...ownProgram(['executor', '--jobs']), ...environmentOf(template, {}), ...defined({ user }) },
+    resources: [{ name: 'mem', type: 'SCALAR', scalar: memMb }],
+  };
+}
+
+/** A task that an executor runs, as `data` says. */
+export function executorTaskOf(
+  template: TaskTemplate,
+  { name, taskId, agentId, share }: Omit<Launch, 'env'>,
+  executor: ExecutorInfo,
+  data: Uint8Array,
+): TaskInfo {
+  const resources = resourcesToMessages(share.resources);
+  return { name, taskId, agentId, resources, executor, data, ...commonFieldsOf(template) };
+}

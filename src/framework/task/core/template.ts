@@ -1,0 +1,124 @@
+/**
+ * The description of a task, and what it needs of a cluster: its request in a stated demand, and its share of an offer.
+ * Every scheduler of mete uses these functions, task-info.ts and outcome.ts, and adds only its policy.
+ */
+import { parseDuration } from '../../../base/duration.js';
+import type { CommandInfo } from '../../../protocol/messages/common.js';
+import type { NetworkInfos } from '../../../protocol/messages/container.js';
+import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
+import type { OfferMessage } from '../../../protocol/messages/offer.js';
+import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
+import { ranges } from '../../../resources/lot.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { Resources } from '../../../resources/resources.js';
+import { amountsFor, isPlain, takeForTask } from '../../../resources/task-resources.js';
+import { hasAttributes, requiring } from './attributes.js';
+
+/** Immutable, since results are cached by template. REQUIRES: `taskFault` finds nothing in the fields of its spec. */
+export interface TaskTemplate extends TaskSpec {
+  /** Instead of `resources`: they may be reserved or revocable, volumes, or given ports. */
+  readonly exactResources?: Resources;
+  /** Instead of `command` and `args`: arguments for the agent's own `mete`. */
+  readonly meteArguments?: readonly string[];
+  /** Files that the agent downloads, besides `files`. */
+  readonly uris?: NonNullable<CommandInfo['uris']>;
+  /** The networks of its container; absent: that of the agent. */
+  readonly networkInfos?: NetworkInfos;
+  /** HEALTHCHECK of the image does not apply. */
+  readonly ignoresImageHealthCheck?: boolean;
+}
+
+/** What a task takes from an offer. */
+export interface Share {
+  readonly resources: Resources;
+  /** The numbers of the template's `ports`, in their order. */
+  readonly ports: readonly number[];
+}
+
+export const DEFAULT_RESOURCES = { cpus: 1, mem: 128 } as const;
+
+/** Computes a function of a template once. */
+export function cached<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+  const values = new WeakMap<K, V>();
+  return (key) => {
+    if (!values.has(key)) values.set(key, compute(key));
+    return values.get(key) as V;
+  };
+}
+
+/** REQUIRES: the text is a duration. */
+export function msOf(duration: string): number {
+  return parseDuration(duration)!;
+}
+
+export function roleOf({ role = '*' }: TaskSpec): string {
+  return role;
+}
+
+/** The run time after which the executor ends the task; null without a limit. */
+export function timeLimitMsOf({ timeout, duration }: TaskSpec): number | null {
+  const limits = [timeout, duration].filter((limit) => limit !== undefined);
+  return limits.length === 0 ? null : Math.min(...limits.map(msOf));
+}
+
+/** The resources of a task, without its named ports. Throws MeteError for invalid amounts. */
+export const needsOf = cached(({ exactResources, resources }: TaskTemplate): Resources => {
+  const amounts = Object.entries<number>({ ...DEFAULT_RESOURCES, ...resources });
+  return exactResources ?? Resources.fromScalars(Object.fromEntries(amounts.filter(([, amount]) => amount !== 0)));
+});
+
+/**
+ * The request for one task; `besides` is needed with it, such as the resources of an executor. Null if no offer for a
+ * request would contain what the task needs: volumes, revocable resources, or nothing.
+ */
+export function requestOf(template: TaskTemplate, besides?: Resources): DemandRequestMessage | null {
+  const { ports = [], constraints, priority = 0, duration } = template;
+  const needs = besides === undefined ? needsOf(template) : needsOf(template).plus(besides);
+  if ((needs.isEmpty && ports.length === 0) || !needs.lots.every(isPlain)) return null;
+  const resources = { ...quantitiesToRecord(amountsFor(needs)) };
+  if (ports.length > 0) resources['ports'] = (resources['ports'] ?? 0) + ports.length;
+  return {
+    resources,
+    ...requiring(constraints),
+    ...(priority === 0 ? {} : { priority }),
+    ...(duration === undefined ? {} : { durationMs: msOf(duration) }),
+  };
+}
+
+/** Whether the task may run on the agent of an offer. */
+export function mayRunOn({ constraints }: TaskTemplate, offer: OfferMessage): boolean {
+  return hasAttributes(offer, constraints);
+}
+
+/** The first free ports of an offer; null if there are fewer. */
+function portsIn(offered: Resources, count: number): number[] | null {
+  const found: number[] = [];
+  for (const { descriptor, ranges: pairs } of offered.lots) {
+    if (descriptor.name !== 'ports') continue;
+    for (let i = 0; i < pairs.length; i += 2) {
+      for (let port = pairs[i]!; port <= pairs[i + 1]! && found.length < count; port++) found.push(port);
+    }
+  }
+  return found.length < count ? null : found;
+}
+
+/** What a task takes from offered resources; null if it does not fit. */
+export function shareOf(template: TaskTemplate, offered: Resources): Share | null {
+  const { ports: names = [] } = template;
+  const ports = names.length === 0 ? [] : portsIn(offered, names.length);
+  if (ports === null) return null;
+  const needs = needsOf(template);
+  const wanted = ports.length === 0 ? needs : needs.plus(Resources.of([ranges('ports', ports.map((p) => [p, p]))]));
+  const resources = takeForTask(offered, wanted);
+  return resources === null ? null : { resources, ports };
+}
+
+/** How many tasks fit into offered resources; Infinity if they need nothing. REQUIRES: it needs only plain amounts. */
+export function countFitting(template: TaskTemplate, offered: Resources): number {
+  const free = amountsFor(offered);
+  let count = Infinity;
+  for (const [name, amount] of amountsFor(needsOf(template))) {
+    count = Math.min(count, Math.floor((free.get(name) ?? 0) / amount));
+  }
+  return count;
+}
