@@ -1,7 +1,7 @@
 /** The audit log: complete lines in a file, through rotations and a full disk, or in the system's log. */
 import assert from 'node:assert/strict';
 import {
-  chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
+  chmodSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -129,6 +129,31 @@ test('passes lines to the program logger; it is an error if that is missing or c
   const [flags, line] = linesIn(output) as [unknown, Record<string, unknown>];
   assert.deepEqual(flags, ['-t mete-agent -p auth.info']);
   assert.equal(line['action'], 'UPDATE_WEIGHTS');
+});
+
+test("entries wait while the system's log is down; those beyond the memory for them are counted", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'mete-syslog-'));
+  const { PATH } = process.env;
+  t.after(() => {
+    process.env['PATH'] = PATH;
+    rmSync(directory, { recursive: true, force: true });
+  });
+  process.env['PATH'] = directory;
+  const [up, output] = [join(directory, 'up'), join(directory, 'output')];
+  const script = `#!/bin/sh\n[ "$1" = --version ] && exit\n[ -e ${up} ] && /bin/cat >> ${output}\n`;
+  writeFileSync(join(directory, 'logger'), script, { mode: 0o755 });
+  const errors: string[] = [];
+  const log = openAuditLog('syslog', 'master', (_level, text) => void errors.push(text));
+  t.after(() => log.close());
+  const total = 1500;
+  for (let n = 0; n < total; n++) log.record({ ...ENTRY, details: { n, text: 'x'.repeat(1000) } });
+  await until(() => errors.length > 0, () => undefined);
+  writeFileSync(up, '');
+  await until(() => existsSync(output) && readFileSync(output, 'utf8').includes('ENTRIES_LOST'), () => undefined);
+  const entries = linesIn(output) as { n?: number; count?: number }[];
+  const lost = entries.pop()!.count!;
+  assert.deepEqual(entries.map(({ n }) => n), [...Array(total - lost).keys()]);
+  assert.deepEqual(errors, ['failed to write the audit log; entries wait in memory']);
 });
 
 test('the log of the process gets plain fields; an unusable file is an error', () => {
