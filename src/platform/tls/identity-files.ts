@@ -112,25 +112,33 @@ export function checkValidity(identity: Certificate | null, warn: Warn): void {
   warn(`the certificate of --tls-cert ${verb} on ${validTo}; renew it (mete certs issue)`);
 }
 
+function issuerText({ issuer }: X509Certificate): string {
+  return JSON.stringify(issuer.replaceAll('\n', ', '));
+}
+
 /**
- * Warns if peers with the same authorities cannot verify the certificate, because the file lacks that of an
- * intermediate authority.
+ * Warns if certificates cannot be verified with these authorities. OpenSSL follows a chain up to a self-signed root,
+ * which must be among them; intermediate authorities may be there or in the certificate's file.
  */
 export function checkChain(identity: Certificate | null, authorities: readonly string[], warn: Warn): void {
-  if (identity === null || authorities.length === 0) return;
-  const pems = [...blocksOf(identity.cert, 'CERTIFICATE').slice(1), ...authorities];
-  const known = pems.map((pem) => new X509Certificate(pem));
-  const trusted = new Set(authorities.map((pem) => new X509Certificate(pem).fingerprint256));
+  const trusted = authorities.map((pem) => new X509Certificate(pem));
+  const roots = new Set(trusted.filter((one) => one.subject === one.issuer).map((root) => root.fingerprint256));
+  const lacksRoot = (last: X509Certificate): void =>
+    warn(`connections fail: --tls-ca has an intermediate authority without its root; add ${issuerText(last)}`);
+  if (trusted[0] === undefined) return;
+  if (roots.size === 0) return lacksRoot(trusted[0]);
+  if (identity === null) return;
+  const known = [...trusted, ...blocksOf(identity.cert, 'CERTIFICATE').slice(1).map((pem) => new X509Certificate(pem))];
   let last = new X509Certificate(identity.cert);
   for (let length = 0; length <= known.length; length++) {
-    if (trusted.has(last.fingerprint256)) return;
+    if (roots.has(last.fingerprint256)) return;
     const issuer = known.find((candidate) => last.checkIssued(candidate));
     if (issuer === undefined || issuer.fingerprint256 === last.fingerprint256) break;
     last = issuer;
   }
-  const issuer = JSON.stringify(last.issuer.replaceAll('\n', ', '));
+  if (trusted.includes(last)) return lacksRoot(last);
   warn(
-    `others reject the certificate of --tls-cert: the certificate of its authority ${issuer} is neither in --tls-ca ` +
-      'nor in --tls-cert; append that of an intermediate authority to --tls-cert',
+    `others reject the certificate of --tls-cert: the certificate of its authority ${issuerText(last)} is neither in ` +
+      '--tls-ca nor in --tls-cert; append that of an intermediate authority to --tls-cert',
   );
 }

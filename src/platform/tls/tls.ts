@@ -80,7 +80,10 @@ function isText(ca: string): boolean {
 function filesIn(path: string): string[] {
   if (isText(path)) return [];
   const isDirectory = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-  return isDirectory ? readdirSync(path).map((name) => join(path, name)) : [path];
+  if (!isDirectory) return [path];
+  // Links are followed, as Kubernetes and /etc/ssl/certs have them; subdirectories and dangling links are skipped.
+  const entries = readdirSync(path).map((name) => join(path, name));
+  return entries.filter((entry) => statSync(entry, { throwIfNoEntry: false })?.isFile() === true);
 }
 
 function readAuthorities(path: string | undefined): Pick<TlsMaterial, 'ca' | 'crl'> {

@@ -10,6 +10,8 @@ import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { issueCertificate } from '../../../src/platform/tls/certificates.js';
 import { isPasswordOf, readHash } from '../../../src/platform/tls/password-hash.js';
+import { certificateId, isRevoked } from '../../../src/platform/tls/revocation.js';
+import { Tls } from '../../../src/platform/tls/tls.js';
 import { mete, type Printed } from './run-mete.js';
 
 interface Secrets {
@@ -171,6 +173,21 @@ test('[B95] revoking a certificate adds a list to the authorities of all machine
   assert.equal(list, readFileSync(join(dir, 'ca.crt'), 'utf8'));
   assert.equal((JSON.parse(readFileSync(join(dir, 'revoked.json'), 'utf8')) as unknown[]).length, 2);
   assert.equal((await certs('issue', 'm2=10.77.0.2')).code, 0);
+});
+
+test('[B95] a revocation covers the certificates that a name had before its renewals, and no others', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const idOf = (name: string): string => certificateId(new X509Certificate(readFileSync(join(dir, name, 'tls.crt'))));
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1', 'ann', 'bob');
+  const first = idOf('ann');
+  assert.match((await certs('issue', 'ann', 'm1', '--renew')).out, /copy only .*m1.tls\.\*/);
+  const second = idOf('ann');
+  await certs('revoke', 'ann');
+  await certs('issue', 'ann', '--renew');
+  const { crl } = new Tls({ ca: join(dir, 'ca.crt') }).material;
+  const ids = [first, second, idOf('ann'), idOf('bob'), idOf('m1')];
+  assert.deepEqual(ids.map((id) => isRevoked(crl, id)), [true, true, false, false, false]);
 });
 
 test('[B95] invalid names, hosts and lifetimes are rejected before anything is written', async (t) => {

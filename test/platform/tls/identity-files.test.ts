@@ -1,7 +1,7 @@
 /** Errors and warnings about the certificate and key of a process name their cause. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Tls } from '../../../src/platform/tls/tls.js';
@@ -54,6 +54,22 @@ test('[B95] a missing intermediate certificate causes a warning, a wrong order a
   assert.deepEqual(warningsOf(leaf, middle, root), []);
   assert.match(warningsOf(leaf).join(), /its authority "CN=middle" is neither in --tls-ca nor in --tls-cert; append/);
   assert.throws(() => warningsOf(middle, leaf), /wrong order: that of the key is number 2; put it first/);
+  for (const identity of [{ cert: leaf, key }, {}]) {
+    const warnings: string[] = [];
+    void new Tls({ ...identity, ca: middle }, (text) => warnings.push(text));
+    assert.match(warnings.join(), /--tls-ca has an intermediate authority without its root; add "CN=root"/);
+  }
+});
+
+test('[B95] a directory of authorities may have subdirectories and links, as Kubernetes mounts it', (t) => {
+  const authority = testAuthority(t);
+  const secret = join(authority.directory, 'secret');
+  mkdirSync(join(secret, '..2026'), { recursive: true });
+  copyFileSync(authority.issue('m1').ca, join(secret, '..2026', 'ca.crt'));
+  symlinkSync('..2026', join(secret, '..data'));
+  symlinkSync('..data/ca.crt', join(secret, 'ca.crt'));
+  symlinkSync('removed.pem', join(secret, 'dangling.0'));
+  assert.equal(new Tls({ ca: secret }).material.ca.length, 1);
 });
 
 test('[B95] a key that others can read, and a certificate that is not valid yet, cause warnings', (t) => {

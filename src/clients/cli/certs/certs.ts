@@ -40,6 +40,8 @@ const PURPOSE = oneOf(PURPOSES);
 
 const AUTHORITY_KEY = 'ca.key';
 const REVOKED = 'revoked.json';
+/** The serial numbers of certificates that were renewed, by name. They stay valid, so a revocation covers them. */
+const RENEWED = 'renewed.json';
 
 /** Every machine can use its certificate for itself. */
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
@@ -165,6 +167,7 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
   const purposes = new Map([...known].map(([name, certificate]) => [name, purposeIn(certificate)]));
   for (const { name, purpose } of planned) purposes.set(name, purpose);
   const isStrict = ![...purposes.values()].includes(null);
+  noteRenewed(dir, planned.flatMap(({ name }) => (known.has(name) ? [[name, known.get(name)!.serialNumber]] : [])));
   for (const { name, hosts, purpose } of planned) {
     const place = join(dir, name);
     const made = issueCertificate(authority, { name, hosts, days, purposes: purpose === null ? [] : [purpose] });
@@ -175,7 +178,19 @@ export function issueCertificates(names: readonly string[], flags: IssueFlags, {
     if (hosts.length > 0) writeConfiguration(dir, place, purpose, isStrict);
     out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${days} days`);
     if (purpose === null) out('  add --for master or --for agent, so that its key is good for nothing else');
+    if (hosts.length > 0 && known.has(name)) out(`  copy only ${join(place, 'tls.*')}, to keep the machine's settings`);
   }
+}
+
+type Renewed = readonly [name: string, serialNumber: string];
+
+function renewedIn(dir: string): Renewed[] {
+  const path = join(dir, RENEWED);
+  return existsSync(path) ? (readJsonFile(path, '--dir') as Renewed[]) : [];
+}
+
+function noteRenewed(dir: string, added: readonly Renewed[]): void {
+  if (added.length > 0) write(join(dir, RENEWED), `${JSON.stringify([...renewedIn(dir), ...added])}\n`);
 }
 
 /** Makes a key once, and returns it. */
@@ -206,9 +221,11 @@ export function revokeCertificates(
   { out }: CommandContext,
 ): void {
   const authority = readAuthority(dir);
-  const revoked = names.map((name): Revocation => {
+  const atMs = Date.now();
+  const revoked = names.flatMap((name): Revocation[] => {
     const cert = readTextFile(join(dir, name, FILES.cert), 'name', 'give a name used with mete certs issue');
-    return { serialNumber: new X509Certificate(cert).serialNumber, atMs: Date.now() };
+    const former = renewedIn(dir).filter(([other]) => other === name).map(([, serialNumber]) => serialNumber);
+    return [...former, new X509Certificate(cert).serialNumber].map((serialNumber) => ({ serialNumber, atMs }));
   });
   const path = join(dir, REVOKED);
   const before = existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
