@@ -15,11 +15,16 @@ function withInner(command: Command): Command[] {
   return [command, ...command.commands.flatMap(withInner)];
 }
 
+/** Commander takes a value with brackets in its form, as `<[role:]first-last>`, for both required and optional. */
+function isBoolean({ optional, required }: Option): boolean {
+  return optional && !required;
+}
+
 /** Boolean flags take the next argument only if it is true or false: in `run --local pi`, `pi` is the job. */
 function plainFlags(program: Command, args: readonly string[]): string[] {
   // Another command may have a flag of the same name without a value.
   const used = program.commands.find((command) => [command.name(), ...command.aliases()].includes(args[0] ?? ''));
-  const flags = withInner(used ?? program).flatMap(({ options }) => options.filter((option) => option.optional));
+  const flags = withInner(used ?? program).flatMap(({ options }) => options.filter(isBoolean));
   const names = new Set(flags.map((option) => option.long));
   const end = args.indexOf('--');
   const isPlain = (arg: string, i: number): boolean =>

@@ -109,7 +109,7 @@ function accessDenied(
   address: string,
   path: string,
   { status, text }: { readonly status: number; readonly text: string },
-  credential: PrincipalSecret | null,
+  { credential, tls }: Pick<RequestOptions, 'credential' | 'tls'>,
 ): MeteError {
   const [, rejected] = CERTIFICATE_REASON.exec(text.trim()) ?? [];
   if (rejected !== undefined) {
@@ -117,16 +117,18 @@ function accessDenied(
     const hint = 'set --tls-cert and --tls-key to a certificate for users';
     return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: undefined, reason, hint });
   }
-  const who = credential === null ? 'an unauthenticated client' : JSON.stringify(credential.principal);
-  const isUnknown = status === 401;
-  return new MeteError(isUnknown ? 'NOT_AUTHENTICATED' : 'FORBIDDEN', {
-    field: '--principal',
-    value: credential?.principal,
-    reason: isUnknown
-      ? `authentication with the master at ${address} failed`
-      : `the master at ${address} does not authorize ${who} for ${path}`,
-    hint: 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential',
-  });
+  const signIn = 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential';
+  if (status === 401) {
+    const reason = `authentication with the master at ${address} failed`;
+    const value = credential?.principal;
+    return new MeteError('NOT_AUTHENTICATED', { field: '--principal', value, reason, hint: signIn });
+  }
+  const given = printableCell(text.trim().replace(/^403 Forbidden[.:]\s*/, '').slice(0, 500));
+  const reason = given === '' ? `its ACLs do not permit ${path}` : given;
+  const isAnonymous = credential === null && tls?.material.identity == null;
+  const needsPrincipal = isAnonymous && (given === '' || /authenticated|\(ACL /.test(given));
+  const hint = needsPrincipal ? signIn : 'change the request, or ask the operator of the cluster';
+  return new MeteError('FORBIDDEN', { field: 'master', value: address, reason, hint });
 }
 
 /** The error for a request that the master rejects, with the reason it gives. */
@@ -226,7 +228,7 @@ async function request(
   }
   if (response.ok) return text === '' ? null : JSON.parse(text);
   if (response.status === 401 || response.status === 403) {
-    throw accessDenied(address, path, { status: response.status, text }, credential);
+    throw accessDenied(address, path, { status: response.status, text }, options);
   }
   if (response.status >= 400 && response.status < 500) throw rejection(address, path, response.status, text);
   throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 200)}`);
