@@ -1,9 +1,11 @@
 /** A cluster of real processes on loopback, which tests can suspend or kill, with access to the master's state. */
-import { mkdtempSync } from 'node:fs';
+import { chmodSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { type HttpResponse, sendRequest } from '../../src/platform/tls/fetch.js';
 import { availableEngines } from '../allocator/engines.js';
 import { whyNoUws } from '../platform/transport/uws-here.js';
 import { type Ground, type LivingProcess, type Running, type SpawnOptions, waitFor } from './ground.js';
+import { OPEN, type Person, prepareSite, type Setup, type Site } from './setups.js';
 
 /** The engine and network driver of a cluster; `missing` is the reason if one is unavailable. */
 export interface Kind {
@@ -63,6 +65,7 @@ export interface StateView {
 
 export interface Cluster {
   readonly ground: Ground;
+  readonly site: Site;
   /** `host:port` of the master. */
   readonly master: string;
   readonly agents: AgentProcess[];
@@ -71,7 +74,9 @@ export interface Cluster {
   restartMaster(): Promise<void>;
   /** Restarts an agent with the same address and directory. */
   restart(agent: AgentProcess): Promise<AgentProcess>;
-  /** The JSON response of the master. */
+  /** A request of a person to the master, or to this agent; with a body, a POST of JSON. */
+  request(person: Person, path: string, body?: unknown, agent?: AgentProcess): Promise<HttpResponse>;
+  /** The JSON response of the master to an operator. */
   ask<T>(path: string): Promise<T>;
   state(): Promise<StateView>;
   agentViews(): Promise<readonly AgentView[]>;
@@ -82,6 +87,8 @@ export interface Cluster {
 }
 
 export interface ClusterOptions {
+  /** Default: open. */
+  readonly setup?: Setup;
   readonly agents?: number;
   readonly resources?: string;
   readonly masterFlags?: readonly string[];
@@ -104,11 +111,22 @@ export function isNothing(resources: Readonly<Record<string, unknown>>): boolean
   return Object.values(resources).every((amount) => amount === 0 || amount === '' || amount === undefined);
 }
 
+function requestsTo(master: string, site: Site): Cluster['request'] {
+  return (person, path, body, agent) => {
+    const tls = site.tlsOf(person);
+    const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    const url = `${tls === null ? 'http' : 'https'}://${agent?.address ?? master}${path}`;
+    return sendRequest(tls, url, body === undefined ? {} : post);
+  };
+}
+
 /** Starts a master and agents; `ground.close` stops them. */
 export async function startCluster(ground: Ground, kind: Kind, options: ClusterOptions = {}): Promise<Cluster> {
   const common = ['--ip', '127.0.0.1', '--transport', kind.transport, '--log-level', 'warn'];
-  const masterFlags = ['--engine', kind.engine, ...(options.masterFlags ?? [])];
-  const startMaster = (port: string): Running => ground.start(['master', ...common, '--port', port, ...masterFlags]);
+  const site = await prepareSite(ground, options.setup ?? OPEN, options.masterFlags);
+  const masterFlags = ['--engine', kind.engine, ...site.masterFlags, ...(options.masterFlags ?? [])];
+  const startMaster = (port: string): Running =>
+    ground.start(['master', ...common, '--port', port, ...masterFlags], site.masterOptions);
   let masterProcess = startMaster('0');
   const master = await addressOf(masterProcess, 'the master');
   const restartMaster: Cluster['restartMaster'] = async () => {
@@ -119,7 +137,8 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
   };
   const agents: AgentProcess[] = [];
   const resources = options.resources ?? 'cpus:1;mem:1024;disk:100;ports:[31000-31009]';
-  const ask = async <T>(path: string): Promise<T> => (await fetch(`http://${master}${path}`)).json() as Promise<T>;
+  const request = requestsTo(master, site);
+  const ask = async <T>(path: string): Promise<T> => (await request('ops', path)).json() as Promise<T>;
   const state = (): Promise<StateView> => ask<StateView>('/state');
   const agentViews = async (): Promise<readonly AgentView[]> =>
     (await ask<{ slaves: readonly AgentView[] }>('/slaves')).slaves;
@@ -127,12 +146,16 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
     ground.processes().filter(({ environment }) => environment.includes(`MESOS_DIRECTORY=${workDir}/`));
   const executorsOf = (agent: AgentProcess): number[] =>
     inSandboxesOf(agent).filter(({ command }) => / executor( --jobs)?$/.test(command)).map(({ pid }) => pid);
+  const workDirs: string[] = [];
   const startAgent = async (
     workDir: string,
     flags: readonly string[],
     spawnOptions?: SpawnOptions,
   ): Promise<AgentProcess> => {
-    const own = ['--master', master, '--work-dir', workDir, '--resources', resources];
+    if (!workDirs.includes(workDir)) workDirs.push(workDir);
+    if (options.setup?.name === 'secured') chmodSync(workDir, 0o755);
+    const secured = site.agentFlags(workDirs.indexOf(workDir));
+    const own = ['--master', master, '--work-dir', workDir, '--resources', resources, ...secured];
     const backoff = ['--registration-backoff-factor', '50ms'];
     const all = ['agent', ...common, '--port', '0', ...own, ...backoff, ...(options.agentFlags ?? []), ...flags];
     const running = ground.start(all, spawnOptions);
@@ -153,6 +176,8 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
   await waitFor('agents to register', async () => (await state()).activated_slaves === wanted, state);
   return {
     ground,
+    site,
+    request,
     master,
     agents,
     addAgent,

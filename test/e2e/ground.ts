@@ -50,6 +50,8 @@ export interface LivingProcess {
 
 export interface Ground {
   readonly directory: string;
+  /** Variables of all commands but masters and agents. */
+  readonly clientEnvironment: Record<string, string>;
   /** Starts `mete ARGS…`. */
   start(args: readonly string[], options?: SpawnOptions): Running;
   /** Runs `mete ARGS…` to its end, within the timeout. */
@@ -163,8 +165,11 @@ export async function openGround(): Promise<Ground> {
   const directory = mkdtempSync(join(tmpdir(), 'mete-e2e-'));
   const started: Running[] = [];
   const agents = new Set<Running>();
+  const clientEnvironment: Record<string, string> = {};
   const start: Ground['start'] = (args, options = {}) => {
-    const running = launch(directory, args, options);
+    const isService = args[0] === 'master' || args[0] === 'agent';
+    const env = { ...(isService ? {} : clientEnvironment), ...options.env };
+    const running = launch(directory, args, { ...options, env });
     started.push(running);
     // A program that starts the agent may not pass SIGUSR1 on.
     if (args[0] === 'agent' && options.through === undefined) agents.add(running);
@@ -180,6 +185,7 @@ export async function openGround(): Promise<Ground> {
   };
   return {
     directory,
+    clientEnvironment,
     start,
     run,
     succeed: async (args, options) => {

@@ -1,5 +1,5 @@
 /**
- * The systemd units and the settings shown in docs/operate/deploy.md: referenced files and settings exist, and tasks
+ * The systemd units and the settings shown in docs/operate/systemd.md: referenced files and settings exist, and tasks
  * survive a restart.
  */
 import assert from 'node:assert/strict';
@@ -32,11 +32,11 @@ function readUnit(name: string): Unit {
   return unit;
 }
 
-/** The settings of a process as docs/operate/deploy.md shows them. */
+/** The settings of a process as docs/operate/systemd.md shows them. */
 function settingsWith(key: string): string {
-  const blocks = readFileSync(join(ROOT, 'docs/operate/deploy.md'), 'utf8').matchAll(/^```json\n([^]*?)^```$/gm);
+  const blocks = readFileSync(join(ROOT, 'docs/operate/systemd.md'), 'utf8').matchAll(/^```json\n([^]*?)^```$/gm);
   const found = [...blocks].map(([, json]) => json!).find((json) => key in (JSON.parse(json) as object));
-  assert.ok(found !== undefined, `deploy.md has no settings with ${key}`);
+  assert.ok(found !== undefined, `systemd.md has no settings with ${key}`);
   return found;
 }
 

@@ -15,7 +15,7 @@ import { NO_ZOOKEEPER } from '../platform/ha/zookeeper-servers.js';
 import { NO_NETWORK, openNetwork } from './network.js';
 import { openTerminal, type Terminal } from './terminal.js';
 
-const PAGE = 'operate/deploy.md';
+const PAGE = 'operate/election-servers.md';
 const MACHINES = 2;
 
 /** A copy of /etc that the commands may change, and the directories that the packages of the servers make. */
@@ -74,7 +74,7 @@ async function untilAgentJoins(terminal: Terminal, command: string, errors: () =
 
 test('[B95] a cluster without TLS, as in the documentation', { skip: NO_NETWORK }, async (t) => {
   const [first, second] = (await openMachines(t)).terminals as [Terminal, Terminal];
-  const [master = '', agent = '', job = ''] = blocksOf(PAGE, 'Without TLS')[0]!.split('\n');
+  const [master = '', agent = '', job = ''] = blocksOf('operate/deploy.md', 'Without TLS')[0]!.split('\n');
   await succeed(first, master);
   await succeed(second, agent);
   assert.match(await succeed(second, job), /π ≈ 3\.14/);

@@ -12,6 +12,7 @@ const ACLS_JSON = json((value, source): Acls => readAcls(value, source));
 /** ACLs: JSON, or the path of a file of it, with or without `file://`. */
 const ACLS: ValueType<Acls> = {
   form: '<json|path>',
+  besideFile: true,
   read: (value, source) => ACLS_JSON.read(typeof value === 'string' ? jsonOrFile(value) : value, source),
   print: (acls) => JSON.stringify(aclsToJson(acls)),
 };
@@ -40,9 +41,9 @@ const COMMON = {
   auditLog: setting(
     TEXT,
     'log',
-    'where to record who did what (docs/operate/security.md): a file, syslog, log (the log of the process) or none',
+    'where to record who did what (docs/operate/audit-log.md): a file, syslog, log (the log of the process) or none',
   ),
-  acls: optional(ACLS, 'access control rules (docs/operate/security.md); default: everything is allowed', 'acls'),
+  acls: optional(ACLS, 'access control rules (docs/operate/authorization.md); default: everything is allowed', 'acls'),
 };
 
 export const MASTER_ACCESS = {
@@ -67,7 +68,7 @@ export const MASTER_ACCESS = {
   ),
   rateLimits: optional(
     RATE_LIMITS,
-    'rate limits of principals (docs/operate/security.md); default: none',
+    'rate limits of principals (docs/operate/rate-limits.md); default: none',
     'rate_limits',
   ),
   credentials: optional(

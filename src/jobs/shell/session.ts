@@ -1,6 +1,6 @@
 /**
- * The jobs as one client may see and change them (docs/operate/security.md). Routes get a session and never the job
- * service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
+ * The jobs as one client may see and change them (docs/operate/authorization.md). Routes get a session and never the
+ * job service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
  */
 import type { JobCall } from '../core/events.js';
 import { countOf } from '../core/policies.js';

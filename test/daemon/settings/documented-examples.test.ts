@@ -1,4 +1,4 @@
-/** The JSON examples of docs/operate/security.md and docs/operate/deploy.md are accepted as they stand there. */
+/** The JSON examples of the pages about security and deployment are accepted as they stand there. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,8 @@ import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
 import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { projectFiles } from '../../tidy/sources.js';
+
+const PAGES = ['authorization', 'task-users', 'rate-limits', 'audit-log', 'tls', 'deploy', 'systemd'];
 
 /** Each example with its line. */
 function examplesOf(path: string): { readonly place: string; readonly json: string }[] {
@@ -31,7 +33,7 @@ function readsAsSettings(content: string, settings: typeof MASTER_SETTINGS | typ
 
 /** What an example is, by the text that begins it. An example of another kind needs a line here. */
 const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[] = [
-  [/^\{\s*"register_/, (json) => void readAcls(JSON.parse(json))],
+  [/^\{\s*"permissive"/, (json) => void readAcls(JSON.parse(json))],
   [/^\{"limits"/, (json) => readsAsSettings(`{"rate_limits": ${json}}`, MASTER_SETTINGS)],
   [/^\{ "ip"/, (json) => readsAsSettings(json, MASTER_SETTINGS)],
   [/^\{ "master"/, (json) => readsAsSettings(json, AGENT_SETTINGS)],
@@ -41,7 +43,7 @@ const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[
 ];
 
 test('the examples of ACLs and settings in the documentation are valid', () => {
-  const examples = ['docs/operate/security.md', 'docs/operate/deploy.md'].flatMap(examplesOf);
+  const examples = PAGES.flatMap((page) => examplesOf(`docs/operate/${page}.md`));
   for (const { place, json } of examples) {
     const [, check] = KINDS.find(([begin]) => begin.test(json)) ?? [];
     assert.ok(check !== undefined, `${place}: an example of an unknown kind; add it to KINDS`);
@@ -52,8 +54,8 @@ test('the examples of ACLs and settings in the documentation are valid', () => {
   }
 });
 
-test('the rule for secrets in docs/operate/security.md is valid', () => {
-  const [page] = projectFiles(/^docs\/operate\/security\.md$/);
+test('the rule for secrets in docs/operate/task-users.md is valid', () => {
+  const [page] = projectFiles(/^docs\/operate\/task-users\.md$/);
   const rules = [...page!.text.matchAll(/`(\{"principals": [^`]+)`/g)].map(([, rule = '']) => rule);
   assert.equal(rules.length, 1);
   readAcls({ use_secrets: rules.map((rule) => JSON.parse(rule) as unknown) });

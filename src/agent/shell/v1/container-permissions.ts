@@ -43,6 +43,19 @@ function nameFor(subject: Subject, role: string, user: string): string {
   return typeof subject === 'string' && isOwnUser(user, { principal: subject, role }) ? TASK_USER : user;
 }
 
+/** Whether an action is permitted for the user of an executor: by its name, or as the subject's own user. */
+function approvesParent(
+  access: Access,
+  subject: Subject,
+  action: Action,
+  parent: ParentContainer,
+  id: string | undefined,
+): boolean {
+  const user = userOf(parent);
+  const names = [user, nameFor(subject, roleOfExecutor(parent), user)];
+  return names.some((name) => access.approves(subject, action, name, id));
+}
+
 function isExecutor(subject: Subject): boolean {
   return subject !== null && typeof subject === 'object';
 }
@@ -63,7 +76,9 @@ export function mayUse(
 ): boolean {
   if (name.parent === undefined) return access.approves(subject, `${verb}_STANDALONE_CONTAINER`);
   const parent = parentOf(state, name);
-  return access.approves(subject, `${verb}_NESTED_CONTAINER`, parent && userOf(parent), ownerOf(name.parent.value));
+  const [action, id] = [`${verb}_NESTED_CONTAINER` as const, ownerOf(name.parent.value)];
+  if (parent === undefined) return access.approves(subject, action, undefined, id);
+  return approvesParent(access, subject, action, parent, id);
 }
 
 /** Whether a client may read the output of a command, or write its input. `user`: the one that the command names. */
@@ -75,7 +90,7 @@ export function mayAttach(
   action: Action & `ATTACH_${string}`,
 ): boolean {
   const { containerId } = executor;
-  if (!access.approves(subject, action, userOf(executor), containerId)) return false;
+  if (!approvesParent(access, subject, action, executor, containerId)) return false;
   if (action !== 'ATTACH_CONTAINER_INPUT') return true;
   // The input of a shell is a command.
   const role = roleOfExecutor(executor);
@@ -107,10 +122,11 @@ export function nestedRefusal(
   action: LaunchAction,
 ): string | null {
   const { containerId } = executor;
-  const user = userOf(executor);
   const runsAs = userOfNested(access, executor, launch);
   if (isExecutor(subject) && !usersIn(executor).has(runsAs)) return `the executor has no task of the user ${runsAs}`;
-  if (!access.approves(subject, action, user, containerId)) return isExecutor(subject) ? OWN_ONLY : listFor(action);
+  if (!approvesParent(access, subject, action, executor, containerId)) {
+    return isExecutor(subject) ? OWN_ONLY : listFor(action);
+  }
   const role = roleOfExecutor(executor);
   if (!access.approves(subject, `${action}_AS_USER`, nameFor(subject, role, runsAs), containerId)) {
     return `${listFor(`${action}_AS_USER`)} for the user ${runsAs}`;

@@ -38,7 +38,7 @@ export interface SchedulerDriverOptions {
    */
   readonly implicitAcknowledgements?: boolean;
   readonly transport?: TransportChoice;
-  /** Certificates for the master (docs/operate/security.md); absent: clear text, unless its address has `https://`. */
+  /** Certificates for the master (docs/operate/tls.md); absent: clear text, unless its address has `https://`. */
   readonly tls?: TlsFiles | TlsIdentity;
   /** Credentials for the master. */
   readonly credential?: { readonly principal: string; readonly secret: string };

@@ -1,0 +1,141 @@
+/** Two teams in the secured setup of the docs: what each may see and do with the jobs of the other. */
+import assert from 'node:assert/strict';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import type { HistoryTasksJson } from '../../src/protocol/history-responses.js';
+import type { JobView } from '../../src/protocol/job-responses.js';
+import { type Cluster, PORTABLE, startCluster } from './cluster.js';
+import { type Ended, type Ground, openGround, waitFor } from './ground.js';
+import { type Person, SECURED } from './setups.js';
+
+const SMALL = { resources: { cpus: 0.1, mem: 32 } };
+const SERVICE = { ...SMALL, command: 'echo up; exec sleep 600', restart: 'always', ports: ['http'] };
+
+describe('two teams', { skip: SECURED.missing }, () => {
+  let ground: Ground;
+  let cluster: Cluster;
+  before(async () => {
+    ground = await openGround();
+    const secrets = join(ground.directory, 'secrets');
+    mkdirSync(join(secrets, 'ads'), { recursive: true, mode: 0o700 });
+    writeFileSync(join(secrets, 'ads', 'db'), 'of ads');
+    cluster = await startCluster(ground, PORTABLE, {
+      setup: SECURED,
+      agents: 1,
+      resources: 'cpus:4;mem:2048;ports:[31000-31009]',
+      masterFlags: ['--work-dir', join(ground.directory, 'master')],
+      agentFlags: ['--secret-dir', secrets],
+    });
+  });
+  after(() => ground.close());
+
+  const mete = (person: Person, command: string, ...args: string[]): Promise<Ended> =>
+    ground.run([command, '--master', cluster.master, ...args], cluster.site.as(person));
+  const post = async (person: Person, path: string, body: object = {}): Promise<string> => {
+    const response = await cluster.request(person, path, body);
+    const text = await response.text();
+    return response.ok ? 'ok' : `${response.status} ${text}`;
+  };
+  const read = async (person: Person, path: string): Promise<string> => (await cluster.request(person, path)).text();
+  const jobWhen = (name: string, holds: (job: JobView) => boolean): Promise<JobView> => {
+    const look = (): Promise<JobView> => cluster.ask<JobView>(`/jobs/${name}`);
+    return waitFor(`job ${name}`, () => look().then((job) => holds(job) && job), look);
+  };
+
+  test('a job runs under the uid of its principal, as the same command does in the foreground', async () => {
+    const script = `id -u; cat ${ground.directory}/etc/tls.key 2>/dev/null; true`;
+    const uidOf = async (person: Person, ...flags: string[]): Promise<string> =>
+      (await mete(person, 'run', '--cpus', '0.1', ...flags, '--', 'sh', '-c', script)).stdout;
+    const attached = await uidOf('alice');
+    assert.match(attached, /^605\d\d\n$/);
+    assert.equal(await uidOf('alice', '--name', 'uid', '--count', '1'), attached);
+    const detached = (await uidOf('alice', '--detach', '--user', 'root')).trim();
+    assert.equal((await mete('alice', 'logs', '-f', detached)).stdout, attached);
+    const other = await uidOf('bob', '--name', 'other', '--count', '1');
+    assert.ok(/^605\d\d\n$/.test(other) && other !== attached, other);
+  });
+
+  test('a principal sees its job, with output, history and why; another team sees none of them', async () => {
+    assert.equal(await post('alice', '/jobs', { ...SERVICE, name: 'shop', role: 'ads' }), 'ok');
+    const huge = { name: 'huge', role: 'ads', command: 'x', resources: { cpus: 9 } };
+    assert.equal(await post('alice', '/jobs', huge), 'ok');
+    const { framework_id: frameworkId, instances } = await jobWhen('shop', ({ healthy }) => healthy === 1);
+    await waitFor('the output', async () => (await mete('alice', 'logs', 'shop')).stdout === 'up\n');
+    for (const path of ['/jobs', '/jobs/shop', '/services', '/services/shop', '/tasks', '/history/tasks', '/state']) {
+      const seen = await Promise.all((['alice', 'ops', 'bob'] as const).map((person) => read(person, path)));
+      assert.deepEqual(seen.map((text) => /"name":"shop/.test(text)), [true, true, false], path);
+    }
+    const whys = [await mete('alice', 'why', 'huge'), await mete('bob', 'why', frameworkId!)];
+    assert.deepEqual(whys.map(({ code }) => code === 0), [true, false], whys.map(({ stderr }) => stderr).join());
+    const [agent] = cluster.agents;
+    const sandbox = `/frameworks/${frameworkId}/executors/${instances[0]!.task_id}/runs/latest/stdout`;
+    const path = `/files/read?offset=0&path=${encodeURIComponent(sandbox)}`;
+    assert.match(await (await cluster.request('alice', path, undefined, agent)).text(), /"data":"up/);
+    assert.equal(await (await cluster.request('bob', path, undefined, agent)).text(), '403 Forbidden.');
+  });
+
+  test('a submission is refused with the reason if the ACLs forbid its role, user, secret or priority', async () => {
+    const submit = (fields: object): Promise<string> =>
+      post('bob', '/jobs', { name: 'refused', role: 'web', command: 'true', ...fields });
+    assert.match(await submit({ role: 'ads' }), /^403 bob is not authorized to use the role ads/);
+    assert.match(await submit({ user: 'root' }), /^403 .*run tasks as user root/);
+    assert.match(await submit({ secrets: { DB: 'ads/db' } }), /^403 .*use the secret ads\/db/);
+    for (const flags of [[], ['--detach'], ['--count', '2']]) {
+      const { code, stderr } = await mete('bob', 'run', '--priority', '11', ...flags, '--', 'true');
+      assert.notEqual(code, 0);
+      assert.match(stderr, /bob is not authorized to set the priority 11 \(ACL set_priorities\)/);
+    }
+  });
+
+  test('another team cannot change a job, or take its name', async () => {
+    for (const verb of ['stop', 'restart', 'retry', 'rollback', 'scale']) {
+      assert.match(await post('bob', `/jobs/shop/${verb}`, { count: 0 }), /^404/, verb);
+    }
+    assert.match(await post('bob', '/jobs/shop', { ...SERVICE, name: 'shop', role: 'web' }), /^403 .*belongs to/);
+    assert.match(await post('bob', '/jobs', { name: 'uid', role: 'web', command: 'true' }), /^403 .*another principal/);
+    assert.match(await post('bob', '/jobs', { ...SERVICE, name: 'Shop', role: 'web' }), /^409 load balancers cannot/);
+  });
+
+  test('an operator stops the job of another principal, but what it submits runs as itself', async () => {
+    const replacement = { ...SMALL, name: 'huge', role: 'ads', command: 'true' };
+    assert.match(await post('ops', '/jobs/huge', replacement), /^409 .*belongs to another principal/);
+    assert.equal(await post('ops', '/jobs/huge/stop'), 'ok');
+    await jobWhen('huge', ({ state }) => state === 'STOPPED');
+    assert.equal(await post('ops', '/jobs/huge', replacement), 'ok');
+    await jobWhen('huge', ({ state }) => state === 'SUCCEEDED');
+    const { tasks } = await cluster.ask<HistoryTasksJson>('/history/tasks?job=huge&user=ops');
+    assert.equal(tasks.length, 1);
+    assert.doesNotMatch(await read('alice', '/jobs'), /"name":"huge"/);
+  });
+
+  test('a job that has lost a permission starts nothing, says why, and can be stopped; others go on', async () => {
+    assert.equal(await post('alice', '/jobs', { ...SERVICE, name: 'feed', role: 'ads/feed' }), 'ok');
+    await jobWhen('feed', ({ running }) => running === 1);
+    const acls = join(ground.directory, 'etc', 'acls.json');
+    writeFileSync(acls, readFileSync(acls, 'utf8').replace(', "ads/%"]', ']'));
+    await cluster.restartMaster();
+    await jobWhen('feed', ({ message }) => /cannot start instances: alice .* the role ads\/feed/.test(message));
+    assert.equal((await jobWhen('huge', () => true)).principal, 'ops', 'the takeover was stored');
+    assert.match(await post('alice', '/jobs/feed/scale', { count: 2 }), /^403/);
+    assert.equal(await post('ops', '/jobs/feed/scale', { count: 2 }), 'ok');
+    assert.equal(await post('alice', '/jobs/shop/scale', { count: 2 }), 'ok');
+    await jobWhen('shop', ({ running }) => running === 2);
+    assert.equal((await jobWhen('feed', ({ running }) => running === 1)).waiting, 1);
+    assert.equal(await post('alice', '/jobs/feed/stop'), 'ok');
+    await jobWhen('feed', ({ state }) => state === 'STOPPED');
+  });
+
+  test('the jobs of a revoked certificate start nothing until they are applied with a new one', async () => {
+    await ground.succeed(['certs', 'revoke', 'alice']);
+    copyFileSync(join(ground.directory, 'mete-certs', 'ca.crt'), join(ground.directory, 'etc', 'ca.crt'));
+    await jobWhen('shop', ({ message }) => message.includes('is revoked'));
+    assert.equal(await post('ops', '/jobs/shop/scale', { count: 3 }), 'ok');
+    assert.equal(await post('bob', '/jobs', { ...SMALL, name: 'later', role: 'web', command: 'true' }), 'ok');
+    await jobWhen('later', ({ state }) => state === 'SUCCEEDED');
+    assert.equal((await jobWhen('shop', () => true)).instances[2]!.state, 'WAITING');
+    await ground.succeed(['certs', 'issue', 'alice', '--renew']);
+    assert.equal(await post('alice', '/jobs/shop', { ...SERVICE, name: 'shop', role: 'ads', count: 3 }), 'ok');
+    await jobWhen('shop', ({ running }) => running === 3);
+  });
+});
