@@ -6,7 +6,7 @@
 #include <numeric>
 #include <utility>
 
-#include "core/amounts.h"
+#include "core/simd.h"
 
 namespace mete {
 
@@ -48,11 +48,7 @@ void AgentTable::removeAgent(int agent) {
 }
 
 void AgentTable::countHeadroom(int agent, double sign) {
-  if (sign > 0) {
-    addAmounts(headroom.data(), plain(agent), kinds);
-  } else {
-    subtractAmounts(headroom.data(), plain(agent), kinds);
-  }
+  addAmounts(headroom.data(), plain(agent), kinds, sign);
   if (!agents[agent].hasScalarLots) return;
   for (const EngineLot& lot : agents[agent].lots) {
     if (isQuotaLot(lot)) headroom[lot.kind] += sign * lot.amount;
@@ -61,7 +57,7 @@ void AgentTable::countHeadroom(int agent, double sign) {
 
 void AgentTable::setAvailable(int agent, const double* vector, std::vector<EngineLot>& lots) {
   if (!agents[agent].taken) countHeadroom(agent, -1);
-  std::copy_n(vector, kinds, plain(agent));
+  copyAmounts(plain(agent), vector, kinds);
   for (int k = 0; k < kinds; k++) free(k, agent) = vector[k];
   Agent& a = agents[agent];
   std::swap(a.lots, lots);
@@ -107,11 +103,8 @@ bool AgentTable::recover(int agent) {
 }
 
 void AgentTable::sum(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const {
-  const double* amounts = plain(agent);
-  for (int k = 0; k < kinds; k++) {
-    all[k] = sign * amounts[k];
-    governed[k] = sign * amounts[k];
-  }
+  copyAmounts(all.data(), plain(agent), kinds, sign);
+  copyAmounts(governed.data(), plain(agent), kinds, sign);
   if (!agents[agent].hasScalarLots) return;
   for (const EngineLot& lot : agents[agent].lots) {
     if ((lot.flags & LotFlag::NON_SCALAR) != 0) continue;
@@ -147,16 +140,7 @@ size_t AgentTable::findWith(const std::vector<double>& least) {
     std::iota(found_.begin(), found_.begin() + static_cast<std::ptrdiff_t>(length), 0);
     return length;
   }
-  const double* column = free_[kind - least.begin()].data();
-  const double amount = *kind;
-  int32_t* found = found_.data();
-  size_t count = 0;
-  for (size_t agent = 0; agent < length; agent++) {
-    // Without a branch: which agents have enough cannot be predicted.
-    found[count] = static_cast<int32_t>(agent);
-    count += column[agent] >= amount ? 1 : 0;
-  }
-  return count;
+  return findAtLeast(free_[kind - least.begin()].data(), length, *kind, found_.data());
 }
 
 void AgentTable::compactOpen() {

@@ -1,9 +1,11 @@
 /**
  * Operations on roles, quota, clients and minimums (see opcodes.h). Twin of src/allocator/engine/client-operations.ts.
  */
+#include <algorithm>
 #include <utility>
 
 #include "core/operands.h"
+#include "core/simd.h"
 
 namespace mete {
 
@@ -43,12 +45,10 @@ void addConsumption(Operands& p, int role, const double* vector) {
   RoleTable& roles = p.tables.roles;
   const int top = roles.roles[role].topRole;
   const bool governed = roles.roles[top].hasLimits || roles.roles[top].hasGuarantees;
-  const size_t at = roles.index(top);
-  for (int k = 0; k < p.kinds; k++) {
-    roles.consumed[at + k] += vector[k];
-    if (vector[k] < 0 && governed) p.cycle.relaxed = true;
-  }
-  if (governed) p.cycle.quotaMoved = true;
+  addAmounts(roles.consumed.data() + roles.index(top), vector, p.kinds);
+  if (!governed) return;
+  p.cycle.quotaMoved = true;
+  if (std::any_of(vector, vector + p.kinds, [](double amount) { return amount < 0; })) p.cycle.relaxed = true;
 }
 
 void consume(Operands& p) {
@@ -140,11 +140,12 @@ void hold(Operands& p) {
 /** Offers return in a random order of agents: without this, each would wait for memory. */
 void prefetchRecovered(const Operands& p) {
   constexpr size_t NUMBERS = 4;
-  constexpr size_t LATER = 8 * NUMBERS;
+  constexpr size_t LATER = 12 * NUMBERS;
   const int agent = p.idAhead(LATER + 1);
   if (agent < 0 || agent >= p.tables.agents.capacity()) return;
   p.tables.agents.prefetchAgent(agent);
-  p.tables.refusals.prefetchBit(p.idAhead(LATER + 2), p.idAhead(LATER));
+  p.tables.refusals.prefetchSet(p.idAhead(LATER + 2));
+  p.tables.refusals.prefetchClients(p.idAhead(LATER / 2 + 2));
 }
 
 void recover(Operands& p) {

@@ -9,7 +9,8 @@ namespace {
 
 /** Prefetch distances: how many agents before its visit the memory of an agent is fetched, then what it refers to. */
 constexpr size_t FAR = 12;
-constexpr size_t NEAR = 6;
+constexpr size_t MIDDLE = 8;
+constexpr size_t NEAR = 4;
 
 }  // namespace
 
@@ -150,8 +151,10 @@ void Cycle::prefetchLater() const {
   const int far = order_.ahead(FAR);
   if (far < 0) return;
   tables_.agents.prefetchAgent(far);
-  tables_.refusals.prefetchLatest(far);
-  tables_.refusals.prefetchRow(order_.ahead(NEAR));
+  const RefusalTable& refusals = tables_.refusals;
+  refusals.prefetchLatest(far);
+  refusals.prefetchSet(refusals.latest(order_.ahead(MIDDLE)));
+  refusals.prefetchClients(refusals.latest(order_.ahead(NEAR)));
 }
 
 /** The cycle ends early: the agents from `first` on stay open. */

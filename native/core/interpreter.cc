@@ -24,8 +24,9 @@ Handlers handlersByOpcode() {
 const Handlers HANDLERS = handlersByOpcode();
 
 Handler handlerOf(double opcode) {
-  if (!(opcode >= 0 && opcode < static_cast<double>(HANDLERS.size())) || std::floor(opcode) != opcode) return nullptr;
-  return HANDLERS[static_cast<size_t>(opcode)];
+  if (!(opcode >= 0 && opcode < static_cast<double>(HANDLERS.size()))) return nullptr;
+  const int code = static_cast<int>(opcode);
+  return code == opcode ? HANDLERS[code] : nullptr;
 }
 
 }  // namespace

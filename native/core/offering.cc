@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/amounts.h"
+#include "core/simd.h"
 
 namespace mete {
 

@@ -22,12 +22,9 @@ void Operands::fail(const std::string& reason) const {
 
 void Operands::failUnknown(const char* what) const { fail(std::string("names an unknown ") + what); }
 
-void Operands::failOperand(double value) const { fail("has a bad operand " + jsNumber(value)); }
+void Operands::failCutOff() const { fail("is cut off"); }
 
-double Operands::next() {
-  if (at_ >= end_) fail("is cut off");
-  return ops_[at_++];
-}
+void Operands::failOperand(double value) const { fail("has a bad operand " + jsNumber(value)); }
 
 double Operands::number() {
   const double value = next();
@@ -44,12 +41,6 @@ double Operands::weight() {
 double Operands::positive() {
   const double value = number();
   if (!(value > 0)) fail("has a bad amount " + jsNumber(value));
-  return value;
-}
-
-double Operands::integer(double low, double high) {
-  const double value = next();
-  if (!(value >= low && value < high) || std::floor(value) != value) failOperand(value);
   return value;
 }
 
@@ -91,7 +82,7 @@ const double* Operands::limits() { return checkedVector(std::numeric_limits<doub
 
 const double* Operands::checkedVector(double high) {
   const double* start = ops_ + at_;
-  if (static_cast<size_t>(kinds) > end_ - at_) fail("is cut off");
+  if (static_cast<size_t>(kinds) > end_ - at_) failCutOff();
   for (int k = 0; k < kinds; k++) {
     if (!(start[k] >= -MAX_NUMBER && start[k] <= high)) fail("has a bad amount " + jsNumber(start[k]));
   }

@@ -69,8 +69,15 @@ class Operands {
   double number();
   double weight();
   double positive();
-  /** An integer in [low, high). */
-  double integer(double low, double high);
+  /** An integer in [low, high). REQUIRES: the range is within that of 64-bit integers. */
+  int64_t integer(double low, double high) {
+    const double value = next();
+    if (!(value >= low && value < high)) failOperand(value);
+    // Without SSE4.1, std::floor is a call.
+    const auto whole = static_cast<int64_t>(value);
+    if (static_cast<double>(whole) != value) failOperand(value);
+    return whole;
+  }
   /** As `integer`, for small ranges. */
   int smallInteger(int low, int high) { return static_cast<int>(integer(low, high)); }
   int id() { return smallInteger(0, MAX_ID); }
@@ -105,8 +112,12 @@ class Operands {
  private:
   static constexpr int MAX_ID = 1 << 24;
 
-  double next();
+  double next() {
+    if (at_ >= end_) failCutOff();
+    return ops_[at_++];
+  }
   const double* checkedVector(double high);
+  [[noreturn]] void failCutOff() const;
   [[noreturn]] void failUnknown(const char* what) const;
   [[noreturn]] void failOperand(double value) const;
 

@@ -1,8 +1,10 @@
-/** The contents of refusals, and the bitsets of clients. */
+/** The contents of refusals. */
 #include "core/refusals.h"
 
 #include <algorithm>
 #include <utility>
+
+#include "core/simd.h"
 
 namespace mete {
 
@@ -11,7 +13,7 @@ void RefusalTable::add(int refusal, int agent, const double* vector, std::vector
   if (refusal >= old) {
     const int size = std::max({16, old * 2, refusal + 1});
     plain_.resize(index(size), 0.0);
-    rows_.resize(static_cast<size_t>(size) * rowWords_, 0U);
+    clients_.reserve(size);
     lots_.resize(size);
     agent_.resize(size, -1);
     previous_.resize(size, -1);
@@ -22,7 +24,6 @@ void RefusalTable::add(int refusal, int agent, const double* vector, std::vector
   agent_[refusal] = agent;
   std::copy_n(vector, kinds, plain_.begin() + static_cast<ptrdiff_t>(index(refusal)));
   std::swap(lots_[refusal], lots);
-  std::fill_n(rows_.begin() + static_cast<ptrdiff_t>(refusal * rowWords_), rowWords_, 0U);
 }
 
 void RefusalTable::remove(int refusal) {
@@ -31,35 +32,20 @@ void RefusalTable::remove(int refusal) {
   *place = previous_[refusal];
   agent_[refusal] = -1;
   lots_[refusal] = {};
+  clients_.clear(refusal);
 }
 
 void RefusalTable::setRefused(int refusal, int client, bool refused) {
-  const size_t word = static_cast<size_t>(client) >> 5;
-  if (word >= rowWords_) widen(word + 1);
-  const uint32_t bit = 1U << (client & 31);
-  uint32_t& bits = rows_[refusal * rowWords_ + word];
-  bits = refused ? bits | bit : bits & ~bit;
-}
-
-/** Widens all rows for more clients. */
-void RefusalTable::widen(size_t words) {
-  const size_t old = rowWords_;
-  const size_t wider = std::max(old * 2, words);
-  AlignedVector<uint32_t> rows(agent_.size() * wider, 0U);
-  for (size_t refusal = 0; refusal < agent_.size(); refusal++) {
-    std::copy_n(rows_.begin() + static_cast<ptrdiff_t>(refusal * old), old,
-                rows.begin() + static_cast<ptrdiff_t>(refusal * wider));
+  if (refused) {
+    clients_.add(refusal, client);
+  } else {
+    clients_.remove(refusal, client);
   }
-  rows_ = std::move(rows);
-  rowWords_ = wider;
 }
 
 bool RefusalTable::contains(int refusal, const double* plain, const std::vector<EngineLot>& lots,
                             const double* amounts) const {
-  const double* refused = plain_.data() + index(refusal);
-  for (int k = 0; k < kinds; k++) {
-    if (plain[k] > refused[k]) return false;
-  }
+  if (exceeds(plain, plain_.data() + index(refusal), kinds)) return false;
   for (size_t l = 0; l < lots.size(); l++) {
     if (amounts[l] > 0 && !containsLot(refusal, lots, amounts, l)) return false;
   }

@@ -1,7 +1,7 @@
 /**
  * Refusals: resources that clients declined on an agent. Twin of src/allocator/engine/refusals.ts.
  *
- * A refusal has an agent, the declined resources, and a bitset of the clients that declined exactly these. It blocks an
+ * A refusal has an agent, the declined resources, and the set of the clients that declined exactly these. It blocks an
  * offer to one of these clients if its resources contain the offer. The caller removes expired refusals.
  */
 #pragma once
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/agent_table.h"
-#include "core/cache_aligned.h"
+#include "core/client_sets.h"
 #include "core/prefetch.h"
 #include "core/value_table.h"
 
@@ -48,41 +48,30 @@ class RefusalTable {
     if (static_cast<size_t>(agent) < latest_.size()) prefetch(&latest_[agent]);
   }
 
-  /** Any numbers are allowed. */
-  void prefetchBit(int refusal, int client) const {
-    const size_t word = static_cast<size_t>(client) >> 5;
-    if (refusal < 0 || refusal >= capacity() || word >= rowWords_) return;
-    prefetch(&rows_[refusal * rowWords_ + word]);
-  }
-
-  /** Fetches the latest refusal of an agent, unless its row is long. */
-  void prefetchRow(int agent) const {
-    const int refusal = latest(agent);
-    if (refusal < 0 || rowWords_ > FETCHED_WORDS) return;
+  /** The steps that fetch the clients of a refusal; each reads what the one before fetched. Any number is allowed. */
+  void prefetchSet(int refusal) const {
+    if (refusal < 0 || refusal >= capacity()) return;
     prefetch(&previous_[refusal]);
-    for (size_t word = 0; word < rowWords_; word += LINE_WORDS) prefetch(&rows_[refusal * rowWords_ + word]);
+    clients_.prefetchSet(refusal);
+  }
+  void prefetchClients(int refusal) const {
+    if (refusal >= 0 && refusal < capacity()) clients_.prefetchBlock(refusal);
   }
 
   /** Swaps `lots` with an old list. REQUIRES: `refusal` does not exist. */
   void add(int refusal, int agent, const double* vector, std::vector<RefusedLot>& lots);
   void remove(int refusal);
+
+  /** Adds or removes one filter of the client. */
   void setRefused(int refusal, int client, bool refused);
 
-  bool isRefusedBy(int refusal, int client) const {
-    const size_t word = static_cast<size_t>(client) >> 5;
-    return word < rowWords_ && ((rows_[refusal * rowWords_ + word] >> (client & 31)) & 1U) == 1U;
-  }
+  bool isRefusedBy(int refusal, int client) const { return clients_.has(refusal, client); }
 
   /** Whether the declined resources contain an offer: plain amounts, and an amount for each lot of the agent. */
   bool contains(int refusal, const double* plain, const std::vector<EngineLot>& lots, const double* amounts) const;
 
  private:
-  /** Words of a row in a cache line, and in the longest row that is fetched. */
-  static constexpr size_t LINE_WORDS = 16;
-  static constexpr size_t FETCHED_WORDS = 64;
-
   size_t index(int refusal) const { return static_cast<size_t>(refusal) * static_cast<size_t>(kinds); }
-  void widen(size_t words);
   /** For n equal indivisible lots, n of the declined lots must be equal to them. */
   bool containsLot(int refusal, const std::vector<EngineLot>& lots, const double* amounts, size_t l) const;
 
@@ -93,8 +82,7 @@ class RefusalTable {
   /** Dense chains by agent: visits read them in scattered order. */
   std::vector<int32_t> latest_;
   std::vector<int32_t> previous_;
-  AlignedVector<uint32_t> rows_;
-  size_t rowWords_ = 4;
+  ClientSets clients_;
 };
 
 }  // namespace mete

@@ -6,7 +6,7 @@
 #include <bit>
 #include <numeric>
 
-#include "core/amounts.h"
+#include "core/simd.h"
 
 namespace mete {
 

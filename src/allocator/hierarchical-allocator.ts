@@ -10,12 +10,15 @@
 import { MeteError } from '../base/errors.js';
 import type { Conversion, Operation } from '../resources/operations.js';
 import type { Resources } from '../resources/resources.js';
-import { checkAgentOptions, checkAgentUpdate, checkUses } from './checks/agent-checks.js';
+import {
+  checkAgentBatch, checkAgentIds, checkAgentOptions, checkAgentUpdate, checkUses,
+} from './checks/agent-checks.js';
 import * as agents from './agents/agents.js';
+import { addAgent, addAgents } from './agents/new-agents.js';
 import * as operations from './offers/allocated-resources.js';
 import { AllocatorQueries } from './allocator-queries.js';
 import { CallChecks } from './checks/call-checks.js';
-import { checkId, checkTime } from './checks/checks.js';
+import { checkId, checkTime, invalid } from './checks/checks.js';
 import type { Verdict } from './engine/explaining-visit.js';
 import { explainingEngine, type Explanation, nameVerdicts } from './explain/explain.js';
 import * as frameworks from './roles/frameworks.js';
@@ -25,15 +28,17 @@ import {
 } from './checks/input-checks.js';
 import * as inverse from './offers/inverse-offers.js';
 import type {
-  AgentOptions, AgentUpdate, Allocation, DemandRequest, ExpectedEnd, Filters, FrameworkOptions, FrameworkUpdate,
-  HeldResources, InverseOfferResponse, PlainDemandRequest, ReturnedOffer, Unavailability, Used,
+  AgentBatch, AgentOptions, AgentUpdate, Allocation, DemandRequest, ExpectedEnd, Filters, FrameworkOptions,
+  FrameworkUpdate, HeldResources, InverseOfferResponse, OfferRows, PlainDemandRequest, ReturnedOffer, Unavailability,
+  Used,
 } from './model.js';
 import { checkEnd, checkExpectedEnds, checkHeld } from './planner/state/checks.js';
 import { expectEnds, moveEnd } from './planner/state/ends.js';
 import { PreemptionCalls } from './preemption/preemption-calls.js';
 import * as quota from './roles/quota.js';
 import type { Quota } from './roles/role-tree.js';
-import { recoverOffers } from './offers/returned-offers.js';
+import { OfferColumns } from './offers/offer-rows.js';
+import { recoverOffers, recoverRows } from './offers/returned-offers.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
 import { restoreInto } from './snapshot/snapshot.js';
@@ -65,13 +70,25 @@ export class HierarchicalAllocator extends AllocatorQueries {
   /** Processes what is due at `atMs`: a pending event-driven run, expired filters, the batch. Time never goes back. */
   run(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
-    return runs.run(this.state, atMs, awaited);
+    return runs.runRows(this.state, atMs, awaited).toAllocation();
+  }
+
+  /** As `run`, with the offers as rows. */
+  runRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
+    if (this.isClosed) closed();
+    return runs.runRows(this.state, atMs, awaited);
   }
 
   /** Runs a batch over all agents at `atMs`, regardless of the timer; the next batch is one interval later. */
   allocate(atMs: number, awaited?: AwaitedFrameworks): Allocation {
     if (this.isClosed) closed();
     return runs.allocate(this.state, atMs, awaited);
+  }
+
+  /** As `allocate`, with the offers as rows. */
+  allocateRows(atMs: number, awaited?: AwaitedFrameworks): OfferRows {
+    if (this.isClosed) closed();
+    return runs.allocateRows(this.state, atMs, awaited);
   }
 
   /**
@@ -114,12 +131,25 @@ export class HierarchicalAllocator extends AllocatorQueries {
 
   addAgent(options: AgentOptions): void {
     checkAgentOptions(options);
-    agents.addAgent(this.state, options);
+    addAgent(this.state, options);
+  }
+
+  /** Adds equal agents, all or none; as `addAgent` for each of them, but faster. */
+  addAgents(batch: AgentBatch): void {
+    checkAgentBatch(batch);
+    addAgents(this.state, batch);
   }
 
   updateAgent(agentId: string, update: AgentUpdate): void {
     checkAgentUpdate(update);
-    agents.updateAgent(this.state, agentId, update);
+    agents.updateAgents(this.state, [agentId], update, 'agentId');
+  }
+
+  /** Gives agents the same update, all or none; as `updateAgent` for each of them, but faster. */
+  updateAgents(ids: readonly string[], update: AgentUpdate): void {
+    checkAgentIds(ids);
+    checkAgentUpdate(update);
+    agents.updateAgents(this.state, ids, update, 'ids');
   }
 
   removeAgent(agentId: string): void {
@@ -211,6 +241,18 @@ export class HierarchicalAllocator extends AllocatorQueries {
   recoverOffers(offers: readonly ReturnedOffer[], filters: Filters | null = null): void {
     checkFilters(filters);
     recoverOffers(this.state, offers, filters);
+  }
+
+  /** As `recoverOffers` for rows of `runRows` or `allocateRows`; null: all rows. Throws NOT_HELD. */
+  recoverRows(offers: OfferRows, rows: ArrayLike<number> | null = null, filters: Filters | null = null): void {
+    if (!(offers instanceof OfferColumns)) {
+      throw invalid('offers', offers, 'it is not a table of offers', 'give the result of runRows or allocateRows');
+    }
+    if (rows !== null && !Array.isArray(rows) && !(ArrayBuffer.isView(rows) && 'length' in rows)) {
+      throw invalid('rows', rows, 'it is not a list', 'give a list of row numbers, or null for all');
+    }
+    checkFilters(filters);
+    recoverRows(this.state, offers, rows, filters);
   }
 
   /** Suppresses offers in these roles (all if none is named) until they are revived. Filters stay. */

@@ -110,6 +110,22 @@ export interface AgentOptions extends AgentUpdate {
   readonly active?: boolean;
 }
 
+/** Agents that differ only in their names and in what frameworks hold on them. */
+export interface AgentBatch {
+  readonly ids: readonly string[];
+  /** One for each id. Absent: the ids. */
+  readonly hostnames?: readonly string[] | undefined;
+  /** One list for each id. Agents may share a list. */
+  readonly used?: readonly (readonly Used[])[] | undefined;
+  /** Of each agent; this and the other fields are those of `AgentOptions`. */
+  readonly total: Resources;
+  readonly attributes?: readonly Attribute[] | undefined;
+  readonly capabilities?: readonly string[] | undefined;
+  readonly domain?: FaultDomain | null | undefined;
+  readonly unavailability?: Unavailability | null | undefined;
+  readonly active?: boolean | undefined;
+}
+
 /** The short name in the allocator's own code. */
 export type Offer = AllocatorOffer;
 
@@ -157,6 +173,24 @@ export interface InverseOffer {
 export interface Allocation {
   readonly offers: AllocatorOffer[];
   readonly inverseOffers: InverseOffer[];
+}
+
+/**
+ * The same as a table: an offer is a row from 0 to below `count`. Reading a field creates no object, and the table does
+ * not change. Other rows throw INVALID_ARGUMENT.
+ */
+export interface OfferRows {
+  readonly count: number;
+  readonly inverseOffers: readonly InverseOffer[];
+  frameworkId(row: number): string;
+  role(row: number): string;
+  agentId(row: number): string;
+  /** Equal offers usually have the same object, so it can be the key of a cache. */
+  resources(row: number): Resources;
+  gang(row: number): number | undefined;
+  planned(row: number): PlannedOffer | undefined;
+  /** A new object with all fields. */
+  offer(row: number): AllocatorOffer;
 }
 
 export interface Filters {

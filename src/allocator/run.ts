@@ -6,7 +6,6 @@
  */
 import { type Lot, scalarLot } from '../resources/lot.js';
 import { Resources } from '../resources/resources.js';
-import type { AgentRecord } from './agents/agent-record.js';
 import type { AgentSet } from './agents/agent-set.js';
 import { checkTime, invalid } from './checks/checks.js';
 import { countOffered, sendAwaiting, sendDemand } from './demand/demand.js';
@@ -21,9 +20,9 @@ import {
   returnPieces,
   startGangs,
 } from './demand/gangs.js';
-import { addHeld } from './offers/holdings.js';
 import { makeInverseOffers } from './offers/inverse-offers.js';
-import type { Allocation, Client, Offer, Unavailability } from './model.js';
+import { OfferColumns } from './offers/offer-rows.js';
+import type { Allocation, Client, Offer } from './model.js';
 import { runPlan } from './planner/state/run.js';
 import { priorityOf, sendRanks } from './demand/priorities.js';
 import { compactIfWorthwhile } from './program/rebuild.js';
@@ -41,40 +40,44 @@ const ALL_GENERATIONS = Infinity;
 const NO_FRAMEWORKS: AwaitedFrameworks = new Set();
 
 /** Processes everything due at `atMs`. */
-export function run(state: AllocatorState, atMs: number, awaited = NO_FRAMEWORKS): Allocation {
+export function runRows(state: AllocatorState, atMs: number, awaited = NO_FRAMEWORKS): OfferColumns {
   checkTime('atMs', atMs);
   checkAwaited(awaited);
-  const allocation: Allocation = { offers: [], inverseOffers: [] };
+  const offers = new OfferColumns(state.agents);
   const beforeMs = state.clockMs;
   if (atMs > beforeMs) state.clockMs = atMs;
   advanceUsage(state);
-  runPending(state, beforeMs, allocation);
+  runPending(state, beforeMs, offers);
   const now = state.clockMs;
   const dueMs = state.nextBatchMs;
-  if (dueMs <= now) batch(state, { dueMs, generation: state.generation }, awaited, allocation);
+  if (dueMs <= now) batch(state, { dueMs, generation: state.generation }, awaited, offers);
   if (state.resumeAtMs <= now) resume(state);
   state.filters.expire(now, ALL_GENERATIONS);
   expireGathering(state, { dueMs: now, generation: ALL_GENERATIONS });
   growWindows(state, awaited);
-  return allocation;
+  return offers;
+}
+
+export function allocate(state: AllocatorState, atMs: number, awaited = NO_FRAMEWORKS): Allocation {
+  return allocateRows(state, atMs, awaited).toAllocation();
 }
 
 /** Runs a batch over all agents at `atMs`, regardless of the timer. */
-export function allocate(state: AllocatorState, atMs: number, awaited = NO_FRAMEWORKS): Allocation {
+export function allocateRows(state: AllocatorState, atMs: number, awaited = NO_FRAMEWORKS): OfferColumns {
   checkTime('atMs', atMs);
   checkAwaited(awaited);
-  const allocation: Allocation = { offers: [], inverseOffers: [] };
+  const offers = new OfferColumns(state.agents);
   // Timers due at the current time have fired already; of those due at a later time, only older ones fire first.
   const generation = atMs > state.clockMs ? state.generation : ALL_GENERATIONS;
   if (atMs > state.clockMs) state.clockMs = atMs;
   advanceUsage(state);
   state.pending = false;
-  batch(state, { dueMs: state.clockMs, generation }, awaited, allocation);
+  batch(state, { dueMs: state.clockMs, generation }, awaited, offers);
   if (state.resumeAtMs <= state.clockMs) resume(state);
   state.filters.expire(state.clockMs, ALL_GENERATIONS);
   expireGathering(state, { dueMs: state.clockMs, generation: ALL_GENERATIONS });
   growWindows(state, awaited);
-  return allocation;
+  return offers;
 }
 
 function checkAwaited(awaited: unknown): void {
@@ -87,7 +90,7 @@ function growWindows(state: AllocatorState, awaited: AwaitedFrameworks): void {
   if (state.windows.grow({ dueMs: state.clockMs, generation: ALL_GENERATIONS }, state, awaited)) triggerAll(state);
 }
 
-function batch(state: AllocatorState, due: Due, awaited: AwaitedFrameworks, allocation: Allocation): void {
+function batch(state: AllocatorState, due: Due, awaited: AwaitedFrameworks, offers: OfferColumns): void {
   const { resumeAtMs, resumeGeneration } = state;
   if (resumeAtMs < due.dueMs || (resumeAtMs === due.dueMs && resumeGeneration < due.generation)) resume(state);
   state.filters.expire(due.dueMs, due.generation);
@@ -95,17 +98,17 @@ function batch(state: AllocatorState, due: Due, awaited: AwaitedFrameworks, allo
   expireGathering(state, due);
   makeGangsDue(state);
   state.pending = false;
-  if (!state.paused) cycle(state, null, due, allocation);
+  if (!state.paused) cycle(state, null, due, offers);
   state.nextBatchMs = state.clockMs + state.settings.allocationIntervalMs;
   state.generation++;
 }
 
-function runPending(state: AllocatorState, dueMs: number, allocation: Allocation): void {
+function runPending(state: AllocatorState, dueMs: number, offers: OfferColumns): void {
   if (!state.pending) return;
   state.pending = false;
   if (state.paused) return;
   const due = { dueMs, generation: ALL_GENERATIONS };
-  cycle(state, state.pendingAll ? null : state.pendingAgents, due, allocation);
+  cycle(state, state.pendingAll ? null : state.pendingAgents, due, offers);
 }
 
 /** The next time at which `run` has work; the current time if a run is pending. */
@@ -131,7 +134,7 @@ function cycle(
   state: AllocatorState,
   candidates: AgentSet | null,
   due: Due,
-  allocation: Allocation,
+  offers: OfferColumns,
 ): void {
   const { stopwatch } = state.settings;
   const startedMs = stopwatch?.();
@@ -143,35 +146,41 @@ function cycle(
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
   const { plan } = state;
-  const isDeferred = (plan.clients.size > 0 || plan.board !== null) && runPlan(state, allocation.offers, true);
+  const isDeferred = (plan.clients.size > 0 || plan.board !== null) && offerPlanned(state, offers, true);
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (candidates === null || candidates.size === state.agents.size) startGangs(state);
-  if (candidates !== null) for (const agent of candidates) program.nameAgent(agent.index);
+  if (candidates !== null) for (const index of candidates.indexes()) program.nameAgent(index);
   program.flush();
   const grants = program.engine.cycle(state.run, candidates === null);
-  takeGrants(state, grants, allocation.offers);
-  for (const offer of completeGangs(state)) {
-    state.agentColumns.offeredRun[state.agents.get(offer.agentId)!.index] = state.run;
-    allocation.offers.push(offer);
-  }
-  if (isDeferred) runPlan(state, allocation.offers, false);
+  takeGrants(state, grants, offers);
+  const ofGangs = completeGangs(state);
+  for (const { agentId } of ofGangs) state.agents.offeredRun[state.agents.indexOf(agentId)] = state.run;
+  offers.addAll(ofGangs);
+  if (isDeferred) offerPlanned(state, offers, false);
   if (state.inMaintenance.size > 0) {
-    allocation.inverseOffers.push(...makeInverseOffers(state, candidates, due.dueMs, due.generation));
+    offers.inverseOffers = offers.inverseOffers.concat(makeInverseOffers(state, candidates, due.dueMs, due.generation));
   }
   state.windows.begin(state);
   const rest = grants < state.settings.offersPerRun ? [] : withoutOffer(state, candidates);
   state.pendingAll = false;
   state.pendingAgents.clear();
-  for (const agent of rest) triggerAgent(state, agent);
+  for (const index of rest) triggerAgent(state, { index });
   if (state.gangs.queue.size > 0 || state.gangs.isMoreOpen) returnPieces(state);
   if (startedMs !== undefined) noteTimes(state, startedMs, stopwatch!());
 }
 
 /** Candidates without an offer in this run: a run that ended early leaves them to the next one. */
-function withoutOffer(state: AllocatorState, candidates: AgentSet | null): AgentRecord[] {
-  const { offeredRun } = state.agentColumns;
-  return [...(candidates ?? state.agents.values())].filter(({ index }) => offeredRun[index] !== state.run);
+function withoutOffer({ agents, run }: AllocatorState, candidates: AgentSet | null): number[] {
+  return [...(candidates ?? agents).indexes()].filter((index) => agents.offeredRun[index] !== run);
+}
+
+/** As `runPlan`. */
+function offerPlanned(state: AllocatorState, offers: OfferColumns, isFirst: boolean): boolean {
+  const planned: Offer[] = [];
+  const isDeferred = runPlan(state, planned, isFirst);
+  offers.addAll(planned);
+  return isDeferred;
 }
 
 function noteTimes(state: AllocatorState, startedMs: number, endedMs: number): void {
@@ -184,12 +193,14 @@ function noteTimes(state: AllocatorState, startedMs: number, endedMs: number): v
 }
 
 /** Turns the engine's grants into offers and records them; the engine has counted them already. */
-function takeGrants(state: AllocatorState, count: number, offers: Offer[]): void {
+function takeGrants(state: AllocatorState, count: number, offers: OfferColumns): void {
   if (count === 0) return;
-  const { agentColumns: columns, clientsByIndex, plan } = state;
+  const { agents: columns, clientsByIndex, plan } = state;
   const { grants, amounts } = state.program.engine;
   const mayReachGang = new Set<Client>();
-  columns.moreOffers.clear();
+  /** The rows after the first one, for agents with several offers. */
+  const moreRows = new Map<number, number[]>();
+  offers.reserve(count);
   for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
     const client = clientsByIndex[grants[at]!]!;
     const index = grants[at + 1]!;
@@ -201,15 +212,14 @@ function takeGrants(state: AllocatorState, count: number, offers: Offer[]): void
       resources = partialGrant(state, sent!.resources, amounts, grants[at + 3]!, grants[at + 2]!);
       const isAll = resources === before && before === sent!.resources;
       columns.setAvailable(index, isAll ? sent!.sharedPart : before.minus(resources.nonShared()));
-      if (!columns.grant(index, client, resources)) addHeld(state.agentsByIndex[index]!, client, resources);
+      columns.grant(index, client, resources);
     } else if (plan.withheld.size > 0 && plan.withheld.has(index)) {
       const before = resources;
       resources = before.minus(plan.withheld.get(index)!);
       columns.setAvailable(index, before.minus(resources));
-      addHeld(state.agentsByIndex[index]!, client, resources);
-    } else if (!columns.grantAll(index, client)) {
-      columns.setAvailable(index, Resources.EMPTY);
-      addHeld(state.agentsByIndex[index]!, client, resources);
+      columns.hold(index, client, resources);
+    } else {
+      columns.grantAll(index, client);
     }
     if (client.room > 0) client.room--;
     if (client.demand !== null) {
@@ -224,7 +234,15 @@ function takeGrants(state: AllocatorState, count: number, offers: Offer[]): void
         mayReachGang.add(client);
       }
     }
-    addOffer(state, index, client, resources, offers);
+    if (columns.offeredRun[index] !== state.run) {
+      columns.noteOffer(index, addOffer(state, index, client, resources, offers), state.run);
+      continue;
+    }
+    // A client gets one offer of an agent in a run.
+    const more = moreRows.get(index) ?? [];
+    const own = [columns.firstOffer[index]!, ...more].find((row) => offers.clients[row] === client);
+    if (own === undefined) moreRows.set(index, [...more, addOffer(state, index, client, resources, offers)]);
+    else offers.values[own] = offers.resources(own).plus(resources);
   }
   for (const client of mayReachGang) {
     refreshGang(state, client);
@@ -287,26 +305,16 @@ function partOfLot(lot: Lot, amount: number, things: number): Lot {
   return descriptor.type !== 'SCALAR' || amount === amountMilli ? lot : scalarLot(descriptor, amount);
 }
 
-/** Adds an offer, or extends the client's offer on this agent from the same run. */
-function addOffer(state: AllocatorState, index: number, client: Client, resources: Resources, offers: Offer[]): void {
-  const { agentColumns: columns } = state;
-  const frameworkId = client.framework.id;
-  const role = client.role.name;
-  const again = columns.offeredRun[index] === state.run;
-  if (again) {
-    for (const offer of [offers[columns.firstOffer[index]!]!, ...(columns.moreOffers.get(index) ?? [])]) {
-      if (offer.frameworkId !== frameworkId || offer.role !== role) continue;
-      offer.resources = offer.resources.plus(resources);
-      return;
-    }
-  }
-  const unavailability = state.inMaintenance.size === 0 ? null : windowOf(state, index);
-  const offer: Offer = { frameworkId, role, agentId: columns.ids[index]!, resources, unavailability };
-  const place = offers.push(offer) - 1;
-  if (again) columns.noteMore(index, offer);
-  else columns.noteOffer(index, place, state.run);
-}
-
-function windowOf(state: AllocatorState, index: number): Unavailability | null {
-  return state.agentsByIndex[index]!.maintenance?.unavailability ?? null;
+/** Returns the row of the new offer. */
+function addOffer(
+  { agents, inMaintenance }: AllocatorState,
+  index: number,
+  client: Client,
+  resources: Resources,
+  offers: OfferColumns,
+): number {
+  const row = offers.add(index, agents.ids[index]!, client, resources);
+  const unavailability = inMaintenance.size === 0 ? undefined : agents.records[index]?.maintenance?.unavailability;
+  if (unavailability !== undefined) offers.describe(row, { ...offers.offer(row), unavailability });
+  return row;
 }

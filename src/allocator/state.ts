@@ -2,7 +2,8 @@
 import { MeteError } from '../base/errors.js';
 import { quantitiesFromRecord, type Quantities } from '../resources/quantities.js';
 import { CapabilitySets } from './agents/agent-fields.js';
-import { AgentColumns, type AgentRecord } from './agents/agent-record.js';
+import { AgentColumns } from './agents/agent-columns.js';
+import type { AgentRecord } from './agents/agent-record.js';
 import { AgentSet } from './agents/agent-set.js';
 import { CachedArithmetic } from './agents/cached-arithmetic.js';
 import { Encoding } from './program/encoding.js';
@@ -103,9 +104,7 @@ export interface AllocatorState {
   readonly windows: OfferWindows<Client>;
   /** Past use of roles; null unless the role sorter needs it. */
   readonly usage: UsageTable | null;
-  readonly agents: Map<string, AgentRecord>;
-  readonly agentsByIndex: (AgentRecord | undefined)[];
-  readonly agentColumns: AgentColumns;
+  readonly agents: AgentColumns;
   readonly capabilitySets: CapabilitySets;
   readonly frameworks: Map<string, FrameworkRecord>;
   readonly clientsByIndex: (Client | undefined)[];
@@ -255,6 +254,8 @@ export function createState(options: AllocatorOptions): AllocatorState {
   const program = newProgram(settings, initialKinds(settings));
   const encoding = new Encoding(program);
   const nodeIds = new Ids();
+  const clientsByIndex: (Client | undefined)[] = [];
+  const agents = new AgentColumns(clientsByIndex);
   const state: AllocatorState = {
     settings,
     program,
@@ -264,16 +265,14 @@ export function createState(options: AllocatorOptions): AllocatorState {
     clientIds: new Ids(),
     roleSorter: new SorterTree(program, nodeIds, true),
     roleTree: new RoleTree(),
-    filters: new OfferFilters(program, encoding),
+    filters: new OfferFilters(program, encoding, agents),
     windows: new OfferWindows(settings.firstOffers),
     usage: settings.roleSorter === 'usage' ? newUsageTable(settings.usageHalfLifeMs) : null,
     arithmetic: new CachedArithmetic(),
-    agents: new Map(),
-    agentsByIndex: [],
-    agentColumns: new AgentColumns(),
+    agents,
     capabilitySets: new CapabilitySets(),
     frameworks: new Map(),
-    clientsByIndex: [],
+    clientsByIndex,
     roles: new Map(),
     minimums: { sets: [settings.minAllocatable], numbers: new Map() },
     constraints: noConstraints(),

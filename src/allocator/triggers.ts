@@ -2,7 +2,7 @@
  * Triggers: the events that cause a run before the next batch, and the agents of that run. While the allocator is
  * paused they are dropped: the next batch does the work.
  */
-import type { AgentRecord } from './agents/agent-record.js';
+import type { AgentRef } from './agents/agent-columns.js';
 import type { AllocatorState } from './state.js';
 
 function noteTrigger(state: AllocatorState): void {
@@ -16,16 +16,16 @@ export function triggerAll(state: AllocatorState): void {
   noteTrigger(state);
 }
 
-export function triggerAgent(state: AllocatorState, agent: AgentRecord): void {
+export function triggerAgent(state: AllocatorState, agent: AgentRef): void {
   if (state.paused) return;
   state.pending = true;
-  state.pendingAgents.add(agent);
+  state.pendingAgents.add(agent.index);
   noteTrigger(state);
 }
 
-/** An agent added during a pause is not part of an earlier "all agents": those are listed individually. */
-export function leaveOut(state: AllocatorState, newcomer: AgentRecord): void {
+/** Agents added during a pause are not part of an earlier "all agents": the first `count` are listed individually. */
+export function listPendingAgents(state: AllocatorState, count: number): void {
   if (!state.paused || !state.pendingAll) return;
   state.pendingAll = false;
-  for (const agent of state.agents.values()) if (agent !== newcomer) state.pendingAgents.add(agent);
+  for (const index of [...state.agents.indexes()].slice(0, count)) state.pendingAgents.add(index);
 }

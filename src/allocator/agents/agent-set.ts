@@ -1,43 +1,43 @@
 /**
- * A set of agents, in the order in which they were added. Agents have numbers, so a list and a column of places are
- * faster than a Set.
+ * A set of agents by number, in the order in which they were added. A list and a column of places are faster than a
+ * Set.
  */
-import type { AgentRecord } from './agent-record.js';
 import { grown } from '../engine/grown.js';
+
+const REMOVED = -1;
 
 export class AgentSet {
   size = 0;
-  /** Null: removed. */
-  private readonly list: (AgentRecord | null)[] = [];
+  private readonly list: number[] = [];
   /** By the agent's number: its index in the list plus 1; 0 if it is absent. */
   private places = new Int32Array(64);
 
-  has({ index }: AgentRecord): boolean {
+  has(index: number): boolean {
     return index < this.places.length && this.places[index] !== 0;
   }
 
-  add(agent: AgentRecord): void {
-    const { index } = agent;
+  add(index: number): void {
     if (index >= this.places.length) this.places = grown(Int32Array, this.places, 2 * (index + 1));
     if (this.places[index] !== 0) return;
-    this.places[index] = this.list.push(agent);
+    this.places[index] = this.list.push(index);
     this.size++;
   }
 
-  delete(agent: AgentRecord): void {
-    if (!this.has(agent)) return;
-    this.list[this.places[agent.index]! - 1] = null;
-    this.places[agent.index] = 0;
+  delete(index: number): void {
+    if (!this.has(index)) return;
+    this.list[this.places[index]! - 1] = REMOVED;
+    this.places[index] = 0;
     if (--this.size === 0) this.list.length = 0;
   }
 
   clear(): void {
-    for (const agent of this.list) if (agent !== null) this.places[agent.index] = 0;
+    for (const index of this.list) if (index !== REMOVED) this.places[index] = 0;
     this.list.length = 0;
     this.size = 0;
   }
 
-  *[Symbol.iterator](): Generator<AgentRecord, void> {
-    for (const agent of this.list) if (agent !== null) yield agent;
+  /** The members; valid until the next change. */
+  indexes(): readonly number[] {
+    return this.size === this.list.length ? this.list : this.list.filter((index) => index !== REMOVED);
   }
 }

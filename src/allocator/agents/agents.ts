@@ -1,26 +1,24 @@
-/**
- * Agents: adding, updating and removing them, whitelist and maintenance windows.
- */
+/** Agents that exist: updating and removing them, whitelist and maintenance windows. */
 import type { Attribute } from '../../resources/attributes.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
-import { Resources } from '../../resources/resources.js';
-import { copyAttributes, copyDomain, maintenanceOf } from './agent-fields.js';
-import { AgentRecord } from './agent-record.js';
-import { agentOf, alreadyExists, checkId, checkResources, checkUnavailability, invalid } from '../checks/checks.js';
-import { mergeUsed } from '../offers/held-resources.js';
-import { untrackClient } from '../roles/clients.js';
-import { sendConstraintsOn } from '../filters/constraint-rows.js';
+import type { Resources } from '../../resources/resources.js';
+import { agentIndexOf, agentOf, checkResources, checkUnavailability, invalid } from '../checks/checks.js';
 import { dropPiece } from '../demand/gangs.js';
-import {
-  countHeld, heldBy, noteUnclaimed, recountAvailable, removeHeld, setAvailable, trackUsed,
-} from '../offers/holdings.js';
-import type { AgentOptions, AgentUpdate, Unavailability, Used } from '../model.js';
+import { sendConstraintsOn } from '../filters/constraint-rows.js';
+import type { AgentUpdate, Unavailability, Used } from '../model.js';
+import { checkSum } from '../offers/held-resources.js';
+import { bookUsed, countHeld, heldBy, recountAvailable, removeHeld, setAvailable } from '../offers/holdings.js';
 import { ensureKindsOf } from '../program/rebuild.js';
 import { isOfferable, sendAgent } from '../program/send.js';
+import { untrackClient } from '../roles/clients.js';
 import type { AllocatorState } from '../state.js';
-import { leaveOut, triggerAgent } from '../triggers.js';
+import { triggerAgent } from '../triggers.js';
+import type { AgentRef } from './agent-columns.js';
+import { copyAttributes, copyDomain, maintenanceOf } from './agent-fields.js';
+import type { AgentRecord } from './agent-record.js';
+import { scalarsOf } from './totals.js';
 
-const NOTHING_USED: readonly Used[] = [];
+export { addAgent } from './new-agents.js';
 
 /** Capabilities of an agent that lists none: all those of Mesos 1.11. */
 const ALL_CAPABILITIES: ReadonlySet<string> = new Set([
@@ -33,83 +31,6 @@ const ALL_CAPABILITIES: ReadonlySet<string> = new Set([
   'AGENT_DRAINING',
   'TASK_RESOURCE_LIMITS',
 ]);
-
-export function addAgent(state: AllocatorState, options: AgentOptions): void {
-  const used = (options.used ?? NOTHING_USED).map(({ frameworkId, role, resources }) => {
-    return { frameworkId, role, resources: state.arithmetic.share(resources) };
-  });
-  if (used.length > 1) sumOf(used);
-  const agent = insertAgent(state, options, used);
-  leaveOut(state, agent);
-  bookUsed(state, agent, used);
-  recountAvailable(state, agent);
-  endHoldOffIfEnough(state);
-  triggerAgent(state, agent);
-}
-
-/** The sum of the used resources. Throws MeteError (LIMIT_EXCEEDED) on overflow. */
-function sumOf(used: readonly { readonly resources: Resources }[]): Resources {
-  return used.reduce((sum, { resources }) => sum.plus(resources), Resources.EMPTY);
-}
-
-/**
- * Tracks the resources that frameworks use on an agent; those of unknown frameworks wait until the framework is added.
- */
-function bookUsed(state: AllocatorState, agent: AgentRecord, used: readonly Used[]): void {
-  for (const entry of mergeUsed(used)) {
-    const framework = state.frameworks.get(entry.frameworkId);
-    if (framework === undefined) noteUnclaimed(state, agent, entry);
-    else trackUsed(state, framework, agent, entry);
-  }
-}
-
-/** Adds an agent without holdings and available resources: the caller recounts what is available. */
-export function insertAgent(
-  state: AllocatorState,
-  options: AgentOptions,
-  used: readonly Used[] = NOTHING_USED,
-): AgentRecord {
-  checkId('id', options.id);
-  if (state.agents.has(options.id)) throw alreadyExists('id', options.id);
-  checkResources('total', options.total);
-  checkUnavailability('unavailability', options.unavailability ?? null);
-  const total = state.arithmetic.share(options.total);
-  state.totals.check('total', NO_QUANTITIES, total.scalarQuantities());
-  ensureKindsOf(state, 'total', total, used);
-  const agent = newAgent(state, options, total);
-  state.agents.set(agent.id, agent);
-  state.agentsByIndex[agent.index] = agent;
-  if (agent.maintenance !== null) state.inMaintenance.add(agent);
-  state.roleTree.trackReservations(agent.total);
-  state.totals.change(NO_QUANTITIES, agent.total.scalarQuantities());
-  sendAgent(state, agent);
-  sendConstraintsOn(state, agent);
-  return agent;
-}
-
-function newAgent(state: AllocatorState, options: AgentOptions, total: Resources): AgentRecord {
-  const description = {
-    index: state.agentIds.take(),
-    ordinal: state.nextOrdinal++,
-    id: options.id,
-    hostname: options.hostname ?? options.id,
-    attributes: copyAttributes(options.attributes),
-    capabilities: options.capabilities === undefined ? ('all' as const) : state.capabilitySets.of(options.capabilities),
-    domain: copyDomain(options.domain ?? null),
-    active: options.active ?? true,
-    total,
-    maintenance: maintenanceOf(options.unavailability ?? null),
-  };
-  return new AgentRecord(description, state.agentColumns, state.clientsByIndex);
-}
-
-/** Ends the wait after a failover when enough agents have reregistered. */
-function endHoldOffIfEnough(state: AllocatorState): void {
-  if (!state.paused || state.expectedAgents === null || state.agents.size < state.expectedAgents) return;
-  state.expectedAgents = null;
-  state.resumeAtMs = Infinity;
-  state.paused = false;
-}
 
 export function removeAgent(state: AllocatorState, id: string): void {
   const agent = agentOf(state, id);
@@ -125,10 +46,9 @@ export function removeAgent(state: AllocatorState, id: string): void {
   for (const entry of agent.unclaimed) state.unclaimed.get(entry.frameworkId)?.delete(agent);
   dropFiltersOf(state, agent);
   state.program.removeAgent(agent.index);
-  state.agents.delete(id);
-  state.agentsByIndex[agent.index] = undefined;
+  state.agents.remove(agent.index);
   state.agentIds.giveBack(agent.index);
-  state.pendingAgents.delete(agent);
+  state.pendingAgents.delete(agent.index);
   state.inMaintenance.delete(agent);
   state.plan.forget(agent.index);
 }
@@ -139,18 +59,19 @@ function dropFiltersOf(state: AllocatorState, agent: AgentRecord): void {
 }
 
 /** Replaces the agent's total; holdings stay. Returns whether it changed. */
-export function replaceTotal(state: AllocatorState, agent: AgentRecord, total: Resources): boolean {
-  if (agent.total.equals(total)) return false;
-  const before = agent.total;
-  state.roleTree.trackReservations(total.minus(before));
-  state.roleTree.untrackReservations(before.minus(total));
+export function replaceTotal(state: AllocatorState, agent: AgentRef, total: Resources): boolean {
+  const { agents, arithmetic } = state;
+  const { index } = agent;
+  const before = agents.profiles[index]!.total;
+  const { isEqual, isGrowth, added, removed } = arithmetic.change(before, total);
+  if (isEqual) return false;
+  state.roleTree.trackReservations(added);
+  state.roleTree.untrackReservations(removed);
   state.totals.change(before.scalarQuantities(), total.scalarQuantities());
-  agent.total = total;
+  agents.setTotal(index, total);
   sendAgent(state, agent);
-  const { arithmetic } = state;
-  const grew = !agent.overcommitted && arithmetic.minus(total, before).isContained;
-  if (grew) setAvailable(state, agent, arithmetic.plus(agent.available, arithmetic.minus(total, before).left));
-  else recountAvailable(state, agent);
+  if (!isGrowth || agents.overcommitted[index] === 1) recountAvailable(state, agent);
+  else setAvailable(state, agent, arithmetic.plus(agents.availableOf(index), added));
   return true;
 }
 
@@ -179,16 +100,33 @@ function sameCapabilities(agent: AgentRecord, capabilities: readonly string[]): 
   return sameNames(before, new Set(capabilities));
 }
 
-export function updateAgent(state: AllocatorState, id: string, update: AgentUpdate): void {
-  const agent = agentOf(state, id);
-  const total = update.total === undefined ? agent.total : state.arithmetic.share(update.total);
-  if (total !== agent.total) {
-    state.totals.check('total', agent.total.scalarQuantities(), total.scalarQuantities());
-    ensureKindsOf(state, 'total', total);
+/** Updates all agents or none. `field` names the ids in errors. */
+export function updateAgents(state: AllocatorState, ids: readonly string[], update: AgentUpdate, field: string): void {
+  const indexes = ids.map((id) => agentIndexOf(state, id, field));
+  const total = update.total === undefined ? undefined : state.arithmetic.share(update.total);
+  if (total !== undefined && indexes.length > 0) checkTotal(state, indexes, total);
+  const { attributes, hostname, domain, capabilities } = update;
+  const isDescribed = (attributes ?? hostname ?? capabilities ?? domain) !== undefined;
+  for (const index of indexes) {
+    const agent = { index };
+    let updated = isDescribed && applyDescription(state, state.agents.at(index), update);
+    if (total !== undefined && replaceTotal(state, agent, total)) updated = true;
+    if (updated) triggerAgent(state, agent);
   }
-  let updated = applyDescription(state, agent, update);
-  if (replaceTotal(state, agent, total)) updated = true;
-  if (updated) triggerAgent(state, agent);
+}
+
+/** Checks that the cluster can have this total on all these agents. Throws MeteError (LIMIT_EXCEEDED). */
+function checkTotal(state: AllocatorState, indexes: readonly number[], total: Resources): void {
+  const { profiles } = state.agents;
+  const runs: [total: Resources, agents: number][] = [];
+  for (const index of indexes) {
+    const before = profiles[index]!.total;
+    const last = runs.at(-1);
+    if (last?.[0] === before) last[1]++;
+    else runs.push([before, 1]);
+  }
+  state.totals.check('total', scalarsOf(runs), scalarsOf([[total, indexes.length]]));
+  ensureKindsOf(state, 'total', total);
 }
 
 /** Applies attributes, hostname, domain and capabilities; returns whether any changed. */
@@ -199,13 +137,13 @@ function applyDescription(state: AllocatorState, agent: AgentRecord, update: Age
   const capabilitiesMoved = update.capabilities !== undefined && !sameCapabilities(agent, update.capabilities);
   if (!attributesMoved && !hostMoved && !domainMoved && !capabilitiesMoved) return false;
   if (attributesMoved) {
-    agent.attributes = copyAttributes(update.attributes);
+    agent.change({ attributes: copyAttributes(update.attributes) });
     dropPiece(state, agent);
     dropFiltersOf(state, agent);
   }
-  if (hostMoved) agent.hostname = update.hostname;
-  if (domainMoved) agent.domain = copyDomain(update.domain);
-  if (capabilitiesMoved) agent.capabilities = state.capabilitySets.of(update.capabilities);
+  if (hostMoved) state.agents.hostnames[agent.index] = update.hostname;
+  if (domainMoved) agent.change({ domain: copyDomain(update.domain) });
+  if (capabilitiesMoved) agent.change({ capabilities: state.capabilitySets.of(update.capabilities) });
   sendAgent(state, agent);
   sendConstraintsOn(state, agent);
   return true;
@@ -213,7 +151,7 @@ function applyDescription(state: AllocatorState, agent: AgentRecord, update: Age
 
 export function setAgentActive(state: AllocatorState, id: string, active: boolean): void {
   const agent = agentOf(state, id);
-  agent.active = active;
+  agent.change({ active });
   if (!active) dropPiece(state, agent);
   sendAgent(state, agent);
 }
@@ -223,7 +161,7 @@ export function addResourceProvider(state: AllocatorState, id: string, total: Re
   const agent = agentOf(state, id);
   checkResources('total', total);
   const held = agent.holdings.map((resources) => ({ resources }));
-  sumOf([...held, ...agent.unclaimed, ...used]);
+  checkSum([...held, ...agent.unclaimed, ...used]);
   const grown = agent.total.plus(total);
   state.totals.check('total', agent.total.scalarQuantities(), grown.scalarQuantities());
   ensureKindsOf(state, 'total', total, used);

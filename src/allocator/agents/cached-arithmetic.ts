@@ -43,6 +43,9 @@ function isSameList<T>(a: readonly T[], b: readonly T[]): boolean {
 export class ResultCache<T> {
   private readonly operands = new Array<Resources | undefined>(SLOTS);
   private readonly results = new Array<T | undefined>(SLOTS);
+  /** The agents of a batch ask for the same value in a row. */
+  private lastOperand: Resources | undefined;
+  private lastResult: T | undefined;
 
   constructor(private readonly compute: (resources: Resources) => T) {}
 
@@ -53,6 +56,14 @@ export class ResultCache<T> {
   }
 
   of(resources: Resources): T {
+    if (resources !== this.lastOperand) {
+      this.lastResult = this.lookUp(resources);
+      this.lastOperand = resources;
+    }
+    return this.lastResult!;
+  }
+
+  private lookUp(resources: Resources): T {
     const slot = slotOf(resources);
     if (slot < 0) return this.compute(resources);
     const known = this.operands[slot];
@@ -83,7 +94,21 @@ class PairCache<T> {
   }
 }
 
+/** How a value differs from an earlier one. */
+export interface Change {
+  readonly isEqual: boolean;
+  /** Whether nothing was removed. */
+  readonly isGrowth: boolean;
+  readonly added: Resources;
+  readonly removed: Resources;
+}
+
+function changeOf(from: Resources, to: Resources): Change {
+  return { isEqual: from.equals(to), isGrowth: to.contains(from), added: to.minus(from), removed: from.minus(to) };
+}
+
 export class CachedArithmetic {
+  private readonly changes = new PairCache(changeOf);
   private readonly values = new ResultCache((resources) => resources);
   private readonly sums = new PairCache((a, b) => a.plus(b));
   private readonly differences = new PairCache((a, b) => ({ left: a.minus(b), isContained: a.contains(b) }));
@@ -93,8 +118,13 @@ export class CachedArithmetic {
     return this.values.of(resources);
   }
 
+  change(from: Resources, to: Resources): Change {
+    return this.changes.of(from, to);
+  }
+
   /** Throws MeteError (LIMIT_EXCEEDED) as `Resources.plus`. */
   plus(a: Resources, b: Resources): Resources {
+    if (a.isEmpty) return b;
     return b.isEmpty ? a : this.sums.of(a, b);
   }
 

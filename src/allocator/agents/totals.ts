@@ -5,6 +5,20 @@
 import { MeteError } from '../../base/errors.js';
 import { MAX_MILLI } from '../../resources/amount.js';
 import { NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
+import type { Resources } from '../../resources/resources.js';
+
+/**
+ * The scalars of agents: the number of agents for each total. Sums beyond 2^53 are inexact, and `check` rejects them.
+ */
+export function scalarsOf(counts: readonly (readonly [total: Resources, agents: number])[]): Quantities {
+  // The same object for the same total, so that `ClusterTotals` sees a repeated change.
+  if (counts.length === 1 && counts[0]![1] === 1) return counts[0]![0].scalarQuantities();
+  const sums = new Map<string, number>();
+  for (const [total, agents] of counts) {
+    for (const [name, amount] of total.scalarQuantities()) sums.set(name, (sums.get(name) ?? 0) + amount * agents);
+  }
+  return sums;
+}
 
 export class ClusterTotals {
   /** Whether they changed since the engine got them. */

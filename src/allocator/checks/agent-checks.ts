@@ -2,6 +2,8 @@
  * Checks of the arguments that describe agents. They read each field by name: thousands of agents may be added at once,
  * and the tables of fields that other arguments use take several times as long.
  */
+import type { Used } from '../model.js';
+import { invalid } from './basic-checks.js';
 import {
   type Check, checkAttribute, checkDomain, checkFlag, checkIdOf, checkList, checkObject, checkResourcesOf, checkRole,
   checkText, checkTexts, checkWindow, type Fields,
@@ -34,6 +36,34 @@ export function checkAgentOptions(options: unknown): void {
   checkOptional('unavailability', unavailability, checkWindow);
   if (used !== undefined) checkUses(used);
   checkOptional('active', active, checkFlag);
+}
+
+export function checkAgentIds(ids: unknown): asserts ids is readonly string[] {
+  checkList('ids', ids, checkIdOf);
+}
+
+export function checkAgentBatch(batch: unknown): void {
+  checkObject('batch', batch);
+  const { ids, hostnames, used, ...common } = batch;
+  checkAgentIds(ids);
+  checkAgentOptions(common);
+  if (hostnames !== undefined) checkTexts('hostnames', columnOf('hostnames', hostnames, ids.length));
+  if (used === undefined) return;
+  let last: Used | undefined;
+  checkList('used', columnOf('used', used, ids.length), (field, list) => {
+    // Most entries differ from the one before only in the framework.
+    const [first] = Array.isArray(list) && list.length === 1 ? (list as (Used | undefined)[]) : [];
+    if (last !== undefined && first?.role === last.role && first.resources === last.resources) {
+      if (typeof first.frameworkId === 'string' && first.frameworkId !== '') return;
+    }
+    checkList(field, list, checkUse);
+    last = first;
+  });
+}
+
+function columnOf(field: string, column: unknown, length: number): unknown {
+  if (!Array.isArray(column) || column.length === length) return column;
+  throw invalid(`${field}.length`, column.length, `there are ${length} ids`, 'give one item for each id');
 }
 
 export function checkUses(used: unknown): void {

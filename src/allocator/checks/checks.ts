@@ -41,10 +41,14 @@ export function checkUnavailability(field: string, unavailability: Unavailabilit
 }
 
 export function agentOf(state: AllocatorState, id: string): AgentRecord {
-  const agent = state.agents.get(id);
-  if (agent !== undefined) return agent;
+  return state.agents.at(agentIndexOf(state, id, 'agentId'));
+}
+
+export function agentIndexOf(state: AllocatorState, id: string, field: string): number {
+  const index = state.agents.indexOf(id);
+  if (index >= 0) return index;
   throw new MeteError('UNKNOWN_AGENT', {
-    field: 'agentId',
+    field,
     value: id,
     reason: 'unknown agent',
     hint: 'add the agent first',

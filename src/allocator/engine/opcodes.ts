@@ -45,7 +45,7 @@ export const Op = {
   ADD_REFUSAL: 19,
   /** refusal. */
   REMOVE_REFUSAL: 20,
-  /** refusal, client, refused (0 or 1). */
+  /** refusal, client, refused: 1 adds a filter of the client, 0 removes one. */
   SET_REFUSED: 21,
   /** minimum set, alternatives, then per alternative: entries, then per entry: kind, amount. */
   SET_MINIMUM: 22,

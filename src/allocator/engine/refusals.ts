@@ -1,10 +1,11 @@
 /**
  * Refusals: resources that clients declined on an agent. Twin of native/core/refusals.
  *
- * A refusal has an agent, the declined resources, and a bitset of the clients that declined exactly these. It blocks an
+ * A refusal has an agent, the declined resources, and the set of the clients that declined exactly these. It blocks an
  * offer to one of these clients if its resources contain the offer. The caller removes expired refusals.
  */
 import type { EngineLot } from './agent-table.js';
+import { ClientSets } from './client-sets.js';
 import { LotFlag } from './opcodes.js';
 import { grown } from './grown.js';
 import type { ValueTable } from './value-table.js';
@@ -23,8 +24,7 @@ export class RefusalTable {
   plain = new Float64Array(0);
   lots: RefusedLot[][] = [];
   private readonly ofAgent: (number[] | undefined)[] = [];
-  private rows = new Uint32Array(0);
-  private rowWords = 4;
+  private readonly clients = new ClientSets();
 
   constructor(
     kinds: number,
@@ -54,12 +54,11 @@ export class RefusalTable {
       this.agent = grown(Int32Array, this.agent, size);
       this.agent.fill(-1, old);
       this.plain = grown(Float64Array, this.plain, size * this.kinds);
-      this.rows = grown(Uint32Array, this.rows, size * this.rowWords);
+      this.clients.reserve(size);
     }
     this.agent[refusal] = agent;
     for (let k = 0, i = refusal * this.kinds; k < this.kinds; k++, i++) this.plain[i] = vector[at + k]!;
     this.lots[refusal] = lots;
-    this.rows.fill(0, refusal * this.rowWords, (refusal + 1) * this.rowWords);
     while (this.ofAgent.length < agent) this.ofAgent.push(undefined);
     const list = this.ofAgent[agent];
     if (list === undefined) this.ofAgent[agent] = [refusal];
@@ -71,30 +70,17 @@ export class RefusalTable {
     list.splice(list.indexOf(refusal), 1);
     this.agent[refusal] = -1;
     this.lots[refusal] = [];
+    this.clients.clear(refusal);
   }
 
+  /** Adds or removes one filter of the client. */
   setRefused(refusal: number, client: number, refused: number): void {
-    const word = client >>> 5;
-    if (word >= this.rowWords) this.widen(word + 1);
-    const at = refusal * this.rowWords + word;
-    if (refused === 1) this.rows[at]! |= 1 << (client & 31);
-    else this.rows[at]! &= ~(1 << (client & 31));
-  }
-
-  /** Widens all rows for more clients. */
-  private widen(words: number): void {
-    const old = this.rowWords;
-    this.rowWords = Math.max(old * 2, words);
-    const rows = new Uint32Array(this.agent.length * this.rowWords);
-    for (let refusal = 0; refusal < this.agent.length; refusal++) {
-      rows.set(this.rows.subarray(refusal * old, (refusal + 1) * old), refusal * this.rowWords);
-    }
-    this.rows = rows;
+    if (refused === 1) this.clients.add(refusal, client);
+    else this.clients.remove(refusal, client);
   }
 
   isRefusedBy(refusal: number, client: number): boolean {
-    const word = client >>> 5;
-    return word < this.rowWords && ((this.rows[refusal * this.rowWords + word]! >>> (client & 31)) & 1) === 1;
+    return this.clients.has(refusal, client);
   }
 
   /** Whether the declined resources contain an offer: plain amounts, and an amount for each lot of the agent. */

@@ -29,10 +29,10 @@ export function explainingEngine(verdicts: Verdict[]): EngineFactory {
 export function nameVerdicts(state: AllocatorState, verdicts: readonly Verdict[]): Asked[] {
   return verdicts.flatMap(({ agent, client, stage, reason }) => {
     const asked = state.clientsByIndex[client];
-    const visited = state.agentsByIndex[agent];
-    if (asked === undefined || visited === undefined) return [];
+    const agentId = state.agents.ids[agent];
+    if (asked === undefined || agentId === undefined) return [];
     const { framework, role } = asked;
     const isForGuarantee = stage === 1;
-    return [{ agentId: visited.id, frameworkId: framework.id, role: role.name, isForGuarantee, reason }];
+    return [{ agentId, frameworkId: framework.id, role: role.name, isForGuarantee, reason }];
   });
 }

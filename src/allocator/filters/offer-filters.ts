@@ -2,19 +2,19 @@
  * Offer filters: resources that clients declined, by agent, with their expiry.
  *
  * Engines know refusals (resources on an agent and the clients that declined exactly them); this module manages
- * lifetimes. A refusal exists while a filter refers to it; the bit of a client is set while one of the client's filters
- * does.
+ * lifetimes. A refusal exists while a filter refers to it. The filters of one call share the record of their deadline.
  */
 import type { Resources } from '../../resources/resources.js';
-import { BitRows } from './bit-rows.js';
+import type { AgentColumns, AgentRef } from '../agents/agent-columns.js';
+import type { AgentRecord } from '../agents/agent-record.js';
 import { type Bucket, Deadlines } from './deadlines.js';
 import type { Encoding } from '../program/encoding.js';
 import { Chain, type ChainHead, type ChainName, FilterPool } from './filter-pool.js';
 import type { EngineProgram } from '../program/program.js';
-import { type FilteredAgent, RefusalColumns } from './refusal-columns.js';
+import { RefusalColumns } from './refusal-columns.js';
 import { Ids } from '../roles/sorter-tree.js';
 
-export type { FilteredAgent } from './refusal-columns.js';
+export type FilteredAgent = AgentRef;
 
 /** Filter data of a client. */
 export interface FilteringClient {
@@ -26,13 +26,11 @@ export interface FilteringClient {
 /** One filter, for a snapshot. */
 export interface FilterRecord {
   client: number;
-  agent: FilteredAgent;
+  agent: AgentRecord;
   resources: Resources;
   deadlineMs: number;
   generation: number;
 }
-
-const CLIENTS = 2 ** 24;
 
 export class OfferFilters {
   private readonly pool = new FilterPool();
@@ -40,13 +38,11 @@ export class OfferFilters {
   private readonly refusals = new RefusalColumns();
   private readonly refusalIds = new Ids();
   private readonly clients: (FilteringClient | undefined)[] = [];
-  /** Number of extra filters that a client has for the same refusal; key: `refusal * CLIENTS + client.index`. */
-  private readonly repeated = new Map<number, number>();
-  private readonly bits = new BitRows();
 
   constructor(
     private program: EngineProgram,
     private encoding: Encoding,
+    private readonly agents: AgentColumns,
   ) {}
 
   get count(): number {
@@ -65,34 +61,21 @@ export class OfferFilters {
     deadlineMs: number,
     generation: number,
   ): void {
-    const known = this.find(agent.index, resources);
-    const refusal = known >= 0 ? known : this.addRefusal(agent, resources);
-    if (this.addFilter(refusal, client, deadlineMs, generation)) this.program.setRefused(refusal, client.index, true);
+    this.program.setRefused(this.record(client, agent.index, resources, deadlineMs, generation), client.index, true);
   }
 
-  /** The number of the refusal of these resources on the agent with this number; -1 if there is none. */
-  find(agentIndex: number, resources: Resources): number {
-    return this.refusals.find(agentIndex, resources);
-  }
-
-  /** Adds a refusal without filters. REQUIRES: `find` does not find it, and `refuse` follows. */
-  addRefusal(agent: FilteredAgent, resources: Resources): number {
-    const refusal = this.refusalIds.take();
-    this.refusals.add(refusal, agent, resources);
-    this.send(refusal, agent);
-    return refusal;
-  }
-
-  /** Adds a filter to a refusal; returns whether it is the client's first one there, which the engine must know. */
-  addFilter(refusal: number, client: FilteringClient, deadlineMs: number, generation: number): boolean {
-    const { index } = client;
-    if (this.clients[index] !== client) this.clients[index] = client;
+  /** As `add`, for the agent with this number. Returns the refusal; the caller tells the engine of the client. */
+  record(client: FilteringClient, agent: number, resources: Resources, deadlineMs: number, generation: number): number {
+    let refusal = this.refusals.find(agent, resources);
+    if (refusal < 0) {
+      refusal = this.refusalIds.take();
+      this.refusals.add(refusal, agent, resources);
+      this.send(refusal);
+    }
+    if (this.clients[client.index] !== client) this.clients[client.index] = client;
     this.link(refusal, client, this.deadlines.bucketFor(deadlineMs, generation));
     client.roleFilters.count++;
-    if (this.bits.set(refusal, index)) return true;
-    const key = refusal * CLIENTS + index;
-    this.repeated.set(key, (this.repeated.get(key) ?? 0) + 1);
-    return false;
+    return refusal;
   }
 
   private link(refusal: number, client: FilteringClient, bucket: Bucket): void {
@@ -125,9 +108,9 @@ export class OfferFilters {
     }
   }
 
-  private send(refusal: number, agent: FilteredAgent): void {
+  private send(refusal: number): void {
     const { plain, programLots } = this.encoding.encode(this.refusals.resources(refusal));
-    this.program.addRefusal(refusal, agent.index, plain, programLots);
+    this.program.addRefusal(refusal, this.refusals.agent(refusal), plain, programLots);
   }
 
   /** Ends one filter; `bucketGone`: its bucket has been removed already. */
@@ -139,14 +122,6 @@ export class OfferFilters {
     if (!bucketGone && --this.deadlines.bucket(pool.bucketOf(row)).live === 0) this.deadlines.noteEmptied();
     client.roleFilters.count--;
     refusals.filters[refusal]!--;
-    const key = refusal * CLIENTS + client.index;
-    const repeats = this.repeated.get(key);
-    if (repeats !== undefined) {
-      if (repeats === 1) this.repeated.delete(key);
-      else this.repeated.set(key, repeats - 1);
-      return;
-    }
-    this.bits.clear(refusal, client.index);
     this.program.setRefused(refusal, client.index, false);
     if (refusals.filters[refusal] === 0) this.dropRefusal(refusal);
   }
@@ -178,29 +153,29 @@ export class OfferFilters {
     this.endAll(Chain.CLIENT, first, false);
   }
 
-  dropAgent(agent: FilteredAgent): void {
+  dropAgent({ index }: FilteredAgent): void {
     const { refusals } = this;
-    for (const refusal of refusals.listOf(agent)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!, false);
+    for (const refusal of refusals.listOf(index)) this.endAll(Chain.REFUSAL, refusals.firstFilter[refusal]!, false);
   }
 
   *records(): Generator<FilterRecord> {
     const { pool, refusals } = this;
     for (let refusal = 0; refusal < refusals.capacity; refusal++) {
-      if (refusals.agent(refusal) === undefined) continue;
-      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) yield this.record(row);
+      if (!refusals.exists(refusal)) continue;
+      for (const row of pool.chain(Chain.REFUSAL, refusals.firstFilter[refusal]!)) yield this.recordOf(row);
     }
   }
 
   /** The live filters of one client. */
   *ofClient({ filters }: FilteringClient): Generator<FilterRecord> {
-    for (const row of this.pool.chain(Chain.CLIENT, filters.first)) yield this.record(row);
+    for (const row of this.pool.chain(Chain.CLIENT, filters.first)) yield this.recordOf(row);
   }
 
-  private record(row: number): FilterRecord {
+  private recordOf(row: number): FilterRecord {
     const { pool, refusals } = this;
     const refusal = pool.refusalOf(row);
     const { deadlineMs, generation } = this.deadlines.bucket(pool.bucketOf(row));
-    const agent = refusals.agent(refusal)!;
+    const agent = this.agents.at(refusals.agent(refusal));
     return { client: pool.clientOf(row), agent, resources: refusals.resources(refusal), deadlineMs, generation };
   }
 
@@ -210,20 +185,19 @@ export class OfferFilters {
     this.encoding = encoding;
     let isFirst = true;
     for (let refusal = 0; refusal < this.refusals.capacity; refusal++) {
-      const agent = this.refusals.agent(refusal);
-      if (agent === undefined) continue;
-      if (isFirst) this.makeRefusalsKnown(agent);
+      if (!this.refusals.exists(refusal)) continue;
+      if (isFirst) this.makeRefusalsKnown(this.refusals.agent(refusal));
       isFirst = false;
-      this.send(refusal, agent);
+      this.send(refusal);
       for (const row of this.pool.chain(Chain.REFUSAL, this.refusals.firstFilter[refusal]!)) {
         program.setRefused(refusal, this.pool.clientOf(row), true);
       }
     }
   }
 
-  private makeRefusalsKnown(agent: FilteredAgent): void {
+  private makeRefusalsKnown(agent: number): void {
     this.refusalIds.makeKnown((id) => {
-      this.program.addRefusal(id, agent.index, [], []);
+      this.program.addRefusal(id, agent, [], []);
       this.program.removeRefusal(id);
     });
   }

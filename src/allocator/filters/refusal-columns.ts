@@ -5,15 +5,10 @@
 import type { Resources } from '../../resources/resources.js';
 import { grown } from '../engine/grown.js';
 
-/** The agent's number is all that filters need of it. */
-export interface FilteredAgent {
-  readonly index: number;
-}
-
 const NONE = -1;
 
 export class RefusalColumns {
-  private readonly agents: (FilteredAgent | undefined)[] = [];
+  private agents = new Int32Array(0);
   private readonly values: (Resources | undefined)[] = [];
   /** The first row in the chain of filters of each refusal, or -1; and the number of those that have not ended. */
   firstFilter = new Int32Array(0);
@@ -24,12 +19,16 @@ export class RefusalColumns {
 
   /** Numbers are below it. */
   get capacity(): number {
-    return this.agents.length;
+    return this.values.length;
   }
 
-  /** The agent of a refusal; undefined if there is no such refusal. */
-  agent(refusal: number): FilteredAgent | undefined {
-    return this.agents[refusal];
+  exists(refusal: number): boolean {
+    return this.values[refusal] !== undefined;
+  }
+
+  /** The number of the agent. REQUIRES: the refusal exists. */
+  agent(refusal: number): number {
+    return this.agents[refusal]!;
   }
 
   /** REQUIRES: the refusal exists. */
@@ -46,19 +45,19 @@ export class RefusalColumns {
     return NONE;
   }
 
-  add(refusal: number, agent: FilteredAgent, resources: Resources): void {
+  add(refusal: number, index: number, resources: Resources): void {
     if (refusal >= this.next.length) {
       const size = Math.max(64, this.next.length * 2, refusal + 1);
+      this.agents = grown(Int32Array, this.agents, size);
       this.next = grown(Int32Array, this.next, size);
       this.firstFilter = grown(Int32Array, this.firstFilter, size);
       this.filters = grown(Int32Array, this.filters, size);
     }
-    const { index } = agent;
     const before = this.ofAgent.length;
     if (index >= before) {
       this.ofAgent = grown(Int32Array, this.ofAgent, Math.max(64, before * 2, index + 1)).fill(NONE, before);
     }
-    this.agents[refusal] = agent;
+    this.agents[refusal] = index;
     this.values[refusal] = resources;
     this.firstFilter[refusal] = NONE;
     this.filters[refusal] = 0;
@@ -67,7 +66,7 @@ export class RefusalColumns {
   }
 
   remove(refusal: number): void {
-    const { index } = this.agents[refusal]!;
+    const index = this.agents[refusal]!;
     if (this.ofAgent[index] === refusal) {
       this.ofAgent[index] = this.next[refusal]!;
     } else {
@@ -75,12 +74,11 @@ export class RefusalColumns {
       while (this.next[at] !== refusal) at = this.next[at]!;
       this.next[at] = this.next[refusal]!;
     }
-    this.agents[refusal] = undefined;
     this.values[refusal] = undefined;
   }
 
   /** The refusals of an agent. */
-  listOf({ index }: FilteredAgent): number[] {
+  listOf(index: number): number[] {
     const list: number[] = [];
     for (let at = this.ofAgent[index] ?? NONE; at >= 0; at = this.next[at]!) list.push(at);
     return list;

@@ -52,8 +52,8 @@ export function recoverResources(
   checkFlag('isUnused', isUnused);
   const index = untouchedAgent(state, frameworkId, agentId, role, resources);
   if (index >= 0) {
-    const client = state.clientsByIndex[state.agentColumns.grantee[index]!]!;
-    state.agentColumns.recoverAll(index, client);
+    const client = state.clientsByIndex[state.agents.grantee[index]!]!;
+    state.agents.recoverAll(index, client);
     recoverUntouched(state, index, client, filterDeadlineMs(state, filters));
     return;
   }
@@ -143,7 +143,7 @@ function moveTotal(
     state.roleTree.untrackReservations(consumed);
     state.totals.change(consumed.scalarQuantities(), converted.scalarQuantities());
   }
-  agent.total = total;
+  agent.change({ total });
   if (concerns(conversions, (lot) => lot.descriptor.name === 'gpus')) sendAgent(state, agent);
 }
 

@@ -18,6 +18,11 @@ export interface Claim {
   readonly resources: Resources;
 }
 
+/** Throws MeteError (LIMIT_EXCEEDED) if the sum of the resources overflows. */
+export function checkSum(used: readonly { readonly resources: Resources }[]): void {
+  used.reduce((sum, { resources }) => sum.plus(resources), Resources.EMPTY);
+}
+
 /** Merges the used resources of a framework in a role. */
 export function mergeUsed(used: readonly Used[]): readonly Used[] {
   if (used.length < 2) return used;

@@ -5,6 +5,7 @@
 import { MeteError } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import { copyUsed } from '../agents/agent-fields.js';
+import type { AgentRef } from '../agents/agent-columns.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { mergeUsed } from './held-resources.js';
 import { trackClient, untrackClient } from '../roles/clients.js';
@@ -17,13 +18,13 @@ import type { AllocatorState } from '../state.js';
 export function countHeld(
   state: AllocatorState,
   client: Client,
-  agent: AgentRecord,
+  agent: AgentRef,
   resources: Resources,
   sign: 1 | -1,
   grants: number,
 ): void {
   const { encoding, program } = state;
-  const { sent } = agent;
+  const sent = state.agents.sent[agent.index] ?? null;
   const isSent = sent !== null && sent.resources === resources && sent.by === encoding;
   const { all, governed, sharedPart } = isSent ? sent : encoding.sums(resources);
   program.hold(client.index, grants, sign, all, governed);
@@ -51,7 +52,7 @@ export function heldBy(agent: AgentRecord, client: Client): Resources | undefine
 
 /** Adds to a client's holding; the caller updates the available resources. */
 export function addHeld(agent: AgentRecord, client: Client, resources: Resources): void {
-  agent.addHolding(client, resources);
+  agent.columns.hold(agent.index, client, resources);
 }
 
 /** Subtracts from a client's holding. REQUIRES: it holds `resources`. */
@@ -68,37 +69,45 @@ export function removeHeld(agent: AgentRecord, client: Client, resources: Resour
 }
 
 /** Recomputes the available resources from the agent's total and all holdings. */
-export function recountAvailable(state: AllocatorState, agent: AgentRecord): void {
-  const { total } = agent;
+export function recountAvailable(state: AllocatorState, agent: AgentRef): void {
+  const { agents, arithmetic } = state;
+  const { index } = agent;
+  const { total } = agents.profiles[index]!;
   const own = total.nonShared();
-  agent.overcommitted = false;
   let left = own;
-  for (const held of agent.holdings) left = withoutHeld(state, agent, left, held);
-  for (const used of agent.unclaimed) left = withoutHeld(state, agent, left, used.resources);
-  agent.available = own === total ? left : left.plus(total.sharedOnly());
+  agents.overcommitted[index] = 0;
+  // One holding at a time: in the sum of several, ports that are held twice would count once.
+  for (const held of agents.holdingsOf(index)) {
+    const rest = arithmetic.minus(left, held.nonShared());
+    if (!rest.isContained) agents.overcommitted[index] = 1;
+    left = rest.left;
+  }
+  agents.setAvailable(index, own === total ? left : left.plus(total.sharedOnly()));
   sendAvailable(state, agent);
-}
-
-/** Takes one holding: in the sum of several, ports that are held twice would count once. */
-function withoutHeld(state: AllocatorState, agent: AgentRecord, left: Resources, held: Resources): Resources {
-  const rest = state.arithmetic.minus(left, held.nonShared());
-  if (!rest.isContained) agent.overcommitted = true;
-  return rest.left;
 }
 
 /** Sets the available resources and sends them to the engine if they changed. */
-export function setAvailable(state: AllocatorState, agent: AgentRecord, available: Resources): void {
-  if (agent.available === available) return;
-  agent.available = available;
+export function setAvailable(state: AllocatorState, agent: AgentRef, available: Resources): void {
+  if (state.agents.availableOf(agent.index) === available) return;
+  state.agents.setAvailable(agent.index, available);
   sendAvailable(state, agent);
 }
 
+/** Records the resources that frameworks use on an agent; those of unknown frameworks wait until they are added. */
+export function bookUsed(state: AllocatorState, agent: AgentRef, used: readonly Used[]): void {
+  for (const entry of mergeUsed(used)) {
+    const framework = state.frameworks.get(entry.frameworkId);
+    if (framework === undefined) noteUnclaimed(state, state.agents.at(agent.index), entry);
+    else trackUsed(state, framework, agent, entry);
+  }
+}
+
 /** Records resources that a known framework uses on an agent; they are no longer available. */
-export function trackUsed(state: AllocatorState, framework: FrameworkRecord, agent: AgentRecord, used: Used): void {
+export function trackUsed(state: AllocatorState, framework: FrameworkRecord, agent: AgentRef, used: Used): void {
   if (used.resources.isEmpty) return;
   const client = trackClient(state, framework, used.role);
   const resources = state.arithmetic.share(used.resources);
-  addHeld(agent, client, resources);
+  state.agents.hold(agent.index, client, resources);
   countHeld(state, client, agent, resources, 1, 1);
 }
 
@@ -123,8 +132,8 @@ export function notHeld(frameworkId: string, agentId: string, role: string, reso
 
 /** Whether a full grant is released unchanged. Shared resources do not count, since they stay available. */
 function isAllThatWasSent(agent: AgentRecord, resources: Resources): boolean {
-  const { sent } = agent;
-  return sent !== null && sent.resources === resources && sent.sharedPart === agent.available;
+  const sent = agent.columns.sent[agent.index];
+  return sent?.resources === resources && sent.sharedPart === agent.available;
 }
 
 /** Releases resources of a client. REQUIRES: it holds them. */

@@ -32,7 +32,7 @@ export function makeInverseOffers(
   const made: InverseOffer[] = [];
   const agents = [...state.inMaintenance].sort((a, b) => a.ordinal - b.ordinal);
   for (const agent of agents) {
-    if (candidates !== null && !candidates.has(agent)) continue;
+    if (candidates !== null && !candidates.has(agent.index)) continue;
     const { unavailability, outstanding } = agent.maintenance!;
     const holders = [...new Set(agent.holders.map((client) => client.framework))];
     for (const framework of holders.sort((a, b) => compareUtf8(a.id, b.id))) {

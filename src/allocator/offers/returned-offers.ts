@@ -1,4 +1,6 @@
-/** Offers that come back in a list. Those that are untouched, which are most of them, go first. */
+/**
+ * Offers that come back together, as rows or as objects. Those that are untouched, which are most of them, go first.
+ */
 import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { filterDeadlineMs, recoverResources } from './allocated-resources.js';
@@ -7,53 +9,86 @@ import { heldBy, holds, notHeld } from './holdings.js';
 import { checkObject, checkText } from '../checks/input-checks.js';
 import type { Client, Filters, ReturnedOffer } from '../model.js';
 import type { AllocatorState } from '../state.js';
-import { recoverUntouched, untouchedAgent } from './untouched-offers.js';
+import { checkRow, type OfferColumns } from './offer-rows.js';
+import { isUntouched, recoverUntouched, untouchedAgent } from './untouched-offers.js';
 
 /** The agent of an offer that changed since it was made. */
 const OTHER = -1;
 
+/** Offers by their position in a call. */
+interface Returned {
+  readonly field: string;
+  readonly count: number;
+  /** The number of the agent if the offer is untouched, otherwise `OTHER`. */
+  untouchedAgent(at: number): number;
+  /** Not checked yet. */
+  offer(at: number): unknown;
+}
+
 /** Recovers offers as `recoverResources` does one after the other. Throws before anything changes. */
 export function recoverOffers(state: AllocatorState, offers: readonly ReturnedOffer[], filters: Filters | null): void {
   if (!isList(offers)) throw invalid('offers', offers, 'it is not a list', 'give a list of offers');
-  const agents = new Int32Array(offers.length);
-  const clients = new Int32Array(offers.length);
-  const others = takeBack(state, offers, agents, clients);
+  const untouched = (at: number): number => {
+    const offer: Partial<ReturnedOffer> = offers[at] ?? {};
+    return untouchedAgent(state, offer.frameworkId, offer.agentId, offer.role, offer.resources);
+  };
+  const offer = (at: number): unknown => offers[at];
+  recover(state, { field: 'offers', count: offers.length, untouchedAgent: untouched, offer }, filters);
+}
+
+/** The same for some rows of a run; null: all. */
+export function recoverRows(
+  state: AllocatorState,
+  offers: OfferColumns,
+  rows: ArrayLike<number> | null,
+  filters: Filters | null,
+): void {
+  const { agents, clients, values } = offers;
+  const untouched = (at: number): number => {
+    const row = rows === null ? at : checkRow('rows', rows[at], offers.count);
+    const index = agents[row]!;
+    const client = clients[row] ?? null;
+    if (client === null || !offers.hasAgentOf(row, state.agents)) return OTHER;
+    return isUntouched(state, index, client, values[row]) ? index : OTHER;
+  };
+  const offer = (at: number): unknown => offers.offer(rows === null ? at : rows[at]!);
+  recover(state, { field: 'rows', count: rows?.length ?? offers.count, untouchedAgent: untouched, offer }, filters);
+}
+
+function recover(state: AllocatorState, returned: Returned, filters: Filters | null): void {
+  const slots = new Int32Array(2 * returned.count);
+  const others = takeBack(state, returned, slots);
   const deadlineMs = filterDeadlineMs(state, filters);
-  for (let i = 0; i < agents.length; i++) {
-    const index = agents[i]!;
-    if (index !== OTHER) recoverUntouched(state, index, state.clientsByIndex[clients[i]!]!, deadlineMs);
+  for (let at = 0; at < slots.length; at += 2) {
+    if (slots[at] !== OTHER) recoverUntouched(state, slots[at]!, state.clientsByIndex[slots[at + 1]!]!, deadlineMs);
   }
   for (const { frameworkId, agentId, role, resources, planned } of others) {
     recoverResources(state, frameworkId, agentId, role, resources, filters, true, planned);
   }
 }
 
-/** Empties the slots of untouched offers, and notes their agents and clients. Checks the others and returns them. */
-function takeBack(
-  state: AllocatorState,
-  offers: readonly ReturnedOffer[],
-  agents: Int32Array,
-  clients: Int32Array,
-): ReturnedOffer[] {
-  const { agentColumns: columns, clientsByIndex } = state;
+/** Empties the slots of untouched offers, and notes agent and client of each. Checks the others and returns them. */
+function takeBack(state: AllocatorState, returned: Returned, slots: Int32Array): ReturnedOffer[] {
+  const { agents, clientsByIndex } = state;
   const others: ReturnedOffer[] = [];
-  const earlier: Earlier = new Map();
-  let i = 0;
+  let earlier: Earlier | undefined;
+  let at = 0;
   try {
-    for (; i < offers.length; i++) {
-      const offer: Partial<ReturnedOffer> = offers[i] ?? {};
-      const index = untouchedAgent(state, offer.frameworkId, offer.agentId, offer.role, offer.resources);
-      agents[i] = index;
+    for (; at < returned.count; at++) {
+      const index = returned.untouchedAgent(at);
+      slots[2 * at] = index;
       if (index === OTHER) {
-        checkOther(state, `offers[${i}]`, offers[i], earlier);
-        others.push(offers[i]!);
+        const offer = returned.offer(at);
+        checkOther(state, `${returned.field}[${at}]`, offer, (earlier ??= new Map()));
+        others.push(offer as ReturnedOffer);
       } else {
-        clients[i] = columns.grantee[index]!;
-        columns.recoverAll(index, clientsByIndex[clients[i]!]!);
+        const client = agents.grantee[index]!;
+        slots[2 * at + 1] = client;
+        agents.recoverAll(index, clientsByIndex[client]!);
       }
     }
   } catch (error) {
-    while (--i >= 0) if (agents[i] !== OTHER) columns.grantAll(agents[i]!, clientsByIndex[clients[i]!]!);
+    while (--at >= 0) if (slots[2 * at] !== OTHER) agents.grantAll(slots[2 * at]!, clientsByIndex[slots[2 * at + 1]!]!);
     throw error;
   }
   return others;

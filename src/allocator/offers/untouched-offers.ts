@@ -10,6 +10,13 @@ import type { AllocatorState } from '../state.js';
 
 const NONE = -1;
 
+/** Whether an offer to the client on the agent with this number is untouched. */
+export function isUntouched({ agents }: AllocatorState, index: number, client: Client, resources: unknown): boolean {
+  if (agents.isAllGranted[index] !== 1 || agents.available[index] !== resources) return false;
+  if (agents.clients[agents.grantee[index]!] !== client || agents.overcommitted[index] === 1) return false;
+  return client.demand === null && client.node.state === NodeState.ACTIVE;
+}
+
 /** The number of the agent if the offer is untouched, otherwise -1. The slot of the agent has its client. */
 export function untouchedAgent(
   state: AllocatorState,
@@ -18,29 +25,19 @@ export function untouchedAgent(
   role: string | undefined,
   resources: Resources | undefined,
 ): number {
-  const { agentColumns: columns } = state;
-  // Offers usually return in the order in which they were made.
-  let index = columns.offeredNext[columns.lastReturned] ?? NONE;
-  if (columns.ids[index] !== agentId) index = state.agents.get(agentId!)?.index ?? NONE;
-  if (index === NONE) return NONE;
-  columns.lastReturned = index;
-  if (columns.isAllGranted[index] === 0 || columns.available[index] !== resources) return NONE;
-  const client = state.clientsByIndex[columns.grantee[index]!]!;
+  const { agents } = state;
+  const index = agents.indexOfOffered(agentId ?? '');
+  if (index === NONE || agents.isAllGranted[index] === 0) return NONE;
+  const client = agents.clients[agents.grantee[index]!]!;
   if (client.framework.id !== frameworkId || client.role.name !== role) return NONE;
-  if (columns.overcommitted[index] === 1 || client.demand !== null) return NONE;
-  return client.node.state === NodeState.ACTIVE ? index : NONE;
+  return isUntouched(state, index, client, resources) ? index : NONE;
 }
 
 /** Recovers an untouched offer whose slot has been emptied. `deadlineMs`: the end of its filter; 0: it has none. */
 export function recoverUntouched(state: AllocatorState, index: number, client: Client, deadlineMs: number): void {
-  const { agentColumns, agentsByIndex, filters, generation, program } = state;
-  let refusal = NONE;
-  if (deadlineMs > 0) {
-    const resources = agentColumns.available[index]!;
-    refusal = filters.find(index, resources);
-    if (refusal === NONE) refusal = filters.addRefusal(agentsByIndex[index]!, resources);
-    if (!filters.addFilter(refusal, client, deadlineMs, generation)) refusal = NONE;
-  }
+  const { agents, filters, generation } = state;
+  const resources = agents.available[index]!;
+  const refusal = deadlineMs > 0 ? filters.record(client, index, resources, deadlineMs, generation) : NONE;
   state.plan.touchAgent(index);
-  program.recover(client.index, index, refusal);
+  state.program.recover(client.index, index, refusal);
 }

@@ -96,7 +96,7 @@ function copyAgents(state: AllocatorState, fork: AllocatorState, { role }: Clien
 
 function copyFilters(state: AllocatorState, fork: AllocatorState, client: Client, copy: Client): void {
   for (const { agent, resources, deadlineMs } of state.filters.ofClient(client)) {
-    const copied = fork.agents.get(state.agentsByIndex[agent.index]!.id);
+    const copied = fork.agents.get(agent.id);
     if (copied === undefined) continue;
     ensureKindsOf(fork, 'filters', resources);
     fork.filters.add(copy, copied, resources, deadlineMs, fork.generation);

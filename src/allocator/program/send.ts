@@ -5,34 +5,35 @@
 import type { Limits } from '../../resources/limits.js';
 import type { Quantities } from '../../resources/quantities.js';
 import { topLevelRole } from '../../resources/role-name.js';
-import type { AgentRecord } from '../agents/agent-record.js';
+import type { AgentRef } from '../agents/agent-columns.js';
+import type { AgentProfile, AgentRecord } from '../agents/agent-record.js';
 import { sendClientRow } from '../filters/constraint-rows.js';
 import { sendDemand } from '../demand/demand.js';
 import { AgentBar, LotFlag } from '../engine/opcodes.js';
 import type { Client, FrameworkRecord } from '../model.js';
 import { type AllocatorState, sendMinimum } from '../state.js';
 
-export function agentCan(agent: AgentRecord, capability: string): boolean {
+export function agentCan(agent: AgentProfile, capability: string): boolean {
   return agent.capabilities === 'all' || agent.capabilities.has(capability);
 }
 
 /** Whether the agent is in another region than the master; not without a domain. */
-function isRemote(state: AllocatorState, agent: AgentRecord): boolean {
+function isRemote(state: AllocatorState, agent: AgentProfile): boolean {
   const home = state.settings.domain;
   return agent.domain !== null && home !== null && agent.domain.region !== home.region;
 }
 
-export function isWhitelisted({ whitelist }: AllocatorState, { hostname }: AgentRecord): boolean {
-  return whitelist === null || whitelist.has(hostname.toLowerCase());
+export function isWhitelisted({ agents, whitelist }: AllocatorState, { index }: AgentRef): boolean {
+  return whitelist === null || whitelist.has(agents.hostnames[index]!.toLowerCase());
 }
 
 /** Whether the agent is activated and whitelisted. */
-export function isOfferable(state: AllocatorState, agent: AgentRecord): boolean {
-  return agent.active && isWhitelisted(state, agent);
+export function isOfferable(state: AllocatorState, agent: AgentRef): boolean {
+  return state.agents.profiles[agent.index]!.active && isWhitelisted(state, agent);
 }
 
 /** The capabilities that the agent requires. */
-export function barsOf(state: AllocatorState, agent: AgentRecord): number {
+export function barsOf(state: AllocatorState, agent: AgentProfile): number {
   let bars = 0;
   if (state.settings.filterGpuResources && agent.total.get('gpus') > 0) bars |= AgentBar.GPU;
   if (isRemote(state, agent)) bars |= AgentBar.REMOTE_REGION;
@@ -41,9 +42,11 @@ export function barsOf(state: AllocatorState, agent: AgentRecord): number {
   return bars;
 }
 
-export function sendAgent(state: AllocatorState, agent: AgentRecord): void {
+export function sendAgent(state: AllocatorState, agent: AgentRef): void {
+  const { ordinals, profiles } = state.agents;
+  const { index } = agent;
   state.plan.outdate();
-  state.program.setAgent(agent.index, agent.ordinal, isOfferable(state, agent), barsOf(state, agent));
+  state.program.setAgent(index, ordinals[index]!, isOfferable(state, agent), barsOf(state, profiles[index]!));
 }
 
 /** Sends the totals of the cluster if they changed. */
@@ -54,23 +57,23 @@ export function sendTotals({ totals, program, encoding }: AllocatorState): void 
 }
 
 /** Sends the available resources of the agent. */
-export function sendAvailable(state: AllocatorState, agent: AgentRecord): void {
+export function sendAvailable(state: AllocatorState, agent: AgentRef): void {
   state.plan.touchAgent(agent.index);
   sendOfferable(state, agent);
 }
 
 /** Sends what the engine may offer: the available resources, except those that the plan withholds. */
-export function sendOfferable(state: AllocatorState, agent: AgentRecord): void {
-  const { encoding, program, plan: { withheld } } = state;
-  const { available } = agent;
-  let { sent } = agent;
-  if (withheld.size > 0 && withheld.has(agent.index)) {
-    agent.sent = sent = encoding.encode(available.minus(withheld.get(agent.index)!));
+export function sendOfferable(state: AllocatorState, { index }: AgentRef): void {
+  const { agents, encoding, program, plan: { withheld } } = state;
+  const available = agents.availableOf(index);
+  let sent = agents.sent[index] ?? null;
+  if (withheld.size > 0 && withheld.has(index)) {
+    agents.sent[index] = sent = encoding.encode(available.minus(withheld.get(index)!));
   } else if (sent === null || sent.resources !== available || sent.by !== encoding) {
-    agent.sent = sent = encoding.encode(available);
-    agent.available = sent.resources;
+    agents.sent[index] = sent = encoding.encode(available);
+    agents.setAvailable(index, sent.resources);
   }
-  program.setAvailable(agent.index, sent.plain, sent.programLots);
+  program.setAvailable(index, sent.plain, sent.programLots);
 }
 
 /** The capabilities that an agent requires and a client of the role lacks. */

@@ -9,7 +9,8 @@ import { parseResourcesJson } from '../../resources/parse-json.js';
 import { quantitiesFromRecord, quantitiesToRecord } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import { insertAgent, updateWhitelist } from '../agents/agents.js';
+import { updateWhitelist } from '../agents/agents.js';
+import { insertAgent } from '../agents/new-agents.js';
 import { trackClient } from '../roles/clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';
 import { checkDemand } from '../demand/demand-checks.js';
@@ -59,7 +60,7 @@ export function takeSnapshot(state: AllocatorState): AllocatorSnapshot {
     expectedAgents: state.expectedAgents,
     pending: state.pending,
     pendingAll: state.pendingAll,
-    pendingAgents: [...state.pendingAgents].map((agent) => agent.id),
+    pendingAgents: state.pendingAgents.indexes().map((index) => state.agents.ids[index]!),
     whitelist: state.whitelist === null ? null : [...state.whitelist],
     weights: roles.filter((role) => role.weight !== 1).map((role) => ({ role: role.name, weight: role.weight })),
     quotas: roles
@@ -88,7 +89,7 @@ function filterSnapshots(state: AllocatorState): FilterSnapshot[] {
   const snapshots = [...state.filters.records()].map((record) => {
     const client = state.clientsByIndex[record.client]!;
     const { deadlineMs, generation } = record;
-    const agentId = state.agentsByIndex[record.agent.index]!.id;
+    const agentId = record.agent.id;
     const resources = record.resources.toJSON();
     return { frameworkId: client.framework.id, role: client.role.name, agentId, resources, deadlineMs, generation };
   });
@@ -227,7 +228,7 @@ function restoreContent(state: AllocatorState, snapshot: AllocatorSnapshot): voi
   state.pending = snapshot.pending;
   state.pendingAll = snapshot.pendingAll;
   state.pendingAgents.clear();
-  for (const id of snapshot.pendingAgents) state.pendingAgents.add(state.agents.get(id)!);
+  for (const id of snapshot.pendingAgents) state.pendingAgents.add(state.agents.indexOf(id));
 }
 
 function restoreFramework(state: AllocatorState, from: FrameworkSnapshot): void {

@@ -6,7 +6,7 @@
  * task is in `framework.tasks` and `agent.tasks` until its terminal status is acknowledged.
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
-import type { PlannedOffer } from '../../allocator/model.js';
+import type { OfferRows, PlannedOffer } from '../../allocator/model.js';
 import type { Authorizer } from '../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
@@ -145,6 +145,9 @@ export interface Offer {
   readonly agent: Agent;
   readonly role: string;
   readonly resources: Resources;
+  /** The run of the allocator that made it, and its row there. */
+  readonly rows: OfferRows;
+  readonly row: number;
   readonly madeMs: number;
   /** Null: it can be accepted alone. */
   readonly gang: Gang | null;

@@ -26,7 +26,7 @@ export function newBoard(state: AllocatorState, names: readonly string[], spare:
   const agents = [...state.agents.values()];
   const quotas = quotasOf(state, names);
   const numbering = { names, quotas: new Map([...quotas.keys()].map((role, number) => [role, number])) };
-  const places = new Int32Array(state.agentsByIndex.length);
+  const places = new Int32Array(state.agents.capacity);
   const firstEndsMs = new Float64Array(agents.length);
   const count = agents.length + spare.length;
   const loads = new Array<Load>(count).fill(names.map(() => 0));

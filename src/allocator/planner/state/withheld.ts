@@ -69,7 +69,7 @@ export function withhold(state: AllocatorState, board: Board, isNewBoard: boolea
 }
 
 export function withholdNothing(state: AllocatorState): void {
-  for (const index of state.plan.withheld.keys()) setWithheld(state, state.agentsByIndex[index]!, Resources.EMPTY);
+  for (const index of state.plan.withheld.keys()) setWithheld(state, state.agents.at(index), Resources.EMPTY);
 }
 
 function setWithheld(state: AllocatorState, agent: AgentRecord, resources: Resources): void {

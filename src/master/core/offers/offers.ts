@@ -4,7 +4,8 @@
  *
  * All offers have the same timeout, so they expire in the order of `state.offers`, and one timer is enough.
  */
-import type { Allocation, Filters, Offer as Grant } from '../../../allocator/model.js';
+import type { Allocation, Filters, OfferRows } from '../../../allocator/model.js';
+import { OfferColumns } from '../../../allocator/offers/offer-rows.js';
 import type { UnavailabilityMessage } from '../../../protocol/messages/common.js';
 import type { InverseOfferMessage, OfferMessage } from '../../../protocol/messages/offer.js';
 import type { AgentId, FrameworkId, OfferId } from '../../../protocol/schema/schema.js';
@@ -31,46 +32,53 @@ export function allocate(state: MasterState, effects: MasterEffect[]): void {
   if (state.plan.gapsEndMs <= nowMs) rescindEndedGaps(state, effects);
   renewExpectedEnds(state);
   const awaited = awaitedFrameworks(state);
-  sendAllocation(state, hasReturns ? allocator.allocate(nowMs, awaited) : allocator.run(nowMs, awaited), effects);
+  sendRows(state, hasReturns ? allocator.allocateRows(nowMs, awaited) : allocator.runRows(nowMs, awaited), effects);
 }
 
+/** Sends offers that were made outside of a run. */
 export function sendAllocation(state: MasterState, allocation: Allocation, effects: MasterEffect[]): void {
+  sendRows(state, OfferColumns.of(allocation), effects);
+}
+
+function sendRows(state: MasterState, rows: OfferRows, effects: MasterEffect[]): void {
   const byFramework = new Map<Framework, OfferMessage[]>();
   const gangs = new Map<number, Gang>();
-  const broken = brokenGangs(state, allocation.offers);
-  for (const grant of allocation.offers) {
-    const parties = partiesOf(state, grant);
-    if (parties === null || (grant.gang !== undefined && broken.has(grant.gang))) {
-      state.allocator.recoverOffers([grant]);
+  const broken = brokenGangs(state, rows);
+  for (let row = 0; row < rows.count; row++) {
+    const parties = partiesOf(state, rows, row);
+    if (parties === null || broken.has(rows.gang(row))) {
+      state.allocator.recoverRows(rows, [row]);
       continue;
     }
-    const { framework, agent } = parties;
-    let messages = byFramework.get(framework);
-    if (messages === undefined) byFramework.set(framework, (messages = []));
-    messages.push(makeOffer(state, framework, agent, grant, gangs));
+    let messages = byFramework.get(parties.framework);
+    if (messages === undefined) byFramework.set(parties.framework, (messages = []));
+    messages.push(makeOffer(state, parties, rows, row, gangs));
   }
   for (const [framework, offers] of byFramework) {
     framework.counters.offersSent += offers.length;
     offersSent(state, framework);
     toFramework(framework, { type: 'OFFERS', offers }, effects);
   }
-  if (allocation.inverseOffers.length > 0) sendInverseOffers(state, allocation, effects);
+  if (rows.inverseOffers.length > 0) sendInverseOffers(state, rows, effects);
   armOfferTimer(state, effects);
 }
 
-/** The framework and agent of a grant; null if it cannot be offered. */
-function partiesOf(state: MasterState, grant: Grant): { framework: Framework; agent: Agent } | null {
-  const framework = state.frameworks.get(grant.frameworkId as FrameworkId);
-  const agent = state.agents.get(grant.agentId as AgentId);
+type Parties = Pick<Offer, 'framework' | 'agent'>;
+
+/** The framework and agent of a row; null if it cannot be offered. */
+function partiesOf(state: MasterState, rows: OfferRows, row: number): Parties | null {
+  const framework = state.frameworks.get(rows.frameworkId(row) as FrameworkId);
+  const agent = state.agents.get(rows.agentId(row) as AgentId);
   if (framework?.active !== true || agent?.active !== true || hasMaxExecutors(state, agent)) return null;
   return { framework, agent };
 }
 
-/** Gangs of which a grant cannot be offered. */
-function brokenGangs(state: MasterState, grants: readonly Grant[]): ReadonlySet<number> {
+/** Gangs of which a row cannot be offered. */
+function brokenGangs(state: MasterState, rows: OfferRows): ReadonlySet<number | undefined> {
   const broken = new Set<number>();
-  for (const grant of grants) {
-    if (grant.gang !== undefined && partiesOf(state, grant) === null) broken.add(grant.gang);
+  for (let row = 0; row < rows.count; row++) {
+    const gang = rows.gang(row);
+    if (gang !== undefined && partiesOf(state, rows, row) === null) broken.add(gang);
   }
   return broken;
 }
@@ -86,12 +94,14 @@ export function hasMaxExecutors({ settings }: MasterState, { executors }: Agent)
 
 function makeOffer(
   state: MasterState,
-  framework: Framework,
-  agent: Agent,
-  { role, resources, gang: number, planned }: Grant,
+  { framework, agent }: Parties,
+  rows: OfferRows,
+  row: number,
   gangs: Map<number, Gang>,
 ): OfferMessage {
   const id = newOfferId(state);
+  const number = rows.gang(row);
+  const planned = rows.planned(row);
   const gang: Gang | null = number === undefined ? null : (gangs.get(number) ?? { id, offers: new Set() });
   const offer: Offer = {
     id,
@@ -99,8 +109,10 @@ function makeOffer(
     agentId: agent.id,
     framework,
     agent,
-    role,
-    resources,
+    role: rows.role(row),
+    resources: rows.resources(row),
+    rows,
+    row,
     madeMs: state.nowMs,
     gang,
     planned,
@@ -176,7 +188,7 @@ export function removeOffer(state: MasterState, offer: Offer): void {
 
 /** Recovers an offer's resources without notifying the framework. */
 export function discardOffer(state: MasterState, offer: Offer, filters: Filters | null = null): void {
-  state.allocator.recoverOffers([offer], filters);
+  state.allocator.recoverRows(offer.rows, [offer.row], filters);
   removeOffer(state, offer);
 }
 
@@ -217,8 +229,19 @@ export function decline(
     framework.counters.offersDeclined++;
     declined.push(offer);
   }
-  state.allocator.recoverOffers(declined, filters);
+  recoverDeclined(state, declined, filters);
   for (const offer of declined) rescindGang(state, offer, effects);
+}
+
+/** Consecutive offers of the same run are recovered in one call. */
+function recoverDeclined({ allocator }: MasterState, offers: readonly Offer[], filters: Filters): void {
+  let numbers: number[] = [];
+  offers.forEach(({ rows, row }, at) => {
+    numbers.push(row);
+    if (offers[at + 1]?.rows === rows) return;
+    allocator.recoverRows(rows, numbers, filters);
+    numbers = [];
+  });
 }
 
 /** Sets the timer for the oldest offer. If that offer is removed earlier, the timer is set again when it fires. */
@@ -254,9 +277,9 @@ export function timeOutOffers(state: MasterState, effects: MasterEffect[]): void
   armOfferTimer(state, effects);
 }
 
-function sendInverseOffers(state: MasterState, allocation: Allocation, effects: MasterEffect[]): void {
+function sendInverseOffers(state: MasterState, rows: OfferRows, effects: MasterEffect[]): void {
   const byFramework = new Map<Framework, InverseOfferMessage[]>();
-  for (const { frameworkId, agentId } of allocation.inverseOffers) {
+  for (const { frameworkId, agentId } of rows.inverseOffers) {
     const framework = state.frameworks.get(frameworkId as FrameworkId);
     const agent = state.agents.get(agentId as AgentId);
     if (framework?.active !== true || agent?.active !== true || agent.unavailability === null) continue;

@@ -1,0 +1,94 @@
+/** Changes of sets, and the blocks that hold them. */
+#include "core/client_sets.h"
+
+#include <algorithm>
+#include <bit>
+#include <limits>
+#include <new>
+
+namespace mete {
+
+void ClientSets::add(int set, int client) {
+  if (has(set, client)) {
+    repetitions_[set][client]++;
+    return;
+  }
+  Set& s = sets_[set];
+  const uint32_t member = static_cast<uint32_t>(client);
+  if ((s.isBits ? member >> 5 : s.size) >= s.room) grow(s, member);
+  insert(s, member);
+}
+
+/** REQUIRES: the block has room for the client, which is not a member. */
+void ClientSets::insert(Set& set, uint32_t client) {
+  if (set.isBits) {
+    words_[set.start + (client >> 5)] |= 1U << (client & 31);
+  } else {
+    words_[set.start + set.size] = client;
+  }
+  set.size++;
+}
+
+/** Moves the members to a block with room for another client, as a list or as a bitset. */
+void ClientSets::grow(Set& set, uint32_t client) {
+  members_.clear();
+  const uint32_t* block = words_.data() + set.start;
+  if (!set.isBits) members_.assign(block, block + set.size);
+  for (uint32_t word = 0; set.isBits && word < set.room; word++) {
+    for (uint32_t bits = block[word]; bits != 0; bits &= bits - 1) {
+      members_.push_back(word * 32 + std::countr_zero(bits));
+    }
+  }
+  uint32_t highest = client;
+  for (const uint32_t member : members_) highest = std::max(highest, member);
+  const uint32_t size = set.size + 1;
+  const uint32_t bitWords = std::bit_ceil((highest >> 5) + 1);
+  release(set);
+  set.isBits = size > SMALLEST_BLOCK && bitWords <= size * WORDS_PER_CLIENT;
+  set.room = std::max(SMALLEST_BLOCK, set.isBits ? bitWords : std::bit_ceil(size));
+  std::vector<uint32_t>& free = free_[std::countr_zero(set.room)];
+  if (free.empty()) {
+    if (words_.size() + set.room > std::numeric_limits<uint32_t>::max()) throw std::bad_alloc();
+    set.start = static_cast<uint32_t>(words_.size());
+    words_.resize(words_.size() + set.room, 0U);
+  } else {
+    set.start = free.back();
+    free.pop_back();
+    std::fill_n(words_.data() + set.start, set.room, 0U);
+  }
+  for (const uint32_t member : members_) insert(set, member);
+}
+
+void ClientSets::release(Set& set) {
+  if (set.room > 0) free_[std::countr_zero(set.room)].push_back(set.start);
+  set = Set();
+}
+
+void ClientSets::remove(int set, int client) {
+  if (!has(set, client) || removeRepetition(set, client)) return;
+  Set& s = sets_[set];
+  uint32_t* block = words_.data() + s.start;
+  s.size--;
+  if (s.isBits) {
+    block[client >> 5] &= ~(1U << (client & 31));
+  } else {
+    *std::find(block, block + s.size, static_cast<uint32_t>(client)) = block[s.size];
+  }
+}
+
+/** False if the client was added only once. */
+bool ClientSets::removeRepetition(int set, int client) {
+  const auto ofSet = repetitions_.find(set);
+  if (ofSet == repetitions_.end()) return false;
+  const auto count = ofSet->second.find(client);
+  if (count == ofSet->second.end()) return false;
+  if (--count->second == 0) ofSet->second.erase(count);
+  return true;
+}
+
+void ClientSets::clear(int set) {
+  release(sets_[set]);
+  repetitions_.erase(set);
+}
+
+}  // namespace mete

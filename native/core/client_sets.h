@@ -1,0 +1,82 @@
+/**
+ * Sets of clients with repetitions, one for each refusal. Twin of src/allocator/engine/client-sets.ts.
+ *
+ * A set is a list while a bitset would take more than `WORDS_PER_CLIENT` words for each member. So memory grows with
+ * the members, not with the clients that exist. Lists and bitsets are blocks in one array, with a power of two of
+ * words.
+ */
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <unordered_map>
+#include <vector>
+
+#include "core/cache_aligned.h"
+#include "core/prefetch.h"
+#include "core/simd.h"
+
+namespace mete {
+
+class ClientSets {
+ public:
+  /** Adds empty sets until there are `count`. */
+  void reserve(size_t count) { sets_.resize(count); }
+
+  bool has(int set, int client) const {
+    const Set& s = sets_[set];
+    const uint32_t* block = words_.data() + s.start;
+    if (!s.isBits) return containsWord(block, s.size, client);
+    const uint32_t word = static_cast<uint32_t>(client) >> 5;
+    return word < s.room && ((block[word] >> (client & 31)) & 1U) == 1U;
+  }
+
+  /** A client that is added twice must be removed twice. */
+  void add(int set, int client);
+  void remove(int set, int client);
+  void clear(int set);
+
+  /** The words of all blocks, free or not. */
+  size_t words() const { return words_.size(); }
+
+  /** Fetches where the block of a set is, which `prefetchBlock` reads. */
+  void prefetchSet(int set) const { prefetch(&sets_[set]); }
+
+  void prefetchBlock(int set) const {
+    const Set& s = sets_[set];
+    if (s.room > FETCHED_WORDS) return;
+    for (uint32_t word = 0; word < s.room; word += LINE_WORDS) prefetch(&words_[s.start + word]);
+  }
+
+ private:
+  static constexpr uint32_t WORDS_PER_CLIENT = 8;
+  static constexpr uint32_t SMALLEST_BLOCK = 4;
+  /** Words in a cache line, and in the longest block that is fetched. */
+  static constexpr uint32_t LINE_WORDS = 16;
+  static constexpr uint32_t FETCHED_WORDS = 64;
+
+  struct Set {
+    /** The first word of the block, and its length; 0 without a block. */
+    uint32_t start = 0;
+    uint32_t room = 0;
+    /** The number of different members. */
+    uint32_t size = 0;
+    bool isBits = false;
+  };
+
+  void insert(Set& set, uint32_t client);
+  void grow(Set& set, uint32_t client);
+  void release(Set& set);
+  bool removeRepetition(int set, int client);
+
+  std::vector<Set> sets_;
+  AlignedVector<uint32_t> words_;
+  /** The starts of free blocks, by the logarithm of their length. */
+  std::array<std::vector<uint32_t>, 32> free_;
+  /** By set and client: how often the client was added again. */
+  std::unordered_map<int, std::unordered_map<int, uint64_t>> repetitions_;
+  std::vector<uint32_t> members_;
+};
+
+}  // namespace mete

@@ -1,0 +1,124 @@
+/**
+ * The vector instructions of the engine: sums and comparisons of amounts, and searches in lists. GCC and Clang compile
+ * their vector types to SSE2 or NEON, which every x64 and arm64 processor has. Other compilers, and builds with
+ * METE_PORTABLE, use only the plain loops. Each lane computes what the loop does, so the results are equal bit for bit.
+ */
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+
+#if (defined(__GNUC__) || defined(__clang__)) && (defined(__SSE2__) || defined(__ARM_NEON)) && !defined(METE_PORTABLE)
+#define METE_SIMD 1
+#endif
+
+namespace mete {
+
+#ifdef METE_SIMD
+namespace simd {
+
+using Doubles = double __attribute__((vector_size(16)));
+using Words = uint32_t __attribute__((vector_size(16)));
+
+template <typename Vector>
+Vector load(const void* from) {
+  Vector vector;
+  std::memcpy(&vector, from, sizeof(Vector));
+  return vector;
+}
+
+inline void store(double* to, Doubles vector) { std::memcpy(to, &vector, sizeof(vector)); }
+
+/** Whether a comparison holds in any lane. */
+template <typename Mask>
+bool any(Mask mask) {
+  uint64_t halves[2];
+  std::memcpy(halves, &mask, sizeof(halves));
+  return (halves[0] | halves[1]) != 0;
+}
+
+}  // namespace simd
+#endif
+
+/** Adds `factor` (1 or -1) times `count` amounts to others. REQUIRES: they do not overlap. */
+inline void addAmounts(double* to, const double* amounts, int count, double factor = 1) {
+  int k = 0;
+#ifdef METE_SIMD
+  using namespace simd;
+  for (; k + 4 <= count; k += 4) {
+    store(to + k, load<Doubles>(to + k) + factor * load<Doubles>(amounts + k));
+    store(to + k + 2, load<Doubles>(to + k + 2) + factor * load<Doubles>(amounts + k + 2));
+  }
+#endif
+  for (; k < count; k++) to[k] += factor * amounts[k];
+}
+
+/** Writes `factor` times `count` amounts. REQUIRES: they do not overlap. */
+inline void copyAmounts(double* to, const double* amounts, int count, double factor = 1) {
+  int k = 0;
+#ifdef METE_SIMD
+  using namespace simd;
+  for (; k + 4 <= count; k += 4) {
+    store(to + k, factor * load<Doubles>(amounts + k));
+    store(to + k + 2, factor * load<Doubles>(amounts + k + 2));
+  }
+#endif
+  for (; k < count; k++) to[k] = factor * amounts[k];
+}
+
+/** Whether any of `count` amounts is greater than its bound. */
+inline bool exceeds(const double* amounts, const double* bounds, int count) {
+  int k = 0;
+#ifdef METE_SIMD
+  using namespace simd;
+  for (; k + 4 <= count; k += 4) {
+    const auto low = load<Doubles>(amounts + k) > load<Doubles>(bounds + k);
+    const auto high = load<Doubles>(amounts + k + 2) > load<Doubles>(bounds + k + 2);
+    if (any(low | high)) return true;
+  }
+#endif
+  for (; k < count; k++) {
+    if (amounts[k] > bounds[k]) return true;
+  }
+  return false;
+}
+
+/** Whether a list has this word. */
+inline bool containsWord(const uint32_t* list, size_t length, uint32_t word) {
+  size_t at = 0;
+#ifdef METE_SIMD
+  using namespace simd;
+  for (; at + 4 <= length; at += 4) {
+    if (any(load<Words>(list + at) == word)) return true;
+  }
+#endif
+  for (; at < length; at++) {
+    if (list[at] == word) return true;
+  }
+  return false;
+}
+
+/** Writes the positions of the amounts that are at least `least`; returns their number. `found` has room for all. */
+inline size_t findAtLeast(const double* amounts, size_t length, double least, int32_t* found) {
+  size_t count = 0;
+  // Without a branch: which amounts are enough cannot be predicted.
+  const auto test = [&](size_t at) {
+    found[count] = static_cast<int32_t>(at);
+    count += amounts[at] >= least ? 1 : 0;
+  };
+  size_t at = 0;
+#ifdef METE_SIMD
+  using namespace simd;
+  const auto reach = [&](size_t from) { return load<Doubles>(amounts + from) >= least; };
+  for (; at + 8 <= length; at += 8) {
+    // In a full cluster most cache lines have no agent with enough.
+    if (!any(reach(at) | reach(at + 2) | reach(at + 4) | reach(at + 6))) continue;
+    for (size_t lane = 0; lane < 8; lane++) test(at + lane);
+  }
+#endif
+  for (; at < length; at++) test(at);
+  return count;
+}
+
+}  // namespace mete

@@ -1,0 +1,274 @@
+/**
+ * The agents of an allocator, in columns by agent number.
+ *
+ * A run reads a few fields of thousands of agents in scattered order, and dense columns stay in cache. The last grant
+ * also stays in a column (the slot) until it is read: most offers are declined as they were made. An agent gets a
+ * record only when a caller asks for it, or when the columns cannot hold its state.
+ */
+import { Resources } from '../../resources/resources.js';
+import { grown } from '../engine/grown.js';
+import type { Client } from '../model.js';
+import type { EncodedResources } from '../program/encoding.js';
+import { type AgentProfile, AgentRecord } from './agent-record.js';
+
+/** An agent by its number; a record is one. */
+export interface AgentRef {
+  readonly index: number;
+}
+
+/** Holdings of an agent that the columns have room for. */
+const LISTED = 2;
+
+const NO_CLIENT = -1;
+
+export class AgentColumns {
+  /** The number of removed agents. While it stays, a number has the same agent. */
+  removals = 0;
+  /** The numbers by id, in order of addition. */
+  private readonly numbers = new Map<string, number>();
+  /** Empty if the number is free. */
+  readonly ids: string[] = [];
+  readonly hostnames: string[] = [];
+  readonly profiles: AgentProfile[] = [];
+  private resized: { readonly from: AgentProfile; readonly to: AgentProfile } | undefined;
+  ordinals = new Float64Array(0);
+  readonly records: (AgentRecord | undefined)[] = [];
+  readonly available: Resources[] = [];
+  /** The first `LISTED` holdings of each agent without a record: the client's number or `NO_CLIENT`, and the value. */
+  private holders = new Int32Array(0);
+  private readonly held: Resources[] = [];
+  /** The client of the last grant, by number, or `NO_CLIENT`; and what it was granted. */
+  grantee = new Int32Array(0);
+  readonly granted: Resources[] = [];
+  /** 1 if the last grant took all resources: they are in `available`, not in `granted`, and nothing is available. */
+  isAllGranted = new Uint8Array(0);
+  /** The availability last sent to the engine; its lots are those of the engine. */
+  readonly sent: (EncodedResources | null)[] = [];
+  /** 1 if frameworks hold more than the agent's total, because it shrank: released resources may not be free then. */
+  overcommitted = new Uint8Array(0);
+  /** The agent that was offered after this one; its offer is probably declined next. */
+  private offeredNext = new Int32Array(0);
+  private lastOffered = 0;
+  private lastFound = 0;
+  /** The last run that offered the agent, and the row of its first offer. */
+  offeredRun = new Float64Array(0);
+  firstOffer = new Int32Array(0);
+
+  constructor(readonly clients: readonly (Client | undefined)[]) {}
+
+  get size(): number {
+    return this.numbers.size;
+  }
+
+  /** Numbers are below it. */
+  get capacity(): number {
+    return this.ids.length;
+  }
+
+  has(id: string): boolean {
+    return this.numbers.has(id);
+  }
+
+  /** The number of an agent; -1 if it is unknown. */
+  indexOf(id: string): number {
+    return this.numbers.get(id) ?? -1;
+  }
+
+  /** As `indexOf`, without a lookup if offers return in the order in which they were made. */
+  indexOfOffered(id: string): number {
+    const next = this.offeredNext[this.lastFound] ?? 0;
+    const index = this.ids[next] === id && id !== '' ? next : this.indexOf(id);
+    if (index >= 0) this.lastFound = index;
+    return index;
+  }
+
+  get(id: string): AgentRecord | undefined {
+    const index = this.numbers.get(id);
+    return index === undefined ? undefined : this.at(index);
+  }
+
+  /** The record of an agent; always the same object. REQUIRES: the agent exists. */
+  at(index: number): AgentRecord {
+    const known = this.records[index];
+    if (known !== undefined) return known;
+    const record = (this.records[index] = new AgentRecord(this, index));
+    for (let at = index * LISTED; at < (index + 1) * LISTED && this.holders[at] !== NO_CLIENT; at++) {
+      const client = this.clients[this.holders[at]!]!;
+      client.holdings--;
+      record.addHolding(client, this.held[at]!);
+      this.held[at] = Resources.EMPTY;
+    }
+    return record;
+  }
+
+  keys(): IterableIterator<string> {
+    return this.numbers.keys();
+  }
+
+  indexes(): IterableIterator<number> {
+    return this.numbers.values();
+  }
+
+  *values(): Generator<AgentRecord, void> {
+    for (const index of this.numbers.values()) yield this.at(index);
+  }
+
+  /** Gives an id its number; `add` or `forget` follows. */
+  name(id: string, index: number): void {
+    this.numbers.set(id, index);
+  }
+
+  forget(id: string): void {
+    this.numbers.delete(id);
+  }
+
+  /** Makes room for the numbers below `count`. */
+  reserve(count: number): void {
+    if (count <= this.grantee.length) return;
+    const size = Math.max(64, this.grantee.length * 2, count);
+    this.ordinals = grown(Float64Array, this.ordinals, size);
+    const { ids, hostnames, profiles, records, available, granted, sent } = this;
+    for (const column of [ids, hostnames, profiles, records, available, granted, sent]) column.length = size;
+    this.held.length = size * LISTED;
+    this.holders = grown(Int32Array, this.holders, size * LISTED);
+    this.grantee = grown(Int32Array, this.grantee, size);
+    this.offeredRun = grown(Float64Array, this.offeredRun, size);
+    this.overcommitted = grown(Uint8Array, this.overcommitted, size);
+    this.offeredNext = grown(Int32Array, this.offeredNext, size);
+    this.firstOffer = grown(Int32Array, this.firstOffer, size);
+    this.isAllGranted = grown(Uint8Array, this.isAllGranted, size);
+  }
+
+  /** Fills the row of an agent without holdings and available resources. REQUIRES: `name` and `reserve`. */
+  add(index: number, id: string, hostname: string, ordinal: number, profile: AgentProfile): void {
+    this.ids[index] = id;
+    this.hostnames[index] = hostname;
+    this.profiles[index] = profile;
+    this.ordinals[index] = ordinal;
+    this.records[index] = undefined;
+    this.available[index] = Resources.EMPTY;
+    for (let at = index * LISTED; at < (index + 1) * LISTED; at++) this.holders[at] = NO_CLIENT;
+    this.grantee[index] = NO_CLIENT;
+    this.granted[index] = Resources.EMPTY;
+    this.sent[index] = null;
+    this.overcommitted[index] = 0;
+    this.offeredRun[index] = 0;
+    this.isAllGranted[index] = 0;
+  }
+
+  remove(index: number): void {
+    this.forget(this.ids[index]!);
+    this.removals++;
+    this.ids[index] = '';
+    this.records[index] = undefined;
+  }
+
+  /** Agents that shared a profile and get the same total in a row share the new profile. */
+  setTotal(index: number, total: Resources): void {
+    const from = this.profiles[index]!;
+    if (this.resized?.from !== from || this.resized.to.total !== total) this.resized = { from, to: { ...from, total } };
+    this.profiles[index] = this.resized.to;
+  }
+
+  /** Adds to a client's holding; the caller updates the available resources. */
+  hold(index: number, client: Client, resources: Resources): void {
+    this.emptySlot(index);
+    const end = this.records[index] === undefined ? (index + 1) * LISTED : 0;
+    for (let at = index * LISTED; at < end; at++) {
+      if (this.holders[at] !== NO_CLIENT) continue;
+      this.holders[at] = client.index;
+      this.held[at] = resources;
+      client.holdings++;
+      return;
+    }
+    this.at(index).addHolding(client, resources);
+  }
+
+  /** Moves the last grant to the holdings. */
+  emptySlot(index: number): void {
+    if (this.grantee[index] === NO_CLIENT) return;
+    this.separate(index);
+    const client = this.clients[this.grantee[index]!]!;
+    const resources = this.granted[index]!;
+    this.grantee[index] = NO_CLIENT;
+    this.granted[index] = Resources.EMPTY;
+    client.holdings--;
+    this.hold(index, client, resources);
+  }
+
+  /** All holdings on an agent, also those of frameworks that have not been added yet. */
+  holdingsOf(index: number): readonly Resources[] {
+    const first = index * LISTED;
+    const hasSeveral = this.grantee[index] !== NO_CLIENT || this.holders[first + 1] !== NO_CLIENT;
+    if (this.records[index] === undefined && !hasSeveral) {
+      return this.holders[first] === NO_CLIENT ? [] : [this.held[first]!];
+    }
+    const { holdings, unclaimed } = this.at(index);
+    return unclaimed.length === 0 ? holdings : [...holdings, ...unclaimed.map(({ resources }) => resources)];
+  }
+
+  availableOf(index: number): Resources {
+    return this.isAllGranted[index] === 1 ? Resources.EMPTY : this.available[index]!;
+  }
+
+  setAvailable(index: number, resources: Resources): void {
+    this.separate(index);
+    this.available[index] = resources;
+  }
+
+  /** Moves a grant of all resources from `available` to `granted`. */
+  private separate(index: number): void {
+    if (this.isAllGranted[index] === 0) return;
+    this.isAllGranted[index] = 0;
+    this.granted[index] = this.available[index]!;
+    this.available[index] = Resources.EMPTY;
+  }
+
+  /** Records the row of an agent's first offer in a run. */
+  noteOffer(index: number, row: number, run: number): void {
+    this.offeredRun[index] = run;
+    this.firstOffer[index] = row;
+    this.offeredNext[this.lastOffered] = index;
+    this.lastOffered = index;
+  }
+
+  /** Puts a grant into the slot; the caller updates the available resources. */
+  grant(index: number, client: Client, resources: Resources): void {
+    this.emptySlot(index);
+    this.grantee[index] = client.index;
+    this.granted[index] = resources;
+    client.holdings++;
+  }
+
+  /** Puts a grant of all available resources into the slot. */
+  grantAll(index: number, client: Client): void {
+    this.emptySlot(index);
+    this.grantee[index] = client.index;
+    this.isAllGranted[index] = 1;
+    client.holdings++;
+  }
+
+  /** Takes such a grant back. REQUIRES: the slot has it. */
+  recoverAll(index: number, client: Client): void {
+    this.grantee[index] = NO_CLIENT;
+    this.isAllGranted[index] = 0;
+    client.holdings--;
+  }
+
+  /** Whether the slot has exactly this value for the client. */
+  hasGranted(index: number, client: Client, resources: Resources): boolean {
+    if (this.grantee[index] !== client.index) return false;
+    return (this.isAllGranted[index] === 1 ? this.available : this.granted)[index] === resources;
+  }
+
+  /** Empties the slot if it has exactly this value for the client. */
+  takeBack(index: number, client: Client, resources: Resources): boolean {
+    if (!this.hasGranted(index, client, resources)) return false;
+    this.separate(index);
+    this.grantee[index] = NO_CLIENT;
+    this.granted[index] = Resources.EMPTY;
+    client.holdings--;
+    return true;
+  }
+}
+

@@ -1,0 +1,143 @@
+/**
+ * Sets of clients with repetitions, one for each refusal. Twin of native/core/client_sets.
+ *
+ * A set is a list while a bitset would take more than `WORDS_PER_CLIENT` words for each member. So memory grows with
+ * the members, not with the clients that exist. Lists and bitsets are blocks in one array, with a power of two of
+ * words.
+ */
+import { grown } from './grown.js';
+
+const WORDS_PER_CLIENT = 8;
+const SMALLEST_BLOCK = 4;
+
+/** Fields of a set: the first word of its block, the block's length, its different members, and 1 for a bitset. */
+const FIELDS = 4;
+const ROOM = 1;
+const SIZE = 2;
+const IS_BITS = 3;
+
+function powerOfTwoFor(count: number): number {
+  return 1 << (32 - Math.clz32(count - 1));
+}
+
+export class ClientSets {
+  private sets = new Int32Array(0);
+  private words = new Int32Array(1024);
+  /** The words of all blocks, free or not. */
+  wordCount = 0;
+  /** The starts of free blocks, by their length. */
+  private readonly free = new Map<number, number[]>();
+  /** By set and client: how often the client was added again. */
+  private readonly repetitions = new Map<number, Map<number, number>>();
+
+  /** Adds empty sets until there are `count`. */
+  reserve(count: number): void {
+    this.sets = grown(Int32Array, this.sets, count * FIELDS);
+  }
+
+  has(set: number, client: number): boolean {
+    const { sets, words } = this;
+    const at = set * FIELDS;
+    const start = sets[at]!;
+    if (sets[at + IS_BITS] === 1) {
+      const word = client >>> 5;
+      return word < sets[at + ROOM]! && ((words[start + word]! >>> (client & 31)) & 1) === 1;
+    }
+    for (let i = start, end = start + sets[at + SIZE]!; i < end; i++) if (words[i] === client) return true;
+    return false;
+  }
+
+  /** A client that is added twice must be removed twice. */
+  add(set: number, client: number): void {
+    if (this.has(set, client)) {
+      const counts = this.repetitions.get(set) ?? new Map<number, number>();
+      this.repetitions.set(set, counts.set(client, (counts.get(client) ?? 0) + 1));
+      return;
+    }
+    const { sets } = this;
+    const at = set * FIELDS;
+    const word = sets[at + IS_BITS] === 1 ? client >>> 5 : sets[at + SIZE]!;
+    if (word >= sets[at + ROOM]!) this.grow(at, client);
+    this.insert(at, client);
+  }
+
+  /** REQUIRES: the block has room for the client, which is not a member. */
+  private insert(at: number, client: number): void {
+    const { sets, words } = this;
+    if (sets[at + IS_BITS] === 1) words[sets[at]! + (client >>> 5)]! |= 1 << (client & 31);
+    else words[sets[at]! + sets[at + SIZE]!] = client;
+    sets[at + SIZE]!++;
+  }
+
+  private membersOf(at: number): number[] {
+    const { sets, words } = this;
+    const start = sets[at]!;
+    const members: number[] = [];
+    for (let i = 0; members.length < sets[at + SIZE]!; i++) {
+      let bits = words[start + i]!;
+      if (sets[at + IS_BITS] === 0) members.push(bits);
+      else for (; bits !== 0; bits &= bits - 1) members.push(i * 32 + 31 - Math.clz32(bits & -bits));
+    }
+    return members;
+  }
+
+  /** Moves the members to a block with room for another client, as a list or as a bitset. */
+  private grow(at: number, client: number): void {
+    const members = this.membersOf(at);
+    const size = members.length + 1;
+    const bitWords = powerOfTwoFor((members.reduce((a, b) => Math.max(a, b), client) >>> 5) + 1);
+    const isBits = size > SMALLEST_BLOCK && bitWords <= size * WORDS_PER_CLIENT;
+    const room = Math.max(SMALLEST_BLOCK, isBits ? bitWords : powerOfTwoFor(size));
+    this.release(at);
+    this.sets[at] = this.takeBlock(room);
+    this.sets[at + ROOM] = room;
+    this.sets[at + IS_BITS] = isBits ? 1 : 0;
+    for (const member of members) this.insert(at, member);
+  }
+
+  /** The start of a block of zeros. */
+  private takeBlock(room: number): number {
+    const start = this.free.get(room)?.pop();
+    if (start !== undefined) {
+      this.words.fill(0, start, start + room);
+      return start;
+    }
+    this.wordCount += room;
+    if (this.wordCount > this.words.length) this.words = grown(Int32Array, this.words, 2 * this.wordCount);
+    return this.wordCount - room;
+  }
+
+  private release(at: number): void {
+    const { sets, free } = this;
+    const room = sets[at + ROOM]!;
+    if (room === 0) return;
+    if (!free.has(room)) free.set(room, []);
+    free.get(room)!.push(sets[at]!);
+    sets.fill(0, at, at + FIELDS);
+  }
+
+  remove(set: number, client: number): void {
+    if (!this.has(set, client) || this.removeRepetition(set, client)) return;
+    const { sets, words } = this;
+    const at = set * FIELDS;
+    const start = sets[at]!;
+    const size = --sets[at + SIZE]!;
+    if (sets[at + IS_BITS] === 1) words[start + (client >>> 5)]! &= ~(1 << (client & 31));
+    else words[words.indexOf(client, start)] = words[start + size]!;
+  }
+
+  /** False if the client was added only once. */
+  private removeRepetition(set: number, client: number): boolean {
+    const counts = this.repetitions.get(set);
+    const count = counts?.get(client);
+    if (counts === undefined || count === undefined) return false;
+    if (count === 1) counts.delete(client);
+    else counts.set(client, count - 1);
+    return true;
+  }
+
+  clear(set: number): void {
+    this.release(set * FIELDS);
+    this.repetitions.delete(set);
+  }
+}

@@ -1,0 +1,108 @@
+/** The offers of a run, in columns. An offer becomes an object only when a caller asks for one. */
+import type { Resources } from '../../resources/resources.js';
+import type { AgentColumns } from '../agents/agent-columns.js';
+import { invalid } from '../checks/basic-checks.js';
+import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
+
+/** Throws MeteError (INVALID_ARGUMENT) unless `row` is one of `count` rows. */
+export function checkRow(field: string, row: unknown, count: number): number {
+  if (typeof row === 'number' && row >>> 0 === row && row < count) return row;
+  throw invalid(field, row, `it is not a row of these ${count} offers`, 'give an integer from 0 to below `count`');
+}
+
+export class OfferColumns implements OfferRows {
+  count = 0;
+  inverseOffers: InverseOffer[] = [];
+  /** The agent's number and the client at the time of the grant; null if the engine did not grant it as it is. */
+  readonly agents: number[] = [];
+  readonly clients: (Client | null)[] = [];
+  readonly agentIds: string[] = [];
+  readonly values: Resources[] = [];
+  /** The offers with more than the columns have, by row. */
+  private detailed: Map<number, AllocatorOffer> | undefined;
+  /** Of `source`, when the rows were made. */
+  private readonly removals: number;
+
+  constructor(private readonly source: AgentColumns | null) {
+    this.removals = source?.removals ?? 0;
+  }
+
+  /** Whether the row's number of an agent still is that agent's. */
+  hasAgentOf(row: number, agents: AgentColumns): boolean {
+    if (agents !== this.source) return false;
+    return agents.removals === this.removals || agents.ids[this.agents[row]!] === this.agentIds[row];
+  }
+
+  /** Rows for offers that exist as objects. */
+  static of({ offers, inverseOffers }: Allocation): OfferColumns {
+    const rows = new OfferColumns(null);
+    rows.addAll(offers);
+    rows.inverseOffers = inverseOffers;
+    return rows;
+  }
+
+  /** Makes room for more rows at once. */
+  reserve(more: number): void {
+    const length = this.count + more;
+    if (length <= this.agents.length) return;
+    for (const column of [this.agents, this.clients, this.agentIds, this.values]) column.length = length;
+  }
+
+  /** Returns the new row. */
+  add(agent: number, agentId: string, client: Client | null, resources: Resources): number {
+    const row = this.count++;
+    this.agents[row] = agent;
+    this.agentIds[row] = agentId;
+    this.clients[row] = client;
+    this.values[row] = resources;
+    return row;
+  }
+
+  addAll(offers: readonly AllocatorOffer[]): void {
+    for (const offer of offers) this.describe(this.add(0, offer.agentId, null, offer.resources), offer);
+  }
+
+  /** Gives a row the fields that have no column. */
+  describe(row: number, offer: AllocatorOffer): void {
+    (this.detailed ??= new Map()).set(row, offer);
+  }
+
+  frameworkId(row: number): string {
+    return this.clients[checkRow('row', row, this.count)]?.framework.id ?? this.offer(row).frameworkId;
+  }
+
+  role(row: number): string {
+    return this.clients[checkRow('row', row, this.count)]?.role.name ?? this.offer(row).role;
+  }
+
+  agentId(row: number): string {
+    return this.agentIds[checkRow('row', row, this.count)]!;
+  }
+
+  resources(row: number): Resources {
+    return this.values[checkRow('row', row, this.count)]!;
+  }
+
+  gang(row: number): number | undefined {
+    return this.detailed?.get(checkRow('row', row, this.count))?.gang;
+  }
+
+  planned(row: number): AllocatorOffer['planned'] {
+    return this.detailed?.get(checkRow('row', row, this.count))?.planned;
+  }
+
+  offer(row: number): AllocatorOffer {
+    const resources = this.resources(row);
+    const detailed = this.detailed?.get(row);
+    if (detailed !== undefined) return { ...detailed, resources };
+    const { framework, role } = this.clients[row]!;
+    const agentId = this.agentIds[row]!;
+    return { frameworkId: framework.id, role: role.name, agentId, resources, unavailability: null };
+  }
+
+  toAllocation(): Allocation {
+    const offers = new Array<AllocatorOffer>(this.count);
+    for (let row = 0; row < this.count; row++) offers[row] = this.offer(row);
+    return { offers, inverseOffers: this.inverseOffers };
+  }
+}
