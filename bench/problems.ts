@@ -15,6 +15,7 @@ import fairGate from './fair-gate/scenario.js';
 import calls from './calls/scenario.js';
 import failover from './failover/scenario.js';
 import fullSort from './full-sort/scenario.js';
+import growth from './growth/scenario.js';
 import type { Problem } from './harness/problem.js';
 import idleCycle from './idle-cycle/scenario.js';
 import images from './images/scenario.js';
@@ -23,6 +24,7 @@ import metrics from './metrics/scenario.js';
 import multiFrameworkAllocations from './multi-framework-allocations/scenario.js';
 import nonQuotaVsQuota from './non-quota-vs-quota/scenario.js';
 import oneDirtyAgent from './one-dirty-agent/scenario.js';
+import overview from './overview/scenario.js';
 import persistentVolumes from './persistent-volumes/scenario.js';
 import pi from './pi/scenario.js';
 import plan from './plan/scenario.js';
@@ -42,6 +44,8 @@ import updateAllocation from './update-allocation/scenario.js';
 import wordcount from './wordcount/scenario.js';
 
 export const PROBLEMS: readonly Problem[] = [
+  overview,
+  growth,
   declineOffers,
   declineFiltered,
   suppressOffers,

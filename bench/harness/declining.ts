@@ -15,7 +15,7 @@ import { type Metric, ms } from './problem.js';
 import type { Run } from './run.js';
 
 export const DECLINE_TOTAL = 'cpus:24;mem:4096;disk:4096;ports:[31000-32000]';
-const USED = `cpus:16;mem:2014;disk:1024;ports:${fragmentedPorts(16)}`;
+export const DECLINE_USED = `cpus:16;mem:2014;disk:1024;ports:${fragmentedPorts(16)}`;
 
 /** The steps of `addCluster` and `declineRounds`. */
 export const DECLINE_METRICS: Readonly<Record<string, Metric>> = {
@@ -33,7 +33,7 @@ export function addCluster(
   size: { agents: number; frameworks: number },
 ): readonly Offer[] {
   const frameworks = frameworksIn('*', size.frameworks);
-  const agents = partlyUsedAgents({ ...size, total: DECLINE_TOTAL, used: USED });
+  const agents = partlyUsedAgents({ ...size, total: DECLINE_TOTAL, used: DECLINE_USED });
   run.once('add frameworks', () => {
     for (const framework of frameworks) allocator.addFramework(framework);
   });

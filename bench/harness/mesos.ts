@@ -4,7 +4,8 @@ import { dataPath } from './data.js';
 import type { Problem, Size } from './problem.js';
 
 export const MESOS_SOURCE =
-  'Mesos: Apache Mesos c1b42f79 (2024-08-23, after 1.11), its own benchmarks built with g++ 12.2 -O3, on 2 vCPUs of ' +
+  'Mesos: recorded in another run, on another machine. ' +
+  'Apache Mesos c1b42f79 (2024-08-23, after 1.11), its own benchmarks built with g++ 12.2 -O3, on 2 vCPUs of ' +
   'an AMD EPYC (KVM, Debian 12); minimum wall time of its runs unless said otherwise. Its cycles run through its own ' +
   'actor queue, so the comparison is of the latency that users see, not of algorithms alone.';
 

@@ -1,11 +1,13 @@
 /** The command line of the benchmarks. */
-import { parseArgs } from 'node:util';
+import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { readBudgets } from './budgets.js';
 import { CONTENDER_NAMES, CONTENDERS } from './contenders.js';
 import { type ContenderName, type Problem, type Scale, type Size, sizeText } from './problem.js';
 
 export interface BenchOptions {
   readonly problems: readonly Problem[];
+  /** Whether nothing was selected: the first problem is shown as one table, with progress. */
+  readonly isOverview: boolean;
   readonly scale: Scale;
   readonly contenders: readonly ContenderName[];
   /** Whether contenders were selected by name or engine, so that an unavailable one is a failure. */
@@ -32,10 +34,12 @@ const ENGINES = ['both', 'native', 'typescript'];
 
 export const USAGE = `usage: npm run bench -- [PROBLEM …] [options]        (or: mete bench [PROBLEM …] [options])
 
-Runs the benchmarks, all problems if none is named, each contender in its own process. The offers of contenders are
-compared before any time is shown. Exit code 1 if they differ, a run fails or a budget is exceeded; 64 for an invalid
-command line.
+Without arguments, compares the native engine with the TypeScript engine in one table, in less than a minute. With
+--html, it also measures the growth from 1,000 to 1,000,000 agents. Other options apply to all problems if none is
+named. Each contender runs in its own process, and their offers are compared before any time is shown. Exit code 1 if
+they differ, a run fails or a budget is exceeded; 64 for an invalid command line.
 
+  --all               run all problems; this takes long
   --list              list the problems with their steps, parameters and sizes
   --quick             small sizes and few rounds, all problems in some minutes
   --engine NAME       ${ENGINES.join(', ')}: contenders of these engines only (default: both, and the naive objects)
@@ -51,42 +55,43 @@ command line.
   --html FILE         write the report as one self-contained file
   --help              show this help
 
-Steps that change the state are timed manually around the public call, after a garbage collection;
-the others by tinybench. A figure is the median; Mesos' figures are from its own benchmarks on a comparable
-machine, see the report.`;
+Steps that change the state are timed manually around the public call;
+the others by tinybench. A figure is the median; Mesos' figures were recorded in another run, on another
+machine.`;
+
+const FLAGS = {
+  all: { type: 'boolean', default: false },
+  list: { type: 'boolean', default: false },
+  quick: { type: 'boolean', default: false },
+  engine: { type: 'string' },
+  contender: { type: 'string', multiple: true, default: [] as string[] },
+  size: { type: 'string', multiple: true, default: [] as string[] },
+  'warm-ups': { type: 'string', default: '0' },
+  repeats: { type: 'string' },
+  budgets: { type: 'boolean', default: false },
+  peers: { type: 'boolean', default: false },
+  json: { type: 'string' },
+  html: { type: 'string' },
+  help: { type: 'boolean', default: false },
+} satisfies ParseArgsConfig['options'];
 
 /** Parses a command line. */
 export function readOptions(args: readonly string[], all: readonly Problem[]): Request {
   let parsed;
   try {
-    parsed = parseArgs({
-      args: [...args],
-      allowPositionals: true,
-      options: {
-        list: { type: 'boolean', default: false },
-        quick: { type: 'boolean', default: false },
-        engine: { type: 'string' },
-        contender: { type: 'string', multiple: true, default: [] },
-        size: { type: 'string', multiple: true, default: [] },
-        'warm-ups': { type: 'string', default: '0' },
-        repeats: { type: 'string' },
-        budgets: { type: 'boolean', default: false },
-        peers: { type: 'boolean', default: false },
-        json: { type: 'string' },
-        html: { type: 'string' },
-        help: { type: 'boolean', default: false },
-      },
-    });
+    parsed = parseArgs({ args: [...args], allowPositionals: true, tokens: true, options: FLAGS });
   } catch (error) {
     return { wrong: error instanceof Error ? error.message : String(error) };
   }
-  const { values, positionals } = parsed;
+  const { values, positionals, tokens } = parsed;
   if (values.help) return { text: USAGE };
   const unknown = positionals.find((name) => !all.some((problem) => problem.name === name));
   if (unknown !== undefined) return { wrong: `unknown problem ${unknown}; --list shows all` };
   const isChosen = positionals.length + values.contender.length + values.size.length > 0 || values.engine !== undefined;
   const budgetsOnly = values.budgets && !isChosen;
+  const isOverview = tokens.every((token) => token.kind === 'option' && ['json', 'html'].includes(token.name));
   const problems = all.filter((problem) => {
+    if (isOverview) return problem.name === 'overview' || (problem.name === 'growth' && values.html !== undefined);
     if (budgetsOnly) return readBudgets(problem).length > 0;
     return positionals.length === 0 || positionals.includes(problem.name);
   });
@@ -110,8 +115,9 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   return {
     options: {
       problems,
+      isOverview,
       scale: values.quick ? 'quick' : 'default',
-      contenders,
+      contenders: isOverview ? ['native', 'typescript'] : contenders,
       requiresAll: (values.engine ?? 'both') !== 'both' || values.contender.length > 0,
       values: sizes,
       warmUps,

@@ -44,6 +44,8 @@ export type Scale = 'tiny' | 'quick' | 'default';
 export interface Metric {
   readonly title: string;
   readonly unit: Unit;
+  /** In the overview: the heading of the steps from this one on. */
+  readonly group?: string;
 }
 
 export type Unit = 'ms' | 'us' | 'ns' | 'MB';

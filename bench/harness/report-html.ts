@@ -6,6 +6,7 @@ import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
 import { digits, duration, times } from './numbers.js';
 import { type ContenderName, type Problem, sizeText } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
+import { PHASES, phaseMs } from './report-overview.js';
 import { verdictText } from './report-text.js';
 import { type Row, rowsOf } from './rows.js';
 
@@ -53,7 +54,7 @@ function chartOf(runs: readonly RunRecord[], rows: readonly Row[]): BarChart {
   const key = runs.map(({ contender }) => {
     return { text: `${contender}: ${CONTENDERS[contender].title}`, color: COLORS[contender] };
   });
-  if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos', color: COLORS.mesos });
+  if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos, from another run', color: COLORS.mesos });
   return { kind: 'bars', title: `Medians of ${sizeText(runs[0]!.size)}`, unit: 'ms', groups, key };
 }
 
@@ -73,7 +74,7 @@ function rowOf(row: Row): Cell[] {
 }
 
 function tableOf(problem: Problem, runs: readonly RunRecord[], rows: readonly Row[]): Table {
-  const titles = ['step', ...runs.map((run) => run.contender), 'Mesos', 'Mesos / best'];
+  const titles = ['step', ...runs.map((run) => run.contender), 'Mesos (another run)', 'Mesos / best'];
   const theirs = mesosPeakRssMb(problem, runs[0]!.size);
   const memory = runs.map((run) => `${digits(run.peakRssMb)} MB`);
   return {
@@ -81,6 +82,36 @@ function tableOf(problem: Problem, runs: readonly RunRecord[], rows: readonly Ro
     columns: titles.map((title) => ({ title })),
     rows: [...rows.map(rowOf), ['peak memory', ...memory, theirs === null ? null : `${digits(theirs)} MB`, null]],
   };
+}
+
+/** The overview: a chart of the first samples, and one of the later ones. */
+function phaseCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
+  return PHASES.map((phase) => {
+    const rows = rowsOf(problem, runs).map((row) => {
+      const cells = row.cells.map((cell, i) => cell && { ...cell, medianMs: phaseMs(runs[i], row.name, phase) ?? NaN });
+      return { ...row, cells };
+    });
+    return { ...chartOf(runs, rows), title: `${sizeText(runs[0]!.size)}, ${phase}` };
+  });
+}
+
+/** The growth: for each step, and for memory, a chart by the number of agents. */
+function growthCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
+  const chart = (title: string, unit: 'ms' | 'MB', valueOf: (run: RunRecord) => number | undefined): BarChart => {
+    const groups = [...new Set(runs.map((run) => run.case))].map((name): BarGroup => {
+      const own = runs.filter((run) => run.case === name);
+      const bars = own.map((run): Bar => {
+        const value = valueOf(run) ?? NaN;
+        return { label: run.contender, value, text: duration(value, unit), color: COLORS[run.contender] };
+      });
+      return { label: sizeText({ agents: own[0]!.size['agents']! }), bars };
+    });
+    return { kind: 'bars', title, unit, groups };
+  };
+  const steps = Object.keys(problem.metrics).map((name) => {
+    return chart(name, 'ms', (run) => run.measurements.find(({ metric }) => metric === name)?.median);
+  });
+  return [...steps, chart('peak memory', 'MB', (run) => run.peakRssMb)];
 }
 
 function sectionOf(problem: Problem, record: BenchRecord): Section {
@@ -91,7 +122,7 @@ function sectionOf(problem: Problem, record: BenchRecord): Section {
     const rows = rowsOf(problem, runs);
     const warnings = runs.flatMap((run) => run.warnings.map((warning) => `Warning, ${run.contender}: ${warning}`));
     return [
-      chartOf(runs, rows),
+      ...(problem.name === 'overview' ? phaseCharts(problem, runs) : [chartOf(runs, rows)]),
       tableOf(problem, runs, rows),
       ...warnings.map((text): Part => ({ kind: 'text', text, tone: 'note' })),
     ];
@@ -99,7 +130,8 @@ function sectionOf(problem: Problem, record: BenchRecord): Section {
   const faults = failed.map(({ reason }): Part => {
     return { kind: 'text', text: `Figures are invalid: ${reason}`, tone: 'bad' };
   });
-  return { id: problem.name, title: problem.title, about: problem.shape, parts: [...faults, ...cases] };
+  const growth = problem.name === 'growth' && mine.length > 0 ? growthCharts(problem, mine) : [];
+  return { id: problem.name, title: problem.title, about: problem.shape, parts: [...faults, ...growth, ...cases] };
 }
 
 /** Measurement conditions and their reliability. */

@@ -26,7 +26,7 @@ export function caseText(problem: Problem, one: Case, runs: readonly RunRecord[]
   if (runs.length === 0) return title;
   const rows = rowsOf(problem, runs);
   const withMesos = rows.some((row) => row.mesos !== null);
-  const head = ['', ...runs.map((run) => run.contender), ...(withMesos ? ['Mesos'] : [])];
+  const head = ['', ...runs.map((run) => run.contender), ...(withMesos ? ['Mesos (another run)'] : [])];
   const body = rows.map((row) => {
     return [`  ${row.name}${mark(row)}`, ...cellsText(row), ...(withMesos ? [mesosText(row)] : [])];
   });
