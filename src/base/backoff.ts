@@ -6,6 +6,11 @@ export function backoffMs(attempt: number, firstMs: number, maxMs = Infinity): n
   return Math.min(firstMs * 2 ** Math.min(attempt, 1000), maxMs);
 }
 
+/** The delay after one of `lastMs`, for state that has the last delay rather than a count. */
+export function nextBackoffMs(lastMs: number, maxMs = Infinity): number {
+  return backoffMs(1, lastMs, maxMs);
+}
+
 /** Counts the attempts, for callers that keep no count of their own. */
 export interface Backoff {
   /** The delay before the next attempt, in milliseconds. */

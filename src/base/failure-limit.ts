@@ -4,6 +4,7 @@
  * succeeded before is only limited by its own failures, so clients cannot lock each other out. Memory is bounded: the
  * oldest entries are dropped.
  */
+import { backoffMs } from './backoff.js';
 
 /** Failures without consequences: of a pair of address and principal, of an address, of a principal. */
 const FREE = { pair: 10, address: 50, principal: 200 } as const;
@@ -74,7 +75,7 @@ export class FailureLimit {
     const before = this.entries.get(key);
     const failures = before === undefined || nowMs - before.lastMs > MEMORY_MS ? 1 : before.failures + 1;
     const doublings = failures - free;
-    const delayMs = doublings < 0 ? 0 : Math.min(FIRST_MS * 2 ** doublings, MAX_MS);
+    const delayMs = doublings < 0 ? 0 : backoffMs(doublings, FIRST_MS, MAX_MS);
     this.entries.set(key, { failures, untilMs: nowMs + delayMs, lastMs: nowMs });
   }
 }

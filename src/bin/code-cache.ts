@@ -5,10 +5,11 @@
  * after any error the script is compiled.
  */
 import {
-  closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync, renameSync, rmSync,
-  type Stats, statSync, writeFileSync,
+  closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, type Stats,
+  statSync, writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
+import { replaceFile } from '../base/replace-file.js';
 
 /** Older files are removed; each has some hundred kilobytes. */
 export const MAX_CACHE_FILES = 48;
@@ -79,19 +80,13 @@ export function writeCache(directory: string, name: string, create: () => Buffer
   try {
     createDirectory(directory, 2);
     if (!isPrivateDirectory(directory)) return;
-    const path = join(directory, name + SUFFIX);
-    const fresh = `${path}.${process.pid}`;
-    const file = openSync(fresh, 'wx', 0o600);
-    try {
+    const write = (file: number): void => {
       const data = create();
       const checksum = Buffer.alloc(CHECKSUM_BYTES);
       checksum.writeInt32LE(checksumOf(data));
       writeFileSync(file, Buffer.concat([data, checksum]));
-      renameSync(fresh, path);
-    } finally {
-      closeSync(file);
-      rmSync(fresh, { force: true });
-    }
+    };
+    replaceFile(join(directory, name + SUFFIX), write, { survives: 'process-crash', mode: 0o600 });
     removeOldest(directory);
   } catch {
     // The next run compiles the script again.

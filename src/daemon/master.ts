@@ -1,5 +1,6 @@
 /** `mete master`: starts a master from its configuration. */
 import { join } from 'node:path';
+import { defined } from '../base/defined.js';
 import { packageFolder, packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
 import { configTexts } from './settings/config.js';
@@ -23,13 +24,6 @@ import { registrarOpener } from './open-registry.js';
 import { Opened } from './opened.js';
 import { openTransport } from './server-transport.js';
 import type { Service } from './lifecycle.js';
-
-/** An object without the fields that are undefined. */
-function defined<T extends object>(object: T): { [K in keyof T]: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as {
-    [K in keyof T]: Exclude<T[K], undefined>;
-  };
-}
 
 function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({

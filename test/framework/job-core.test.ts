@@ -186,9 +186,8 @@ test('a straggler that ends before its speculative attempt starts gets none, so 
     give({ type: 'MessageReceived', at: 1000, link: 1, message: message as SchedulerEvent });
   const offer = (agentId: string, cpus: number): object => {
     const amounts = Object.entries({ cpus, mem: 4096 });
-    return { id: `${agentId} ${cpus}`, agentId, resources: amounts.map(([
-      name, scalar,
-    ]) => ({ name, type: 'SCALAR', scalar })) };
+    const resources = amounts.map(([name, scalar]) => ({ name, type: 'SCALAR', scalar }));
+    return { id: `${agentId} ${cpus}`, agentId, resources };
   };
   const finish = (taskId: string): string[] =>
     receive({ type: 'UPDATE', status: { taskId, agentId: 'a', state: 'TASK_FINISHED', data: new Uint8Array(1) } });

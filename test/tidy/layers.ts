@@ -39,6 +39,9 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('base/registry-backend.ts', 0, {}, IMPURE),
   // Names of files as bytes.
   moduleAt('base/file-names.ts', 0, {}, IMPURE),
+  moduleAt('base/replace-file.ts', 0, {}, IMPURE),
+  // Uses node:zlib.
+  moduleAt('base/crc32.ts', 0, {}, IMPURE),
   moduleAt('base/package-folder.ts', 1, {}, IMPURE),
   // Above pure modules, so that only shells use it.
   moduleAt('base/long-timer.ts', 4, {}, IMPURE),

@@ -4,6 +4,7 @@
  * earlier CHECKPOINT_RESOURCES. Facts: `applyOperation`, `operationStatusAcknowledgement` and the operation status
  * update manager of Mesos' agent.
  */
+import { nextBackoffMs } from '../../base/backoff.js';
 import type { AgentOperation } from '../../protocol/messages/agent.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import { checkpoint, KEYS } from './checkpoint.js';
@@ -54,7 +55,7 @@ export function addOperation(state: AgentState, operation: AgentOperation): Pend
 function send(state: AgentState, pending: PendingOperation, effects: Effects): void {
   const { operation, pauseMs } = pending;
   pending.dueMs = state.nowMs + pauseMs;
-  pending.pauseMs = Math.min(pauseMs * 2, state.config.statusUpdateRetryMaxMs);
+  pending.pauseMs = nextBackoffMs(pauseMs, state.config.statusUpdateRetryMaxMs);
   sendToMaster(state, { type: 'OPERATION_STATUS_UPDATE', agentId: agentIdOf(state), operation }, effects);
   arm(state, effects);
 }

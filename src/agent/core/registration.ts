@@ -6,6 +6,7 @@
  * backoff, to a new registration with all running tasks. Facts: `detected`, `doReliableRegistration`, `registered`,
  * `reregistered`, `ping` of Mesos' agent.
  */
+import { nextBackoffMs } from '../../base/backoff.js';
 import type { LinkId } from '../../base/core.js';
 import type { ReportedTask } from '../../protocol/messages/agent.js';
 import type { AgentCall, MessageOf } from '../../protocol/messages/messages.js';
@@ -57,7 +58,7 @@ export function disconnect(state: AgentState, effects: Effects, sinceMs = state.
 /** Schedules the next attempt at a random time in [0, backoff] after `sinceMs`, and doubles the backoff. */
 function pauseBeforeRegistration(state: AgentState, effects: Effects, sinceMs = state.nowMs): void {
   const backoffMs = Math.min(state.registrationBackoffMs, state.config.registrationBackoffMaxMs);
-  state.registrationBackoffMs = backoffMs * 2;
+  state.registrationBackoffMs = nextBackoffMs(backoffMs);
   const dueMs = Math.max(state.nowMs, sinceMs + nextRandom(state.random) * backoffMs);
   effects.push({ type: 'SetTimer', timer: TIMERS.register, atMs: dueMs });
 }

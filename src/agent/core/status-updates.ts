@@ -7,6 +7,7 @@
  * so the first one expires first: no heap, no timer per task, and O(1) to send and acknowledge. Streams do not depend
  * on masters or executors. Updates are checkpointed between `checkUpdate` and `storeUpdate`.
  */
+import { nextBackoffMs } from '../../base/backoff.js';
 import { isTerminal, type StatusUpdate } from '../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { sameBytes } from './random.js';
@@ -45,7 +46,7 @@ export interface UpdateStreams {
 /** Creates the streams with a backoff that doubles from `minMs` to `maxMs`. They start paused. */
 export function makeStreams(minMs: number, maxMs: number): UpdateStreams {
   const pausesMs: number[] = [];
-  for (let ms = minMs; ms < maxMs && pausesMs.length < 64; ms *= 2) pausesMs.push(ms);
+  for (let ms = minMs; ms < maxMs && pausesMs.length < 64; ms = nextBackoffMs(ms)) pausesMs.push(ms);
   pausesMs.push(maxMs);
   return { byFramework: new Map(), pausesMs, waiting: pausesMs.map(() => new Set()), paused: true };
 }

@@ -3,6 +3,7 @@
  * the event loop, or of a millisecond, into one frame. Calls made while disconnected are dropped: unacknowledged
  * updates are kept in updates.ts and resent on subscription, and framework messages are not retried, as in Mesos.
  */
+import { nextBackoffMs } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import type { Link } from '../../base/link.js';
 import { decodeFrame, encodeFrames } from '../../protocol/codec/codec.js';
@@ -82,7 +83,7 @@ export function openAgentLink(options: AgentLinkOptions): AgentLink {
     if (closed) return;
     options.onDown(reason);
     timer = setTimeout(connect, pauseMs * (0.5 + Math.random() / 2));
-    pauseMs = Math.min(pauseMs * 2, options.maxBackoffMs * PART_OF_BACKOFF);
+    pauseMs = nextBackoffMs(pauseMs, options.maxBackoffMs * PART_OF_BACKOFF);
   };
 
   const receive = (from: Link, bytes: Uint8Array): void => {

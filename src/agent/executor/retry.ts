@@ -1,4 +1,5 @@
 /** Retries requests to a framework, which may be overloaded or restarting. */
+import { backoffMs } from '../../base/backoff.js';
 import { ERRORS, MeteError } from '../../base/errors.js';
 
 const MAX_ATTEMPTS = 4;
@@ -20,6 +21,6 @@ export async function retrying<T>(call: () => Promise<T>): Promise<T> {
     } catch (error) {
       if (attempt === MAX_ATTEMPTS || !mayRetry(error)) throw error;
     }
-    await pause(FIRST_BACKOFF_MS * 2 ** attempt);
+    await pause(backoffMs(attempt, FIRST_BACKOFF_MS));
   }
 }

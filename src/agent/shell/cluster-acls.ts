@@ -3,8 +3,9 @@
  * they also apply while the master is away and after a restart of the agent. ACLs of the agent's own can only forbid
  * more.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.js';
 import { type Acls, readAcls } from '../../master/authorizer/acls.js';
 import { ACTIONS } from '../../master/authorizer/actions.js';
 import { type Authorizer, bothApprove, createAuthorizer } from '../../master/authorizer/authorizer.js';
@@ -51,8 +52,7 @@ export class ClusterAcls implements Authorizer {
     log('info', text === null ? 'the cluster has no ACLs' : 'using the ACLs of the cluster');
     try {
       if (text === null) return rmSync(path, { force: true });
-      writeFileSync(`${path}.new`, text, { mode: 0o600, flush: true });
-      renameSync(`${path}.new`, path);
+      replaceFile(path, text, { survives: 'power-failure', mode: 0o600 });
     } catch (error) {
       log('error', 'cannot store the ACLs of the cluster; after a restart the agent uses the former ones until it is \
 registered', { path, error: (error as Error).message });

@@ -16,7 +16,7 @@ import type { AgentOptions } from './agent-options.js';
 function withFormerId(config: AgentConfig, former: FormerRun, options: AgentOptions): AgentConfig {
   const { agentInfo, reconfigurationPolicy = 'equal' } = config;
   const info = { ...agentInfo, resources: resourcesToMessages(config.resources) };
-  // Then the port does not identify the agent.
+  // An agent with --port 0 gets another port at each start, so a changed port does not make it another agent.
   const takesAnyPort = options.port === 0 && options.advertise?.port === undefined;
   const id =
     options.recover === 'cleanup'

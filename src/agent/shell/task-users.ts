@@ -3,9 +3,10 @@
  * since files in sandboxes and volumes belong to it. Agents with the same range usually choose the same uid for a name.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { replaceFile } from '../../base/replace-file.js';
 import { addUsers, type User } from '../../containers/launch/users.js';
 import { TASK_USER } from '../core/task-users.js';
 
@@ -72,8 +73,7 @@ export class TaskUsers {
 
   /** Written before the uid is used. */
   private store(uids: ReadonlyMap<string, number>): void {
-    writeFileSync(`${this.path}.new`, JSON.stringify(Object.fromEntries(uids)), { mode: 0o600, flush: true });
-    renameSync(`${this.path}.new`, this.path);
+    replaceFile(this.path, JSON.stringify(Object.fromEntries(uids)), { survives: 'power-failure', mode: 0o600 });
   }
 }
 

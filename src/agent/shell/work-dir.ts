@@ -2,9 +2,10 @@
  * Creates and validates the work directory of an agent, and adds what executors need: the program `mete` in a directory
  * that is first in their PATH, and a cache of job code.
  */
-import { chmodSync, chownSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { replaceFile } from '../../base/replace-file.js';
 import type { User } from '../../containers/launch/users.js';
 import { useReserve } from './disk-reserve.js';
 
@@ -68,11 +69,8 @@ function quote(text: string): string {
 
 /** Writes the script `mete`, which starts exactly this version. */
 function writeLauncher(directory: string, program: readonly string[]): void {
-  const path = join(directory, 'mete');
-  const fresh = `${path}.${process.pid}`;
-  writeFileSync(fresh, `#!/bin/sh\nexec ${program.map(quote).join(' ')} "$@"\n`);
-  chmodSync(fresh, 0o755);
-  renameSync(fresh, path);
+  const script = `#!/bin/sh\nexec ${program.map(quote).join(' ')} "$@"\n`;
+  replaceFile(join(directory, 'mete'), script, { survives: 'process-crash', mode: 0o755 });
 }
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

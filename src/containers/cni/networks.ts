@@ -3,9 +3,10 @@
  * network that its ContainerInfo names. A record of the networks is written before a plugin runs, so that a container
  * is also detached after a crash. Facts: `network/cni` of Mesos, which has no networks `host`, `none` and `bridge`.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { replaceFile } from '../../base/replace-file.js';
 import { type ContainerInfo, networkInfo, type NetworkInfos } from '../../protocol/messages/container.js';
 import { printV1Json } from '../../protocol/v1/json.js';
 import { BRIDGE, type NetworkConfiguration, readConfigurations } from './configuration.js';
@@ -224,8 +225,7 @@ export class CniNetworks {
 
   private record(containerId: string, attached: readonly Attached[]): void {
     const path = join(this.directoryOf(containerId), 'networks.json');
-    writeFileSync(`${path}.new`, JSON.stringify(attached), { mode: 0o600 });
-    renameSync(`${path}.new`, path);
+    replaceFile(path, JSON.stringify(attached), { survives: 'process-crash', mode: 0o600 });
   }
 
   private recorded(containerId: string): readonly Attached[] {

@@ -3,6 +3,7 @@
  * again by its name, and its exit status is kept by the engine until it is removed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nextBackoffMs } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import type { Excess } from '../cgroups/cgroup-files.js';
 import { readProcess } from '../processes/proc.js';
@@ -171,7 +172,7 @@ export class DockerContainer {
   /** Also survives restarts of the engine, during which a container may keep running. */
   private async follow(output: OutputCopy, copied: Promise<void>): Promise<DockerEnd> {
     let copying = copied;
-    for (let pauseMs = RETRY_MS, isFirst = true; ; pauseMs = Math.min(2 * pauseMs, MAX_RETRY_MS), isFirst = false) {
+    for (let pauseMs = RETRY_MS, isFirst = true; ; pauseMs = nextBackoffMs(pauseMs, MAX_RETRY_MS), isFirst = false) {
       const end = await this.waitForEnd();
       await copying;
       if (this.released.signal.aborted) {

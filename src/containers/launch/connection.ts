@@ -8,6 +8,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nextBackoffMs } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import { type Field, type Frame, FrameReader, PROTOCOL, Tag, Type, TYPE_OFFSET, writeFrame } from './frame.js';
 import { startLauncher, versionOf } from './program.js';
@@ -72,7 +73,7 @@ export class LauncherConnection {
   /** Connects, and starts a launcher if none runs. Rejects with MeteError. */
   async open(): Promise<void> {
     const untilMs = performance.now() + OPEN_MS;
-    for (let pauseMs = RETRY_MS; !this.isClosed; pauseMs = Math.min(2 * pauseMs, MAX_RETRY_MS)) {
+    for (let pauseMs = RETRY_MS; !this.isClosed; pauseMs = nextBackoffMs(pauseMs, MAX_RETRY_MS)) {
       try {
         return await this.handshake(await connectTo(this.options.directory));
       } catch (error) {

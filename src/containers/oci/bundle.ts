@@ -3,9 +3,10 @@
  * itself is shared: overlayfs puts the changes over its layers. The launcher mounts it in the mount namespace of the
  * container's processes, so nothing remains mounted when they have ended, and the folder can be removed.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.js';
 import type { OciSpec } from './spec.js';
 
 /** The kernel's limit of layers, and of the length of mount options. */
@@ -45,8 +46,7 @@ export function readSpec(bundle: string): OciSpec {
 
 /** Stores the setup of a prepared container, for the agent after a restart. */
 export function writeSetup(bundle: string, setup: unknown): void {
-  writeFileSync(join(bundle, `${SETUP}.new`), JSON.stringify(setup), { mode: 0o600 });
-  renameSync(join(bundle, `${SETUP}.new`), join(bundle, SETUP));
+  replaceFile(join(bundle, SETUP), JSON.stringify(setup), { survives: 'process-crash', mode: 0o600 });
 }
 
 /** Null: the container was not prepared. */

@@ -3,8 +3,9 @@
  * tasks) writes the file, so that the agent can find and kill them when the executor is gone. The file is replaced
  * atomically. A line has the pid and start time of a session leader, which identify it uniquely.
  */
-import { closeSync, constants, fstatSync, openSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/replace-file.js';
 import { listProcesses, readProcess } from './proc.js';
 
 const FILE = '.sessions';
@@ -21,8 +22,7 @@ export function openSessionRecords(directory: string, onError: (error: Error) =>
   const path = join(directory, FILE);
   const write = (): void => {
     try {
-      writeFileSync(`${path}.new`, [...lines.values()].join(''), { mode: 0o640 });
-      renameSync(`${path}.new`, path);
+      replaceFile(path, [...lines.values()].join(''), { survives: 'process-crash', mode: 0o640 });
     } catch (error) {
       onError(error as Error);
     }

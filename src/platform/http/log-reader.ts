@@ -45,7 +45,10 @@ export class LogReader {
         return onData(bytes);
       });
     await readRest(path);
-    if (this.position > before || ((await source.size(path)) ?? before) >= before) return;
+    if (this.position > before) return;
+    // A file that is shorter than what was read has been rotated.
+    const size = await source.size(path);
+    if (size === null || size >= before) return;
     const copy = `${path}.1`;
     if (((await source.size(copy)) ?? 0) > before) await readRest(copy);
     this.position = 0;

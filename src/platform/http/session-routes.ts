@@ -10,7 +10,7 @@ import { isOfUi } from './sessions.js';
 
 const MAX_BYTES = 10_000;
 
-function invalid(reason: string): MeteError {
+function invalidBody(reason: string): MeteError {
   const hint = 'send {"principal": "…", "secret": "…"}';
   return new MeteError('INVALID_ARGUMENT', { field: 'body', value: undefined, reason, hint });
 }
@@ -21,11 +21,11 @@ async function credentialIn(exchange: Exchange): Promise<{ principal: string; se
     value = parseJsonBody(await readBody(exchange, MAX_BYTES));
   } catch (error) {
     // The text of a syntax error would repeat the secret.
-    throw error instanceof MeteError && error.code === 'INVALID_MESSAGE' ? invalid('it is not JSON') : error;
+    throw error instanceof MeteError && error.code === 'INVALID_MESSAGE' ? invalidBody('it is not JSON') : error;
   }
   const { principal, secret } = (value ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof principal === 'string' && typeof secret === 'string') return { principal, secret };
-  throw invalid('it has no principal and secret');
+  throw invalidBody('it has no principal and secret');
 }
 
 export function sessionRoutes(access: Access): Route[] {

@@ -4,6 +4,7 @@
  * write. Each frame can be read without the others, so a truncated tail does not affect the frames before it.
  */
 import { Packr } from 'msgpackr';
+import { crc32 } from '../../base/crc32.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 
 /** The protocol version of the messages in it. A program reads journals of its own version and of older ones. */
@@ -46,20 +47,8 @@ export function frameOf(payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(FRAME_HEAD_BYTES + payload.length);
   const view = new DataView(frame.buffer);
   view.setUint32(0, payload.length, true);
-  view.setUint32(4, checksum(payload), true);
+  view.setUint32(4, crc32(payload), true);
   frame.set(payload, FRAME_HEAD_BYTES);
   return frame;
 }
 
-/** CRC-32 as in zip files (polynomial 0xedb88320). */
-export function checksum(bytes: Uint8Array): number {
-  let crc = 0xffffffff;
-  for (let i = 0; i < bytes.length; i++) crc = (crc >>> 8) ^ CRC_TABLE[(crc ^ bytes[i]!) & 0xff]!;
-  return (crc ^ 0xffffffff) >>> 0;
-}
-
-const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, n) => {
-  let crc = n;
-  for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
-  return crc >>> 0;
-});

@@ -3,9 +3,10 @@
  * machine crashed during a write: such a truncated tail is reported and skipped.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { crc32 } from '../../base/crc32.js';
 import { MeteError } from '../../base/errors.js';
 import {
-  checksum, FRAME_HEAD_BYTES, FRAME_LIMIT_BYTES, JOURNAL_VERSION, type JournalHeader, MAGIC, unpackValue,
+  FRAME_HEAD_BYTES, FRAME_LIMIT_BYTES, JOURNAL_VERSION, type JournalHeader, MAGIC, unpackValue,
 } from './journal-format.js';
 
 /** The skipped tail of a journal. */
@@ -87,7 +88,7 @@ function readFrame(file: number, at: number, sizeBytes: number): Frame {
   if (end > sizeBytes) return { torn: 'truncated within a frame' };
   const payload = readAt(file, at + FRAME_HEAD_BYTES, length);
   if (payload.length < length) return { torn: 'truncated within a frame' };
-  if (checksum(payload) !== view.getUint32(4, true)) return { torn: 'checksum mismatch in a frame' };
+  if (crc32(payload) !== view.getUint32(4, true)) return { torn: 'checksum mismatch in a frame' };
   return { payload, end };
 }
 

@@ -8,6 +8,7 @@
 import { Buffer } from 'node:buffer';
 import { accessSync, constants, existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from '../../base/crc32.js';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
 import {
   CHECKPOINT_FORM,
@@ -15,7 +16,6 @@ import {
   decodeCheckpoint,
   encodeCheckpoint,
 } from '../../protocol/stored/checkpoint.js';
-import { crc32 } from './checksum.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { type LmdbContents, readLmdb } from './lmdb-pages.js';
 

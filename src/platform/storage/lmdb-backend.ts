@@ -9,11 +9,12 @@
  * A master never starts with an empty registry if there was one: it fails, and names the file and a hint. The file is
  * read without LMDB (lmdb-pages.ts), because LMDB crashes on corrupted files.
  */
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
 import { MeteError } from '../../base/errors.js';
 import type { RegistryBackend, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
+import { flushPath, replaceFile } from '../../base/replace-file.js';
 import { bad } from '../../protocol/stored/registry-entries.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { readLmdb } from './lmdb-pages.js';
@@ -174,23 +175,9 @@ class LmdbBackend implements RegistryBackend {
 
 /** Writes the mark atomically, and syncs both directories. */
 function writeMark(mark: string, directory: string): void {
-  if (!existsSync(mark)) {
-    const fresh = `${mark}.new`;
-    writeFileSync(fresh, MARK_TEXT);
-    sync(fresh);
-    renameSync(fresh, mark);
-  }
-  sync(directory);
-  sync(dirname(mark));
-}
-
-function sync(path: string): void {
-  const file = openSync(path, 'r');
-  try {
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  if (!existsSync(mark)) replaceFile(mark, MARK_TEXT, { survives: 'power-failure' });
+  flushPath(directory);
+  flushPath(dirname(mark));
 }
 
 /** LMDB has the cause of a failed commit in a separate promise. */

@@ -2,10 +2,9 @@
  * Writes result files. Before a long computation, `checkOutputs` rejects files that cannot be written or that are also
  * inputs. Files are written atomically.
  */
-import {
-  closeSync, existsSync, fchmodSync, openSync, realpathSync, renameSync, rmSync, statSync, writeSync,
-} from 'node:fs';
+import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync, writeSync } from 'node:fs';
 import { MeteError } from '../../base/errors.js';
+import { replaceFile } from '../../base/replace-file.js';
 
 /** Size of a write; smaller pieces are buffered. */
 const BLOCK_BYTES = 64 * 1024;
@@ -68,21 +67,22 @@ export function writeOutput(field: string, path: string, pieces: Iterable<string
   try {
     const existing = statSync(path, { throwIfNoEntry: false });
     // Devices and pipes are written to, not replaced.
-    if (existing !== undefined && !existing.isFile()) return writeAll(openSync(path, 'w'), pieces);
+    if (existing !== undefined && !existing.isFile()) return writeThrough(path, pieces);
     // A symbolic link is kept; its target is replaced.
     const target = existing === undefined ? path : realpathSync(path);
-    const partial = `${target}.${process.pid}.partial`;
-    try {
-      const file = openSync(partial, 'wx');
-      if (existing !== undefined) fchmodSync(file, existing.mode);
-      writeAll(file, pieces);
-      renameSync(partial, target);
-    } finally {
-      rmSync(partial, { force: true });
-    }
+    replaceFile(target, (file) => writeAll(file, pieces), { survives: 'process-crash', mode: existing?.mode });
   } catch (cause) {
     // Errors of the producer are rethrown unchanged.
     throw (cause as NodeJS.ErrnoException).syscall === undefined ? cause : unwritable(field, path, cause);
+  }
+}
+
+function writeThrough(path: string, pieces: Iterable<string | Uint8Array>): void {
+  const file = openSync(path, 'w');
+  try {
+    writeAll(file, pieces);
+  } finally {
+    closeSync(file);
   }
 }
 
@@ -95,15 +95,11 @@ function writeAll(file: number, pieces: Iterable<string | Uint8Array>): void {
     waiting = [];
     bytes = 0;
   };
-  try {
-    for (const piece of pieces) {
-      // The producer may reuse the buffer of a piece after the next one.
-      waiting.push(Buffer.from(piece));
-      bytes += piece.length;
-      if (bytes >= BLOCK_BYTES) flush();
-    }
-    flush();
-  } finally {
-    closeSync(file);
+  for (const piece of pieces) {
+    // The producer may reuse the buffer of a piece after the next one.
+    waiting.push(Buffer.from(piece));
+    bytes += piece.length;
+    if (bytes >= BLOCK_BYTES) flush();
   }
+  flush();
 }

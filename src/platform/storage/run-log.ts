@@ -15,10 +15,10 @@ import { Buffer } from 'node:buffer';
 import { readFileSync, readSync, writeSync } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { crc32 } from '../../base/crc32.js';
 import { MeteError } from '../../base/errors.js';
 import { type CheckpointRecord, decodeCheckpoint, encodeCheckpoint } from '../../protocol/stored/checkpoint.js';
 import { type CheckpointWrite, refusal } from './agent-store.js';
-import { crc32 } from './checksum.js';
 import { flushData, flushDirectory } from './flush-file.js';
 import { LiveRecords } from './live-records.js';
 

@@ -3,6 +3,7 @@
  * attempts are retried with exponential backoff, so a wrong secret causes no flood. Timeouts and backoff are those of
  * `authenticate` in Mesos' agent.
  */
+import { backoffMs } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { decodeFrame, encodeFrame } from '../../protocol/codec/codec.js';
@@ -40,8 +41,6 @@ const REAL: Runtime = {
   pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref()),
 };
 
-/** Maximum exponent of the backoff. */
-const MAX_DOUBLINGS = 16;
 
 function failed(url: string, reason: string): MeteError {
   const hint = 'check that both sides have the same secret for this principal';
@@ -71,9 +70,7 @@ export function connectWith(
   let failures = 0;
   let notBeforeMs = -Infinity;
   const keys = new DerivedKeys();
-  const growth = (): number => {
-    return Math.min(times.backoffFactorMs * 2 ** Math.min(failures, MAX_DOUBLINGS), times.timeoutMaxMs);
-  };
+  const growth = (): number => backoffMs(failures, times.backoffFactorMs, times.timeoutMaxMs);
   return async (options) => {
     const pauseMs = notBeforeMs - runtime.nowMs();
     if (pauseMs > 0) await runtime.pause(pauseMs);

@@ -2,7 +2,7 @@
  * Stated demand as a REQUEST call, which is its form in Mesos' v1 API: the resources are those of one task, and the
  * labels `role`, `count`, `constraints`, `gang`, `near`, `priority`, `duration_ms`, `id` and `name` have the rest.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { fromV1Json, toV1Json } from './json.js';
 import type { Label, Resource } from '../messages/common.js';
 import type { DemandMessage, DemandRequestMessage } from '../messages/demand.js';
@@ -11,10 +11,6 @@ import type { ResourceRequest } from '../messages/scheduler.js';
 
 const KEYS = ['role', 'count', 'constraints', 'gang', 'near', 'priority', 'duration_ms', 'id', 'name'] as const;
 type Key = (typeof KEYS)[number];
-
-function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
 
 /**
  * The demand that the requests state for a framework with these roles. Roles without a request want nothing. Throws

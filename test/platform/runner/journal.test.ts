@@ -4,11 +4,12 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { crc32 } from '../../../src/base/crc32.js';
 import fc from '../../property.js';
 import { MeteError } from '../../../src/base/errors.js';
 import { createJournal, type JournalOptions } from '../../../src/platform/runner/journal.js';
 import { digestOf } from '../../../src/platform/runner/journal-digest.js';
-import { checksum, frameOf, JOURNAL_VERSION, MAGIC, packValue } from '../../../src/platform/runner/journal-format.js';
+import { frameOf, JOURNAL_VERSION, MAGIC, packValue } from '../../../src/platform/runner/journal-format.js';
 import { openJournal, type TornTail } from '../../../src/platform/runner/journal-reader.js';
 import { replay } from '../../../src/platform/runner/replay.js';
 import { createRunner } from '../../../src/platform/runner/runner.js';
@@ -115,7 +116,7 @@ test('reports another version, a missing file and an unwritable file', () => {
 });
 
 test('the checksum is CRC-32', () => {
-  assert.equal(checksum(new TextEncoder().encode('123456789')), 0xcbf43926);
+  assert.equal(crc32(new TextEncoder().encode('123456789')), 0xcbf43926);
 });
 
 test('sync policies: every turn, by interval, or only at the end', () => {

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { crc32, crc32ByTable } from '../../../src/base/crc32.js';
 import { MeteError } from '../../../src/base/errors.js';
 import type { CheckpointRecord } from '../../../src/protocol/stored/checkpoint.js';
-import { crc32, crc32ByTable } from '../../../src/platform/storage/checksum.js';
 import { RunLog } from '../../../src/platform/storage/run-log.js';
 
 const boot = (bootId: string): CheckpointRecord => ({ type: 'BOOT', bootId });

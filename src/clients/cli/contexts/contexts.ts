@@ -1,5 +1,6 @@
 /** Lists, shows, sets, uses and removes contexts. Passwords in the URLs of masters are hidden. */
 import { resolve } from 'node:path';
+import { defined } from '../../../base/defined.js';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { hidePassword } from '../../../base/url-passwords.js';
 import { MASTERS } from '../../../daemon/settings/cluster-types.js';
@@ -86,13 +87,6 @@ export async function useContext(name: string, flags: RemoveFlags, context: Comm
   await reportChanges(flags, context, (report) => {
     report(`using context ${name}: ${master}`, { action: 'use', kind: 'context', name, master });
   });
-}
-
-/** An object without the fields that are undefined. */
-function defined<T extends object>(object: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as typeof object & {
-    [K in keyof T]?: Exclude<T[K], undefined>;
-  };
 }
 
 /** The fields of a context from flags, with absolute paths. A new credential replaces the other form of it. */

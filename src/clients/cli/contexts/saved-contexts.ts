@@ -2,12 +2,11 @@
  * The file with the contexts of a user: named clusters, each with the address of its master and the files of a
  * credential. It is `mete/contexts.json` in the user's configuration directory, with mode 0600.
  */
-import {
-  chmodSync, closeSync, existsSync, mkdirSync, openSync, realpathSync, renameSync, rmSync, writeFileSync,
-} from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../base/errors.js';
+import { replaceFile } from '../../../base/replace-file.js';
 import { rejectValue } from '../../../daemon/settings/setting.js';
 import { readJsonFile } from '../../../daemon/settings/text-file.js';
 import { lockFile } from '../../../platform/storage/file-lock.js';
@@ -94,14 +93,7 @@ async function lockDirectory(directory: string): Promise<number> {
 function writeContexts(known: string, { current, contexts }: SavedContexts): void {
   const text = `${JSON.stringify({ current, contexts: Object.fromEntries(contexts) }, null, 2)}\n`;
   const path = existsSync(known) ? realpathSync(known) : known;
-  const fresh = `${path}.${process.pid}`;
-  try {
-    writeFileSync(fresh, text, { mode: 0o600 });
-    chmodSync(fresh, 0o600);
-    renameSync(fresh, path);
-  } finally {
-    rmSync(fresh, { force: true });
-  }
+  replaceFile(path, text, { survives: 'power-failure', mode: 0o600 });
 }
 
 /** Changes the contexts, while other commands wait. Throws MeteError, also of `change`. */

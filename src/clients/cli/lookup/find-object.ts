@@ -6,6 +6,7 @@
 import { isIP } from 'node:net';
 import { MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
+import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { MasterClient } from '../master-client.js';
 import { ageText } from '../object-text.js';
 import { printableCell } from '../table.js';
@@ -47,8 +48,8 @@ function isHostOf(object: ClusterObject, text: string): boolean {
 }
 
 /** Whether a user gave the text as the name of a job or command: `mete run --name TEXT`. Its tasks may still wait. */
-function isJobOf({ kind, name }: ClusterObject, text: string): boolean {
-  return kind === 'framework' && [`mete ${text}`, `mete execute ${text}`].includes(name);
+function isJobOf(object: ClusterObject, text: string): boolean {
+  return object.kind === 'framework' && (object.name === `mete ${text}` || workNameOf(object.record) === text);
 }
 
 /** The quality of a match; the lowest wins. Infinity: no match. */

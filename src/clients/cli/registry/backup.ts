@@ -1,6 +1,7 @@
 /** The backup file of a registry: JSON, readable for administrators. */
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { MeteError } from '../../../base/errors.js';
+import { replaceFile } from '../../../base/replace-file.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
@@ -32,12 +33,7 @@ export function writeBackup(path: string, backup: RegistryBackup, overwrites: bo
     const detail = { field: 'file', value: path, reason, hint };
     throw new MeteError('ALREADY_EXISTS', detail);
   }
-  const fresh = `${path}.${process.pid}.new`;
-  writeFileSync(fresh, `${JSON.stringify(backup, null, 1)}\n`, { mode: 0o600 });
-  const file = openSync(fresh, 'r');
-  fsyncSync(file);
-  closeSync(file);
-  renameSync(fresh, path);
+  replaceFile(path, `${JSON.stringify(backup, null, 1)}\n`, { survives: 'power-failure', mode: 0o600 });
 }
 
 /** Reads the registry from a backup. Throws MeteError: NOT_FOUND, INVALID_SNAPSHOT, REGISTRY_TOO_NEW. */

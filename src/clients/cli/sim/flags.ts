@@ -1,5 +1,5 @@
 /** Flags shared by all workload simulations, and how they change a workload. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { validateQuota } from '../../../master/core/validation/index.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import { POLICIES, type PolicyName } from '../../../sim/workloads/policies.js';
@@ -28,10 +28,6 @@ export interface SimulationFlags extends ResultFlags {
   readonly seed: number;
   readonly engine?: string;
   readonly config?: string;
-}
-
-function invalid(field: string, value: string, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
 }
 
 /** `20*cpus:16;mem:65536`, or a number of machines in the published mix. Throws MeteError. */

@@ -1,6 +1,6 @@
 /** `mete sim … --policy plan`: how long jobs wait if their users state how long they take. */
 import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/planner/search/plan-model.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { valueText } from '../../../sim/report/units.js';
 import {
   combined, overstated, sampled, simulatePlan, simulateWithMaster,
@@ -29,10 +29,6 @@ const OWN = ['order', 'samples', 'sampleSize', 'overstate', 'withMaster'] as con
 
 /** Flags that have no effect on a plan. */
 const UNUSED = ['compare', 'html', 'quota', 'until', 'forecasts', 'usageHalfLife'] as const;
-
-function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
 
 const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 

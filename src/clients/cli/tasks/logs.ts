@@ -1,4 +1,5 @@
 /** `mete logs TASK…`: prints the output of tasks as it is, and follows it until they end. */
+import { nextBackoffMs } from '../../../base/backoff.js';
 import { MeteError } from '../../../base/errors.js';
 import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
 import { latestTasks } from '../../columns/jobs.js';
@@ -56,7 +57,7 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
       const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';
       if (!isTemporary || ++failures > MAX_FAILURES) throw error;
     }
-    pauseMs = isNew ? MIN_PAUSE_MS : Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    pauseMs = isNew ? MIN_PAUSE_MS : nextBackoffMs(pauseMs, MAX_PAUSE_MS);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }

@@ -39,7 +39,7 @@ const AUFS = '.wh..wh.';
 /** Extended attributes that containers may set. Those of overlayfs would lead into other layers. */
 const ATTRIBUTES = /^(user\.(?!overlay\.)|security\.capability$)/;
 
-function invalid(diffId: string, reason: string, cause?: unknown): MeteError {
+function invalidLayer(diffId: string, reason: string, cause?: unknown): MeteError {
   return new MeteError('INVALID_ARGUMENT', { field: 'layer', value: diffId, reason, hint: 'rebuild the image', cause });
 }
 
@@ -173,7 +173,7 @@ export async function unpackLayer(options: UnpackOptions): Promise<LayerNotes> {
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof MeteError) throw error;
-    throw invalid(diffId, (error as Error).message, error);
+    throw invalidLayer(diffId, (error as Error).message, error);
   } finally {
     await tar.abort();
     await checked.close();

@@ -24,14 +24,14 @@ interface Entry {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function invalid(reason: string): MeteError {
+function invalidConfig(reason: string): MeteError {
   const hint = 'give the content of a Docker config.json: {"auths": {"HOST": {"auth": "…"}}}';
   return new MeteError('INVALID_ARGUMENT', { field: 'docker config', value: '(hidden)', reason, hint });
 }
 
 function fieldsOf(value: unknown, name: string): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
-  throw invalid(`${name} is not an object`);
+  throw invalidConfig(`${name} is not an object`);
 }
 
 /** Keys are hosts, also with scheme and path: `https://index.docker.io/v1/`. */
@@ -48,7 +48,7 @@ function credentialsOf(value: unknown, key: string): RegistryCredentials | null 
   if (typeof auth !== 'string' || auth === '') return null;
   const text = Buffer.from(auth, 'base64').toString();
   const colon = text.indexOf(':');
-  if (colon <= 0) throw invalid(`auths[${JSON.stringify(key)}].auth is not the base64 form of user:password`);
+  if (colon <= 0) throw invalidConfig(`auths[${JSON.stringify(key)}].auth is not the base64 form of user:password`);
   return { username: text.slice(0, colon), password: text.slice(colon + 1).replace(/\0+$/, '') };
 }
 
@@ -57,7 +57,7 @@ function parseJson(text: string): unknown {
     return JSON.parse(text);
   } catch {
     // The parser's message would contain a part of the text.
-    throw invalid('it is not valid JSON');
+    throw invalidConfig('it is not valid JSON');
   }
 }
 

@@ -12,7 +12,7 @@ export interface DefaultRegistry {
 /** Stands for the folder while a name is parsed. */
 const FOLDER_HOST = 'folder.invalid';
 
-function invalid(value: string, reason: string): MeteError {
+function invalidRegistry(value: string, reason: string): MeteError {
   const hint = 'give https://host[:port], or the absolute path of a directory with images';
   return new MeteError('INVALID_ARGUMENT', { field: 'docker registry', value, reason, hint });
 }
@@ -21,11 +21,11 @@ function invalid(value: string, reason: string): MeteError {
 export function parseDefaultRegistry(value: string): DefaultRegistry {
   if (value.startsWith('/')) return { parse: (name) => inFolder(value, name), plainHost: null };
   const address = value.includes('://') ? value : `https://${value}`;
-  if (!URL.canParse(address)) throw invalid(value, 'it is not a URL');
+  if (!URL.canParse(address)) throw invalidRegistry(value, 'it is not a URL');
   const { protocol, host, pathname, username } = new URL(address);
-  if (protocol !== 'https:' && protocol !== 'http:') throw invalid(value, `unsupported scheme ${protocol}`);
-  if (username !== '') throw invalid(value, 'it contains credentials, which belong in --docker-config');
-  if (!/^\/(v[12]\/?)?$/.test(pathname)) throw invalid(value, 'it has a path');
+  if (protocol !== 'https:' && protocol !== 'http:') throw invalidRegistry(value, `unsupported scheme ${protocol}`);
+  if (username !== '') throw invalidRegistry(value, 'it contains credentials, which belong in --docker-config');
+  if (!/^\/(v[12]\/?)?$/.test(pathname)) throw invalidRegistry(value, 'it has a path');
   // A plain word before a slash would be a part of the path.
   const isHost = /[.:]|^localhost$/.test(host);
   const registry = isHost ? registryHost(host) : `${host}:${protocol === 'http:' ? 80 : 443}`;

@@ -2,6 +2,7 @@
  * Task reconciliation: tracks launched tasks and asks the master for statuses. It asks for tasks without a status for a
  * long time, for all known tasks after a new subscription, and periodically for all tasks of the framework.
  */
+import { nextBackoffMs } from '../../../base/backoff.js';
 import { reconcileCalls } from '../../../protocol/messages/reconcile-calls.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskStatus } from '../../../protocol/messages/task.js';
@@ -53,7 +54,8 @@ export function reconcileTimerFired(state: SchedulerState, effects: Effects): vo
     if (lastStatusMs < state.subscribedMs || state.nowMs - lastStatusMs >= reconcileAfterMs) stale.push(taskId);
   }
   sendReconcile(state, stale, effects);
-  state.reconcileRetryMs = unanswered === 0 ? reconcileAfterMs : Math.min(2 * state.reconcileRetryMs, reconcileAfterMs);
+  if (unanswered === 0) state.reconcileRetryMs = reconcileAfterMs;
+  else state.reconcileRetryMs = nextBackoffMs(state.reconcileRetryMs, reconcileAfterMs);
   effects.push({ type: 'SetTimer', timer: TIMERS.reconcile, atMs: state.nowMs + state.reconcileRetryMs });
 }
 

@@ -3,6 +3,7 @@
  * heartbeats are missed, or another master is elected. Retries use exponential backoff with jitter, so that many
  * frameworks do not reconnect at once.
  */
+import { nextBackoffMs } from '../../../base/backoff.js';
 import type { LinkId } from '../../../base/core.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
@@ -106,7 +107,7 @@ export function disconnect(state: SchedulerState, reason: string, effects: Effec
   }
   if (state.config.masters.length > 0 || state.detectedMaster !== null) {
     const pauseMs = draw(state) * state.backoffMs;
-    state.backoffMs = Math.min(2 * state.backoffMs, state.config.backoffMaxMs);
+    state.backoffMs = nextBackoffMs(state.backoffMs, state.config.backoffMaxMs);
     effects.push({ type: 'SetTimer', timer: TIMERS.connect, atMs: state.nowMs + pauseMs });
   } else effects.push({ type: 'ClearTimer', timer: TIMERS.connect });
   effects.push({ type: 'Log', level: 'warn', text: 'not connected to a master', fields: { reason } });

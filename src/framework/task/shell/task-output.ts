@@ -2,6 +2,7 @@
  * Follows the output of a task: reads `stdout` and `stderr` of its sandbox from the agent, until the task has ended and
  * both are read to the end.
  */
+import { nextBackoffMs } from '../../../base/backoff.js';
 import { LogReader, type LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
@@ -78,7 +79,7 @@ async function follow(
       if (hasEnded) giveUpMs = Math.min(giveUpMs, performance.now() + (isRefusal(error) ? 0 : LAST_READ_MS));
       if (performance.now() >= giveUpMs) return reasonOf(error);
     }
-    pauseMs = isNew ? MIN_PAUSE_MS : Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    pauseMs = isNew ? MIN_PAUSE_MS : nextBackoffMs(pauseMs, MAX_PAUSE_MS);
     await pause(pauseMs, hasEnded ? [stop] : [stop, end.signal]);
   }
   return null;

@@ -1,4 +1,5 @@
 /** The words for a preemption, in statuses, logs and explanations. */
+import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
 import type { Framework, Task } from '../state.js';
 import { cutName, nameOf } from '../views/why/text.js';
@@ -8,9 +9,6 @@ const UNITS = [
   ['hours', 3600],
   ['minutes', 60],
 ] as const;
-
-/** `mete execute --name report` subscribes with this prefix. */
-const COMMAND_PREFIX = /^mete execute (?=.)/;
 
 /** Keeps the names of the requests that a framework has stated in a role. */
 export function noteNames(
@@ -27,7 +25,7 @@ export function noteNames(
 /** `for ads/report by priority 10` */
 export function claimText({ role, framework, trigger, request }: Claim): string {
   const why = { priority: `priority ${request.priority ?? 0}`, quota: 'quota', share: 'fair share' }[trigger];
-  const name = request.name ?? nameOf(framework).replace(COMMAND_PREFIX, '');
+  const name = request.name ?? (cutName(workNameOf(framework.info)) || nameOf(framework));
   return `for ${role === '*' ? '' : `${cutName(role)}/`}${name} by ${why}`;
 }
 

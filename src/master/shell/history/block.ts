@@ -10,9 +10,9 @@
  *
  * A block depends on no other, so a corrupted one costs only its own records.
  */
+import { crc32 } from '../../../base/crc32.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
-import { crc32 } from '../../../platform/storage/checksum.js';
 import { type Gap, type HistoryRecord, memoized, type Owner, type Place } from './record.js';
 
 /** Not valid in UTF-8, so no text contains it. */

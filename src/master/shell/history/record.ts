@@ -1,4 +1,5 @@
 /** A record of the history, and how a task of the master becomes one. */
+import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
@@ -63,9 +64,6 @@ const MAX_JOBS = 10_000;
 /** More than the records of a block. */
 const MAX_MEMOIZED = 20_000;
 
-/** Commands run in frameworks whose name is that of the job after this prefix. */
-const COMMAND_PREFIX = 'mete execute ';
-
 /** Computes once for each owner or agent. Consecutive records often have the same. */
 export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   // A WeakMap would cost more in garbage collections than it saves.
@@ -105,8 +103,7 @@ function commonOf(task: Task): Common {
   const known = byJob.get(key);
   if (known?.owner.role === role && known.owner.user === user) return known;
   const framework = cut(info.name, NAME_LENGTH);
-  const ofFramework = framework.startsWith(COMMAND_PREFIX) ? framework.slice(COMMAND_PREFIX.length) : framework;
-  const job = ownJob === '' ? ofFramework : cut(ownJob, NAME_LENGTH);
+  const job = cut(ownJob === '' ? workNameOf(info) : ownJob, NAME_LENGTH);
   const owner = { frameworkId, framework, job, role, principal: info.principal ?? '', user, frameworkUser: info.user };
   const common = { owner, resources };
   byJob.set(key, common);

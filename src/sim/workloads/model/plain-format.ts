@@ -43,6 +43,7 @@ function wholeIn(line: TraceLine, column: string, least: number): number {
 
 function priorityIn(line: TraceLine): number {
   const text = textIn(line, 'priority');
+  // Adding 0 turns -0 into 0.
   if (/^([+-]?\d+)?$/.test(text) && Math.abs(Number(text)) <= MAX_PRIORITY) return Number(text) + 0;
   throw cellError(line, 'priority', `it is not an integer from -${MAX_PRIORITY} to ${MAX_PRIORITY}`);
 }

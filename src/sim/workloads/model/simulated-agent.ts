@@ -5,6 +5,7 @@
  *
  * The driver passes messages and times, sends the outgoing messages, and calls `onTaskTimer` at the requested times.
  */
+import { nextBackoffMs } from '../../../base/backoff.js';
 import type { WithColumns } from '../../../protocol/codec/columns.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { AttributeMessage, Resource } from '../../../protocol/messages/common.js';
@@ -197,7 +198,7 @@ export function retryUpdates(agent: SimulatedAgent, atMs: number, outlet: AgentO
   for (const task of agent.tasks.values()) {
     const { first } = task;
     if (first === null || atMs - first.sentMs < first.retryAfterMs) continue;
-    first.retryAfterMs *= 2;
+    first.retryAfterMs = nextBackoffMs(first.retryAfterMs);
     sendFirst(agent, task, atMs, outlet);
     count++;
   }

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { createBackoff } from '../../../../base/backoff.js';
 import { counted } from '../../../../base/counted.js';
-import { MeteError } from '../../../../base/errors.js';
+import { invalid, MeteError } from '../../../../base/errors.js';
 import { hostPort } from '../../../../base/host-port.js';
 import { checkOutputs, writeOutput } from '../../../../platform/storage/output-file.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
@@ -26,10 +26,6 @@ export interface ServicesFlags extends ClientFlags {
 /** The packages of nginx include the files of this directory. */
 const NGINX_FILE = '/etc/nginx/conf.d/mete.conf';
 const EXEC_TIMEOUT_MS = 60_000;
-
-function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
 
 /** The file to write; undefined: standard output. Throws MeteError INVALID_ARGUMENT. */
 function fileOf({ json, output, format, out, exec }: ServicesFlags): string | undefined {
