@@ -9,6 +9,9 @@
  * snapshot, a new snapshot is written, the head switches to it, and unreferenced cells are removed. A crash leaves the
  * old or the new snapshot, and cells that the next writer removes.
  *
+ * A write that exceeds a transaction stores its later parts first, each with a head of the old version. So only the
+ * current writer can store them, and no reader uses them before part 0 and the new head exist.
+ *
  * If the response to a write is lost, the write is sent again. It can succeed only once, because its head can replace
  * the old one only once; a head with this writer's id and the version proves that it succeeded. If the store is full,
  * the write is retried until there is space.
@@ -59,9 +62,11 @@ export interface LogRegistryOptions {
   readonly compactAtWrites?: number;
 }
 
-/** Maximum size of a cell, and of all cells of one transaction. */
+/** Maximum size of a cell, and number of cells in one transaction. */
 const PART_BYTES = 400 * 1024;
-const STEP_BYTES = 800 * 1024;
+const STEP_PARTS = 2;
+/** The first byte of a write has the number of its parts. */
+const MAX_PARTS = 255;
 const COMPACT_AT_BYTES = 4 * 1024 * 1024;
 const COMPACT_AT_WRITES = 500;
 /** Cells that are read or removed concurrently. */
@@ -233,17 +238,22 @@ export class LogRegistry implements RegistryBackend {
   private async write(version: number, writes: readonly RegistryWrite[]): Promise<void> {
     const bytes = encodeWrites(writes);
     const { snapshot = null, logFrom = 1 } = this.known?.head ?? {};
-    if (bytes.length <= STEP_BYTES) {
-      const parts = splitParts(bytes, PART_BYTES);
+    const parts = splitParts(bytes, PART_BYTES);
+    // A writer that has crashed may have left later parts of this version.
+    const isFirst = this.known?.head.writer !== this.writer;
+    if (parts.length <= (isFirst ? 1 : MAX_PARTS)) {
       const cells = parts.map((part, i): Cell => {
         return [logName(version, i), i === 0 ? Buffer.concat([Uint8Array.of(parts.length), part]) : part];
       });
-      await this.exchange({ version, snapshot, logFrom }, cells);
+      for (let at = STEP_PARTS; at < cells.length; at += STEP_PARTS) {
+        await this.exchange({ version: version - 1, snapshot, logFrom, staged: at }, cells.slice(at, at + STEP_PARTS));
+      }
+      await this.exchange({ version, snapshot, logFrom }, cells.slice(0, STEP_PARTS));
       this.logBytes += bytes.length;
       this.apply(writes);
       return;
     }
-    // Too large for one transaction: writes everything as a new snapshot, and only the head in the transaction.
+    // Writes everything as a new snapshot, and only the head in the transaction.
     const after = new Map(this.image);
     for (const [key, value] of writes) {
       if (value === null) after.delete(key);
@@ -268,7 +278,7 @@ export class LogRegistry implements RegistryBackend {
     } catch (error) {
       if (!(error instanceof MeteError) || error.code !== 'REGISTRY_CONFLICT') throw error;
       // An attempt whose response was lost may have succeeded: then the stored head equals this one.
-      const found = await this.readHeadSince(head.version);
+      const found = await this.readHeadSince(head.version, token);
       const theirs = found === null ? null : parseHead(found.data, this.location);
       if (found === null || JSON.stringify(theirs) !== JSON.stringify(head)) {
         throw conflictError(this.location, head.version - 1, theirs?.version ?? 0);
@@ -279,13 +289,15 @@ export class LogRegistry implements RegistryBackend {
   }
 
   /**
-   * Reads the head. A server that has just joined may still return one from before `version`, although the store has
-   * that or a later one; then it is read again. If it stays older, an operator has replaced the registry.
+   * Reads the head. A server that has just joined may still return one from before `version`, or the one with `token`,
+   * although the store has a later one; then it is read again. If it stays older, an operator has replaced the
+   * registry.
    */
-  private async readHeadSince(version: number): Promise<Awaited<ReturnType<CellStore['readHead']>>> {
+  private async readHeadSince(version: number, token: number | null): Promise<Awaited<ReturnType<CellStore['readHead']>>> {
     for (let attempt = 1; ; attempt++) {
       const found = await this.retry(() => this.store.readHead());
-      const isStale = found === null ? version > 0 : parseHead(found.data, this.location).version < version;
+      const isStale = found === null || found.token === token ||
+        parseHead(found.data, this.location).version < version;
       if (!isStale || attempt === STALE_READS) return found;
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
@@ -327,7 +339,7 @@ export class LogRegistry implements RegistryBackend {
     const { snapshot, bytes } = await this.snap(version, entries);
     await this.next(async () => {
       const { head } = this.known!;
-      // A write that was too large for a transaction has written a newer snapshot meanwhile; there is no log before it.
+      // A very large write has written a newer snapshot meanwhile; there is no log before it.
       if (head.logFrom > version + 1) return;
       await this.exchange({ version: head.version, snapshot, logFrom: version + 1 }, []);
       this.options.reached?.('turned');

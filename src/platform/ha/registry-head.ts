@@ -14,6 +14,8 @@ export interface RegistryHead {
   readonly snapshot: { readonly name: string; readonly parts: number } | null;
   /** Version of the first write after the snapshot. */
   readonly logFrom: number;
+  /** Parts of the next write that are stored already. It makes the heads of those transactions differ. */
+  readonly staged?: number;
 }
 
 /** Throws MeteError: REGISTRY_CORRUPT, REGISTRY_TOO_NEW. */
@@ -27,12 +29,12 @@ export function parseHead(data: Uint8Array, location: string): RegistryHead {
       hint: 'start the version of mete that wrote it, or a later one',
     });
   }
-  const { layout, version, writer, snapshot, logFrom } = head;
+  const { layout, version, writer, snapshot, logFrom, staged } = head;
   const isHead =
     layout === REGISTRY_LAYOUT && isCount(version) && typeof writer === 'string' && isCount(logFrom) &&
     logFrom <= version + 1 && isSnapshot(snapshot);
   if (!isHead) throw corruptionError(location, 'head', 'malformed');
-  return { layout, writer, version, snapshot, logFrom };
+  return { layout, writer, version, snapshot, logFrom, ...(isCount(staged) ? { staged } : {}) };
 }
 
 function parse(data: Uint8Array, location: string): Readonly<Record<string, unknown>> {

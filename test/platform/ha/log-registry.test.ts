@@ -85,3 +85,37 @@ test('[E24] a write whose response was lost succeeds, even if a server first ret
   assert.deepEqual([attempts, reads], [2, 3]);
   await registry.close();
 });
+
+test('a large write costs its own size, and is whole or absent wherever its writer crashes', async () => {
+  const value = (fill: number, mib: number): Uint8Array => new Uint8Array(mib << 20).fill(fill);
+  for (let crashAt = 1; crashAt <= 4; crashAt++) {
+    const cells = new MemoryCells();
+    const registry = new LogRegistry(cells);
+    await registry.commit(0, [['base', value(1, 8)]]);
+    const exchange = cells.exchange.bind(cells);
+    let [transactions, bytes] = [0, 0];
+    cells.gate = () => assert.fail('a snapshot is written');
+    cells.exchange = (token, head, made) => {
+      if (++transactions === crashAt) throw new Error('crash');
+      for (const [, data] of made) bytes += data.length;
+      return exchange(token, head, made);
+    };
+    const isWritten = await registry.commit(1, [['a', value(2, 1)], ['b', value(2, 1)]]).then(() => true, () => false);
+    assert.equal(isWritten, crashAt === 4);
+    assert.ok(bytes < 2.1 * 2 ** 20);
+    await registry.close();
+
+    cells.gate = () => Promise.resolve();
+    // ZooKeeper refuses to create a cell that exists.
+    cells.exchange = (token, head, made) => {
+      assert.ok(made.every(([name]) => !cells.cells.has(name)));
+      return exchange(token, head, made);
+    };
+    const next = new LogRegistry(cells);
+    await next.commit((await next.load())!.version, [['c', value(3, 2)]]);
+    await next.close();
+    const { entries } = (await new LogRegistry(cells).load())!;
+    const expected = isWritten ? 'base1 a2 b2 c3' : 'base1 c3';
+    assert.equal(entries.map(([key, data]) => `${key}${data.at(-1)}`).join(' '), expected);
+  }
+});
