@@ -320,7 +320,16 @@ class Cursor implements HistoryRecord {
   }
 }
 
-/** The blocks in the bytes of a file, in order; null for bytes before a block that are not one. */
+/** Whether these bytes are the beginning of a block, as a crash leaves it, and not a whole one with a wrong length. */
+function isTorn(rest: Buffer): boolean {
+  if (rest.length < HEADER_BYTES) return MARK.subarray(0, rest.length).equals(rest.subarray(0, MARK.length));
+  if (rest.indexOf(MARK) !== 0) return false;
+  const whole = Buffer.from(rest);
+  whole.writeUInt32LE(rest.length, 8);
+  return rest.readUInt32LE(8) > rest.length && crc32(whole, 8) !== rest.readUInt32LE(4);
+}
+
+/** The blocks in the bytes of a file, in order; null for corrupted bytes. A torn last block is ignored. */
 export function* blocksIn(file: Buffer): Generator<Block | null> {
   let expectedAt = 0;
   for (let at = file.indexOf(MARK); at >= 0 && at + HEADER_BYTES <= file.length; ) {
@@ -333,4 +342,5 @@ export function* blocksIn(file: Buffer): Generator<Block | null> {
     }
     at = file.indexOf(MARK, Math.max(at + 1, expectedAt));
   }
+  if (!isTorn(file.subarray(expectedAt))) yield null;
 }

@@ -37,17 +37,22 @@ export interface HistoryFile {
   readonly kind: 'tasks' | 'totals';
   readonly first: number;
   readonly last: number;
-  /** Without what is being written. */
+  /** Without what is being written. The file is shorter only if it was truncated. */
   bytes: number;
   head: Head;
   /** Known once the file has been read. */
   times: Times;
+  /** Those that its blocks state. */
   gaps: Gap[];
+  /** The periods of its corrupted blocks, as of the latest read. Snapshots share the list. */
+  readonly corrupted: Gap[];
+  /** No record in it ended later; absent: `times` tell. */
+  closedMs?: number;
 }
 
 export function newFile(directory: string, kind: HistoryFile['kind'], first: number, last = first): HistoryFile {
   const path = join(directory, kind === 'tasks' ? `${first}.tasks` : `${first}-${last}.totals`);
-  return { path, kind, first, last, bytes: 0, head: NO_HEAD, times: NO_TIMES, gaps: [] };
+  return { path, kind, first, last, bytes: 0, head: NO_HEAD, times: NO_TIMES, gaps: [], corrupted: [] };
 }
 
 export function isMissing(error: unknown): boolean {
@@ -72,7 +77,7 @@ export async function listFiles(directory: string): Promise<HistoryFile[]> {
   }
   files.forEach((file, i) => {
     const [time, bytes = 0] = files[i + 1]?.head.follows ?? [];
-    if (file.kind === 'tasks' && time === file.first) file.bytes = Math.min(file.bytes, bytes);
+    if (file.kind === 'tasks' && time === file.first) file.bytes = bytes;
   });
   return files;
 }
@@ -90,10 +95,10 @@ async function withHead(file: HistoryFile): Promise<HistoryFile> {
   }
 }
 
-/** The bytes after the first line. */
-export async function readBody({ path, bytes, head }: HistoryFile): Promise<Buffer> {
+/** The bytes after the first line, and whether some of them are missing. */
+export async function readBody({ path, bytes, head }: HistoryFile): Promise<{ body: Buffer; isTruncated: boolean }> {
   const all = await readFile(path);
-  return all.subarray(head === NO_HEAD ? 0 : all.indexOf('\n') + 1, bytes);
+  return { body: all.subarray(head === NO_HEAD ? 0 : all.indexOf('\n') + 1, bytes), isTruncated: all.length < bytes };
 }
 
 /** Writes at an offset and flushes. After a failure the same call overwrites whatever was written. */

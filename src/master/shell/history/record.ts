@@ -5,7 +5,7 @@ import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
-import type { Task } from '../../core/state.js';
+import type { RecordedStatus, Task } from '../../core/state.js';
 
 /** What many tasks have in common. Records share the object, so that it is stored and examined once for a block. */
 export interface Owner {
@@ -120,7 +120,20 @@ function haveEqualScalars({ lots: a }: Resources, { lots: b }: Resources): boole
   return true;
 }
 
-/** A task that still holds its resources ends at `nowMs`. */
+/**
+ * When a task ended. The end of a command may reach the master late, as after a restart of the agent, so the time of
+ * its status counts. Other executors are programs of users, and could state any time.
+ */
+function endOf({ startedMs, endedMs, executorId, statuses }: Task, last: RecordedStatus | undefined): number {
+  const first = statuses[0];
+  const isStated = executorId === null && last?.source === 'SOURCE_EXECUTOR' && first !== last;
+  if (!isStated || last.timestamp === undefined || first?.timestamp === undefined) return endedMs;
+  // The clock of the agent is behind by at least this.
+  const behindMs = Math.max(0, startedMs - first.timestamp * 1000);
+  return Math.min(endedMs, last.timestamp * 1000 + behindMs);
+}
+
+/** A task that still holds its resources ends at `nowMs`. One that its health check has killed has failed. */
 export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord {
   const { state, resources, startedMs, endedMs } = task;
   const common = commonOf(task);
@@ -128,6 +141,7 @@ export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord
   const last = task.statuses[task.statuses.length - 1];
   // The agent may have reported the state ahead of its status.
   const status = last?.state === state ? last : undefined;
+  const isSick = state === 'TASK_KILLED' && status?.healthy === false && status.source === 'SOURCE_EXECUTOR';
   return {
     id: task.id,
     name: cut(task.name, NAME_LENGTH),
@@ -135,9 +149,9 @@ export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord
     agent,
     amounts: common.resources.scalarQuantities(),
     startMs: startedMs,
-    endMs: Math.max(startedMs, endedMs === 0 ? nowMs : endedMs),
-    state,
-    reason: status?.reason ?? '',
+    endMs: Math.max(startedMs, endedMs === 0 ? nowMs : endOf(task, status)),
+    state: isSick ? 'TASK_FAILED' : state,
+    reason: isSick ? 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' : (status?.reason ?? ''),
     message: cut(status?.message ?? '', MESSAGE_LENGTH),
     tasks: 1,
     isLost: last?.source === 'SOURCE_MASTER',

@@ -33,18 +33,34 @@ export interface Scan {
   readonly visit: Visitor;
 }
 
-/** The blocks of a file; none if an operator has removed it. */
-async function blocksOf(file: HistoryFile, slices: Slices): Promise<Block[]> {
-  const body = await readBody(file).catch((error: unknown) => {
-    if (isMissing(error)) return Buffer.alloc(0);
-    throw error;
-  });
-  const blocks: Block[] = [];
+/** The intact blocks of a file. Notes the periods of the others in the file. Rejects with errors of the disk. */
+export async function readBlocks(file: Readonly<HistoryFile>, slices: Slices): Promise<Block[]> {
+  const { body, isTruncated } = await readBody(file);
+  const found: (Block | null)[] = [];
   for (const block of blocksIn(body)) {
-    if (block !== null) blocks.push(block);
+    found.push(block);
     if (slices.isOver) await slices.pause();
   }
-  return blocks;
+  if (isTruncated && found.at(-1) !== null) found.push(null);
+  const closedMs = file.closedMs ?? Math.max(file.last, file.times.lastEndMs);
+  file.corrupted.length = 0;
+  for (const [i, block] of found.entries()) {
+    if (block !== null) continue;
+    // Totals are not in the order of time.
+    const [before, after] = file.kind === 'tasks' ? [found[i - 1], found[i + 1]] : [];
+    const fromMs = Math.max(file.first, before?.lastEndMs ?? 0);
+    const toMs = Math.min(closedMs, after?.firstEndMs ?? Infinity);
+    file.corrupted.push({ fromMs: Math.min(fromMs, toMs), toMs: Math.max(fromMs, toMs), cause: 'unreadable' });
+  }
+  return found.filter((block) => block !== null);
+}
+
+/** None if an operator has removed the file. */
+function blocksOf(file: Readonly<HistoryFile>, slices: Slices): Promise<Block[]> {
+  return readBlocks(file, slices).catch((error: unknown) => {
+    if (isMissing(error)) return [];
+    throw error;
+  });
 }
 
 /** Visits the records of the wanted blocks, the newest block first. */

@@ -6,12 +6,12 @@
  */
 import { rm } from 'node:fs/promises';
 import type { LogFunction } from '../../../base/core.js';
-import { type Block, blocksIn, BlockWriter, joinTimes, NO_TIMES } from './block.js';
+import { type Block, BlockWriter, joinTimes, NO_TIMES } from './block.js';
 import {
-  appendBlocks, HISTORY_FORMAT, type HistoryFile, isMissing, listFiles, newFile, readBody, writeTotals,
+  appendBlocks, HISTORY_FORMAT, type HistoryFile, isMissing, listFiles, newFile, writeTotals,
 } from './files.js';
 import type { Gap, HistoryRecord } from './record.js';
-import { scan, Slices, type Snapshot } from './scan.js';
+import { readBlocks, scan, Slices, type Snapshot } from './scan.js';
 import { HOUR_MS, Totals } from './totals.js';
 
 export interface HistoryBounds {
@@ -103,7 +103,8 @@ export class HistoryStore {
 
   get gaps(): Gap[] {
     const stored = [...this.files, ...this.unwritten].flatMap(({ gaps }) => gaps);
-    return [...this.unreadable, ...stored, ...(this.dropped === null ? [] : [this.dropped])];
+    const corrupted = this.files.flatMap((file) => file.corrupted);
+    return [...this.unreadable, ...stored, ...corrupted, ...(this.dropped === null ? [] : [this.dropped])];
   }
 
   /** When the oldest file was begun. */
@@ -176,20 +177,13 @@ export class HistoryStore {
       this.unreadable.push({ fromMs: file.first, toMs: nextMs, cause: 'unreadable' });
     };
     if (file.head.format > HISTORY_FORMAT) return skip('a later version of mete wrote it');
-    const body = await readBody(file).catch((error: Error) => error);
-    if (body instanceof Error) return skip(body.message);
     const slices = new Slices();
-    let corruptedFromMs: number | null = null;
-    for (const block of blocksIn(body)) {
-      if (block === null) {
-        this.options.log('warn', 'skipping corrupted records of the history', { path: file.path });
-        corruptedFromMs = Math.max(file.first, file.times.lastEndMs);
-        continue;
-      }
-      if (corruptedFromMs !== null) {
-        file.gaps.push({ fromMs: corruptedFromMs, toMs: Math.min(nextMs, block.firstEndMs), cause: 'unreadable' });
-        corruptedFromMs = null;
-      }
+    file.closedMs = nextMs;
+    const blocks = await readBlocks(file, slices).catch((error: Error) => error);
+    if (blocks instanceof Error) return skip(blocks.message);
+    const { corrupted, path } = file;
+    if (corrupted.length > 0) this.options.log('warn', 'skipping corrupted records of the history', { path });
+    for (const block of blocks) {
       note(file, block);
       visit(block);
       if (slices.isOver) await slices.pause();
@@ -280,7 +274,7 @@ export class HistoryStore {
       writer.add(record);
       if (slices.isOver) await slices.pause();
     }
-    for (const { gaps } of sources) for (const gap of gaps) writer.addGap(gap);
+    for (const { gaps, corrupted } of sources) for (const gap of [...gaps, ...corrupted]) writer.addGap(gap);
     blocks.push(writer.seal());
     const head = { format: HISTORY_FORMAT, master: masterId };
     const file = { ...newFile(directory, 'totals', sources[0]!.first, tasks.last), head };

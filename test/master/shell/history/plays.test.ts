@@ -4,9 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { TaskStatus } from '../../../../src/protocol/messages/task.js';
 import fc from '../../../property.js';
 import { TaskHistory } from '../../../../src/master/shell/history/history.js';
-import { copyOf, type HistoryRecord } from '../../../../src/master/shell/history/record.js';
+import { copyOf, type HistoryRecord, NOWHERE, recordOf } from '../../../../src/master/shell/history/record.js';
 import type { ReportedTask } from '../../../../src/protocol/messages/agent.js';
 import { launched, reregisterAgent, running, TOTAL } from '../../agent-fixtures.js';
 import { nextMaster } from '../../failover-fixtures.js';
@@ -69,7 +70,7 @@ class Play {
     const [id, task] = this.unended()[0] ?? [];
     if (task === undefined) return;
     task.endedMs = this.world.nowMs;
-    this.agent.update(this.info.id, this.agent.status(id!, 'TASK_FINISHED'));
+    this.agent.update(this.info.id, this.agent.status(id!, 'TASK_FINISHED', { timestamp: task.endedMs / 1000 }));
   }
 
   /** With `isLost` the acknowledgements reach the master, but not the agent. */
@@ -162,4 +163,23 @@ test('every task and every second counts once, through crashes and partitions', 
       await play.close();
     }
   }), { seed: 1, numRuns });
+});
+
+test('a command ends when its executor says so, on any clock; a kill by its health check is a failure', () => {
+  const recordAfter = (skewMs: number, end: Partial<TaskStatus>): HistoryRecord => {
+    const world = new World(CONFIG);
+    const agent = world.agent(TOTAL);
+    const id = asFramework('F');
+    launched(world, world.framework({ id, user: 'ann', name: 'f' }), agent, 't');
+    const after = (ms: number): Partial<TaskStatus> => ({ timestamp: (world.nowMs + skewMs + ms) / 1000 });
+    agent.update(id, agent.status('t', 'TASK_RUNNING', after(0)));
+    const last = agent.status('t', 'TASK_FINISHED', { ...after(2000), ...end });
+    world.advance(10_000);
+    agent.update(id, last);
+    return recordOf([...world.state.frameworks.get(id)!.tasks.values()][0]!, NOWHERE, world.nowMs);
+  };
+  const lengths = [0, -3_600_000, 3_600_000].map((skewMs) => recordAfter(skewMs, {}));
+  assert.deepEqual(lengths.map(({ startMs, endMs }) => endMs - startMs), [2000, 2000, 10_000]);
+  assert.equal(recordAfter(0, { state: 'TASK_KILLED', healthy: false }).state, 'TASK_FAILED');
+  assert.equal(recordAfter(0, { state: 'TASK_KILLED' }).state, 'TASK_KILLED');
 });

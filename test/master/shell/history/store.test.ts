@@ -31,6 +31,27 @@ test('a torn last block is ignored, and a corrupted one is a gap', async () => {
   assert.deepEqual([await idsOf(last.store), causesOf(last.store)], [['a', 'c', 'e'], ['unreadable']]);
 });
 
+test('any corrupted byte of the last block, and a truncated file, is a gap; also while the master runs', async () => {
+  const directory = temporaryDirectory();
+  const { store } = await openStore(directory);
+  await write(store, record('a'));
+  const path = firstIn(directory);
+  const { size } = fs.statSync(path);
+  await write(store, record('b'));
+  const bytes = fs.readFileSync(path);
+  const next = await openStore(directory, {}, 'm');
+  const expected = [['a'], ['unreadable']];
+  for (let at = size; at < bytes.length; at++) {
+    fs.writeFileSync(path, Buffer.from(bytes).fill(bytes[at]! ^ 0x40, at, at + 1));
+    assert.deepEqual([await idsOf(next.store), causesOf(next.store)], expected, `byte ${at - size}`);
+  }
+  for (const length of [size, bytes.length - 3]) {
+    fs.writeFileSync(path, bytes.subarray(0, length));
+    const last = await openStore(directory, {}, 'm');
+    assert.deepEqual([await idsOf(last.store), causesOf(last.store)], expected);
+  }
+});
+
 test('records wait while the disk fails, and are written once; what does not fit is a gap', async () => {
   const directory = temporaryDirectory();
   const { store, log } = await openStore(directory, { maxUnwrittenBytes: 500 });
