@@ -1,9 +1,13 @@
 /**
  * Sends the notifications of jobs. The master may reach servers that users may not, so it sends only to the hosts that
- * its operator has listed, follows no redirect, and reports nothing of a response but its status.
+ * its operator has listed, follows no redirect, and reports nothing of a response but its status. It obeys
+ * `Retry-After` and the proxy variables.
  */
 import http from 'node:http';
 import https from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { retryAfterMs } from '../../containers/images/registry/retries.js';
+import { routeTo } from '../../platform/tls/proxy.js';
 import type { WebhookResult } from '../core/events.js';
 import type { StoredNotification } from '../../protocol/stored/jobs.js';
 
@@ -16,6 +20,8 @@ export interface Webhooks {
 }
 
 const TIMEOUT_MS = 10_000;
+/** A server cannot hold back notifications for longer, at a time. */
+const MAX_PAUSE_MS = 3_600_000;
 /** Further requests to a host wait. */
 const SOCKETS_PER_HOST = 8;
 
@@ -37,6 +43,15 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
   const plain = new http.Agent({ maxSockets: SOCKETS_PER_HOST });
   const secure = new https.Agent({ maxSockets: SOCKETS_PER_HOST });
   const pending = new Set<http.ClientRequest>();
+  /** By URL, the end of the pause that its server has asked for. */
+  const pauses = new Map<string, Promise<void>>();
+  let isClosed = false;
+  const pause = (url: string, ms: number): void => {
+    const over = sleep(Math.min(ms, MAX_PAUSE_MS), undefined, { ref: false }).then(() => {
+      if (pauses.get(url) === over) pauses.delete(url);
+    });
+    pauses.set(url, over);
+  };
   const refusal = (text: string): string | null => {
     const url = new URL(text);
     if (patterns.some((pattern) => matches(pattern, url))) return null;
@@ -45,8 +60,11 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
   const send = ({ id, url, body }: StoredNotification, done: (result: WebhookResult) => void): void => {
     const [client, agent] = new URL(url).protocol === 'https:' ? [https, secure] : [http, plain];
     const headers = { 'content-type': 'application/json', 'user-agent': 'mete', 'idempotency-key': id };
-    const request = client.request(url, { method: 'POST', agent, headers }, ({ statusCode = 0 }) => {
-      finish(resultOf(statusCode));
+    const request = client.request(url, { method: 'POST', ...routeTo(new URL(url), headers, agent) }, (response) => {
+      const result = resultOf(response.statusCode ?? 0);
+      const pauseMs = result.outcome === 'failed' ? retryAfterMs(response, Date.now()) : 0;
+      if (pauseMs > 0) pause(url, pauseMs);
+      finish(result);
     });
     const finish = (result: WebhookResult): void => {
       clearTimeout(timer);
@@ -56,8 +74,8 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
     };
     const timer = setTimeout(() => finish({ outcome: 'failed', reason: 'the request timed out' }), timeoutMs).unref();
     pending.add(request);
-    request.on('error', ({ code = 'an error' }: NodeJS.ErrnoException) => {
-      finish({ outcome: 'failed', reason: `the request failed with ${code}` });
+    request.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+      finish({ outcome: 'failed', reason: code === undefined ? message : `the request failed with ${code}` });
     });
     request.end(body);
   };
@@ -66,11 +84,14 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
     async post(notification) {
       const reason = refusal(notification.url);
       if (reason !== null) return { outcome: 'rejected', reason };
+      while (pauses.has(notification.url)) await pauses.get(notification.url);
+      if (isClosed) return { outcome: 'failed', reason: 'the master is stopping' };
       // Node throws for a URL whose user or password is not properly escaped.
       return new Promise<WebhookResult>((done) => send(notification, done))
-        .catch(() => ({ outcome: 'rejected', reason: 'the URL is invalid' }));
+        .catch(() => ({ outcome: 'rejected', reason: 'the URL, or the proxy of the master, is invalid' }));
     },
     close() {
+      isClosed = true;
       for (const request of pending) request.destroy();
     },
   };

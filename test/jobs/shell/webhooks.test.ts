@@ -7,12 +7,12 @@ import { test, type TestContext } from 'node:test';
 import { createWebhooks } from '../../../src/jobs/shell/webhooks.js';
 
 /** Responds with the status in the path, or never. */
-async function serve(t: TestContext): Promise<{ host: string; requests: IncomingMessage[] }> {
+async function serve(t: TestContext, headers = {}): Promise<{ host: string; requests: IncomingMessage[] }> {
   const requests: IncomingMessage[] = [];
   const server = createServer((request, response) => {
     requests.push(request);
-    const status = Number(request.url!.slice(1));
-    if (status > 0) response.writeHead(status, { location: '/200' }).end('confidential');
+    const status = Number(request.url!.split('/').at(-1));
+    if (status > 0) response.writeHead(status, { location: '/200', ...headers }).end('confidential');
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => {
@@ -46,4 +46,25 @@ test('a response decides whether to try again; redirects and unlisted hosts get 
   assert.equal(requests[0]!.headers['idempotency-key'], 'web.1');
   const late = await createWebhooks([host], 20).post(to('never'));
   assert.deepEqual(late, { outcome: 'failed', reason: 'the request timed out' });
+});
+
+test('no job sends to a URL before its Retry-After has passed; other URLs do not wait', async (t) => {
+  const { host, requests } = await serve(t, { 'retry-after': '3600' });
+  const webhooks = createWebhooks([host]);
+  const post = (path: string): Promise<unknown> => webhooks.post({ id: 'a', url: `http://${host}/${path}`, body: '' });
+  await post('429');
+  void post('429');
+  await post('204');
+  await post('200');
+  assert.deepEqual(requests.map(({ url }) => url), ['/429', '/204', '/200']);
+  webhooks.close();
+});
+
+test('requests pass through the proxy of the environment', async (t) => {
+  const { host, requests } = await serve(t);
+  const before = process.env;
+  process.env = { http_proxy: host };
+  t.after(() => (process.env = before));
+  const result = await createWebhooks(['*']).post({ id: 'a', url: 'http://chat.invalid/204', body: '' });
+  assert.deepEqual([result.outcome, requests[0]?.url], ['delivered', 'http://chat.invalid/204']);
 });
