@@ -8,7 +8,7 @@ import { optional, setting } from './setting.js';
 
 export const UP_SETTINGS = {
   agents: setting(integer({ min: 1, max: 1_000 }), 2, 'number of agents'),
-  resources: optional(RESOURCES, 'resources of each agent; default: an equal share of the machine'),
+  resources: optional(RESOURCES, 'resources of each agent (ports are divided); default: a share of the machine'),
   ip: setting(TEXT, '127.0.0.1', 'address to listen on'),
   port: setting(PORT, 5050, 'port of the master; 0: any free port'),
   insecure: INSECURE,

@@ -1,12 +1,15 @@
 /** `mete up`: starts a cluster on this machine and divides its resources among the agents. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { detectedResources, readMachine } from '../../../agent/shell/resources.js';
 import { flagOf } from '../../../daemon/settings/setting.js';
 import { TLS_SETTINGS, withoutTls } from '../../../daemon/settings/tls-settings.js';
 import { UP_SETTINGS, type UpConfiguration } from '../../../daemon/settings/up-settings.js';
 import { clusterExposure } from '../../../daemon/settings/warnings.js';
 import { parseResources } from '../../../resources/parse-text.js';
+import { printLot } from '../../../resources/print-text.js';
+import { countRanges, type Ranges } from '../../../resources/ranges.js';
 import type { Resources } from '../../../resources/resources.js';
 import { type LocalCluster, startLocalCluster } from '../../../daemon/local-cluster.js';
 import { type Service, urlOf } from '../../../daemon/lifecycle.js';
@@ -24,9 +27,53 @@ export function shareOfMachine(agents: number, index: number, whole: Readonly<Re
   const cpus = Math.max(1, Math.floor(Number(whole['cpus']) / agents));
   const mem = Math.floor(Number(whole['mem']) / agents);
   const disk = Math.floor(Number(whole['disk']) / agents);
+  return parseResources(`cpus:${cpus};mem:${mem};disk:${disk};${defaultPorts(agents, index)}`);
+}
+
+function defaultPorts(agents: number, index: number): string {
   const ports = Math.max(1, Math.floor(PORTS / agents));
   const first = FIRST_PORT + index * ports;
-  return parseResources(`cpus:${cpus};mem:${mem};disk:${disk};ports:[${first}-${first + ports - 1}]`);
+  return `ports:[${first}-${first + ports - 1}]`;
+}
+
+/** One of `agents` equal parts of some ports, as `[1-2,5-5]`; the first parts get the rest. */
+function partOf(ranges: Ranges, agents: number, index: number): string {
+  const boundOf = (n: number): number => Math.ceil((countRanges(ranges) * n) / agents);
+  const [from, to] = [boundOf(index), boundOf(index + 1)];
+  const parts: string[] = [];
+  let before = 0;
+  for (let i = 0; i < ranges.length; i += 2) {
+    const [begin = 0, end = 0] = ranges.slice(i, i + 2);
+    const [first, last] = [Math.max(begin, begin + from - before), Math.min(end, begin + to - before - 1)];
+    if (first <= last) parts.push(`${first}-${last}`);
+    before += end - begin + 1;
+  }
+  return `[${parts.join(',')}]`;
+}
+
+/** `--resources` for one of several agents. They share the addresses of the machine, so each has its own ports. */
+export function withOwnPorts(given: Resources, agents: number, index: number): string {
+  const others = given.lots.filter(({ descriptor }) => descriptor.name !== 'ports').map(printLot);
+  const ports = given.lots
+    .filter(({ descriptor }) => descriptor.name === 'ports')
+    .map((lot) => printLot(lot).replace(/\[[^[]*$/, partOf(lot.ranges, agents, index)));
+  const own = ports.length === 0 ? [defaultPorts(agents, index)] : ports;
+  return [...others, ...own].join(';');
+}
+
+/** Marks a work directory whose agents have their own ports. */
+const OWN_PORTS_FILE = 'own-ports';
+
+/** Agents that an earlier version has started with equal ports must keep them: their resources may not change. */
+function dividesPorts(workDir: string | undefined, { err }: CommandContext): boolean {
+  if (workDir === undefined || existsSync(join(workDir, OWN_PORTS_FILE))) return true;
+  if (existsSync(join(workDir, 'agent-1'))) {
+    err(`mete: warning: the agents in ${workDir} offer the same ports; those in a new --work-dir have their own`);
+    return false;
+  }
+  mkdirSync(workDir, { recursive: true });
+  writeFileSync(join(workDir, OWN_PORTS_FILE), '');
+  return true;
 }
 
 type TlsSetting = keyof typeof TLS_SETTINGS;
@@ -70,11 +117,15 @@ export async function startCluster(
   common.push('--insecure');
   if (options.allowedHosts !== undefined) common.push('--allowed-hosts', options.allowedHosts.join(','));
   if (logFile !== undefined) common.push('--log-file', resolve(logFile));
+  const { agents, resources } = options;
+  const isDivided = resources !== undefined && agents > 1 && dividesPorts(options.workDir, context);
+  const resourcesOf = (index: number): string =>
+    (isDivided ? withOwnPorts(resources, agents, index) : String(resources ?? shareOfMachine(agents, index, whole)));
   return startLocalCluster({
-    agents: options.agents,
+    agents,
     ip: options.ip ?? '127.0.0.1',
     port: options.port,
-    resourcesOf: (index) => (options.resources ?? shareOfMachine(options.agents, index, whole)).toString(),
+    resourcesOf,
     masterFlags: [...common, '--engine', options.engine],
     agentFlags: common,
     workDir: options.workDir,
