@@ -16,6 +16,9 @@ export async function cancellable<T>(work: (cancel: AbortController) => Promise<
   process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
   try {
     return await work(cancel);
+  } catch (error) {
+    // Node's timers and streams reject with an AbortError of their own.
+    throw cancel.signal.aborted && (error as Error).name === 'AbortError' ? cancel.signal.reason : error;
   } finally {
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
   }
