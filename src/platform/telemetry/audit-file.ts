@@ -31,7 +31,7 @@ class AuditFile implements LineSink {
   }
 
   write(line: string): void {
-    if (this.waiting.length + line.length > MAX_WAITING_BYTES) this.lost++;
+    if (this.waiting.length + Buffer.byteLength(line) > MAX_WAITING_BYTES) this.lost++;
     else this.waiting = Buffer.concat([this.waiting, Buffer.from(line)]);
     if (this.timer === null) this.flush();
   }
