@@ -112,7 +112,7 @@ describe(`task groups on ${KIND.engine} and ${KIND.transport}`, () => {
     assert.equal(await waitFor('web to print', printed), 'web\n');
     writeFileSync(join(directoryOf('logs', agentId!), 'go'), '');
     assert.equal((await pods.status('logs', 'TASK_FAILED')).message, 'Command exited with status 5');
-    assert.equal((await pods.status('web', 'TASK_KILLED')).message, 'Command terminated with signal Terminated');
+    assert.match((await pods.status('web', 'TASK_KILLED')).message!, /^Another task of its group .*Terminated$/);
     assert.deepEqual(pods.states('web'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_KILLED']);
     await waitFor('the resources of the group to be released', async () => (await used()) === 0.2, used);
     assert.deepEqual(pods.states('other'), ['TASK_STARTING', 'TASK_RUNNING']);

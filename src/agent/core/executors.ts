@@ -199,8 +199,13 @@ export function executorLimited(
   const executor = state.containers.get(containerId);
   if (executor === undefined || executor.state === 'TERMINATED') return;
   log(effects, 'warn', 'killing an executor that exceeded a limit', { containerId, message });
-  executor.state = 'TERMINATING';
   executor.pendingTermination ??= { reason, message };
+  // A command may clean up, for no longer than the agent allows. Memory must be freed at once.
+  if (executor.generated && executor.state === 'RUNNING' && reason !== 'REASON_CONTAINER_LIMITATION_MEMORY') {
+    shutdownExecutor(state, executor, effects, state.config.executorShutdownGracePeriodMs);
+    return;
+  }
+  executor.state = 'TERMINATING';
   detach(state, executor, effects);
   effects.push({ type: 'DestroyExecutor', containerId });
 }

@@ -13,12 +13,12 @@ export function graceMsOf({ config }: AgentState, { info }: Pick<Executor, 'info
   return Math.max(0, info.shutdownGracePeriodMs ?? config.executorShutdownGracePeriodMs);
 }
 
-/** Shuts down an executor (REGISTERING or RUNNING). It is killed after the grace period. */
-export function shutdownExecutor(state: AgentState, executor: Executor, effects: Effects): void {
+/** Shuts down an executor (REGISTERING or RUNNING). It is killed after its grace period, or after `maxMs`. */
+export function shutdownExecutor(state: AgentState, executor: Executor, effects: Effects, maxMs = Infinity): void {
   log(effects, 'info', 'shutting down an executor', { frameworkId: executor.framework.id, executorId: executor.id });
   executor.state = 'TERMINATING';
   sendToExecutor(executor, { type: 'EXECUTOR_SHUTDOWN' }, effects);
-  addExecutorDeadline(state, executor, 'SHUTDOWN', state.nowMs + graceMsOf(state, executor), effects);
+  addExecutorDeadline(state, executor, 'SHUTDOWN', state.nowMs + Math.min(graceMsOf(state, executor), maxMs), effects);
 }
 
 export function shutdownExecutorAsked(

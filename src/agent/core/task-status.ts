@@ -86,7 +86,7 @@ export function executorUpdate(
   const agentId = agentIdOf(state);
   const timestamp = received.timestamp ?? state.nowMs / 1000;
   const uuid = received.uuid ?? makeUuid(state.random);
-  const status: TaskStatus = {
+  const status = withTermination(executor, {
     ...received,
     source: 'SOURCE_EXECUTOR',
     agentId,
@@ -95,9 +95,16 @@ export function executorUpdate(
     uuid,
     containerStatus: containerStatus(executor, received),
     ...(received.message === undefined ? {} : { message: shortMessage(received.message) }),
-  };
+  });
   const update = { frameworkId: framework.id, executorId: executor.id, agentId, status, timestamp, uuid };
   handleUpdate(state, framework, update, link, effects);
+}
+
+/** A task that the agent has had killed for exceeding a limit has failed, for that reason. */
+function withTermination({ pendingTermination }: Executor, status: TaskStatus): TaskStatus {
+  if (pendingTermination === null || status.state !== 'TASK_KILLED') return status;
+  const { state = 'TASK_FAILED', reason, message } = pendingTermination;
+  return { ...status, state, reason, message };
 }
 
 function containerStatus(executor: Executor, received: TaskStatus): NonNullable<TaskStatus['containerStatus']> {

@@ -1,13 +1,14 @@
 /**
  * The executor: handles events of the agent, runs tasks, and reports their status. It exits when it is shut down or has
  * lost its agent. A killed task is reported as TASK_KILLED however it ended, as in Mesos; one that exceeded its maximum
- * completion time as TASK_FAILED.
+ * completion time as TASK_FAILED. Every kill begins with SIGTERM, and SIGKILL follows after the grace period.
  *
  * As Mesos' default executor (ExecutorInfo of type DEFAULT) it also manages task groups: when a task of a group fails
  * or is killed, the others are killed, each by its own kill policy; other groups continue. It exits when its last task
  * has ended and the agent has acknowledged all updates. Facts: `default_executor.cpp`, which gives the other tasks
  * three seconds regardless of their kill policy.
  */
+import { printDuration } from '../../base/duration.js';
 import { startTimer } from '../../base/long-timer.js';
 import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
@@ -72,6 +73,8 @@ interface RunningTask {
   checkStatus: CheckStatus | undefined;
   /** What only the executor knows of its container. */
   containerStatus: NonNullable<TaskReport['containerStatus']>;
+  /** Why the executor has ended it, as a sentence; '' if its framework has asked for that. */
+  cause: string;
   /** It was killed by its health check. */
   unhealthy: boolean;
 }
@@ -134,7 +137,8 @@ class TaskExecutor implements Executor {
     if (this.recoveryTimer !== null) return;
     const { checkpoint, recoveryTimeoutMs } = this.options.environment;
     this.options.log(`disconnected from the agent: ${reason}`);
-    const giveUp = (): void => this.shutdown('no connection to the agent within the recovery timeout', 0, 1);
+    const graceMs = this.options.environment.shutdownGracePeriodMs;
+    const giveUp = (): void => this.shutdown('no connection to the agent within the recovery timeout', graceMs, 1);
     this.recoveryTimer = startTimer(giveUp, checkpoint ? recoveryTimeoutMs : 0);
   };
 
@@ -162,7 +166,7 @@ class TaskExecutor implements Executor {
       case 'EXECUTOR_SHUTDOWN':
         return this.shutdown('requested by the agent', environment.shutdownGracePeriodMs, 0);
       case 'EXECUTOR_ERROR':
-        return this.shutdown(`error from the agent: ${event.message}`, 0, 1);
+        return this.shutdown(`error from the agent: ${event.message}`, environment.shutdownGracePeriodMs, 1);
       case 'FRAMEWORK_MESSAGE':
         return log('ignored a framework message: not supported by this executor');
     }
@@ -178,7 +182,8 @@ class TaskExecutor implements Executor {
     this.isAsked = true;
     this.ending ??= code;
     for (const task of [...this.tasks.values()]) {
-      this.kill(task, Math.max(0, Math.min(graceOf(task), graceMs - SHUTDOWN_MARGIN_MS)));
+      const leftMs = Math.max(0, Math.min(graceOf(task), graceMs - SHUTDOWN_MARGIN_MS));
+      this.kill(task, leftMs, `Its executor was shut down: ${reason}.`);
     }
     this.leaveIfDone();
   };
@@ -204,7 +209,7 @@ class TaskExecutor implements Executor {
       return null;
     }
     this.updates.launched(info);
-    const flags = { killed: false, timedOut: false, unhealthy: false };
+    const flags = { killed: false, timedOut: false, unhealthy: false, cause: '' };
     const checks = { watch: null, healthy: undefined, checkStatus: noCheckStatus(info), containerStatus: {} };
     const task: RunningTask = { info, group, handle: null, timer: null, ...flags, ...checks };
     this.tasks.set(info.taskId, task);
@@ -215,9 +220,8 @@ class TaskExecutor implements Executor {
   private start(task: RunningTask, isReported = false): void {
     const { info } = task;
     this.alone = info.executor === undefined && info.command !== undefined;
-    if (info.maxCompletionTimeMs !== undefined) {
-      task.timer = startTimer(() => endOverdue(task), info.maxCompletionTimeMs);
-    }
+    const limitMs = info.maxCompletionTimeMs;
+    if (limitMs !== undefined) task.timer = startTimer(() => endOverdue(task, limitMs), limitMs);
     task.handle = this.options.startTask(info, this.alone, {
       running: (place) => {
         if (place === undefined) return this.sendUpdate(info.taskId, { state: 'TASK_RUNNING' });
@@ -243,7 +247,7 @@ class TaskExecutor implements Executor {
         this.sendRunning(task, { reason, ...(message === '' ? {} : { message }) });
         if (!kill || task.killed) return;
         task.unhealthy = true;
-        this.kill(task, graceOf(task));
+        this.kill(task, graceOf(task), 'Its health check failed too often.');
       },
       onCheck: (status) => {
         task.checkStatus = status;
@@ -281,7 +285,7 @@ class TaskExecutor implements Executor {
     group.broken = true;
     for (const task of group.tasks) {
       const isHere = this.tasks.get(task.info.taskId) === task;
-      if (isHere && !task.killed) this.kill(task, graceOf(task));
+      if (isHere && !task.killed) this.kill(task, graceOf(task), 'Another task of its group failed or was killed.');
     }
   }
 
@@ -299,9 +303,10 @@ class TaskExecutor implements Executor {
     this.kill(task, event.killPolicy?.gracePeriodMs ?? graceOf(task));
   }
 
-  private kill(task: RunningTask, graceMs: number): void {
+  private kill(task: RunningTask, graceMs: number, cause = ''): void {
     if (!task.killed) {
       task.killed = true;
+      task.cause ||= cause;
       task.watch?.end();
       if (this.supportsTaskKilling) this.sendUpdate(task.info.taskId, { state: 'TASK_KILLING' });
     }
@@ -365,18 +370,19 @@ function graceOf({ info }: RunningTask): number {
   return info.killPolicy?.gracePeriodMs ?? KILL_GRACE_MS;
 }
 
-function endOverdue(task: RunningTask): void {
+function endOverdue(task: RunningTask, limitMs: number): void {
   if (task.killed) return;
   task.timedOut = true;
-  task.handle?.kill(0);
+  task.cause = `It exceeded its time limit of ${printDuration(limitMs)}.`;
+  task.watch?.end();
+  task.handle?.kill(graceOf(task));
 }
 
 /** Adjusts a report: the reason for a kill takes precedence over the exit status. */
 function finalReport(task: RunningTask, report: TaskReport): TaskReport {
-  if (task.timedOut) return { ...report, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
-  if (!task.killed) return report;
+  if (!task.killed && !task.timedOut) return report;
   const { reason: _reason, ...rest } = report;
-  if (!task.unhealthy) return { ...rest, state: 'TASK_KILLED' };
-  const message = `Its health check failed too often. ${report.message ?? ''}`.trimEnd();
-  return { ...rest, state: 'TASK_KILLED', healthy: false, message };
+  const ended = task.cause === '' ? rest : { ...rest, message: `${task.cause} ${report.message ?? ''}`.trimEnd() };
+  if (task.timedOut) return { ...ended, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
+  return { ...ended, state: 'TASK_KILLED', ...(task.unhealthy ? { healthy: false } : {}) };
 }

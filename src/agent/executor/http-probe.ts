@@ -14,12 +14,13 @@ const MAX_HEADER_BYTES = 300 * 1024;
 /** Some servers reject requests without these. */
 const HEADERS = { accept: '*/*', 'user-agent': 'mete-health-check' };
 
-/** The status code of the last response. Rejects if there is none. */
-export async function requestStatus(address: string, signal: AbortSignal): Promise<number> {
+/** The status code of the last response; a redirect among `final` is not followed. Rejects if there is none. */
+export async function requestStatus(address: string, final: readonly number[], signal: AbortSignal): Promise<number> {
   let url = new URL(address);
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     const { statusCode = 0, headers } = await request(url, signal);
-    if (statusCode < 300 || statusCode >= 400 || headers.location === undefined) return statusCode;
+    const isFollowed = statusCode >= 300 && statusCode < 400 && !final.includes(statusCode);
+    if (!isFollowed || headers.location === undefined) return statusCode;
     url = new URL(headers.location, url);
   }
   throw new Error(`more than ${MAX_REDIRECTS} redirects`);

@@ -39,6 +39,8 @@ export type Probe =
       readonly port: number;
       readonly path?: string;
       readonly scheme?: string;
+      /** Healthy as they are, even if they redirect. */
+      readonly statuses?: readonly number[];
       readonly protocol?: IpProtocol;
     }
   | { readonly type: 'TCP'; readonly port: number; readonly protocol?: IpProtocol };
@@ -90,10 +92,10 @@ async function probeUntilAborted(probe: Probe, place: ProbePlace, signal: AbortS
     case 'COMMAND':
       return runCommand(probe, place, signal);
     case 'HTTP': {
-      const { scheme = 'http', protocol = 'IPv4', port, path = '' } = probe;
+      const { scheme = 'http', protocol = 'IPv4', port, path = '', statuses = [] } = probe;
       const address = hostOf(place, protocol);
       const host = protocol === 'IPv6' ? `[${address}]` : address;
-      return { type: 'HTTP', statusCode: await requestStatus(`${scheme}://${host}:${port}${path}`, signal) };
+      return { type: 'HTTP', statusCode: await requestStatus(`${scheme}://${host}:${port}${path}`, statuses, signal) };
     }
     case 'TCP':
       return { type: 'TCP', succeeded: await canConnect(hostOf(place, probe.protocol ?? 'IPv4'), probe.port, signal) };

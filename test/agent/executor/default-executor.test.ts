@@ -103,8 +103,9 @@ test('[C37] a failed task kills its group, each task by its own kill policy; oth
   for (const taskId of ['stubborn', 'tidy']) await filled(join(directory, `tasks/${taskId}/stdout`));
   writeFileSync(join(directory, 'tasks/bad/go'), '');
   assert.equal((await agent.status('bad', 'TASK_FAILED')).message, 'Command exited with status 3');
-  assert.equal((await agent.status('stubborn', 'TASK_KILLED')).message, 'Command terminated with signal Killed');
-  assert.equal((await agent.status('tidy', 'TASK_KILLED')).message, 'Command exited with status 7');
+  const killed = 'Another task of its group failed or was killed. Command';
+  assert.equal((await agent.status('stubborn', 'TASK_KILLED')).message, `${killed} terminated with signal Killed`);
+  assert.equal((await agent.status('tidy', 'TASK_KILLED')).message, `${killed} exited with status 7`);
   assert.deepEqual(statesOf(agent, 'tidy'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_KILLED']);
   assert.deepEqual(statesOf(agent, 'other'), ['TASK_STARTING', 'TASK_RUNNING']);
   writeFileSync(join(directory, 'tasks/other/go'), '');
@@ -129,7 +130,7 @@ test('[C37] killing one task kills its group; a task that fails to start fails i
   assert.equal(refused, 'Failed to launch container: Container root filesystems not supported');
   assert.ok(!statesOf(agent, 'rest').includes('TASK_KILLED'));
   agent.send({ type: 'EXECUTOR_SHUTDOWN' });
-  assert.equal((await agent.status('rest', 'TASK_KILLED')).message, 'Command terminated with signal Terminated');
+  assert.match((await agent.status('rest', 'TASK_KILLED')).message!, /^Its executor was shut down.*signal Terminated$/);
   assert.equal(await code, 0);
 });
 

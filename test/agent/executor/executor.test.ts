@@ -110,7 +110,8 @@ test('[C28] [C55] an executor resends unacknowledged updates after each reconnec
   assert.deepEqual(third.unacknowledgedUpdates!.map(({ status }) => status), [other]);
   agent.acknowledges = true;
   agent.send({ type: 'EXECUTOR_SHUTDOWN' });
-  assert.equal((await agent.status('y', 'TASK_KILLED')).message, 'Command terminated with signal Terminated');
+  const { message } = await agent.status('y', 'TASK_KILLED');
+  assert.equal(message, 'Its executor was shut down: requested by the agent. Command terminated with signal Terminated');
   assert.equal(await code, 0);
   await agent.close();
 });

@@ -75,6 +75,8 @@ test('[C49] a health check follows redirects, also relative ones, and uses the l
   assert.deepEqual(await statusOf(), { type: 'HTTP', statusCode: 200 });
   assert.deepEqual(await statusOf('/gone'), { type: 'HTTP', statusCode: 404 });
   assert.deepEqual(await statusOf('/same'), { type: 'HTTP', statusCode: 304 }, 'a redirect without a Location');
+  const listed = await find({ type: 'HTTP', port, path: '/gone', statuses: [302] });
+  assert.deepEqual(listed, { type: 'HTTP', statusCode: 302 }, 'a listed status is not followed');
   assert.equal(await statusOf('/loop'), 'HTTP request failed: more than 50 redirects');
 });
 

@@ -41,7 +41,8 @@ test('an executor that gets SIGTERM ends its tasks and exits, also if they ignor
   const pid = Number(readFileSync(path, 'latin1'));
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-  assert.equal((await agent.status('hangs', 'TASK_KILLED')).message, 'Command terminated with signal Killed');
+  const { message } = await agent.status('hangs', 'TASK_KILLED');
+  assert.match(message!, /^Its executor was shut down: .*SIGTERM\. Command terminated with signal Killed$/);
   assert.equal(readProcess(pid), null);
   await agent.close();
 });

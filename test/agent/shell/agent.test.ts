@@ -135,6 +135,7 @@ test('[B73] a task that exceeds its maximum completion time fails with the reaso
   await scheduler.launch([command('long', 'sleep 1000', { maxCompletionTimeMs: 100 })]);
   const end = await scheduler.ended('long');
   assert.deepEqual([end.state, end.reason], ['TASK_FAILED', 'REASON_MAX_COMPLETION_TIME_REACHED']);
+  assert.equal(end.message, 'It exceeded its time limit of 100ms. Command terminated with signal Terminated');
 });
 
 test('[C34] a crashed executor fails its tasks, and no process is left', async () => {
