@@ -30,7 +30,7 @@ export interface CellStore {
   /** Name for error messages. */
   readonly location: string;
   /** Null if there is no head. Reads are linearizable: they include every acknowledged write. */
-  readHead(): Promise<{ readonly data: Uint8Array; readonly token: number } | null>;
+  readHead(): Promise<StoredHead | null>;
   /**
    * One transaction: replaces the head, if it has this token (null: if there is no head), and creates the cells.
    * Returns the new token. Rejects with REGISTRY_CONFLICT if the head has changed.
@@ -45,6 +45,11 @@ export interface CellStore {
   /** Called after removals: compacts the history of former cells, if the store keeps one. */
   compactHistory?(): Promise<void>;
   close(): Promise<void>;
+}
+
+interface StoredHead {
+  readonly data: Uint8Array;
+  readonly token: number;
 }
 
 export type Cell = readonly [name: string, data: Uint8Array];
@@ -293,7 +298,7 @@ export class LogRegistry implements RegistryBackend {
    * although the store has a later one; then it is read again. If it stays older, an operator has replaced the
    * registry.
    */
-  private async readHeadSince(version: number, token: number | null): Promise<Awaited<ReturnType<CellStore['readHead']>>> {
+  private async readHeadSince(version: number, token: number | null): Promise<StoredHead | null> {
     for (let attempt = 1; ; attempt++) {
       const found = await this.retry(() => this.store.readHead());
       const isStale = found === null || found.token === token ||

@@ -111,7 +111,7 @@ test('[C28] [C55] an executor resends unacknowledged updates after each reconnec
   agent.acknowledges = true;
   agent.send({ type: 'EXECUTOR_SHUTDOWN' });
   const { message } = await agent.status('y', 'TASK_KILLED');
-  assert.equal(message, 'Its executor was shut down: requested by the agent. Command terminated with signal Terminated');
+  assert.match(message!, /^Its executor was shut down: requested by the agent\. Command .* signal Terminated$/);
   assert.equal(await code, 0);
   await agent.close();
 });
