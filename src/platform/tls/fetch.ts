@@ -81,9 +81,3 @@ export async function sendRequest(
     call.end(body === undefined ? undefined : String(body));
   });
 }
-
-/** As `sendRequest`, with a standard response. */
-export async function fetchWith(tls: TlsIdentity | null, url: string, options: FetchOptions): Promise<Response> {
-  const response = await sendRequest(tls, url, options);
-  return new Response((await response.text()) || null, { status: response.status });
-}

@@ -12,7 +12,7 @@ import { DRIVER_FAILOVER_SECONDS } from '../../../../framework/driver/core/calls
 import { builtInJobs } from '../../../../framework/modules/shell/bundle.js';
 import type { FrameworkId, TaskId } from '../../../../protocol/schema/schema.js';
 import type { CommandContext } from '../../context.js';
-import { fetchWith } from '../../../../platform/tls/fetch.js';
+import { type HttpResponse, sendRequest } from '../../../../platform/tls/fetch.js';
 import { pinnedIdentity } from '../../../../platform/tls/pinned.js';
 import { END_OF_FLAGS } from '../module-flags.js';
 import {
@@ -69,13 +69,13 @@ async function receiveInputs({ inputs, source }: InputList): Promise<string[]> {
   return paths;
 }
 
-function askClient(source: string, path: string, timeoutMs: number): Promise<Response> {
+function askClient(source: string, path: string, timeoutMs: number): Promise<HttpResponse> {
   const url = new URL(urlAt(source, path));
   const authorization = basicAuthorization({ principal: url.username, secret: url.password });
   url.username = '';
   url.password = '';
   const signal = AbortSignal.timeout(timeoutMs);
-  return fetchWith(pinnedIdentity(url.hash), url.href, { headers: { authorization }, signal });
+  return sendRequest(pinnedIdentity(url.hash), url.href, { headers: { authorization }, signal });
 }
 
 /** The credential of the framework. It is kept in memory only. */

@@ -1,0 +1,52 @@
+/** What the built program loads at its start, in counts that do not depend on load. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { type Cluster, PORTABLE, startCluster } from '../e2e/cluster.js';
+import { type Ground, openGround } from '../e2e/ground.js';
+
+/** Records Node's own modules that are loaded after it, and the files that are required. */
+const RECORDER = `
+const before = process.moduleLoadList.length;
+process.on('exit', () => {
+  const builtIn = process.moduleLoadList.slice(before).flatMap((name) => /^NativeModule (.*)/.exec(name)?.[1] ?? []);
+  require('node:fs').writeFileSync(process.env.RECORD, JSON.stringify({ builtIn, files: Object.keys(require.cache) }));
+});`;
+
+let ground: Ground;
+let cluster: Cluster;
+before(async () => {
+  ground = await openGround();
+  cluster = await startCluster(ground, PORTABLE, { agents: 1 });
+});
+after(() => ground.close());
+
+async function loadedBy(...args: string[]): Promise<{ builtIn: string[]; files: string[] }> {
+  const [recorder, record] = [join(ground.directory, 'recorder.cjs'), join(ground.directory, 'record.json')];
+  writeFileSync(recorder, RECORDER);
+  const env = { NODE_OPTIONS: `--require ${recorder}`, RECORD: record, XDG_CACHE_HOME: ground.directory };
+  await ground.succeed(args, { env: { ...env, METE_MASTER: cluster.master } });
+  return JSON.parse(readFileSync(record, 'utf8')) as { builtIn: string[]; files: string[] };
+}
+
+/** `fetch`, the loader of ES modules, TLS and child processes. */
+const SLOW = /undici|esm\/module_job|^tls$|^https$|^child_process$/;
+
+for (const [args, unused, most] of [[['agents'], /^crypto$/, 60], [['run', '--', 'true'], /^$/, 90]] as const) {
+  test(`mete ${args.join(' ')} loads one bundle and few modules of Node, and caches its bytecode`, async (t) => {
+    const { builtIn, files } = await loadedBy(...args);
+    t.diagnostic(`${builtIn.length} modules`);
+    assert.deepEqual(builtIn.filter((name) => SLOW.test(name) || unused.test(name)), []);
+    // Other versions of Node divide their modules differently.
+    if (process.version.startsWith('v20.')) assert.ok(builtIn.length <= most, builtIn.join(' '));
+    assert.deepEqual(files.map((path) => path.replace(/.*\//, '')).filter((name) => name !== 'package.json'), [
+      'recorder.cjs', 'mete.js', 'start.cjs',
+    ]);
+    const caches = join(ground.directory, 'mete');
+    const [name = ''] = readdirSync(caches).filter((file) => file.startsWith(`${args[0]}-`));
+    const first = statSync(join(caches, name)).ino;
+    await loadedBy(...args);
+    assert.equal(statSync(join(caches, name)).ino, first, 'V8 has accepted the cache');
+  });
+}
