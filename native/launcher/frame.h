@@ -17,7 +17,7 @@
  * UPGRADE PROGRAM                                 executes this program; no response on success
  * LEAVE                                           the client will not return
  *
- * WELCOME PROTOCOL PID FILE                       FILE identifies the version of the program
+ * WELCOME PROTOCOL PID RANGES FILE                RANGES: 1 if it runs ranges (range.h); FILE identifies its version
  * STARTED ID PID START_TICKS [ACKNOWLEDGED]       ACKNOWLEDGED: other members are being killed
  * REFUSED ERROR STEP                              an errno value, and the step that failed
  * ENDED ID [STATUS] [GONE] [MISSING]              no STATUS: unknown; GONE: no member runs
@@ -91,6 +91,7 @@ enum class Tag : uint8_t {
   FILE = 39,
   ACKNOWLEDGED = 40,
   MISSING = 41,
+  RANGES = 42,
   FIRST_OPTIONAL = 128,
 };
 

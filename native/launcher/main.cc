@@ -1,7 +1,7 @@
 /**
  * mete_launcher DIRECTORY [IDLE_MS]: starts the commands of an agent and outlives it. Prints `ready` when it listens.
  * Exits when no command runs and no client has connected for the idle time. With --terminal it runs one program
- * (terminal.h).
+ * (terminal.h), with --range the indices of an array (range.h).
  */
 #include <dirent.h>
 #include <fcntl.h>
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "launcher/launcher.h"
+#include "launcher/range.h"
 #include "launcher/terminal.h"
 
 namespace {
@@ -65,6 +66,9 @@ int main(int count, char** arguments) {
   if (count == 2 && strcmp(arguments[1], "--version") == 0) return puts(METE_VERSION) < 0 ? 1 : 0;
   if (count > 1 && strcmp(arguments[1], mete::launcher::TERMINAL_OPTION) == 0) {
     return mete::launcher::runOnTerminal(count, arguments);
+  }
+  if (count > 1 && strcmp(arguments[1], mete::launcher::RANGE_OPTION) == 0) {
+    return mete::launcher::runRange(count, arguments);
   }
   if (count != 2 && count != 3) {
     fputs("usage: mete_launcher DIRECTORY [IDLE_MS]\n", stderr);

@@ -58,9 +58,18 @@ bool isScarce(int file) {
   return getrlimit(RLIMIT_NOFILE, &most) == 0 && most.rlim_cur < static_cast<rlim_t>(file) + SPARE_FILES;
 }
 
-std::string pipeName(uint64_t id) { return "output-" + std::to_string(id); }
-/** A link to the file. */
-std::string linkName(uint64_t id) { return "file-" + std::to_string(id); }
+/** An id is the number of a pipe, and above it a count of uses. That is 0 for the pipes of a former launcher. */
+constexpr int NUMBER_BITS = 32;
+uint64_t numberOf(uint64_t id) { return id & ((uint64_t{1} << NUMBER_BITS) - 1); }
+
+constexpr size_t MAX_FREE_PIPES = 256;
+/** Has the path of the file of each pipe, in PATH_MAX bytes for each number. */
+constexpr char TABLE[] = "output.paths";
+off_t placeInTable(uint64_t id) { return static_cast<off_t>((numberOf(id) - 1) * PATH_MAX); }
+
+std::string pipeName(uint64_t id) { return "output-" + std::to_string(numberOf(id)); }
+/** A link to the file, which takes precedence over the table. Older launchers have only links. */
+std::string linkName(uint64_t id) { return "file-" + std::to_string(numberOf(id)); }
 
 /**
  * The holder: waits for the end of the launcher, then closes all files but pipes, as the lock and the socket, and waits
@@ -84,7 +93,8 @@ std::string linkName(uint64_t id) { return "file-" + std::to_string(id); }
   _exit(0);
 }
 
-/** Returns the number of bytes that were written: a disk may be full. */
+}  // namespace
+
 size_t writeAll(int file, const char* bytes, size_t length) {
   size_t written = 0;
   while (written < length) {
@@ -96,10 +106,18 @@ size_t writeAll(int file, const char* bytes, size_t length) {
   return written;
 }
 
-}  // namespace
+size_t appendOutput(int file, const char* bytes, size_t length, size_t& unreported) {
+  if (unreported > 0) {
+    const std::string note = "\n[" + std::to_string(unreported) + " bytes of output are missing: disk full]\n";
+    if (writeAll(file, note.data(), note.size()) == note.size()) unreported = 0;
+  }
+  const size_t lost = length - writeAll(file, bytes, length);
+  unreported += lost;
+  return lost;
+}
 
 struct Outputs::Output {
-  Output(int pipeEnd, int target) : pipe(pipeEnd), file(target) {}
+  Output(int pipeEnd, int target, std::optional<uid_t> owner) : pipe(pipeEnd), file(target), user(owner) {}
   ~Output() {
     close(pipe);
     close(file);
@@ -109,6 +127,8 @@ struct Outputs::Output {
 
   const int pipe;
   const int file;
+  /** Absent: the pipe is not reused. Guarded by `Outputs::lock_`. */
+  std::optional<uid_t> user;
   bool isOver = false;
   /** Bytes that were not written since the last success. */
   size_t lost = 0;
@@ -121,6 +141,7 @@ Outputs::Outputs(int directory)
   event.events = EPOLLIN;
   event.data.u64 = 0;
   epoll_ctl(poll_, EPOLL_CTL_ADD, wake_, &event);
+  openTable();
   recover();
   endFormerHolder();
   startHolder();
@@ -131,6 +152,9 @@ Outputs::~Outputs() {
   stop();
   if (holder_ > 0) kill(holder_, SIGKILL);
   unlinkat(directory_, HOLDER, 0);
+  removeFreePipes();
+  if (outputs_.empty()) unlinkat(directory_, TABLE, 0);
+  close(table_);
   close(poll_);
   close(wake_);
 }
@@ -138,6 +162,32 @@ Outputs::~Outputs() {
 void Outputs::moveTo(int directory) {
   const Lock lock(lock_);
   directory_ = directory;
+  // The pipes were removed with the former directory.
+  for (const FreePipe& pipe : free_) unused_.push_back(pipe.number);
+  free_.clear();
+  for (const auto& [id, output] : outputs_) output->user.reset();
+  close(table_);
+  openTable();
+}
+
+void Outputs::openTable() { table_ = openat(directory_, TABLE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600); }
+
+std::string Outputs::pathOf(uint64_t id) const {
+  char path[PATH_MAX];
+  ssize_t length = readlinkat(directory_, linkName(id).c_str(), path, sizeof path - 1);
+  if (length < 0) length = pread(table_, path, sizeof path - 1, placeInTable(id));
+  path[std::max<ssize_t>(length, 0)] = 0;
+  return path;
+}
+
+void Outputs::handOver() {
+  drainAll();
+  stop();
+  removeFreePipes();
+  for (const auto& [id, output] : outputs_) {
+    output->user.reset();
+    if (symlinkat(pathOf(id).c_str(), directory_, linkName(id).c_str()) != 0) continue;
+  }
 }
 
 void Outputs::resume() { isRunning_ = pthread_create(&thread_, nullptr, run, this) == 0; }
@@ -206,16 +256,13 @@ void Outputs::recover() {
   }
   if (entries != nullptr) closedir(entries);
   for (const uint64_t id : ids) {
-    last_ = std::max(last_, id);
-    char target[PATH_MAX];
-    const ssize_t length = readlinkat(directory_, linkName(id).c_str(), target, sizeof target - 1);
-    target[std::max<ssize_t>(length, 0)] = 0;
     const int pipe = openat(directory_, pipeName(id).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    const int file = ::open(target, APPENDING);
+    const int file = ::open(pathOf(id).c_str(), APPENDING);
     if (pipe >= 0 && file >= 0) {
-      add(id, pipe, file);
+      add(id, pipe, file, std::nullopt);
       continue;
     }
+    removePipe(id);
     if (pipe >= 0) close(pipe);
     if (file >= 0) close(file);
   }
@@ -223,32 +270,64 @@ void Outputs::recover() {
   drainAll();
 }
 
-int Outputs::open(int file, const std::string& path, uint64_t& id) {
+uint64_t Outputs::takePipe(std::optional<uid_t> user) {
+  const Lock lock(lock_);
+  const auto found = std::find_if(free_.rbegin(), free_.rend(), [&](const FreePipe& one) { return one.user == user; });
+  if (found != free_.rend()) {
+    const uint64_t number = found->number;
+    free_.erase(std::next(found).base());
+    return number;
+  }
+  for (;;) {
+    if (unused_.empty()) unused_.push_back(++last_);
+    const uint64_t number = unused_.back();
+    const bool isCreated = mkfifoat(directory_, pipeName(number).c_str(), 0600) == 0;
+    // A pipe of a former launcher may have the number.
+    if (!isCreated && errno != EEXIST) return 0;
+    unused_.pop_back();
+    if (isCreated) return number;
+  }
+}
+
+void Outputs::removePipe(uint64_t number) {
+  unlinkat(directory_, linkName(number).c_str(), 0);
+  unlinkat(directory_, pipeName(number).c_str(), 0);
+  if (number > 0 && number <= last_) unused_.push_back(number);
+}
+
+void Outputs::removeFreePipes() {
+  const Lock lock(lock_);
+  for (const FreePipe& pipe : free_) removePipe(pipe.number);
+  free_.clear();
+}
+
+int Outputs::open(int file, const std::string& path, std::optional<uid_t> user, uint64_t& id) {
   id = 0;
-  const uint64_t next = ++last_;
-  const std::string name = pipeName(next);
-  if (!isRunning_ || mkfifoat(directory_, name.c_str(), 0600) != 0) return -1;
-  const bool isNamed = symlinkat(path.c_str(), directory_, linkName(next).c_str()) == 0;
+  const uint64_t number = isRunning_ && path.size() < PATH_MAX ? takePipe(user) : 0;
+  if (number == 0) return -1;
+  const std::string name = pipeName(number);
+  const auto length = static_cast<ssize_t>(path.size() + 1);
+  const bool isNamed = pwrite(table_, path.c_str(), path.size() + 1, placeInTable(number)) == length;
   const int reader = openat(directory_, name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   const int writer = openat(directory_, name.c_str(), O_RDWR | O_CLOEXEC);
   const int target = fcntl(file, F_DUPFD_CLOEXEC, 0);
   if (isNamed && reader >= 0 && writer >= 0 && target >= 0 && !isScarce(std::max(reader, target))) {
-    add(next, reader, target);
-    id = next;
+    id = (++uses_ << NUMBER_BITS) | number;
+    add(id, reader, target, user);
     return writer;
   }
   for (const int opened : {reader, writer, target}) {
     if (opened >= 0) close(opened);
   }
-  unlinkat(directory_, name.c_str(), 0);
-  unlinkat(directory_, linkName(next).c_str(), 0);
+  const Lock lock(lock_);
+  removePipe(number);
   return -1;
 }
 
-void Outputs::add(uint64_t id, int pipe, int file) {
+void Outputs::add(uint64_t id, int pipe, int file, std::optional<uid_t> user) {
   {
     const Lock lock(lock_);
-    outputs_[id] = std::make_shared<Output>(pipe, file);
+    outputs_[id] = std::make_shared<Output>(pipe, file, user);
   }
   epoll_event event{};
   event.events = EPOLLIN;
@@ -273,12 +352,7 @@ size_t Outputs::copy(uint64_t id, Output& output, bool isAll) {
     if (length == 0) remove(id, output);
     if (length <= 0) break;
     const auto size = static_cast<size_t>(length);
-    if (output.lost > 0) {
-      const std::string note = "\n[" + std::to_string(output.lost) + " bytes of output are missing: disk full]\n";
-      if (writeAll(output.file, note.data(), note.size()) == note.size()) output.lost = 0;
-    }
-    const size_t lost = size - writeAll(output.file, bytes, size);
-    output.lost += lost;
+    const size_t lost = appendOutput(output.file, bytes, size, output.lost);
     if (lost > 0) addMissing(id, lost);
     copied += size;
     if (!isAll) break;
@@ -307,8 +381,12 @@ void Outputs::remove(uint64_t id, Output& output) {
   output.isOver = true;
   epoll_ctl(poll_, EPOLL_CTL_DEL, output.pipe, nullptr);
   const Lock lock(lock_);
-  unlinkat(directory_, pipeName(id).c_str(), 0);
-  unlinkat(directory_, linkName(id).c_str(), 0);
+  if (output.user) free_.push_back({numberOf(id), *output.user});
+  else removePipe(numberOf(id));
+  if (free_.size() > MAX_FREE_PIPES) {
+    removePipe(free_.front().number);
+    free_.erase(free_.begin());
+  }
   outputs_.erase(id);
 }
 

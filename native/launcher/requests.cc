@@ -30,6 +30,12 @@ std::string ownFile() {
   return std::to_string(found.st_dev) + ':' + std::to_string(found.st_ino) + ':' + std::to_string(changed);
 }
 
+/** Ranges execute this program as the user of their task. */
+bool mayAllExecute() {
+  struct stat found {};
+  return stat("/proc/self/exe", &found) == 0 && (geteuid() != 0 || (found.st_mode & S_IXOTH) != 0);
+}
+
 }  // namespace
 
 bool Launcher::perform(Connection& connection, Frame& frame) {
@@ -67,6 +73,7 @@ bool Launcher::authenticate(Connection& connection, Frame& frame) {
   FrameWriter(connection.output, Type::WELCOME, frame.sequence)
       .number(Tag::PROTOCOL, PROTOCOL)
       .number(Tag::PID, static_cast<uint64_t>(getpid()))
+      .number(Tag::RANGES, mayAllExecute() ? 1 : 0)
       .text(Tag::FILE, ownFile());
   return true;
 }
@@ -134,8 +141,7 @@ void Launcher::upgrade(Frame& frame) {
   if (program == nullptr) return refuse(frame.sequence, EINVAL, "request");
   if (starting_ > 0) return refuse(frame.sequence, EBUSY, "program");
   notes_.flush();
-  outputs_->drainAll();
-  outputs_->stop();
+  outputs_->handOver();
   fcntl(runtime_.lock, F_SETFD, 0);
   setenv(LOCK_VARIABLE, std::to_string(runtime_.lock).c_str(), 1);
   const rlimit most{inheritance_.openFiles.rlim_max, inheritance_.openFiles.rlim_max};

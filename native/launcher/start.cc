@@ -146,7 +146,7 @@ class Streams {
       files[i] = launch.output[i] == nullptr ? ::open("/dev/null", O_WRONLY | O_CLOEXEC) : openFile(launch, i);
       if (files[i] < 0) return false;
       if (launch.output[i] == nullptr) continue;
-      const int pipe = outputs.open(files[i], pathOf(launch, i), ids[i]);
+      const int pipe = outputs.open(files[i], pathOf(launch, i), userOf(launch), ids[i]);
       if (pipe < 0) continue;
       close(files[i]);
       files[i] = pipe;
@@ -159,6 +159,12 @@ class Streams {
   int files[2] = {-1, -1};
 
  private:
+  /** Absent for containers: their runtime starts as root, and passes the pipe to any user. */
+  static std::optional<uid_t> userOf(const Launch& launch) {
+    if (launch.pidFile != nullptr || launch.overlay != nullptr) return std::nullopt;
+    return launch.switchesUser ? launch.user : geteuid();
+  }
+
   static std::string pathOf(const Launch& launch, size_t i) {
     const std::string path = launch.output[i];
     return path.starts_with('/') ? path : std::string(launch.directory) + '/' + path;

@@ -22,7 +22,7 @@ export interface ConnectionOptions {
   /** Receives events, including those of a new connection for existing processes, and STARTED responses. */
   readonly onEvent: (frame: Frame) => void;
   /** A new connection has received the events of all processes. */
-  readonly onWelcome: () => void;
+  readonly onWelcome: (welcome: Frame) => void;
 }
 
 interface Request {
@@ -126,12 +126,13 @@ export class LauncherConnection {
       });
     });
     socket.write(writeFrame(Type.HELLO, 0, [[Tag.SECRET, secret]]));
-    await this.check(socket, await welcome);
+    const greeting = await welcome;
+    await this.check(socket, greeting);
     isWelcome = true;
     this.socket = socket;
     this.waiting = [];
     socket.write(Buffer.concat([...this.unanswered.values()].map(({ frame }) => frame)));
-    this.options.onWelcome();
+    this.options.onWelcome(greeting);
     if (this.isClosed) socket.end(writeFrame(Type.LEAVE, 0, []));
   }
 

@@ -54,6 +54,7 @@ export const Tag = {
   FILE: 39,
   ACKNOWLEDGED: 40,
   MISSING: 41,
+  RANGES: 42,
 } as const;
 
 export type Field = readonly [tag: number, value: string | number];

@@ -72,6 +72,8 @@ export interface LaunchedProcess {
 export interface Launcher {
   /** Whether processes may start in the background (`Launch.pidFile`); absent: no. */
   readonly followsPidFiles?: boolean;
+  /** Whether it can start the runner of ranges (range-runner.ts); absent: no. */
+  readonly runsRanges?: boolean;
   /** Whether `processes` may lack running ones: to find one, start it again with its id. Absent: no. */
   readonly findsByStart?: boolean;
   /** Running processes and those whose end is not acknowledged, including those of previous clients. */

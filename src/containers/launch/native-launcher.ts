@@ -119,6 +119,7 @@ class NativeProcess implements LaunchedProcess {
 
 export class NativeLauncher implements Launcher {
   readonly followsPidFiles = true;
+  runsRanges = false;
   private readonly known = new Map<string, NativeProcess>();
   /** Acknowledged processes with members that still run. */
   private readonly fading = new Map<string, NativeProcess>();
@@ -133,7 +134,10 @@ export class NativeLauncher implements Launcher {
       ...options,
       idleMs,
       onEvent: (frame) => this.take(frame),
-      onWelcome: () => this.findLost(),
+      onWelcome: (welcome) => {
+        this.runsRanges = welcome.has(Tag.RANGES) && welcome.number(Tag.RANGES) === 1;
+        this.findLost();
+      },
     });
   }
 

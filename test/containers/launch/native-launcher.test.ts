@@ -172,7 +172,7 @@ suite('a native launcher', built, () => {
     copyFileSync(program, newer);
     const directory = join(folder, 'run');
     const first = await open(directory);
-    const launch = place.shell('echo up; while [ ! -e go ]; do sleep 0.02; done; exit 9');
+    const launch = place.shell('echo up; while [ ! -e go ]; do sleep 0.02; done; seq 50000; exit 9');
     const started = await first.start(launch);
     await untilPrinted(launch, /up\n/);
     const pid = launcherOf(started);
@@ -184,6 +184,7 @@ suite('a native launcher', built, () => {
     writeFileSync(join(launch.directory, 'go'), '');
     const [again] = second.processes();
     assert.equal(await again!.ended, 9 << 8);
+    assert.equal(outputOf(launch).split('\n').length, 50_002);
     again!.acknowledge();
     second.close();
   });

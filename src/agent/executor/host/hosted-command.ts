@@ -12,6 +12,7 @@ import {
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { decodeEvents, encodeCalls } from '../agent-link.js';
 import { launcherFor } from '../../../containers/launch/container-launcher.js';
+import { withDirectStarts } from '../../../containers/launch/direct-command.js';
 import { type CommandContext, reportOf, startCommandTask } from '../command-task.js';
 import { CommandInput, type InputPart } from './command-input.js';
 import { readEnvironment } from '../environment.js';
@@ -60,7 +61,7 @@ export class HostedCommand {
   constructor(private readonly options: HostedCommandOptions) {
     const { container, openFiles } = options;
     this.context = {
-      launcher: launcherFor(container.setup ?? null, options.launcher),
+      launcher: container.setup ? launcherFor(container.setup, options.launcher) : withDirectStarts(options.launcher),
       prepare: async (info) => this.withInput(info, launchOf(info, container, await openFiles(container.openFiles))),
       started: this.noteStart,
       ended: () => undefined,
