@@ -16,6 +16,7 @@ import { storeInRegistry } from '../registry-writes.js';
 import { warn } from '../send.js';
 import { replaceInfo } from '../frameworks/subscribe.js';
 import { killTask } from '../tasks/kill.js';
+import { taskIdOfIndex } from '../tasks/ranges.js';
 
 type Handlers = { readonly [T in OperatorCall['type']]: OperatorHandler<CallOf<T>> };
 
@@ -39,11 +40,12 @@ const HANDLERS: Handlers = {
     check: (state, { frameworkId, taskId }) => {
       const framework = state.frameworks.get(frameworkId);
       if (framework === undefined) return refused(NO_FRAMEWORK);
-      if (framework.tasks.has(taskId)) return null;
+      if (framework.tasks.has(taskIdOfIndex(framework, taskId))) return null;
       return refused(framework.unreachableTasks.has(taskId) ? 'The agent of the task is unreachable' : NO_TASK);
     },
     act(state, { frameworkId, taskId, killPolicy }, effects) {
-      killTask(state.frameworks.get(frameworkId)!.tasks.get(taskId)!, killPolicy, effects);
+      const framework = state.frameworks.get(frameworkId)!;
+      killTask(framework.tasks.get(taskIdOfIndex(framework, taskId))!, killPolicy, effects);
       return DONE;
     },
   },

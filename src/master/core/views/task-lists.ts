@@ -4,8 +4,11 @@
  */
 import { hostPort } from '../../../base/host-port.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
+import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
+import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { Framework, MasterState, Task } from '../state.js';
 import { agentAddress } from './frameworks.js';
+import { indicesOf, latestIndices, runningIndexOf } from '../tasks/ranges.js';
 import { printViews } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 import { endOfTasks, firstOf, viewTask } from './tasks.js';
@@ -13,14 +16,21 @@ import { endOfTasks, firstOf, viewTask } from './tasks.js';
 const LISTS = {
   active: ({ tasks }: Framework, id?: string) => tasksIn(tasks, id),
   unreachable: ({ unreachableTasks }: Framework, id?: string) => tasksIn(unreachableTasks, id),
-  completed: ({ completedTasks }: Framework) => completedTasks.toArray(),
+  completed: completedIn,
 } as const;
 
 /** All tasks, or only the one with an id. */
 function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task[] {
-  if (id === undefined) return [...tasks.values()];
-  const task = tasks.get(id);
-  return task === undefined ? [] : [task];
+  if (id === undefined) return Array.from(tasks.values(), runningIndexOf);
+  const task = tasks.get(rangeTaskOf(id) ?? id) ?? tasks.get(id);
+  return task === undefined ? [] : [runningIndexOf(task)];
+}
+
+/** Also the indices that have succeeded in ranges that still run. */
+function completedIn({ info, tasks, unreachableTasks, completedTasks }: Framework): Task[] {
+  if (info.name !== JOBS_FRAMEWORK) return completedTasks.toArray();
+  const succeeded = [...tasks.values(), ...unreachableTasks.values()].flatMap((task) => indicesOf(task).slice(0, -1));
+  return [...latestIndices(completedTasks.toArray(), completedTasks.capacity), ...succeeded];
 }
 
 export type TaskList = keyof typeof LISTS;

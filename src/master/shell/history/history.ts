@@ -5,6 +5,7 @@
 import { MeteError } from '../../../base/errors.js';
 import type { Prices } from '../../../daemon/settings/prices.js';
 import type { MasterState, Task } from '../../core/state.js';
+import { indicesOf } from '../../core/tasks/ranges.js';
 import type { Times } from './block.js';
 import { type Gap, type HistoryRecord, type Place, recordOf } from './record.js';
 import { addReported, LostTasks, type Reported } from './reported.js';
@@ -82,9 +83,11 @@ export class TaskHistory {
     if (endedTasks === null || endedTasks.length === 0) return;
     const { reported } = this;
     for (const { task, agentInfo, origin } of endedTasks) {
-      const record = recordOf(task, agentInfo, nowMs);
-      if (origin === 'launched') this.add(record);
-      else if (reported.length < MAX_REPORTED) reported.push({ record, hadEnded: origin === 'reportedEnded' });
+      for (const index of indicesOf(task)) {
+        const record = recordOf(index, agentInfo, nowMs);
+        if (origin === 'launched') this.add(record);
+        else if (reported.length < MAX_REPORTED) reported.push({ record, hadEnded: origin === 'reportedEnded' });
+      }
     }
     endedTasks.length = 0;
   }
@@ -179,7 +182,7 @@ export class TaskHistory {
     for (const agent of state.agents.values()) {
       const [launched, reported]: [Task[], Task[]] = [[], []];
       for (const task of agent.tasks) {
-        if (task.origin !== null) (task.origin === 'launched' ? launched : reported).push(task);
+        if (task.origin !== null) (task.origin === 'launched' ? launched : reported).push(...indicesOf(task));
       }
       if (agent.tasks.size > 0) tasks.push([agent.info, launched, reported]);
     }
