@@ -14,9 +14,14 @@ export interface Service {
 }
 
 /** Starts `mete ARGS…`; resolves when it is ready. */
-export async function startService(...args: string[]): Promise<Service> {
+export function startService(...args: string[]): Promise<Service> {
+  return startServiceOf(compiled('bin/mete.js'), args);
+}
+
+/** The same with the program of any checkout. */
+export async function startServiceOf(program: string, args: readonly string[]): Promise<Service> {
   const stdio: ['ignore', 'ignore', 'inherit', 'ipc'] = ['ignore', 'ignore', 'inherit', 'ipc'];
-  const child = spawn(process.execPath, [compiled('bin/mete.js'), ...args], { stdio });
+  const child = spawn(process.execPath, [program, ...args], { stdio });
   const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
   return {
     pid: child.pid ?? -1,

@@ -51,6 +51,8 @@ they differ, a run fails or a budget is exceeded; 64 for an invalid command line
                       run, only sizes and contenders with budgets run
   --peers             compare command-tasks with GNU parallel, HyperQueue, Ray and Slurm instead. They are installed in
                       a temporary directory; needs Linux, Python and Debian's apt-get
+  --against COMMIT    with npm run bench: build that commit, and run the main benchmarks or the named problems
+                      alternately on both versions. Takes only --quick and --repeats. Exit code 1 for a regression
   --json FILE         write all measurements
   --html FILE         write the report as one self-contained file
   --help              show this help

@@ -45,6 +45,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const tests = files.map((file) => file.path).filter((path) => path.endsWith('.test.ts'));
   const programs = ['bench/run.ts', 'test/vectors/run.ts', 'test/protocol/write-document.ts', 'test/e2e/large.ts'];
   programs.push('bench/cluster/no-op.ts', 'bench/command-tasks/peers/measure.ts', 'bench/preemption/philly.ts');
+  programs.push('bench/against/run.ts');
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
   programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');
@@ -54,7 +55,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const testsReach = checkReach(files, [...tests, ...programs, ...manifestEntries(manifest)], importEdges);
   const shipped = files.filter((file) => /^(src|bench)\//.test(file.path));
   const benchEntryPoints = ['bench/run.ts', 'bench/cluster/no-op.ts', 'bench/command-tasks/peers/measure.ts'];
-  benchEntryPoints.push('bench/preemption/philly.ts');
+  benchEntryPoints.push('bench/preemption/philly.ts', 'bench/against/run.ts');
   const shippedEntryPoints = [...entryPoints, 'src/index.ts', 'src/library/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));

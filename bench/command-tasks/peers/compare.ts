@@ -1,11 +1,12 @@
 /**
  * Compares mete with other programs that run commands, and prints a table in Markdown. They are installed in a
- * temporary directory. Each run has its own namespaces: processes end with it, and the network is a loopback device.
+ * temporary directory, or kept in METE_PEERS_DIR. Each run has its own namespaces: processes end with it, and the
+ * network is a loopback device.
  */
 import { fork } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { duration } from '../../harness/numbers.js';
 import { summarize } from '../../harness/statistics.js';
@@ -13,7 +14,7 @@ import type { Sample } from './peer.js';
 import { PEERS } from './peers.js';
 import { outputOf } from './programs.js';
 
-const RUNS = 5;
+const RUNS = 3;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 const EXIT_INTERRUPTED = 130;
 const COMPILED = fileURLToPath(new URL('./measure.js', import.meta.url));
@@ -50,7 +51,7 @@ async function measureOnce(name: string, directory: string): Promise<Sample | st
   child.once('message', (message) => {
     answer = message as Sample | string;
   });
-  await new Promise((resolve) => child.once('exit', resolve));
+  await new Promise((ended) => child.once('exit', ended));
   rmSync(workDirectory, { recursive: true, force: true });
   return answer;
 }
@@ -108,8 +109,10 @@ export async function comparePeers(): Promise<boolean> {
     console.error(`the comparison needs Linux namespaces, python3 and ip: ${(error as Error).message}`);
     return false;
   }
-  const directory = mkdtempSync(join(tmpdir(), 'mete-peers-'));
-  const clean = (): void => rmSync(directory, { recursive: true, force: true });
+  const kept = process.env['METE_PEERS_DIR'] ?? '';
+  const directory = kept === '' ? mkdtempSync(join(tmpdir(), 'mete-peers-')) : resolve(kept);
+  mkdirSync(directory, { recursive: true });
+  const clean = (): void => rmSync(kept === '' ? directory : join(directory, 'work'), { recursive: true, force: true });
   const interrupt = (): void => {
     clean();
     process.exit(EXIT_INTERRUPTED);

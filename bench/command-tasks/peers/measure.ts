@@ -22,12 +22,16 @@ async function measure(name: string, directory: string, workDirectory: string): 
   const beforeMs = cpuMsOfAll();
   const wallMs = await peer.run(commands);
   const cpuMs = cpuMsOfAll() - beforeMs;
+  // The first client fills caches.
+  await peer.submitOne?.();
   const latencyMs = (await peer.submitOne?.()) ?? null;
   return { commandMs: wallMs / commands, cpuMs: cpuMs / commands, latencyMs };
 }
 
 const [name = '', directory = '', workDirectory = ''] = process.argv.slice(2);
 // Some peers leave files there.
+delete process.env.NODE_EXTRA_CA_CERTS;
+delete process.env.XDG_CACHE_HOME;
 process.env.HOME = workDirectory;
 process.env.TMPDIR = workDirectory;
 const answer = await measure(name, directory, workDirectory).catch((error: unknown) => String(error));
