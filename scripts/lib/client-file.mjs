@@ -15,7 +15,7 @@ import { ROOT } from './process.mjs';
 /** `mete run` is among them if it runs a command, not a job. */
 export const CLIENT_COMMANDS = [
   ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill', 'history'],
-  ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services'],
+  ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services'],
   ...['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
   ...['quota', 'weight', 'maintenance', 'reserve', 'volume', 'context', 'completion', '__complete'],
 ];

@@ -46,15 +46,23 @@ export interface JobSummary {
   /** Seconds since 1970. */
   readonly created: number;
   readonly changed: number;
+  /** Null while it is active. Absent from older masters. */
+  readonly ended?: number | null;
   /** What a user should know: why it does not run, or what happened to it. */
   readonly message: string;
+  /** Why the latest change has not taken effect, such as a rollback; else null. Absent from older masters. */
+  readonly change_failure?: string | null;
 }
 
 export interface InstanceView {
   readonly index: number;
   readonly state: string;
+  /** Of an instance that has ended: those of its last task. */
   readonly task_id: string | null;
   readonly agent_id: string | null;
+  /** When that task began to run, and when it ended. Absent from older masters. */
+  readonly started?: number | null;
+  readonly ended?: number | null;
   /** Whether `/services/NAME` lists it. */
   readonly healthy: boolean;
   readonly failures: number;
@@ -63,12 +71,52 @@ export interface InstanceView {
   readonly message: string;
 }
 
+export interface VersionView {
+  readonly revision: number;
+  /** Whether it was ever healthy; of a schedule: whether a run has succeeded. */
+  readonly healthy: boolean;
+  /** Null for the current one. */
+  readonly replaced: number | null;
+  /** The fields in which it differs from the current one. */
+  readonly fields: readonly string[];
+}
+
+/** The persistent volume of an index. */
+export interface VolumeView {
+  readonly index: number;
+  readonly id: string;
+  readonly agent_id: string;
+  /** Whether its disk was reserved for it. */
+  readonly reserved: boolean;
+  /** As in Mesos' v1 API. */
+  readonly resource: Readonly<Record<string, unknown>>;
+}
+
+/** What `POST /apply` does, or would do, to a job. */
+export interface AppliedJob {
+  readonly name: string;
+  readonly action: 'create' | 'change' | 'unchanged';
+  /** After the call; 0 if the job does not exist. */
+  readonly version: number;
+  readonly fields: readonly string[];
+  /** The former description of a job that changes. */
+  readonly before: JobSpec | null;
+  /** The field `count` afterwards, which may come from `mete scale`. */
+  readonly count: number | null;
+  readonly stopped: boolean;
+  readonly was_stopped: boolean;
+}
+
 export interface JobView extends JobSummary {
   readonly framework_id: string | null;
   /** Names its request in the demand of that framework, for `/why`. */
   readonly request_id: string;
   readonly spec: JobSpec;
+  /** Where a rollback leads. */
   readonly previous: JobSpec | null;
+  /** The current version and the last ten before it. Absent from older masters, like `volumes`. */
+  readonly versions?: readonly VersionView[];
+  readonly volumes?: readonly VolumeView[];
   /** The first ones, those that have succeeded last; `instances_total` counts all. */
   readonly instances: readonly InstanceView[];
   readonly instances_total: number;

@@ -1,5 +1,5 @@
 /** The guarantees of docs/run/services.md, checked during a play against what really runs and what the registry has. */
-import { minHealthyOf, shutdownDelayMsOf } from '../../src/jobs/core/policies.js';
+import { countOf, maxUnavailableOf, shutdownDelayMsOf } from '../../src/jobs/core/policies.js';
 import type { ControllerState } from '../../src/jobs/core/state.js';
 import { isTerminal, type TaskInfo } from '../../src/protocol/messages/task.js';
 import type { AgentId, TaskId } from '../../src/protocol/schema/schema.js';
@@ -80,7 +80,8 @@ export class JobInvariants {
         this.sparedUntil.set(taskId, this.world.nowMs + shutdownDelayMsOf(spec));
         if (phase !== 'stopping' || isCall) continue;
         if (isMoving) this.coverage.moves++;
-        if (job.healthy < minHealthyOf(spec)) this.fail(`${taskId} stops, and leaves ${job.healthy} healthy instances`);
+        const least = countOf(spec) - maxUnavailableOf(spec);
+        if (job.healthy < least) this.fail(`${taskId} stops, and leaves ${job.healthy} healthy instances`);
       }
     }
     this.listed = listed;

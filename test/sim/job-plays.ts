@@ -235,7 +235,7 @@ class Play {
   /** What was answered must be in the registry. */
   private answered(request: number, status: number): void {
     const call = this.calls.get(request);
-    if (call === undefined || status !== 200) return;
+    if (call === undefined || status !== 200 || call.type === 'APPLY_ALL') return;
     const name = 'spec' in call ? call.spec.name : call.name;
     const entry = this.cluster.masters.disk.view.jobs.jobs.get(name);
     if (entry === undefined) this.fail(`${call.type} of ${name} was answered, but the registry does not have it`);

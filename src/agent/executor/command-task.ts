@@ -5,10 +5,12 @@
  */
 import { startTimer } from '../../base/long-timer.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
+import { readListening } from '../../containers/processes/listening-ports.js';
 import { TASK_VARIABLE } from '../../containers/processes/members.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
 import { describeWaitStatus, isSuccess } from '../../containers/launch/wait-status.js';
 import { type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS } from '../../containers/launch/launcher.js';
+import { exclusivePortsOf, takenPortText } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 import type { TaskReport } from './updates.js';
@@ -59,6 +61,12 @@ export function reportOf(status: number, excess: Excess | null = null, missing: 
   return { state, message: `Command ${describeWaitStatus(status)}${missing === 0 ? '' : `, but ${loss}`}` };
 }
 
+function checkPortsAreFree(info: TaskInfo): void {
+  const ports = exclusivePortsOf(info);
+  const taken = ports.length === 0 ? undefined : [...readListening().values()].find((port) => ports.includes(port));
+  if (taken !== undefined) throw new Error(takenPortText(taken));
+}
+
 class CommandTask implements TaskHandle {
   private process: LaunchedProcess | null = null;
   private killAtMs: number | null = null;
@@ -72,6 +80,7 @@ class CommandTask implements TaskHandle {
 
   async run(info: TaskInfo): Promise<void> {
     const { context, events } = this;
+    checkPortsAreFree(info);
     // Node creates a signal when it is first read, which is slow.
     const launch = await context.prepare(info, this.giveUp);
     const process = await context.launcher.start(launch).catch((error: unknown) => {

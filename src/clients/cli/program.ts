@@ -36,7 +36,7 @@ export const GROUPS: readonly Group[] = [
   },
   {
     heading: JOBS,
-    commands: ['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services'],
+    commands: ['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services'],
     load: async () => (await import('./jobs/managed/commands.js')).addManagedJobCommands,
   },
   {

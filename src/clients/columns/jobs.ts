@@ -7,10 +7,14 @@ export function hasEnded({ state }: JobSummary): boolean {
   return ['SUCCEEDED', 'FAILED', 'STOPPED'].includes(state);
 }
 
+export function endOf({ ended, changed }: JobSummary): number {
+  return ended ?? changed;
+}
+
 /** Active jobs by name, then those that have ended, the latest first. */
 export function inOrder(jobs: readonly JobSummary[]): JobSummary[] {
   const active = jobs.filter((job) => !hasEnded(job)).sort((a, b) => (a.name < b.name ? -1 : 1));
-  return [...active, ...jobs.filter(hasEnded).sort((a, b) => b.changed - a.changed)];
+  return [...active, ...jobs.filter(hasEnded).sort((a, b) => endOf(b) - endOf(a))];
 }
 
 /** The task of an instance is called `NAME.INDEX`. */
@@ -43,6 +47,15 @@ function pairsText(pairs: Readonly<Record<string, string>> = {}, between = '='):
   return Object.entries(pairs).map(([name, value]) => `${name}${between}${value}`).join(', ');
 }
 
+/** `http (8080 → 80), admin` */
+function portsText({ ports = [], hostPorts = {}, containerPorts = {} }: JobSpec): string {
+  const [outer, inner] = [new Map(Object.entries(hostPorts)), new Map(Object.entries(containerPorts))];
+  return ports.map((name) => {
+    if (inner.has(name)) return `${name} (${outer.get(name) ?? 'any'} → ${inner.get(name)})`;
+    return outer.has(name) ? `${name} (${outer.get(name)})` : name;
+  }).join(', ');
+}
+
 function healthText({ health, ports = [] }: JobSpec): string {
   if (health === undefined) return '';
   const { type, port = ports[0] ?? '', path = '/', command = '', interval } = health;
@@ -68,7 +81,10 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
     ['Restart', retries === undefined ? restart : `on-failure, at most ${retries} times`],
     ['Health check', healthText(spec)],
     ['Resources', Object.entries(spec.resources ?? {}).map(([name, amount]) => `${name}:${amount}`).join('; ')],
-    ['Ports', (spec.ports ?? []).join(', ')],
+    ['Ports', portsText(spec)],
+    ['Volume', spec.volume === undefined ? '' : `${spec.volume.size} at ${spec.volume.path}`],
+    ['Agents', spec.everyAgent === true ? 'one instance on each' : ''],
+    ['Parallelism', String(spec.parallelism ?? '')],
     ['Constraints', pairsText(spec.constraints)],
     ['Variables', Object.keys({ ...spec.env, ...spec.secrets }).join(', ')],
     ['Files', files.map(({ name }) => name).join(', ')],

@@ -1,48 +1,163 @@
-/** Jobs that start after others have ended. */
+/**
+ * Chains of jobs. A follower runs once for each new set of results of its predecessors. It stores its own copy of each
+ * result, its input, in the write that ends the predecessor, and marks it as used in the write that starts it. So the
+ * rule holds across changes and new leaders, and after the predecessor is removed.
+ */
 import type { JobSpec } from '../../protocol/messages/job.js';
+import type { Input, Inputs } from '../../protocol/stored/jobs.js';
 import { isService } from './policies.js';
-import { type ControllerState, isBetweenRuns, isOver, type Job, lastRunOf } from './state.js';
+import { amend, type ControllerState, isBetweenRuns, isOver, type Job, lastRunOf, latestSpecOf } from './state.js';
 
 type Condition = NonNullable<JobSpec['after']>[string];
 
-const ADVICE: Readonly<Record<Condition, string>> = {
-  succeeded: 'succeed',
-  failed: 'fail',
-  ended: 'end',
-};
+const VERBS: Readonly<Record<Condition, string>> = { succeeded: 'succeed', failed: 'fail', ended: 'end' };
 
-/** Whether a job, or its latest run, has succeeded; null if it has not ended. A stopped job counts as failed. */
-function hasSucceeded(job: Job): boolean | null {
-  const { spec, stopped } = job.stored;
-  if (isOver(job)) return stopped !== true && !isService(spec) && job.counts.failed === 0;
-  const run = isBetweenRuns(job) ? lastRunOf(job) : undefined;
-  return run === undefined ? null : run.state === 'SUCCEEDED';
+export function predecessorsOf({ after = {} }: JobSpec): string[] {
+  return Object.keys(after);
 }
 
-/** What a job waits for; null if it can start. */
-export function obstacleFor(state: ControllerState, { stored }: Job): string | null {
-  for (const [name, condition] of Object.entries(stored.spec.after ?? {})) {
+/** The jobs that name this one in `after`. */
+export function followersOf(state: ControllerState, { stored }: Job): Job[] {
+  return [...(state.followers.get(stored.spec.name) ?? [])];
+}
+
+export function addFollower({ followers }: ControllerState, job: Job): void {
+  for (const name of predecessorsOf(latestSpecOf(job))) {
+    followers.set(name, (followers.get(name) ?? new Set<Job>()).add(job));
+  }
+}
+
+export function removeFollower({ followers }: ControllerState, job: Job): void {
+  for (const name of predecessorsOf(latestSpecOf(job))) {
+    followers.get(name)?.delete(job);
+    if (followers.get(name)?.size === 0) followers.delete(name);
+  }
+}
+
+/** Whether a job has a schedule, or follows one, directly or not. A service ends a chain. */
+export function isRecurring(state: ControllerState, spec: JobSpec): boolean {
+  const specs = new Set([spec]);
+  for (const each of specs) {
+    if (each.schedule !== undefined) return true;
+    if (isService(each)) continue;
+    for (const name of predecessorsOf(each)) {
+      const other = state.jobs.get(name);
+      if (other !== undefined) specs.add(other.stored.spec);
+    }
+  }
+  return false;
+}
+
+function isNameRecurring(state: ControllerState, name: string): boolean {
+  const job = state.jobs.get(name);
+  return job !== undefined && isRecurring(state, job.stored.spec);
+}
+
+/** Whether a job, or its latest run, has succeeded; null if it has not ended. A stopped job has failed. */
+export function resultOf(job: Job): boolean | null {
+  const { spec, stopped } = job.stored;
+  if (spec.schedule !== undefined) {
+    const run = isBetweenRuns(job) ? lastRunOf(job) : undefined;
+    return run === undefined ? null : run.state === 'SUCCEEDED';
+  }
+  if (!isOver(job) || (isService(spec) && stopped !== true)) return null;
+  return stopped !== true && job.counts.failed === 0;
+}
+
+/** Names are user input, so inherited properties such as `constructor` do not count. */
+export function inputOf(inputs: Inputs | undefined, name: string): Input | undefined {
+  return inputs !== undefined && Object.hasOwn(inputs, name) ? inputs[name] : undefined;
+}
+
+/** The inputs for a description. `known`: those of the job so far; `keepsUsed`: a used result stays used. */
+export function inputsFor(
+  state: ControllerState,
+  spec: JobSpec,
+  known: Inputs | undefined,
+  keepsUsed: boolean,
+): Inputs | undefined {
+  if (predecessorsOf(spec).length === 0) return undefined;
+  const inputs: Record<string, Input> = {};
+  for (const name of predecessorsOf(spec)) {
     const other = state.jobs.get(name);
-    if (other === undefined) return `job ${name} does not exist`;
-    const isSuccess = hasSucceeded(other);
-    if (isSuccess !== null && (condition === 'ended' || (condition === 'succeeded') === isSuccess)) continue;
-    const hint = isSuccess === false && condition === 'succeeded' ? `, which has failed: mete retry ${name}` : '';
-    return `waits for job ${name} to ${ADVICE[condition]}${hint}`;
+    const input = inputOf(known, name);
+    const succeeded = other === undefined ? (input?.succeeded ?? null) : resultOf(other);
+    if (succeeded !== null) inputs[name] = { succeeded, used: keepsUsed && input?.used === true };
+  }
+  return inputs;
+}
+
+export function allUsed(inputs: Inputs): Inputs {
+  return Object.fromEntries(Object.entries(inputs).map(([name, { succeeded }]) => [name, { succeeded, used: true }]));
+}
+
+/** Copies the result of a job to the followers that wait for one, and returns them. */
+export function passResult(state: ControllerState, job: Job): Job[] {
+  const { name } = job.stored.spec;
+  const succeeded = resultOf(job);
+  if (succeeded === null) return [];
+  const waiting = followersOf(state, job).filter(({ stored }) => inputOf(stored.inputs, name) === undefined);
+  for (const follower of waiting) {
+    amend(state, follower, { inputs: { ...follower.stored.inputs, [name]: { succeeded, used: false } } });
+  }
+  return waiting;
+}
+
+function isMet(condition: Condition, { succeeded }: Input): boolean {
+  return condition === 'ended' || (condition === 'succeeded') === succeeded;
+}
+
+/** The predecessor whose next result a follower needs: a set is new if each recurring predecessor has a new result. */
+function staleInput(state: ControllerState, { stored: { spec, inputs } }: Job): string | undefined {
+  const names = predecessorsOf(spec);
+  const used = names.filter((name) => inputOf(inputs, name)?.used === true);
+  return used.length === names.length ? used[0] : used.find((name) => isNameRecurring(state, name));
+}
+
+/** Whether a follower has a new result of all its predecessors, whatever its conditions say. */
+export function hasNewSet(state: ControllerState, job: Job): boolean {
+  const { spec, inputs } = job.stored;
+  const isComplete = predecessorsOf(spec).every((name) => inputOf(inputs, name) !== undefined);
+  return isComplete && staleInput(state, job) === undefined;
+}
+
+/** Whether a predecessor has begun a run since the follower started. */
+export function hasNews({ stored: { spec, inputs } }: Job): boolean {
+  return predecessorsOf(spec).some((name) => inputOf(inputs, name)?.used !== true);
+}
+
+/** The first condition of `after` that is not met; null if all are. */
+export function unmetCondition(state: ControllerState, job: Job): string | null {
+  for (const [name, condition] of Object.entries(latestSpecOf(job).after ?? {})) {
+    const input = inputOf(job.stored.inputs, name);
+    if (input !== undefined && isMet(condition, input)) continue;
+    if (!state.jobs.has(name)) return `waits for job ${name}, which no longer exists`;
+    const hint = input?.succeeded === false ? `, which has failed: mete retry ${name}` : '';
+    return `waits for job ${name} to ${VERBS[condition]}${hint}`;
   }
   return null;
 }
 
-/** These jobs, and those that come after them, directly or not. Services and stopped jobs end a chain. */
-export function followersOf({ jobs }: ControllerState, first: readonly Job[]): Set<Job> {
-  const successors = new Map<string, Job[]>();
-  for (const job of jobs.values()) {
-    const { spec, stopped } = job.stored;
-    if (spec.after === undefined || stopped === true || isService(spec)) continue;
-    for (const name of Object.keys(spec.after)) {
-      if (successors.get(name)?.push(job) === undefined) successors.set(name, [job]);
+/** What a job, or the next version of a service, waits for; null if it can start. */
+export function obstacleFor(state: ControllerState, job: Job): string | null {
+  const unmet = unmetCondition(state, job);
+  if (unmet !== null || isService(job.stored.spec)) return unmet;
+  const stale = staleInput(state, job);
+  return stale === undefined ? null : `waits for the next run of job ${stale}`;
+}
+
+/** Why a waiting job cannot start unless a user acts: a one-time job before it has ended in the wrong way. */
+export function blockerOf(state: ControllerState, job: Job): string | null {
+  const waiting = new Set([job]);
+  for (const each of waiting) {
+    for (const [name, condition] of Object.entries(latestSpecOf(each).after ?? {})) {
+      const input = inputOf(each.stored.inputs, name);
+      const other = state.jobs.get(name);
+      if (input === undefined && other === undefined) return `job ${name} no longer exists`;
+      if (input === undefined && other?.isHeld === true) waiting.add(other);
+      if (input === undefined || isMet(condition, input) || isNameRecurring(state, name)) continue;
+      return `job ${name} has ${input.succeeded ? 'succeeded' : 'failed'}`;
     }
   }
-  const found = new Set(first);
-  for (const { stored } of found) for (const job of successors.get(stored.spec.name) ?? []) found.add(job);
-  return found;
+  return null;
 }

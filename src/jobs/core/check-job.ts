@@ -4,10 +4,12 @@ import { type ErrorDetail, MeteError } from '../../base/errors.js';
 import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
-import { isService } from './policies.js';
+import { isBound, isService, maxSurgeOf, volumeMbOf, volumeNameOf } from './policies.js';
 import { templateOf } from './task.js';
 
 const MAX_COUNT = 100_000;
+/** The entry of a job in the registry lists its volumes. */
+const MAX_VOLUMES = 500;
 /** Bounds an entry of the registry. */
 const MAX_BYTES = 262_144;
 
@@ -24,7 +26,10 @@ const CHECKS: readonly Check[] = [
       ? null
       : fault('name', name, 'it is not a name of a job', 'use letters, digits, - and _, at most 63, such as web-1'),
   checkProgram,
-  ({ count = 1 }) => countFault(count),
+  countFault,
+  checkPortNumbers,
+  checkVolume,
+  checkPlacement,
   (spec) => taskFault(templateOf(spec)),
   checkDurations,
   checkNumbers,
@@ -37,7 +42,7 @@ const CHECKS: readonly Check[] = [
     const { update } = spec;
     if (update === undefined) return null;
     if (!isService(spec)) return fault('update', update, 'only services are updated', 'set `restart` to always');
-    const isStuck = update.maxSurge === 0 && update.maxUnavailable === 0;
+    const isStuck = maxSurgeOf(spec) === 0 && update.maxUnavailable === 0;
     return isStuck ? fault('update.maxSurge', 0, 'maxUnavailable is 0, too', 'set one of them to at least 1') : null;
   },
   ({ notify }) => {
@@ -68,8 +73,9 @@ function checkDurations({ startingDeadline, shutdownDelay, update }: JobSpec): E
   ]);
 }
 
-function checkNumbers({ retries, maxPerAgent, update }: JobSpec): ErrorDetail | null {
+function checkNumbers({ retries, parallelism, maxPerAgent, update }: JobSpec): ErrorDetail | null {
   return rangeFault([
+    ['parallelism', parallelism, 1, MAX_COUNT],
     ['maxPerAgent', maxPerAgent, 1, MAX_COUNT],
     ['retries', retries, 0, MAX_COUNT],
     ['update.maxSurge', update?.maxSurge, 0, MAX_COUNT],
@@ -92,9 +98,57 @@ function checkSchedule(spec: JobSpec): ErrorDetail | null {
   return null;
 }
 
-export function countFault(count: number): ErrorDetail | null {
-  if (Number.isInteger(count) && count >= 0 && count <= MAX_COUNT) return null;
-  return fault('count', count, `it is not a whole number from 0 to ${MAX_COUNT}`, 'give a number in this range');
+function checkPlacement(spec: JobSpec): ErrorDetail | null {
+  const { everyAgent = false, parallelism, count, volume, maxPerAgent, unreachable, update } = spec;
+  if (parallelism !== undefined && isService(spec)) {
+    return fault('parallelism', parallelism, 'all instances of a service run', 'remove it');
+  }
+  if (everyAgent && !isService(spec)) return fault('everyAgent', true, 'it needs a service', 'set `restart` to always');
+  const [field, value] = Object.entries({ count, volume, maxPerAgent }).find(([, one]) => one !== undefined) ?? [];
+  if (everyAgent && field !== undefined) return fault(field, value, 'the job has `everyAgent`', 'remove one of them');
+  if (isBound(spec) && (update?.maxSurge ?? 0) > 0) {
+    return fault('update.maxSurge', update?.maxSurge, 'each instance is bound to its agent', 'remove it');
+  }
+  if (volume === undefined || unreachable !== 'replace') return null;
+  return fault('unreachable', unreachable, 'an instance cannot leave its volume', 'remove it');
+}
+
+function checkPortNumbers({ ports = [], hostPorts, containerPorts, image }: JobSpec): ErrorDetail | null {
+  if (containerPorts !== undefined && image === undefined) {
+    return fault('containerPorts', containerPorts, 'only a container has its own network', 'give an `image`');
+  }
+  for (const [field, numbers] of Object.entries({ hostPorts, containerPorts })) {
+    const used = new Set<number>();
+    for (const [name, port] of Object.entries(numbers ?? {})) {
+      const path = `${field}.${name}`;
+      if (!ports.includes(name)) return fault(path, port, `the job has no port ${name}`, 'add this name to `ports`');
+      if (port < 1 || port > 65_535) return fault(path, port, 'it is not a port', 'give a number from 1 to 65535');
+      if (used.has(port)) return fault(path, port, 'another name has this number', 'use different numbers');
+      used.add(port);
+    }
+  }
+  return null;
+}
+
+function checkVolume({ volume, role = '*', image, files = [] }: JobSpec): ErrorDetail | null {
+  if (volume === undefined) return null;
+  const { path, size } = volume;
+  if (role === '*') return fault('role', role, 'a volume is reserved for a role', 'give one, such as db');
+  if (!(volumeMbOf(size) >= 1)) return fault('volume.size', size, 'it is not a size of at least 1 MB', 'write 10GB');
+  const isPath = image !== undefined && /^(?:\/[\w-][\w.-]*)+$/.test(path);
+  if (!isPath && !/^[\w-][\w.-]*$/.test(path)) {
+    const hint = 'write a name, such as data; with an `image` also an absolute path, such as /var/lib/data';
+    return fault('volume.path', path, 'it is not the name of a directory', hint);
+  }
+  const taken = ['stdout', 'stderr', ...files.map(({ name }) => name.split('/')[0])];
+  if (!taken.includes(volumeNameOf(path))) return null;
+  return fault('volume.path', path, `a file of the sandbox is called ${volumeNameOf(path)}`, 'rename one of them');
+}
+
+export function countFault({ count = 1, volume }: JobSpec): ErrorDetail | null {
+  const max = volume === undefined ? MAX_COUNT : MAX_VOLUMES;
+  if (Number.isInteger(count) && count >= 0 && count <= max) return null;
+  return fault('count', count, `it is not a whole number from 0 to ${max}`, 'give a number in this range');
 }
 
 /** Returns the description if it is valid. Throws MeteError (INVALID_ARGUMENT) with the first invalid field. */

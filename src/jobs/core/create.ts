@@ -1,19 +1,22 @@
 /** Creates a controller, with the jobs of the registry. Tasks that may run are reconciled, not started again. */
 import type { TimeZones } from '../../base/cron.js';
 import { labelsOfUsers } from '../../protocol/job-identity.js';
-import type { JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
+import type { JobEntry, JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
-import { addJob } from './calls.js';
 import { launchNumber } from './launch.js';
+import { addJob } from './lifecycle.js';
+import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import { rolesInUse, usersOf } from './permissions.js';
-import { countOf, isService, shutdownDelayMsOf } from './policies.js';
+import { countOf, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import {
-  addInstance, type ControllerState, isBetweenRuns, isWanted, type Job, type Phase, setTask,
+  addInstance, type ControllerState, isBetweenRuns, isRegular, isWanted, type Job, type Phase, setTask,
 } from './state.js';
+import { BACKOFF_MAX_MS } from './statuses.js';
+import { addMissing } from './update.js';
 
 export interface ControllerOptions {
   /** The principal of the jobs; null without authentication. */
@@ -69,12 +72,17 @@ export function createController(options: ControllerOptions): ControllerState {
     clockOffsetMs: 0,
     rejection: '',
     jobs: new Map(),
+    followers: new Map(),
+    ended: new Set(),
+    agents: null,
+    hasSubscribed: false,
     byTask: new Map(),
     delayed: new Set(),
     ready: new Set(),
     updating: new Set(),
     delayedTimerMs: Infinity,
     stale: new Set(),
+    touched: new Set(),
     ending: new Set(),
     changedServices: new Set(),
     lastNumber: 0,
@@ -87,7 +95,8 @@ export function createController(options: ControllerOptions): ControllerState {
     nextWrite: 1,
     recording: new Set(),
   };
-  for (const { job, instances } of entries) recoverJob(state, addJob(state, job), instances);
+  for (const entry of entries) recoverJob(state, entry);
+  for (const job of state.jobs.values()) migrateInputs(state, job);
   state.scheduler = schedulerFor(state, state.storedFramework, [...state.jobs.values()]);
   reconcileTasks(state);
   return state;
@@ -100,20 +109,26 @@ export function reconcileTasks({ scheduler, byTask }: ControllerState): void {
   }
 }
 
-function recoverJob(state: ControllerState, job: Job, stored: ReadonlyMap<number, StoredInstance>): void {
-  const { spec, stopped, onTrial } = job.stored;
-  // Additional instances of an update, which only services have.
-  let last = -1;
-  for (const { index, state: phase, stopping } of stored.values()) {
-    if (phase === 'LAUNCHED' && stopping !== true && index > last) last = index;
+function recoverJob(state: ControllerState, entry: JobEntry): void {
+  const stored = migratedJob(entry);
+  const { spec, stopped, onTrial } = stored;
+  // The clock of a former leader may have been ahead, and tasks that are older than their job count as another job's.
+  const createdMs = Math.min(stored.createdMs, state.nowMs);
+  const job = addJob(state, { ...stored, createdMs, changedMs: Math.min(stored.changedMs, state.nowMs) });
+  job.storedVersions = [...entry.versions.values()].sort((a, b) => b.revision - a.revision);
+  job.versions = [...job.storedVersions, ...migratedVersions(entry.job)];
+  const instances = [...entry.instances.values()];
+  const launched = instances.filter((one) => one.state === 'LAUNCHED' && one.stopping !== true);
+  if (spec.everyAgent === true) {
+    for (const { index, agentId } of launched) if (agentId !== undefined) job.agents.set(index, agentId);
+  } else if (stopped !== true && isService(spec)) {
+    const surging = launched.map(({ index }) => index + 1 - countOf(spec)).filter((more) => more <= maxSurgeOf(spec));
+    job.surge = surging.reduce((a, b) => Math.max(a, b), 0);
   }
-  job.spares = stopped === true || !isService(spec) ? 0 : Math.max(0, last + 1 - countOf(spec));
-  for (const one of stored.values()) recoverInstance(state, job, one);
-  if (onTrial === true) state.updating.add(job);
+  for (const one of instances) recoverInstance(state, job, one);
+  if (onTrial === true && !job.isHeld) state.updating.add(job);
   state.ending.add(job);
-  if ((job.isHeld && stored.size === 0) || isBetweenRuns(job)) return;
-  job.isHeld = false;
-  for (let index = 0; isWanted(job, index); index++) if (!job.instances.has(index)) addInstance(state, job, index);
+  if (!job.isHeld && !isBetweenRuns(job) && stopped !== true) addMissing(state, job);
 }
 
 function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boolean, nowMs: number): Phase {
@@ -126,16 +141,23 @@ function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boo
 function recoverInstance(state: ControllerState, job: Job, stored: StoredInstance): void {
   const { spec } = job.stored;
   const { index, revision = job.stored.revision, taskId, agentId } = stored;
-  const { failures = 0, retries = 0, retryMs = 0, message = '' } = stored;
-  const isNeeded = isWanted(job, index);
+  const { failures: backoffs = 0, totalFailures: failures = backoffs, retries = 0 } = stored;
+  const { message = '', ended = null } = stored;
+  const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + BACKOFF_MAX_MS);
+  const isSurplus = !isWanted(job, index) && stored.healthy === true && isService(spec) && job.stored.stopped !== true;
+  const isNeeded = isWanted(job, index) || isSurplus;
   const isResult = stored.state === 'SUCCEEDED' || stored.state === 'FAILED';
   if (!isNeeded && stored.state !== 'LAUNCHED' && !isResult) return;
   const instance = addInstance(state, job, index, phaseOf(stored, isNeeded, state.nowMs));
-  Object.assign(instance, { revision, failures, retries, retryMs, message, isStored: true });
+  Object.assign(instance, { revision, backoffs, failures, retries, retryMs, message, ended, isStored: true });
+  job.endedMs = Math.max(job.endedMs, ended?.endedMs ?? 0);
+  instance.isCancelled = stored.cancelled === true;
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
-  if ((revision < job.stored.revision || index >= countOf(spec)) && isService(spec)) state.updating.add(job);
+  if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);
   setTask(state, instance, taskId, agentId);
   state.lastNumber = Math.max(state.lastNumber, launchNumber(taskId));
+  instance.startedMs = Math.min(launchNumber(taskId), state.nowMs);
+  instance.isSurplus = isSurplus;
   instance.address = stored.address ?? null;
   instance.isChecked = stored.checked === true;
   if (instance.phase === 'stopping') {

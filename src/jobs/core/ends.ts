@@ -1,23 +1,37 @@
-/** What happens when a job or one of its runs has ended: it is recorded and notified, and its successors start. */
+/** What happens when a job or one of its runs has ended: it is recorded and notified, and its followers start. */
+import { followersOf, hasNews, isRecurring, passResult } from './after.js';
 import type { ControllerEffects } from './events.js';
+import { removeJob, startIfDue } from './lifecycle.js';
 import { notify } from './notify.js';
 import { isService } from './policies.js';
+import { announceRun, waitAgain } from './runs.js';
 import { changeRun } from './schedule.js';
 import { amend, type ControllerState, isBetweenRuns, isIdle, type Job, timeOfDayMs } from './state.js';
-import { matchCount } from './update.js';
 import { failureIn } from './view.js';
 
 const RUN_STATES = { succeeded: 'SUCCEEDED', failed: 'FAILED', stopped: 'STOPPED' } as const;
 
+/** One-time jobs that have ended are kept up to this number; then the oldest ones are removed. */
+const MAX_ENDED_JOBS = 1000;
+
 export function handleEnds(state: ControllerState, effects: ControllerEffects): void {
-  // A successor without instances ends at once.
-  while (state.ending.size > 0) {
-    const ended = [...state.ending].filter((job) => isIdle(job) && state.jobs.get(job.stored.spec.name) === job);
-    state.ending.clear();
-    for (const job of ended) recordEnd(state, job);
-    if (ended.length === 0) return;
-    for (const job of state.jobs.values()) if (job.isHeld) matchCount(state, job, effects);
+  // The set grows meanwhile: a follower without instances ends at once.
+  for (const job of state.ending) {
+    state.ending.delete(job);
+    if (!isIdle(job) || state.jobs.get(job.stored.spec.name) !== job) continue;
+    recordEnd(state, job);
+    for (const follower of passResult(state, job)) startIfDue(state, follower, effects);
+    const { spec, stopped } = job.stored;
+    if (isService(spec) || spec.schedule !== undefined) continue;
+    state.ended.delete(job);
+    state.ended.add(job);
+    if (stopped === true || !hasNews(job)) continue;
+    // A predecessor has begun a run while this job was running.
+    waitAgain(state, job);
+    announceRun(state, job, 'run');
+    startIfDue(state, job, effects);
   }
+  removeOldest(state);
 }
 
 function recordEnd(state: ControllerState, job: Job): void {
@@ -28,7 +42,20 @@ function recordEnd(state: ControllerState, job: Job): void {
   if (spec.schedule !== undefined) {
     const details = { state: RUN_STATES[end], endedMs: timeOfDayMs(state), ...(message === '' ? {} : { message }) };
     changeRun(state, job, (run) => ({ ...run, ...details }));
+    if (end === 'succeeded') amend(state, job, { wasHealthy: true });
   } else if (spec.notify === undefined || isEndNotified === true) return;
   else amend(state, job, { isEndNotified: true });
   notify(state, job, end, message);
+}
+
+/** A job that stays leaves the list, and enters it again when it ends or loses a follower. */
+function removeOldest(state: ControllerState): void {
+  for (const job of state.ended) {
+    if (state.ended.size <= MAX_ENDED_JOBS) return;
+    if (job.stored.notifications !== undefined) continue;
+    state.ended.delete(job);
+    const { spec, volumes } = job.stored;
+    const isNeeded = followersOf(state, job).length > 0 || volumes !== undefined || isRecurring(state, spec);
+    if (isIdle(job) && !isNeeded) removeJob(state, job);
+  }
 }

@@ -3,26 +3,81 @@
  *
  * Contract of the driver: it performs the operations of `StoreJobs` on the registry, in order, and reports `JobsStored`
  * when they are durable. `AnswerJobCall` answers a `JobCalled`, which happens after the change is stored. Every
- * `PostWebhook` gets a `WebhookPosted`.
+ * `PostWebhook` gets a `WebhookPosted`. `AgentsChanged` follows each change of the agents, and each `ListAgents`.
  */
+import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { JobOperation, StoredNotification } from '../../protocol/stored/jobs.js';
 import type { SchedulerEffect, SchedulerInput } from '../../framework/driver/core/events.js';
+import type { AgentList } from './agent-watch.js';
 
-/** What users can do with a job. */
-export type JobCall =
+/** Calls with descriptions of jobs. */
+export type Submission =
   /** Adds a job; fails if one with this name is active. */
   | { readonly type: 'CREATE'; readonly spec: JobSpec }
   /** Adds or changes a job. With `version` it fails if the job has changed since that version (0: it is new). */
   | { readonly type: 'APPLY'; readonly spec: JobSpec; readonly version?: number }
+  /** Applies a file: all its jobs or none. Unchanged ones do not run again, and stopped ones stay stopped. */
+  | {
+      readonly type: 'APPLY_ALL';
+      readonly specs: readonly JobSpec[];
+      readonly versions?: Readonly<Record<string, number>>;
+      readonly dryRun?: boolean;
+      /** The jobs whose `user` is that of the client, not of the file. That alone is no change. */
+      readonly withoutUser?: readonly string[];
+    };
+
+/** Calls that change a job. */
+export type Change =
   | { readonly type: 'SCALE'; readonly name: string; readonly count: number }
   | { readonly type: 'STOP'; readonly name: string }
+  /** Stops the indices from `first` to `last`. */
+  | { readonly type: 'CANCEL'; readonly name: string; readonly first: number; readonly last: number }
   /** Replaces all instances, starts a job that has ended again, or a run of a job with a schedule. */
   | { readonly type: 'RESTART'; readonly name: string }
   /** Runs failed instances again. */
   | { readonly type: 'RETRY'; readonly name: string }
-  /** Returns to the previous description. */
-  | { readonly type: 'ROLLBACK'; readonly name: string };
+  /** Returns to a former version; by default the latest that was healthy. */
+  | { readonly type: 'ROLLBACK'; readonly name: string; readonly revision?: number }
+  /** Removes a job that has no tasks. One with volumes needs `volumes`; they stay on their agents. */
+  | { readonly type: 'REMOVE'; readonly name: string; readonly volumes?: boolean };
+
+export type JobCall = Submission | Change;
+
+export function isSubmission(call: JobCall): call is Submission {
+  return !('name' in call);
+}
+
+export function isDryRun(call: JobCall): boolean {
+  return call.type === 'APPLY_ALL' && call.dryRun === true;
+}
+
+/** The descriptions in a call. */
+export function specsOf(call: JobCall): readonly JobSpec[] {
+  if (call.type === 'APPLY_ALL') return call.specs;
+  return 'spec' in call ? [call.spec] : [];
+}
+
+/** The version that a job must have for a call to apply; 0: it must be new. */
+export function expectedVersion(call: JobCall, name: string): number | undefined {
+  if (call.type !== 'APPLY_ALL') return call.type === 'APPLY' ? call.version : undefined;
+  return call.versions !== undefined && Object.hasOwn(call.versions, name) ? call.versions[name] : undefined;
+}
+
+/** The names of the jobs that a call changes. */
+export function namesOf(call: JobCall): string[] {
+  return 'name' in call ? [call.name] : specsOf(call).map(({ name }) => name);
+}
+
+/** Why a call is rejected. */
+export interface Refusal {
+  readonly status: 400 | 404 | 409;
+  readonly message: string;
+}
+
+export function conflict(message: string): Refusal {
+  return { status: 409, message };
+}
 
 /** `failed`: a later attempt may succeed; `rejected`: it will not. */
 export type WebhookResult =
@@ -46,6 +101,7 @@ export type ControllerEvent =
   /** Another principal has replaced this job, which had ended, in the registry. */
   | { readonly type: 'JobTakenOver'; readonly at: number; readonly name: string }
   | { readonly type: 'JobsStored'; readonly at: number; readonly write: number }
+  | { readonly type: 'AgentsChanged'; readonly at: number; readonly list: AgentList }
   /** The time of day is now `offsetMs` ahead of the time of events, which never jumps. */
   | { readonly type: 'ClockSet'; readonly at: number; readonly offsetMs: number }
   | { readonly type: 'WebhookPosted'; readonly at: number; readonly name: string; readonly result: WebhookResult };
@@ -54,6 +110,7 @@ export type ControllerEffect =
   | SchedulerEffect
   | { readonly type: 'StoreJobs'; readonly write: number; readonly operations: readonly JobOperation[] }
   | { readonly type: 'PostWebhook'; readonly name: string; readonly notification: StoredNotification }
+  | { readonly type: 'ListAgents' }
   /** The healthy instances of a job have changed. */
   | { readonly type: 'PublishService'; readonly name: string }
   /** `name`: the job that was changed; with an error status `message` is the reason. */
@@ -63,6 +120,8 @@ export type ControllerEffect =
       readonly status: number;
       readonly name: string;
       readonly message: string;
+      /** What a submission does to each job. */
+      readonly applied: readonly AppliedJob[];
     };
 
 export interface ControllerEffects {

@@ -6,8 +6,8 @@ import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
-import { hasHealth, shutdownDelayMsOf } from './policies.js';
-import { type ControllerState, type Instance, setHealthy, setPhase, timerOf } from './state.js';
+import { hasHealth, isService, shutdownDelayMsOf } from './policies.js';
+import { amend, type ControllerState, type Instance, setHealthy, setPhase, timerOf } from './state.js';
 
 /** An instance without a health check is healthy when it has run for this time. */
 const WARM_MS = 5_000;
@@ -15,7 +15,11 @@ const WARM_MS = 5_000;
 function becomeHealthy(state: ControllerState, instance: Instance): void {
   if (instance.healthyMs === null) instance.job.progressMs = state.nowMs;
   instance.healthyMs ??= state.nowMs;
-  instance.sickness = '';
+  // A version on trial is healthy when all its instances are.
+  const { revision, onTrial, wasHealthy } = instance.job.stored;
+  const isFirst = instance.revision === revision && onTrial !== true && wasHealthy !== true;
+  if (isFirst && isService(instance.job.stored.spec)) amend(state, instance.job, { wasHealthy: true });
+  instance.healthError = '';
   setHealthy(state, instance, true);
 }
 
@@ -30,7 +34,7 @@ export function noteHealth(
   if (healthy === true) becomeHealthy(state, instance);
   else if (healthy === false) {
     const isFirstHand = source !== 'SOURCE_MASTER' && message !== '';
-    instance.sickness = isFirstHand ? message : instance.sickness || 'its health check fails';
+    instance.healthError = isFirstHand ? message : instance.healthError || 'its health check fails';
     setHealthy(state, instance, false);
   } else if (!instance.isChecked && !instance.isHealthy) {
     effects.push({ type: 'SetTimer', timer: timerOf('warm', taskId), atMs: instance.runningMs! + WARM_MS });
@@ -38,7 +42,7 @@ export function noteHealth(
 }
 
 export function warmTimerFired(state: ControllerState, instance: Instance): void {
-  if (instance.phase === 'running' && instance.sickness === '') becomeHealthy(state, instance);
+  if (instance.phase === 'running' && instance.healthError === '') becomeHealthy(state, instance);
 }
 
 /** Ends the task of an instance. */
@@ -46,6 +50,7 @@ export function stopTask(state: ControllerState, instance: Instance): void {
   const { taskId, phase, job } = instance;
   if (taskId === null || phase === 'stopping') return;
   setPhase(state, instance, 'stopping');
+  instance.isSurplus = false;
   instance.killMs = Infinity;
   state.changedInstances.add(instance);
   // Also if it is not healthy: the former leader may have listed it.

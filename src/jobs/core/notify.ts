@@ -4,8 +4,7 @@
  */
 import type { JobNotification } from '../../protocol/job-responses.js';
 import type { ControllerEffects, WebhookResult } from './events.js';
-import { countOf } from './policies.js';
-import { amend, type ControllerState, type Job, timerOf } from './state.js';
+import { amend, type ControllerState, type Job, timerOf, wantedCount } from './state.js';
 
 /** Undelivered notifications of a job; beyond that the oldest one that waits is dropped. */
 const MAX_PENDING = 20;
@@ -13,7 +12,7 @@ const MAX_PENDING = 20;
 const MAX_ATTEMPTS = 12;
 const BACKOFF_MS = 1_000;
 /** A job reports failing instances at most once in this time. */
-const FAILING_MS = 600_000;
+export const FAILING_MS = 600_000;
 const MAX_MESSAGE = 1000;
 const LOST = 'a notification was not delivered';
 
@@ -31,7 +30,7 @@ export function notify(state: ControllerState, job: Job, event: JobNotification[
     job: name,
     event,
     time: state.nowMs / 1000,
-    count: countOf(spec),
+    count: wantedCount(job),
     succeeded,
     failed,
     message: short,
@@ -66,6 +65,7 @@ export function webhookPosted(
   effects: ControllerEffects,
 ): void {
   const { name } = job.stored.spec;
+  if (!job.isNotifying) return; // the request was that of a deleted job with this name
   if (result.outcome === 'failed' && ++job.attempts < MAX_ATTEMPTS) {
     const atMs = state.nowMs + BACKOFF_MS * 2 ** (job.attempts - 1);
     effects.push({ type: 'SetTimer', timer: timerOf('notify', name), atMs });

@@ -1,10 +1,7 @@
 /** What the description of a job means, with the defaults of its fields. REQUIRES: `checkJob` has accepted it. */
-import { parseDuration } from '../../base/duration.js';
+import { MIB, parseSize } from '../../base/size.js';
+import { msOf } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-
-export function msOf(duration: string): number {
-  return parseDuration(duration)!;
-}
 
 export function countOf({ count = 1 }: JobSpec): number {
   return count;
@@ -21,7 +18,13 @@ export function isService({ restart }: JobSpec): boolean {
 
 /** Whether instances of unreachable agents wait for them. Otherwise, their index may run twice. */
 export function waitsForAgents(spec: JobSpec): boolean {
-  return (spec.unreachable ?? (isService(spec) || spec.module !== undefined ? 'replace' : 'wait')) === 'wait';
+  const isReplaced = spec.volume === undefined && (isService(spec) || spec.module !== undefined);
+  return (spec.unreachable ?? (isReplaced ? 'replace' : 'wait')) === 'wait';
+}
+
+/** Whether each index belongs to an agent, so that no other instance can stand in for it. */
+export function isBound({ everyAgent, volume }: JobSpec): boolean {
+  return everyAgent === true || volume !== undefined;
 }
 
 /** Whether its instances become healthy. Those of a plain array do not, which saves a write for each. */
@@ -29,15 +32,15 @@ export function hasHealth(spec: JobSpec): boolean {
   return isService(spec) || spec.health !== undefined || (spec.ports ?? []).length > 0;
 }
 
-/** Additional instances in an update. */
+/** Additional instances in an update. With a fixed port they would need further agents. */
 export function maxSurgeOf(spec: JobSpec): number {
-  return spec.update?.maxSurge ?? Math.max(1, Math.floor(countOf(spec) / 4));
+  const isInPlace = isBound(spec) || spec.hostPorts !== undefined;
+  return spec.update?.maxSurge ?? (isInPlace ? 0 : Math.max(1, Math.floor(countOf(spec) / 4)));
 }
 
-/** An update stops no healthy instance if fewer than so many would be left. */
-export function minHealthyOf(spec: JobSpec): number {
-  const { maxSurge, maxUnavailable = maxSurge === 0 ? 1 : 0 } = spec.update ?? {};
-  return countOf(spec) - maxUnavailable;
+/** An update stops no healthy instance if more than so many would be missing. */
+export function maxUnavailableOf(spec: JobSpec): number {
+  return spec.update?.maxUnavailable ?? (maxSurgeOf(spec) === 0 ? 1 : 0);
 }
 
 export function progressDeadlineOf({ update }: JobSpec): string {
@@ -46,4 +49,14 @@ export function progressDeadlineOf({ update }: JobSpec): string {
 
 export function shutdownDelayMsOf(spec: JobSpec): number {
   return msOf(spec.shutdownDelay ?? (isService(spec) && (spec.ports ?? []).length > 0 ? '3secs' : '0secs'));
+}
+
+/** NaN if the text is not a size. As for `disk`, a plain number is in MB. */
+export function volumeMbOf(size: string): number {
+  return Math.ceil(parseSize(size, MIB) / MIB);
+}
+
+/** The name of a volume in the sandbox. A container mounts it from there at an absolute path. */
+export function volumeNameOf(path: string): string {
+  return path.startsWith('/') ? 'volume' : path;
 }

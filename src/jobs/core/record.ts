@@ -8,7 +8,7 @@ import { deliver } from './notify.js';
 import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
 
 export function recordOf(instance: Instance): StoredInstance {
-  const { index, phase, revision, taskId, agentId, failures, retries, retryMs, message, address } = instance;
+  const { index, phase, revision, taskId, agentId, backoffs, failures, retries, retryMs, message, address } = instance;
   const isOver = phase === 'succeeded' || phase === 'failed';
   const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
   return {
@@ -17,7 +17,10 @@ export function recordOf(instance: Instance): StoredInstance {
     revision,
     ...(taskId === null ? {} : { taskId }),
     ...(agentId === null ? {} : { agentId }),
-    ...(failures === 0 ? {} : { failures }),
+    ...(backoffs === 0 ? {} : { failures: backoffs }),
+    ...(failures === backoffs ? {} : { totalFailures: failures }),
+    ...(instance.ended === null ? {} : { ended: instance.ended }),
+    ...(instance.isCancelled ? { cancelled: true } : {}),
     ...(retryMs === 0 ? {} : { retryMs }),
     ...(message === '' ? {} : { message }),
     ...(retries === 0 ? {} : { retries }),
@@ -38,7 +41,15 @@ function takeOperations(state: ControllerState): JobOperation[] {
     operations.push({ type: 'SET_JOB_FRAMEWORK', principal: principal ?? '', frameworkId });
   }
   for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
-  for (const { stored } of changedJobs) operations.push({ type: 'SET_JOB', job: stored });
+  for (const job of changedJobs) {
+    const { stored, versions, storedVersions } = job;
+    operations.push({ type: 'SET_JOB', job: stored });
+    const added = versions.filter((one) => !storedVersions.includes(one));
+    const removed = storedVersions.filter((one) => !versions.includes(one)).map(({ revision }) => revision);
+    job.storedVersions = versions;
+    if (added.length + removed.length === 0) continue;
+    operations.push({ type: 'SET_VERSIONS', name: stored.spec.name, added, removed });
+  }
   const byJob = new Map<Job, Instance[]>();
   for (const instance of changedInstances) {
     const others = byJob.get(instance.job);
@@ -86,8 +97,8 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
   const { scheduler } = state;
   switch (continuation.type) {
     case 'answer': {
-      const { request, name } = continuation;
-      effects.push({ type: 'AnswerJobCall', request, status: 200, name, message: '' });
+      const { request, name, applied } = continuation;
+      effects.push({ type: 'AnswerJobCall', request, status: 200, name, message: '', applied });
       break;
     }
     case 'acknowledge':

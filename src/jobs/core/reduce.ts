@@ -2,22 +2,27 @@
  * The core of the job controller: a scheduler that keeps the instances of jobs running (docs/run/services.md). The
  * leading master runs it.
  */
-import type { TaskId } from '../../protocol/schema/schema.js';
+import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type { Notice } from '../../framework/driver/core/events.js';
 import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
-import { forgetJob, handleCall } from './calls.js';
+import { agentsChanged } from './agents.js';
+import { handleCall } from './calls.js';
 import { reconcileTasks, schedulerFor } from './create.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
 import { killIfDue, warmTimerFired } from './health.js';
 import { matchOffers, stateDemand, stateDemandSoon } from './launch.js';
+import { forgetJob, stopJob } from './lifecycle.js';
 import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
 import { jobsStored, storeChanges } from './record.js';
-import { awaitRun, runIfDue } from './schedule.js';
-import { type ControllerState, type Instance, type Job, type OwnTimer, TIMERS } from './state.js';
+import { resumeSchedule, runIfDue } from './schedule.js';
+import {
+  amend, type ControllerState, type Instance, isOver, type Job, type OwnTimer, removeInstance, TIMERS,
+} from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
 import { continueUpdates, continueUpdateSoon } from './update.js';
+import { checkWaiting, unplacedTimerFired } from './waiting.js';
 
 /** A framework that the master rejects subscribes again after this time. */
 const REJECTED_MS = 5_000;
@@ -33,8 +38,11 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
   else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
-  else if (event.type === 'WebhookPosted') webhookPosted(state, state.jobs.get(event.name)!, event.result, effects);
-  else {
+  else if (event.type === 'AgentsChanged') agentsChanged(state, event.list, effects);
+  else if (event.type === 'WebhookPosted') {
+    const job = state.jobs.get(event.name);
+    if (job !== undefined) webhookPosted(state, job, event.result, effects);
+  } else {
     if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
     if (event.type === 'Started') started(state, effects);
     const isIdle = event.type === 'Started' && state.jobs.size === 0;
@@ -42,6 +50,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
     for (const notice of notices) handleNotice(state, notice, effects);
   }
   handleEnds(state, effects);
+  checkWaiting(state, effects);
   if (state.changedJobs.size > 0) {
     checkPermissions(state, state.changedJobs, effects);
     joinRoles(state, state.changedJobs, effects);
@@ -55,13 +64,14 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
 
 function clockSet(state: ControllerState, offsetMs: number, effects: ControllerEffects): void {
   state.clockOffsetMs = offsetMs;
-  for (const job of state.jobs.values()) awaitRun(state, job, effects);
+  for (const job of state.jobs.values()) resumeSchedule(state, job, effects);
 }
 
 function started(state: ControllerState, effects: ControllerEffects): void {
   awaitRetry(state, effects);
+  effects.push({ type: 'ListAgents' });
   for (const job of state.jobs.values()) {
-    awaitRun(state, job, effects);
+    resumeSchedule(state, job, effects);
     deliver(job, effects);
   }
 }
@@ -98,6 +108,7 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
   }),
   kill: ofTask(killIfDue),
   progress: ofJob(continueUpdateSoon),
+  unplaced: ofJob(unplacedTimerFired),
   schedule: ofJob(runIfDue),
   notify: ofJob((_state, job, effects) => post(job, effects)),
 };
@@ -115,7 +126,7 @@ function timerFired(state: ControllerState, timer: string, effects: ControllerEf
       continueUpdates(state, effects);
       break;
     case TIMERS.subscribe:
-      subscribeAgain(state);
+      subscribeAgain(state, state.scheduler.frameworkId);
       break;
     default: {
       const [kind, id = ''] = timer.split(':');
@@ -128,6 +139,7 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
   switch (notice.type) {
     case 'SUBSCRIBED':
       state.rejection = '';
+      state.hasSubscribed = true;
       stateDemandSoon(state, effects);
       for (const job of state.updating) continueUpdateSoon(state, job, effects);
       break;
@@ -138,6 +150,10 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
       handleStatus(state, notice.status, effects);
       break;
     case 'ERROR':
+      if (REMOVED.test(notice.message)) {
+        frameworkRemoved(state, effects);
+        break;
+      }
       state.rejection = notice.message;
       effects.push({ type: 'Log', level: 'error', text: 'jobs cannot run', fields: { reason: notice.message } });
       effects.push({ type: 'SetTimer', timer: TIMERS.subscribe, atMs: state.nowMs + REJECTED_MS });
@@ -146,11 +162,22 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
   }
 }
 
-/** After an error of the master, which has ended the subscription. A framework that was torn down gets a new id. */
-function subscribeAgain(state: ControllerState): void {
-  const { scheduler, rejection } = state;
+/** A teardown has ended all tasks for good, so the jobs are stopped. Later ones run in a new framework. */
+function frameworkRemoved(state: ControllerState, effects: ControllerEffects): void {
+  const active = state.hasSubscribed ? [...state.jobs.values()].filter((job) => !isOver(job)) : [];
+  for (const job of active) {
+    stopJob(state, job, effects);
+    amend(state, job, { message: `its framework was torn down; mete restart ${job.stored.spec.name} starts it again` });
+    for (const instance of [...job.instances.values()]) if (instance.taskId !== null) removeInstance(state, instance);
+  }
+  state.hasSubscribed = false;
+  subscribeAgain(state, null);
+}
+
+/** After an error of the master, which has ended the subscription. `id` null: as a new framework. */
+function subscribeAgain(state: ControllerState, id: FrameworkId | null): void {
+  const { scheduler } = state;
   if (scheduler.phase !== 'STOPPED') return;
-  const id = REMOVED.test(rejection) ? null : scheduler.frameworkId;
   state.scheduler = schedulerFor(state, id, [...state.jobs.values()]);
   reconcileTasks(state);
 }

@@ -2,21 +2,19 @@
  * Jobs with a schedule. One write records a run and advances `dueMs`, and the instances of the run are stored after it.
  * So every time of the schedule is accounted for exactly once, whichever master leads.
  */
+import { msOf } from '../../framework/task/core/template.js';
 import { parseCron, timesAfter } from '../../base/cron.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredRun } from '../../protocol/stored/jobs.js';
-import { followersOf } from './after.js';
 import type { ControllerEffects } from './events.js';
-import { stopTask } from './health.js';
 import { notify } from './notify.js';
-import { msOf } from './policies.js';
-import {
-  amend, type ControllerState, isBetweenRuns, isIdle, type Job, lastRunOf, mayRun, removeInstance, timeOfDayMs,
-  timerOf,
-} from './state.js';
+import { announceRun, resetInstances } from './runs.js';
+import { amend, type ControllerState, isBetweenRuns, type Job, lastRunOf, timeOfDayMs, timerOf } from './state.js';
 import { matchCount } from './update.js';
 
 const MAX_RUNS = 20;
+/** A clock that goes back by more than this was wrong, so the times that it has passed count again. */
+const CORRECTION_MS = 3 * 3_600_000;
 
 /** The times of a schedule; null without one, or if this master does not know its time zone. */
 function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterator<number, never> | null {
@@ -29,12 +27,26 @@ function timesOf(state: ControllerState, spec: JobSpec, afterMs: number): Iterat
 export function reschedule(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec, stopped, runs = [] } = job.stored;
   // The clock of the former leader may have been ahead.
-  const afterMs = Math.max(timeOfDayMs(state), ...runs.map(({ scheduledMs = 0 }) => scheduledMs));
+  const nowMs = timeOfDayMs(state);
+  const passed = runs.map(({ scheduledMs = 0 }) => scheduledMs).filter((ms) => ms <= nowMs + CORRECTION_MS);
+  const afterMs = Math.max(nowMs, ...passed);
   amend(state, job, { dueMs: stopped === true ? undefined : timesOf(state, spec, afterMs)?.next().value });
   awaitRun(state, job, effects);
 }
 
-export function awaitRun(state: ControllerState, { stored: { spec, dueMs } }: Job, effects: ControllerEffects): void {
+/** Sets the timer of the next run for a new leader, or after the clock was set. */
+export function resumeSchedule(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec, dueMs = 0 } = job.stored;
+  const limitMs = timeOfDayMs(state) + CORRECTION_MS;
+  if (dueMs <= limitMs || dueMs <= (timesOf(state, spec, limitMs)?.next().value ?? Infinity)) {
+    awaitRun(state, job, effects);
+    return;
+  }
+  reschedule(state, job, effects);
+  effects.push({ type: 'Log', level: 'warn', text: 'clock went back: schedule reset', fields: { job: spec.name } });
+}
+
+function awaitRun(state: ControllerState, { stored: { spec, dueMs } }: Job, effects: ControllerEffects): void {
   if (dueMs === undefined) return;
   effects.push({ type: 'SetTimer', timer: timerOf('schedule', spec.name), atMs: dueMs - state.clockOffsetMs });
 }
@@ -109,30 +121,7 @@ export function startRun(
   }
   const run = { state: 'RUNNING', ...(scheduledMs === null ? {} : { scheduledMs }), startedMs: nowMs } as const;
   addRun(state, job, run, job.stored.runs ?? []);
-  const followers = [...followersOf(state, [job])].filter((other) => other !== job);
-  for (const follower of followers) waitAgain(state, follower, job);
-  reset(state, job);
+  announceRun(state, job, 'run');
+  resetInstances(state, job);
   matchCount(state, job, effects);
-}
-
-function reset(state: ControllerState, job: Job): void {
-  amend(state, job, { message: undefined, isEndNotified: undefined });
-  for (const instance of [...job.instances.values()]) {
-    instance.retries = 0;
-    if (mayRun(instance)) stopTask(state, instance);
-    else removeInstance(state, instance);
-  }
-}
-
-/** A job that follows one with a schedule runs after each of its runs. */
-function waitAgain(state: ControllerState, job: Job, leader: Job): void {
-  if (job.isHeld) return;
-  if (isIdle(job)) {
-    reset(state, job);
-    job.isHeld = true;
-    return;
-  }
-  const message = `it was still running when job ${leader.stored.spec.name} began a run, and does not follow that one`;
-  amend(state, job, { message });
-  notify(state, job, 'skipped', message);
 }

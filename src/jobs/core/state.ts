@@ -3,19 +3,25 @@
  * registry has a copy of everything that a new leader needs (record.ts).
  */
 import type { TimeZones } from '../../base/cron.js';
+import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
-import type { Address, StoredJob, StoredRun } from '../../protocol/stored/jobs.js';
+import type {
+  Address, EndedTask, StoredJob, StoredRun, StoredVersion, StoredVolume,
+} from '../../protocol/stored/jobs.js';
 import type { Resources } from '../../resources/resources.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
+import type { AgentList } from './agent-watch.js';
 import { countOf } from './policies.js';
 
 /**
- * `ready` and `delayed` wait for an offer or for the end of the backoff, `storing` until their launch is stored. The
- * task of `starting`, `running`, `unreachable` and `stopping` may run. `succeeded` and `failed` do not start again.
+ * `queued`, `ready` and `delayed` wait for their turn under `parallelism`, for an offer, or for the end of the backoff;
+ * `storing` until their launch is stored. The task of `starting`, `running`, `unreachable` and `stopping` may run.
+ * `succeeded` and `failed` do not start again.
  */
 export const PHASES = [
-  'ready', 'delayed', 'storing', 'starting', 'running', 'unreachable', 'stopping', 'succeeded', 'failed',
+  'queued', 'ready', 'delayed', 'storing', 'starting', 'running', 'unreachable', 'stopping', 'succeeded', 'failed',
 ] as const;
 export type Phase = (typeof PHASES)[number];
 
@@ -31,6 +37,10 @@ export interface Instance {
   /** Null unless its job has health. */
   address: Address | null;
   runningMs: number | null;
+  /** When its task began to run; if that was under a former leader, when it was launched. */
+  startedMs: number | null;
+  /** Its last task that has ended. */
+  ended: EndedTask | null;
   /** Its task has a health check. */
   isChecked: boolean;
   /** It is among the addresses of its service. A new leader takes this from the registry. */
@@ -38,12 +48,20 @@ export interface Instance {
   /** When its task was first healthy, as far as this leader knows. */
   healthyMs: number | null;
   /** Why the latest health check of its task failed; empty if it did not. */
-  sickness: string;
+  healthError: string;
   /** Its agent is draining. */
   isMoving: boolean;
+  /** Its index is no longer wanted, but it serves until enough others are healthy. */
+  isSurplus: boolean;
+  /** A user has stopped this index. */
+  isCancelled: boolean;
+  /** The first port of its last task, if that has failed; else 0. The next task gets higher ones. */
+  failedPort: number;
   /** While `stopping`: its task is not killed before this time. */
   killMs: number;
-  /** Consecutive runs that ended soon. */
+  /** Consecutive runs that ended soon: the exponent of the backoff. */
+  backoffs: number;
+  /** Its failures with this revision, since it last ran for an hour. */
   failures: number;
   /** How often it has started again after a failure. */
   retries: number;
@@ -61,22 +79,34 @@ export interface Job {
   needs: Resources;
   /** Why its identity may not start instances; empty if it may. */
   refusal: string;
+  /** Its former versions, the latest first; and those that the registry has. */
+  versions: readonly StoredVersion[];
+  storedVersions: readonly StoredVersion[];
   readonly instances: Map<number, Instance>;
   /** Number of instances by phase. */
   readonly counts: Record<Phase, number>;
   readonly ready: Set<Instance>;
+  readonly queued: Set<Instance>;
+  /** With `everyAgent`: the agent of each wanted index. */
+  readonly agents: Map<number, AgentId>;
   /** Number of healthy instances. */
   healthy: number;
   /** It has not started: it waits for other jobs. */
   isHeld: boolean;
-  /** Additional indices during an update, so that new instances run before old ones end. */
-  spares: number;
+  /** Additional indices during an update, up to `maxSurge`, so that new instances run before old ones end. */
+  surge: number;
   /** How far it has relaxed its limit for an agent (spread.ts) since it last had no `ready` instance. */
   spreadRound: number;
   /** End of that round; null after a launch. */
   spreadUntilMs: number | null;
   /** When its update began, or an instance last became healthy. */
   progressMs: number;
+  /** When a service reports that it has `ready` instances; null while it has none. */
+  unplacedMs: number | null;
+  /** When a task of it last ended. */
+  endedMs: number;
+  /** The latest failure of an instance that keeps failing. */
+  crash: { readonly text: string; readonly atMs: number } | null;
   /** Failed attempts to deliver its first notification. */
   attempts: number;
   /** Its first notification is being delivered. */
@@ -91,7 +121,7 @@ export type Continuation =
   | { readonly type: 'acknowledge'; readonly status: TaskStatus }
   | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
-  | { readonly type: 'answer'; readonly request: number; readonly name: string };
+  | { readonly type: 'answer'; readonly request: number; readonly name: string; readonly applied: AppliedJob[] };
 
 export interface ControllerState {
   readonly seed: number;
@@ -111,6 +141,14 @@ export interface ControllerState {
   /** Why the master rejects the framework; empty if it does not. */
   rejection: string;
   readonly jobs: Map<string, Job>;
+  /** The jobs that name a job in `after`, by its name. */
+  readonly followers: Map<string, Set<Job>>;
+  /** One-time jobs that have ended, the oldest first; some may run again. */
+  readonly ended: Set<Job>;
+  /** Null until the first `AgentsChanged`. */
+  agents: AgentList['agents'] | null;
+  /** The master has accepted the current framework since it leads. */
+  hasSubscribed: boolean;
   /** Instances by their latest task. */
   readonly byTask: Map<TaskId, Instance>;
   readonly delayed: Set<Instance>;
@@ -122,6 +160,8 @@ export interface ControllerState {
   readonly updating: Set<Job>;
   /** Those of them that have changed since their last step. */
   readonly stale: Set<Job>;
+  /** Jobs whose instances have changed in this event. */
+  readonly touched: Set<Job>;
   /** Jobs that may have ended in this event. */
   readonly ending: Set<Job>;
   /** Names of jobs whose healthy instances have changed in this event. */
@@ -151,7 +191,7 @@ export const TIMERS = {
 } as const;
 
 /** Timers of one task or job, such as `kill:TASK`. */
-export type OwnTimer = 'warm' | 'kill' | 'progress' | 'schedule' | 'notify';
+export type OwnTimer = 'warm' | 'kill' | 'progress' | 'unplaced' | 'schedule' | 'notify';
 
 export function timerOf(kind: OwnTimer, id: string): string {
   return `${kind}:${id}`;
@@ -166,8 +206,33 @@ export function roleOf({ stored }: Job): string {
   return stored.spec.role ?? '*';
 }
 
-export function isWanted({ stored, spares }: Job, index: number): boolean {
-  return stored.stopped !== true && index < countOf(stored.spec) + spares;
+/** The number of instances that a job should have. */
+export function wantedCount({ stored: { spec }, agents }: Job): number {
+  return spec.everyAgent === true ? agents.size : countOf(spec);
+}
+
+/** Whether a job has this index apart from updates. */
+export function isRegular({ stored: { spec }, agents }: Job, index: number): boolean {
+  return spec.everyAgent === true ? agents.has(index) : index < countOf(spec);
+}
+
+export function isWanted(job: Job, index: number): boolean {
+  if (job.stored.stopped === true) return false;
+  return isRegular(job, index) || (job.surge > 0 && index < wantedCount(job) + job.surge);
+}
+
+export function volumeOf({ job, index }: Instance): StoredVolume | undefined {
+  return job.stored.volumes?.find((volume) => volume.index === index);
+}
+
+/** The only agent on which an instance may run; null if there is a choice. */
+export function homeOf(instance: Instance): AgentId | null {
+  return instance.job.agents.get(instance.index) ?? volumeOf(instance)?.agentId ?? null;
+}
+
+/** The description that a user has submitted last. */
+export function latestSpecOf({ stored }: Job): JobSpec {
+  return stored.pending ?? stored.spec;
 }
 
 /** The latest run that has started. */
@@ -191,9 +256,19 @@ export function amend(
   state.changedJobs.add(job);
 }
 
+export function setHeld(state: ControllerState, job: Job, isHeld: boolean): void {
+  if (job.isHeld !== isHeld) amend(state, job, { held: isHeld || undefined });
+  job.isHeld = isHeld;
+}
+
 /** Whether the task of an instance may run, as far as the controller knows. */
 export function mayRun({ phase }: Instance): boolean {
   return phase === 'starting' || phase === 'running' || phase === 'unreachable' || phase === 'stopping';
+}
+
+/** Whether a task of the job may run, or is about to. */
+export function hasTasks({ instances }: Job): boolean {
+  return [...instances.values()].some(({ taskId }) => taskId !== null);
 }
 
 /** Whether no instance runs or waits to start. */
@@ -216,6 +291,14 @@ export function setPhase(state: ControllerState, instance: Instance, phase: Phas
   if (isIdle(job)) state.ending.add(job);
 }
 
+/** Ends a cancelled instance whose task does not run. */
+export function setCancelled(state: ControllerState, instance: Instance): void {
+  forgetTask(state, instance);
+  instance.message = 'it was stopped by a user';
+  setPhase(state, instance, 'failed');
+  state.changedInstances.add(instance);
+}
+
 export function setHealthy(state: ControllerState, instance: Instance, isHealthy: boolean): void {
   if (instance.isHealthy === isHealthy) return;
   const { job } = instance;
@@ -228,6 +311,9 @@ export function setHealthy(state: ControllerState, instance: Instance, isHealthy
 /** Updates the sets that contain an instance. */
 function updateSets(state: ControllerState, instance: Instance): void {
   const { job, phase } = instance;
+  state.touched.add(job);
+  if (phase === 'queued') job.queued.add(instance);
+  else job.queued.delete(instance);
   if (phase === 'ready') job.ready.add(instance);
   else job.ready.delete(instance);
   updateReady(state, job);
@@ -258,12 +344,18 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     agentId: null,
     address: null,
     runningMs: null,
+    startedMs: null,
+    ended: null,
     isChecked: false,
     isHealthy: false,
     healthyMs: null,
-    sickness: '',
+    healthError: '',
     isMoving: false,
+    isSurplus: false,
+    isCancelled: false,
+    failedPort: 0,
     killMs: 0,
+    backoffs: 0,
     failures: 0,
     retries: 0,
     retryMs: 0,
@@ -282,6 +374,8 @@ export function removeInstance(state: ControllerState, instance: Instance): void
   forgetTask(state, instance);
   job.counts[phase]--;
   job.instances.delete(instance.index);
+  job.queued.delete(instance);
+  state.touched.add(job);
   job.ready.delete(instance);
   if (job.ready.size === 0) state.ready.delete(job);
   state.delayed.delete(instance);
@@ -295,8 +389,9 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   instance.taskId = taskId;
   instance.agentId = agentId;
   instance.runningMs = null;
+  instance.startedMs = null;
   instance.healthyMs = null;
-  instance.sickness = '';
+  instance.healthError = '';
   state.byTask.set(taskId, instance);
 }
 
@@ -306,5 +401,6 @@ export function forgetTask(state: ControllerState, instance: Instance): void {
   instance.agentId = null;
   instance.address = null;
   instance.isMoving = false;
+  instance.isSurplus = false;
   setHealthy(state, instance, false);
 }

@@ -3,6 +3,7 @@
  * acknowledged, so it counts once even if the master crashes.
  */
 import type { TaskStatus } from '../../protocol/messages/task.js';
+import { isPortTaken } from '../../protocol/messages/ports-label.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
 import type { ControllerEffects } from './events.js';
@@ -11,16 +12,21 @@ import { stateDemandSoon } from './launch.js';
 import { notifyFailing } from './notify.js';
 import { restartOf, waitsForAgents } from './policies.js';
 import {
-  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setHealthy, setPhase, TIMERS,
+  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setCancelled, setHealthy, setPhase, TIMERS,
 } from './state.js';
 import { continueUpdateSoon, move, rollBack } from './update.js';
+import { fallbackOf } from './versions.js';
 
 /** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
 const STABLE_MS = 10_000;
 const BACKOFF_MS = 1_000;
-const BACKOFF_MAX_MS = 300_000;
-/** An instance that has failed so often in a row keeps failing: a new revision is rolled back. */
+export const BACKOFF_MAX_MS = 300_000;
+/** An instance that has failed so often keeps failing: a new revision is rolled back. */
 const MAX_FAILURES = 3;
+/** Earlier failures do not count after a run of this length. */
+const RECOVERED_MS = 3_600_000;
+/** An instance that has lost so many tasks in a row, each soon after its start, is reported like a failing one. */
+const MAX_LOSSES = 5;
 
 export function handleStatus(state: ControllerState, status: TaskStatus, effects: ControllerEffects): void {
   const { taskId } = status;
@@ -59,11 +65,12 @@ function isAlive(state: ControllerState, instance: Instance, status: TaskStatus,
   }
   if (status.state === 'TASK_RUNNING') {
     instance.runningMs ??= state.nowMs;
+    instance.startedMs ??= state.nowMs;
     if (instance.phase !== 'running') setPhase(state, instance, 'running');
     noteHealth(state, instance, status, effects);
   } else if (status.state === 'TASK_KILLING') {
     // Not by this controller: it is unhealthy, preempted, or at the end of its time.
-    instance.sickness ||= 'it is being killed';
+    instance.healthError ||= 'it is being killed';
     setHealthy(state, instance, false);
   } else if (instance.phase !== 'running') setPhase(state, instance, 'starting');
   if (status.reason === 'REASON_AGENT_DRAINING') move(state, instance);
@@ -76,7 +83,11 @@ function unreachable(state: ControllerState, instance: Instance, effects: Contro
     if (phase !== 'stopping') setPhase(state, instance, 'unreachable');
     return;
   }
-  if (phase === 'ready') return;
+  if (phase === 'ready' || phase === 'queued') return;
+  if (instance.isCancelled) {
+    setCancelled(state, instance);
+    return;
+  }
   if (!isWanted(job, index)) {
     removeInstance(state, instance);
     return;
@@ -85,76 +96,107 @@ function unreachable(state: ControllerState, instance: Instance, effects: Contro
     forgetTask(state, instance); // it is killed if its agent returns
     state.changedInstances.add(instance);
   }
-  instance.failures = 0;
+  instance.backoffs = 0;
   setPhase(state, instance, 'ready');
   stateDemandSoon(state, effects);
 }
 
-function messageOf({ sickness }: Instance, { state, reason, healthy, message = '' }: TaskStatus): string {
-  if (state === 'TASK_KILLED' && healthy === false && sickness !== '') return `its health check failed: ${sickness}`;
+function messageOf({ healthError }: Instance, { state, reason, healthy, message = '' }: TaskStatus): string {
+  if (state === 'TASK_KILLED' && healthy === false && healthError !== '') {
+    return `its health check failed: ${healthError}`;
+  }
   return message === '' ? `${state}${reason === undefined ? '' : `, ${reason}`}` : message;
 }
 
 function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
-  const { job, index, phase } = instance;
-  const end = outcomeOf(status);
+  const { job, index, phase, agentId, runningMs, startedMs, address } = instance;
+  const { spec } = job.stored;
+  // Nothing has run, and the next task gets another port.
+  const end = isPortTaken(status) && spec.hostPorts === undefined ? 'lost' : outcomeOf(status);
   forgetTask(state, instance);
   state.changedInstances.add(instance);
+  job.endedMs = state.nowMs;
   if (!isWanted(job, index)) {
     removeInstance(state, instance);
     return;
   }
-  if (phase === 'stopping') instance.message = ''; // earlier failures are not those of its replacement
-  if (phase === 'stopping' || end === 'not-launched') {
+  if (agentId !== null && end !== 'not-launched') {
+    const endedMs = Math.max(startedMs ?? 0, endMsOf(state, status));
+    instance.ended = { taskId: status.taskId, agentId, ...(startedMs === null ? {} : { startedMs }), endedMs };
+  }
+  if (instance.isCancelled) {
+    setCancelled(state, instance);
+    return;
+  }
+  if (phase === 'stopping') Object.assign(instance, { message: '', failures: 0 }); // not those of its replacement
+  else if (end !== 'not-launched') instance.message = messageOf(instance, status);
+  if (phase === 'stopping' || end === 'not-launched' || end === 'evicted') {
     startAgain(state, instance, 0, effects);
     return;
   }
-  instance.message = messageOf(instance, status);
-  if (end === 'evicted') {
-    startAgain(state, instance, 0, effects);
-    return;
-  }
-  const { spec } = job.stored;
+  instance.failedPort = Object.values(address?.ports ?? {})[0] ?? 0;
+  if (runningMs !== null && state.nowMs - runningMs >= RECOVERED_MS) instance.failures = 0;
   const restart = restartOf(spec);
+  if (end === 'failed' || (end === 'finished' && restart === 'always')) instance.failures++;
   const isLast = restart === 'never' || (restart === 'on-failure' && end === 'finished');
   if (end !== 'lost' && (isLast || instance.retries >= (spec.retries ?? Infinity))) {
     setPhase(state, instance, end === 'finished' ? 'succeeded' : 'failed');
     return;
   }
   if (end === 'failed' && restart === 'on-failure') instance.retries++;
-  const sinceMs = instance.isChecked ? instance.healthyMs : instance.runningMs;
-  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, backoffMs(instance.failures));
-  const failures = wasStable ? 0 : instance.failures;
+  const sinceMs = instance.isChecked ? instance.healthyMs : runningMs;
+  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, backoffMs(instance.backoffs));
+  const backoffs = wasStable ? 0 : instance.backoffs;
   // After a loss a stable instance starts again at once.
-  startAgain(state, instance, end === 'lost' && wasStable ? 0 : failures + 1, effects);
-  if (end !== 'lost') judge(state, instance, status, effects);
+  startAgain(state, instance, end === 'lost' && wasStable ? 0 : backoffs + 1, effects);
+  if (end !== 'lost') handleCrashLoop(state, instance, status, effects);
+  else if (instance.backoffs >= MAX_LOSSES) {
+    notifyFailing(state, job, `instance ${index} keeps being lost: ${instance.message}`);
+  }
 }
 
-/** Rolls back a revision on trial whose instance keeps failing, or never passed its health check. */
-function judge(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
+/** A status may be delivered long after the end of its task, such as after a failover. */
+function endMsOf({ nowMs }: ControllerState, { timestamp }: TaskStatus): number {
+  return timestamp === undefined ? nowMs : Math.min(nowMs, Math.round(timestamp * 1000));
+}
+
+/** Rolls back or reports a revision whose instance keeps failing, or never passed its health check. */
+function handleCrashLoop(
+  state: ControllerState,
+  instance: Instance,
+  status: TaskStatus,
+  effects: ControllerEffects,
+): void {
   const { job, index, failures, healthyMs, revision, message } = instance;
+  const isCurrent = revision === job.stored.revision;
+  if (!isCurrent) instance.failures = 0;
   const wasNeverHealthy = status.healthy === false && healthyMs === null;
   if (failures < MAX_FAILURES && !wasNeverHealthy) return;
   const why = `instance ${index} ${wasNeverHealthy ? 'did not become healthy' : 'kept failing'}: ${message}`;
-  if (job.stored.onTrial === true && revision === job.stored.revision) rollBack(state, job, why, effects);
-  else notifyFailing(state, job, why);
+  const fallback = job.stored.onTrial === true && isCurrent ? fallbackOf(job) : undefined;
+  if (fallback !== undefined) {
+    rollBack(state, job, fallback, why, effects);
+    return;
+  }
+  job.crash = { text: why, atMs: state.nowMs };
+  notifyFailing(state, job, why);
 }
 
 /** The delay before the next start after so many runs that ended soon. */
-export function backoffMs(failures: number): number {
-  return failures === 0 ? 0 : Math.min(BACKOFF_MS * 2 ** (failures - 1), BACKOFF_MAX_MS);
+export function backoffMs(backoffs: number): number {
+  return backoffs === 0 ? 0 : Math.min(BACKOFF_MS * 2 ** (backoffs - 1), BACKOFF_MAX_MS);
 }
 
 export function startAgain(
   state: ControllerState,
   instance: Instance,
-  failures: number,
+  backoffs: number,
   effects: ControllerEffects,
 ): void {
-  instance.failures = failures;
-  instance.retryMs = failures === 0 ? 0 : state.nowMs + backoffMs(failures);
+  instance.backoffs = backoffs;
+  instance.retryMs = backoffs === 0 ? 0 : state.nowMs + backoffMs(backoffs);
   state.changedInstances.add(instance);
-  if (failures === 0) {
+  if (backoffs === 0) {
     setPhase(state, instance, 'ready');
     stateDemandSoon(state, effects);
     return;

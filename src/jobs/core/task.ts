@@ -3,19 +3,24 @@ import { commandTaskOf } from '../../framework/task/core/task-info.js';
 import { cached, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
 import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
-import { countOf, isService } from './policies.js';
-import { type Instance, lastRunOf } from './state.js';
+import { isBound, isService, volumeNameOf } from './policies.js';
+import { type Instance, lastRunOf, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
 const DRIVER_RESOURCES = { cpus: 0.1 } as const;
 
 export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const { module, args = [], resources, labels } = spec;
-  const service = isService(spec) ? { labels: { [MOVES_LABEL.key]: MOVES_LABEL.value, ...labels } } : {};
-  if (module === undefined) return { ...spec, ...service };
+  const own = {
+    ...(isService(spec) && !isBound(spec) ? { [MOVES_LABEL.key]: MOVES_LABEL.value } : {}),
+    ...((spec.ports ?? []).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
+  };
+  const labelled = { ...spec, labels: { ...own, ...labels } };
+  if (module === undefined) return labelled;
   const meteArguments = ['driver', module, ...args];
-  return { ...spec, ...service, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
+  return { ...labelled, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
 });
 
 /** Characters of the description. */
@@ -28,7 +33,7 @@ function environmentOf({ job, index }: Instance, master: string): Record<string,
   return {
     METE_JOB: spec.name,
     METE_INDEX: String(index),
-    METE_COUNT: String(countOf(spec)),
+    METE_COUNT: String(wantedCount(job)),
     ...(runMs === undefined ? {} : { METE_SCHEDULED: String(Math.floor(runMs / 1000)) }),
     ...(spec.module === undefined ? {} : { METE_MASTER: master, METE_ROLE: roleOf(spec) }),
   };
@@ -43,12 +48,24 @@ function discoveryOf({ name, ports: names = [] }: JobSpec, ports: readonly numbe
 /** REQUIRES: the instance has the ids of the task and its agent. */
 export function taskOf(instance: Instance, share: Share, master: string): TaskInfo {
   const { spec } = instance.job.stored;
+  const { ports: names = [], containerPorts, volume } = spec;
+  const inner = new Map(Object.entries(containerPorts ?? {}));
+  const mappings = share.ports.map((hostPort, i) => ({ hostPort, containerPort: inner.get(names[i]!) ?? hostPort }));
   const task = commandTaskOf(templateOf(spec), {
     name: `${spec.name}.${instance.index}`,
     taskId: instance.taskId!,
     agentId: instance.agentId!,
-    share,
+    share: { ...share, ports: mappings.map(({ containerPort }) => containerPort) },
     env: environmentOf(instance, master),
   });
-  return share.ports.length === 0 ? task : { ...task, discovery: discoveryOf(spec, share.ports) };
+  const { container } = task;
+  const network = containerPorts === undefined ? {} : { networkInfos: [{ name: 'bridge', portMappings: mappings }] };
+  const mount = volume?.path.startsWith('/') === true
+    ? { volumes: [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' as const }] }
+    : {};
+  return {
+    ...task,
+    ...(container === undefined ? {} : { container: { ...container, ...network, ...mount } }),
+    ...(share.ports.length === 0 ? {} : { discovery: discoveryOf(spec, share.ports) }),
+  };
 }

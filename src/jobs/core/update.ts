@@ -1,65 +1,93 @@
 /**
  * Makes the instances of a job match its description: starts missing ones, stops those that are not wanted, and
- * replaces those of an older revision or on a draining agent. During such an update some additional instances start
- * first, and a healthy old one stops only if enough others are healthy.
+ * replaces those of an older revision or on a draining agent. During such an update up to `maxSurge` additional
+ * instances start first, and a healthy old one stops only if enough others are healthy.
  */
-import { obstacleFor } from './after.js';
+import { msOf } from '../../framework/task/core/template.js';
+import type { StoredVersion } from '../../protocol/stored/jobs.js';
+import { allUsed, obstacleFor } from './after.js';
+import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { stateDemandSoon } from './launch.js';
-import { needsOf } from './needs.js';
-import { notify } from './notify.js';
-import { countOf, isService, maxSurgeOf, minHealthyOf, msOf, progressDeadlineOf } from './policies.js';
+import { notify, notifyFailing } from './notify.js';
+import { isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
-  addInstance, amend, type ControllerState, forgetTask, type Instance, isBetweenRuns, isIdle, isWanted, type Job,
-  mayRun, removeInstance, setPhase, timerOf, TIMERS,
+  addInstance, amend, type ControllerState, forgetTask, homeOf, type Instance, isBetweenRuns, isIdle, isRegular,
+  isWanted, type Job, mayRun, removeInstance, setHeld, setPhase, timerOf, TIMERS, wantedCount,
 } from './state.js';
+import { changeSpec, fallbackOf, nextVersion } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
 export function matchCount(state: ControllerState, job: Job, effects: ControllerEffects): void {
-  for (const instance of [...job.instances.values()]) {
-    if (!isWanted(job, instance.index)) endInstance(state, instance);
+  const { spec, stopped, inputs } = job.stored;
+  if (spec.everyAgent === true) chooseAgents(state, job);
+  endUnwanted(state, job);
+  if (job.isHeld && obstacleFor(state, job) === null) {
+    setHeld(state, job, false);
+    amend(state, job, { inputs: inputs === undefined ? undefined : allUsed(inputs) });
+    job.progressMs = state.nowMs;
   }
-  const mayStart = job.stored.stopped !== true && !isBetweenRuns(job);
-  if (mayStart && !(job.isHeld && obstacleFor(state, job) !== null)) {
-    job.isHeld = false;
-    const wanted = countOf(job.stored.spec) + job.spares;
-    for (let index = 0; index < wanted; index++) if (!job.instances.has(index)) addInstance(state, job, index);
+  if (stopped !== true && !isBetweenRuns(job) && !job.isHeld) {
+    addMissing(state, job);
     if (job.ready.size > 0) stateDemandSoon(state, effects);
   }
+  state.touched.add(job);
   if (isIdle(job)) state.ending.add(job);
   else if (job.stored.isEndNotified === true) amend(state, job, { isEndNotified: undefined });
 }
 
-/** Ends an instance for good. Results of a job that has stopped remain. */
-function endInstance(state: ControllerState, instance: Instance): void {
-  const { phase, job } = instance;
-  const isResult = phase === 'succeeded' || phase === 'failed';
-  if (isResult && instance.index < countOf(job.stored.spec)) return;
-  if (mayRun(instance)) stopTask(state, instance);
-  else removeInstance(state, instance);
+export function addMissing(state: ControllerState, job: Job): void {
+  const isDense = job.stored.spec.everyAgent !== true;
+  const indices = isDense ? Array(wantedCount(job) + job.surge).keys() : job.agents.keys();
+  for (const index of indices) if (!job.instances.has(index)) addInstance(state, job, index);
+}
+
+/**
+ * Results of a job that has stopped remain. A healthy instance of a service serves on as long as one with a wanted
+ * index is not healthy.
+ */
+function endUnwanted(state: ControllerState, job: Job): void {
+  const { spec, stopped } = job.stored;
+  const unwanted: Instance[] = [];
+  let missing = isService(spec) && stopped !== true && spec.everyAgent !== true ? wantedCount(job) : 0;
+  for (const instance of job.instances.values()) {
+    instance.isSurplus = false;
+    if (!isWanted(job, instance.index)) unwanted.push(instance);
+    else if (instance.isHealthy) missing--;
+  }
+  for (const instance of unwanted.sort((a, b) => a.index - b.index)) {
+    const { phase, index, isHealthy } = instance;
+    if ((phase === 'succeeded' || phase === 'failed') && isRegular(job, index)) continue;
+    if (isHealthy && missing-- > 0) {
+      instance.isSurplus = true;
+      state.updating.add(job);
+    } else if (mayRun(instance)) stopTask(state, instance);
+    else removeInstance(state, instance);
+  }
 }
 
 /** Replaces the instances of older revisions. Those that do not run yet start with the new one. */
 export function startUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
   for (const instance of job.instances.values()) {
+    instance.failures = 0;
     if (instance.phase === 'storing') forgetTask(state, instance);
     else if (instance.phase !== 'delayed') continue;
-    instance.failures = 0;
-    instance.retryMs = 0;
-    instance.message = '';
+    Object.assign(instance, { backoffs: 0, retryMs: 0, message: '' });
     setPhase(state, instance, 'ready');
     state.changedInstances.add(instance);
   }
   stateDemandSoon(state, effects);
   job.progressMs = state.nowMs;
+  job.surge = Math.min(job.surge, maxSurgeOf(job.stored.spec));
+  matchCount(state, job, effects);
   state.updating.add(job);
   continueUpdate(state, job, effects);
 }
 
 /** Replaces an instance of a service whose agent is draining. */
 export function move(state: ControllerState, instance: Instance): void {
-  if (!isService(instance.job.stored.spec) || instance.phase === 'stopping') return;
+  if (!isService(instance.job.stored.spec) || instance.phase === 'stopping' || homeOf(instance) !== null) return;
   instance.isMoving = true;
   state.updating.add(instance.job);
 }
@@ -85,26 +113,29 @@ function isOld({ revision, isMoving, job }: Instance): boolean {
 function continueUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
   if (!state.updating.has(job)) return;
   const { spec, stopped, onTrial } = job.stored;
-  const count = countOf(spec);
+  const count = wantedCount(job);
+  if ([...job.instances.values()].some(({ isSurplus }) => isSurplus)) endUnwanted(state, job);
   const launched = [...job.instances.values()].filter((one) => mayRun(one) && one.phase !== 'stopping');
   const old = launched.filter(isOld);
   // A new leader does not count on instances before their agent has confirmed them.
   const healthy = launched.filter(({ isHealthy, phase }) => isHealthy && phase === 'running');
-  const isComplete = old.length === 0 && healthy.filter(({ index }) => index < count).length === count;
+  const isComplete = old.length === 0 && healthy.filter(({ index }) => isRegular(job, index)).length === count;
   if (stopped === true || isComplete) {
     state.updating.delete(job);
-    job.spares = 0;
-    if (onTrial === true) amend(state, job, { onTrial: undefined });
+    job.surge = 0;
+    // Without instances, the trial is still to come.
+    if (isComplete && count > 0 && onTrial === true) amend(state, job, { onTrial: undefined, wasHealthy: true });
     matchCount(state, job, effects);
     return;
   }
-  if (onTrial === true && rollBackIfStuck(state, job, effects)) return;
-  const spares = Math.min(maxSurgeOf(spec), old.length);
-  if (spares > job.spares) {
-    job.spares = spares;
+  const isDrain = onTrial !== true && old.every(({ revision }) => revision === job.stored.revision);
+  if (!isDrain && endIfOverdue(state, job, old, effects)) return;
+  const surge = Math.min(maxSurgeOf(spec), old.length);
+  if (surge > job.surge) {
+    job.surge = surge;
     matchCount(state, job, effects);
   }
-  let dispensable = healthy.length - minHealthyOf(spec);
+  let dispensable = healthy.length - (count - maxUnavailableOf(spec));
   // A drain has a deadline, so its instances come first.
   for (const instance of old.sort((a, b) => Number(b.isMoving) - Number(a.isMoving))) {
     if (!instance.isHealthy || (instance.phase === 'running' && dispensable-- > 0)) stopTask(state, instance);
@@ -113,56 +144,100 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
 
 /** Why an instance of the new revision is not healthy; null if it is, or if it is not of that revision. */
 export function delayOf(instance: Instance): string | null {
-  const { phase, isHealthy, sickness, message, revision, job } = instance;
-  const { maxPerAgent } = job.stored.spec;
-  const where = maxPerAgent === undefined ? '' : ` on an agent that maxPerAgent (${maxPerAgent}) allows`;
-  if (phase === 'ready') return `waits for resources${where}`;
+  const { phase, isHealthy, healthError, message, revision, job } = instance;
+  if (phase === 'ready') return `waits for resources${placeText(instance)}`;
   if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;
   if (phase === 'unreachable') return 'is unreachable';
   if (phase !== 'running') return 'is starting';
-  return sickness === '' ? 'is not healthy yet' : `is not healthy: ${sickness}`;
+  return healthError === '' ? 'is not healthy yet' : `is not healthy: ${healthError}`;
 }
 
-function rollBackIfStuck(state: ControllerState, job: Job, effects: ControllerEffects): boolean {
-  const { spec } = job.stored;
-  const atMs = job.progressMs + msOf(progressDeadlineOf(spec));
-  if (state.nowMs < atMs) {
-    effects.push({ type: 'SetTimer', timer: timerOf('progress', spec.name), atMs });
+/** The limits on the agent of an instance that `mete why` cannot know; empty if there are none. */
+export function placeText(instance: Instance): string {
+  const { maxPerAgent, hostPorts = {}, volume } = instance.job.stored.spec;
+  const home = homeOf(instance);
+  const ports = Object.values(hostPorts);
+  const withPorts = ports.length === 0 ? '' : ` with port ${ports.join(' and ')} free in the resource ports`;
+  if (home !== null) return ` on agent ${home}${volume === undefined ? '' : ', which has its volume'}${withPorts}`;
+  if (maxPerAgent !== undefined) return ` on an agent that maxPerAgent (${maxPerAgent}) allows${withPorts}`;
+  return withPorts === '' ? '' : ` on an agent${withPorts}`;
+}
+
+/** Why the instances of a service are late: none has become healthy for `progressDeadline`. Null if they are not. */
+export function overdueText(state: ControllerState, job: Job): string | null {
+  const deadline = progressDeadlineOf(job.stored.spec);
+  if (state.nowMs < job.progressMs + msOf(deadline)) return null;
+  for (const instance of job.instances.values()) {
+    const delay = delayOf(instance);
+    if (delay !== null) return `no progress for ${deadline}: instance ${instance.index} ${delay}`;
+  }
+  return null;
+}
+
+/**
+ * At its deadline, a version on trial is rolled back, and a restart is given up. Other updates have nothing to return
+ * to, so they are reported and go on. Returns whether the update has ended.
+ */
+function endIfOverdue(state: ControllerState, job: Job, old: readonly Instance[], effects: ControllerEffects): boolean {
+  const { spec, pending, revision, onTrial } = job.stored;
+  const deadlineMs = msOf(progressDeadlineOf(spec));
+  const why = overdueText(state, job);
+  if (why === null) {
+    // Old instances may be slow to end, which is not the fault of the new ones.
+    if (state.nowMs >= job.progressMs + deadlineMs) job.progressMs = state.nowMs;
+    effects.push({ type: 'SetTimer', timer: timerOf('progress', spec.name), atMs: job.progressMs + deadlineMs });
     return false;
   }
-  const late = [...job.instances.values()].find((instance) => delayOf(instance) !== null);
-  if (late === undefined) {
-    job.progressMs = state.nowMs; // old instances are slow to end, which is not the fault of the new ones
-    return rollBackIfStuck(state, job, effects);
+  const fallback = onTrial === true ? fallbackOf(job) : undefined;
+  if (fallback !== undefined) {
+    rollBack(state, job, fallback, why, effects);
+    return true;
   }
-  const why = `no progress for ${progressDeadlineOf(spec)}: instance ${late.index} ${delayOf(late)!}`;
-  rollBack(state, job, why, effects);
+  const isRestart = old.every((instance) => instance.revision > (job.versions[0]?.revision ?? 0));
+  if (!isRestart) {
+    notifyFailing(state, job, why);
+    return false;
+  }
+  const message = `the restart was given up: ${why}`;
+  changeSpec(state, job, spec, pending);
+  amend(state, job, { message, changeFailed: true });
+  notify(state, job, 'rolled-back', message);
+  keepInstances(state, job, 0, revision);
+  job.surge = 0;
+  startUpdate(state, job, effects);
   return true;
 }
 
-/** Returns a service to its previous description. `why` null: a user has requested it. REQUIRES: it has one. */
-export function rollBack(state: ControllerState, job: Job, why: string | null, effects: ControllerEffects): void {
-  const { previous, spec, revision, version } = job.stored;
-  const reason = why ?? 'requested by a user';
-  const message = `revision ${revision} was rolled back: ${reason}`;
-  if (why !== null) notify(state, job, 'rolled-back', message);
-  amend(state, job, {
-    spec: { ...previous!.spec, count: countOf(spec) },
-    previous: undefined,
-    onTrial: undefined,
-    revision: revision + 1,
-    version: version + 1,
-    changedMs: state.nowMs,
-    message,
-  });
-  job.needs = needsOf(job.stored.spec);
-  // Instances of the previous description stay.
+/** The instances of these revisions have the current description, so they are not replaced. */
+function keepInstances(state: ControllerState, job: Job, first: number, last: number): void {
   for (const instance of job.instances.values()) {
-    if (instance.revision !== previous!.revision) continue;
+    if (instance.revision < first || instance.revision > last) continue;
     instance.revision = job.stored.revision;
     state.changedInstances.add(instance);
   }
-  effects.push({ type: 'Log', level: 'warn', text: 'job rolled back', fields: { job: spec.name, reason } });
+}
+
+/** Returns a service to a former version. `why` null: a user has requested it. */
+export function rollBack(
+  state: ControllerState,
+  job: Job,
+  target: StoredVersion,
+  why: string | null,
+  effects: ControllerEffects,
+): void {
+  const { spec: { name, count }, pending, revision } = job.stored;
+  const reason = why ?? 'requested by a user';
+  const message = `revision ${revision} was rolled back: ${reason}`;
+  if (why !== null) notify(state, job, 'rolled-back', message);
+  const { count: _former, ...rest } = target.spec;
+  const spec = count === undefined ? rest : { ...rest, count };
+  // A version that waits for its predecessors outlasts the failure of the one before.
+  const next = why === null ? undefined : pending;
+  nextVersion(state, job, spec, target);
+  changeSpec(state, job, spec, next);
+  amend(state, job, { message, changeFailed: why !== null && next === undefined ? true : undefined });
+  keepInstances(state, job, target.revision, target.revision);
+  effects.push({ type: 'Log', level: 'warn', text: 'job rolled back', fields: { job: name, reason } });
   startUpdate(state, job, effects);
 }

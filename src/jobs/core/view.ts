@@ -1,19 +1,26 @@
 /** Jobs as the HTTP API shows them. */
 import { labelOf, requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type {
-  InstanceView, JobState, JobSummary, JobView, RunView, ServiceView,
+  InstanceView, JobState, JobSummary, JobView, RunView, ServiceView, VersionView, VolumeView,
 } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { StoredRun } from '../../protocol/stored/jobs.js';
-import { obstacleFor } from './after.js';
+import { resource } from '../../protocol/messages/common.js';
+import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
+import { toV1Json } from '../../protocol/v1/json.js';
+import { blockerOf, obstacleFor } from './after.js';
+import { changedFields } from './changed-fields.js';
 import { requestOf } from './needs.js';
-import { countOf, isService } from './policies.js';
+import { FAILING_MS } from './notify.js';
+import { isService } from './policies.js';
 import {
-  type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase,
+  type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase, wantedCount,
 } from './state.js';
-import { delayOf } from './update.js';
+import { delayOf, overdueText, placeText } from './update.js';
+import { previousOf } from './versions.js';
+import { idOf } from './volumes.js';
 
 const STATES: Readonly<Record<Phase, string>> = {
+  queued: 'WAITING',
   ready: 'WAITING',
   delayed: 'BACKOFF',
   storing: 'STARTING',
@@ -31,10 +38,11 @@ function stateOf({ updating }: ControllerState, job: Job): JobState {
   if (stored.stopped === true) return isOver(job) ? 'STOPPED' : 'STOPPING';
   if (isBetweenRuns(job)) return 'SCHEDULED';
   if (isOver(job) && !isService(spec)) return counts.failed > 0 ? 'FAILED' : 'SUCCEEDED';
-  if (updating.has(job)) return 'UPDATING';
+  if (job.isHeld || (spec.everyAgent === true && job.agents.size === 0)) return 'WAITING';
+  if (updating.has(job) || stored.pending !== undefined) return 'UPDATING';
   const launched = counts.running + counts.starting + counts.storing;
   const up = spec.health === undefined ? counts.running : job.healthy;
-  if (isService(spec)) return up >= countOf(spec) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
+  if (isService(spec)) return up >= wantedCount(job) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
   return counts.running > 0 ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
 }
 
@@ -47,15 +55,16 @@ export function failureIn({ counts, instances }: Job): string {
   return '';
 }
 
-/** What `mete why` cannot know: the limit per agent, what an update waits for, or why an instance is not healthy. */
+/** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
 function delayIn({ updating }: ControllerState, job: Job): string {
-  const { health, maxPerAgent } = job.stored.spec;
+  const { health, everyAgent } = job.stored.spec;
+  if (everyAgent === true && job.agents.size === 0 && job.stored.stopped !== true) return 'no agent is suitable';
   const [waiting] = job.ready;
-  if (waiting !== undefined && maxPerAgent !== undefined) return `instance ${waiting.index} ${delayOf(waiting)!}`;
+  if (waiting !== undefined && placeText(waiting) !== '') return `instance ${waiting.index} ${delayOf(waiting)!}`;
   const isUpdating = updating.has(job);
   if (!isUpdating && (health === undefined || job.healthy >= job.counts.running)) return '';
   for (const instance of job.instances.values()) {
-    const delay = isUpdating || instance.sickness !== '' ? delayOf(instance) : null;
+    const delay = isUpdating || instance.healthError !== '' ? delayOf(instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;
   }
   return '';
@@ -66,8 +75,21 @@ function messageOf(state: ControllerState, job: Job): string {
   if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
-  const now = (job.isHeld ? obstacleFor(state, job) : null) ?? (failureIn(job) || delayIn(state, job));
+  const obstacle = job.isHeld || job.stored.pending !== undefined ? obstacleFor(state, job) : null;
+  const waiting = obstacle === null || job.isHeld ? obstacle : `the new version ${obstacle}`;
+  const crash = job.crash !== null && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
+  const now = waiting ?? (failureIn(job) || delayIn(state, job) || crash);
   return [message, now].filter((part) => part !== '').join('; ');
+}
+
+/** Why the latest change has not taken effect, and will not by itself; null if it has or may. */
+function changeFailureOf(state: ControllerState, job: Job): string | null {
+  const { spec, pending, changeFailed, message = '', stopped, wasHealthy, onTrial } = job.stored;
+  if (changeFailed === true) return message;
+  if (job.isHeld || pending !== undefined) return blockerOf(state, job);
+  if (!isService(spec) || stopped === true || onTrial === true) return null;
+  const isLate = wasHealthy !== true || state.updating.has(job);
+  return isLate && ![...job.instances.values()].some(({ isMoving }) => isMoving) ? overdueText(state, job) : null;
 }
 
 function secondsOf(ms: number | undefined): number | null {
@@ -89,10 +111,10 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     role: spec.role ?? '*',
     principal: stored.principal ?? null,
     service: isService(spec),
-    count: countOf(spec),
+    count: wantedCount(job),
     running: counts.running,
     healthy: job.healthy,
-    waiting: counts.ready + counts.delayed + counts.storing + counts.starting + counts.unreachable,
+    waiting: counts.queued + counts.ready + counts.delayed + counts.storing + counts.starting + counts.unreachable,
     succeeded: counts.succeeded,
     failed: counts.failed,
     schedule: spec.schedule ?? null,
@@ -102,14 +124,41 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     version: stored.version,
     created: stored.createdMs / 1000,
     changed: stored.changedMs / 1000,
+    ended: isOver(job) ? Math.max(job.endedMs, stored.changedMs) / 1000 : null,
     message: messageOf(state, job),
+    change_failure: changeFailureOf(state, job),
   };
 }
 
+/** An instance without a task shows its last one. */
 function viewInstance(instance: Instance): InstanceView {
-  const { index, phase, taskId, agentId, isHealthy: healthy, failures, retryMs, message } = instance;
-  const retry = phase === 'delayed' ? retryMs / 1000 : null;
-  return { index, state: STATES[phase], task_id: taskId, agent_id: agentId, healthy, failures, retry, message };
+  const { index, phase, taskId, agentId, startedMs, isHealthy: healthy, failures, retryMs, message } = instance;
+  const last = taskId === null && phase !== 'ready' && phase !== 'queued' ? instance.ended : null;
+  return {
+    index,
+    state: phase === 'failed' && instance.isCancelled ? 'CANCELLED' : STATES[phase],
+    task_id: last?.taskId ?? taskId,
+    agent_id: last?.agentId ?? agentId,
+    started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
+    ended: secondsOf(last?.endedMs),
+    healthy,
+    failures,
+    retry: phase === 'delayed' ? retryMs / 1000 : null,
+    message,
+  };
+}
+
+function viewVersions({ stored, versions }: Job): VersionView[] {
+  const current = { revision: stored.revision, healthy: stored.wasHealthy === true, replaced: null, fields: [] };
+  const former = versions.map(({ revision, healthy, replacedMs, spec }) =>
+    ({ revision, healthy, replaced: replacedMs / 1000, fields: changedFields(stored.spec, spec) }));
+  return [current, ...former];
+}
+
+function viewVolume(volume: StoredVolume): VolumeView {
+  const { index, agentId, reserved } = volume;
+  const json = toV1Json(resource, volume.resource) as VolumeView['resource'];
+  return { index, id: idOf(volume), agent_id: agentId, reserved, resource: json };
 }
 
 /** Instances that need attention come before those that have succeeded. */
@@ -124,7 +173,9 @@ export function viewJob(state: ControllerState, job: Job, limit: number): JobVie
     request_id: labelOf(requestFromMessage(requestOf(stored.spec).message)),
     framework_id: state.scheduler.frameworkId,
     spec: stored.spec,
-    previous: stored.previous?.spec ?? null,
+    previous: previousOf(job)?.spec ?? null,
+    versions: viewVersions(job),
+    volumes: (stored.volumes ?? []).map(viewVolume),
     instances: sorted.slice(0, limit).map(viewInstance),
     instances_total: instances.size,
     runs: (stored.runs ?? []).map(viewRun),

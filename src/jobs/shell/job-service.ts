@@ -4,27 +4,33 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkId, LogFunction } from '../../base/core.js';
+import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
 import { createController } from '../core/create.js';
-import type { ControllerEffect, ControllerEvent, JobCall } from '../core/events.js';
+import {
+  type ControllerEffect, type ControllerEvent, expectedVersion, type JobCall, namesOf, specsOf,
+} from '../core/events.js';
 import { reduceController } from '../core/reduce.js';
 import type { ControllerState, Job } from '../core/state.js';
+import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import { JOBS_REMOTE } from '../../protocol/job-identity.js';
 import type { JobOperation, StoredJob } from '../../protocol/stored/jobs.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import { createRunner, type EffectBatch, type Runner } from '../../platform/runner/runner.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
+import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
-import { nameIn } from './session.js';
 import type { Webhooks } from './webhooks.js';
 
 /** `status` is an HTTP status; with an error, `message` is the reason. */
-export type JobCallback = (status: number, message: string) => void;
+export type JobCallback = (status: number, message: string, applied?: readonly AppliedJob[]) => void;
 
 export interface JobServiceOptions {
-  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone'>;
+  readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone' | 'operate'>;
+  readonly state: MasterState;
   readonly clock: Clock;
   /** The time of day, if it can differ from `clock`: after it was set, or the machine was suspended. */
   readonly timeOfDayMs?: (() => number) | undefined;
@@ -60,7 +66,7 @@ export interface JobService {
 
 interface WaitingCall {
   readonly principal: string | null;
-  readonly name: string;
+  readonly names: readonly string[];
   readonly answer: JobCallback;
 }
 
@@ -92,8 +98,12 @@ class Controllers implements JobService {
   private policyGeneration = 0;
   private cancelClockCheck: (() => void) | null = null;
   private cancelPolicyCheck: (() => void) | null = null;
+  private cancelAgentCheck: (() => void) | null = null;
+  private readonly listAgents: (isForced: boolean) => AgentList | null;
 
-  constructor(private readonly options: JobServiceOptions) {}
+  constructor(private readonly options: JobServiceOptions) {
+    this.listAgents = watchAgents(options.state);
+  }
 
   get policy(): JobPolicy {
     return this.options.policy;
@@ -103,6 +113,7 @@ class Controllers implements JobService {
     this.registrar = registrar;
     if (this.hasStopped) return;
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
+    this.checkAgents();
   }
 
   find(name: string): FoundJob | undefined {
@@ -120,26 +131,50 @@ class Controllers implements JobService {
 
   call({ principal, credential }: Submitter, given: JobCall, answer: JobCallback): void {
     if (this.hasStopped) return answer(503, STOPPED);
-    const name = nameIn(given);
-    const url = 'spec' in given ? given.spec.notify?.url : undefined;
-    const refusal = url === undefined ? null : this.options.webhooks.refusal(url);
-    if (refusal !== null) return answer(403, `notify: ${refusal}`);
-    // A name belongs to one principal and has one spelling, also while its job is being added.
-    for (const other of this.waiting.values()) {
-      const isSameJob = other.name === name && other.principal === principal;
-      if (isSameJob || other.name.toLowerCase() !== name.toLowerCase()) continue;
-      if (other.name === name) return answer(409, `another principal is changing job ${name}; use a different name`);
-      if ('spec' in given && hasAddresses(given.spec)) return answer(409, caseConflict(name, other.name));
+    const names = namesOf(given);
+    const specs = specsOf(given);
+    for (const { notify } of specs) {
+      const refusal = notify === undefined ? null : this.options.webhooks.refusal(notify.url);
+      if (refusal !== null) return answer(403, `notify: ${refusal}`);
     }
-    const conflict = 'spec' in given ? nameConflict(this, principal, given) : null;
+    const conflict = this.raceOf(principal, names, specs);
     if (conflict !== null) return answer(409, conflict);
+    for (const spec of specs) {
+      const taken = nameConflict(this, principal, spec, expectedVersion(given, spec.name));
+      if (taken !== null) return answer(409, taken);
+    }
     const controller = this.controllerOf(principal);
-    // The version is that of another principal's job, and was compared already.
-    const isTakeover = given.type === 'APPLY' && !controller.state.jobs.has(name) && this.find(name) !== undefined;
-    const call = isTakeover ? { ...given, version: 0 } : given;
     const request = ++this.requests;
-    this.waiting.set(request, { principal, name, answer });
+    this.waiting.set(request, { principal, names, answer });
+    const call = this.withOwnVersions(controller, given);
     controller.push({ type: 'JobCalled', at: controller.now(), request, call, credential });
+  }
+
+  /** A name belongs to one principal and has one spelling, also while its job is being added, and within a call. */
+  private raceOf(principal: string | null, names: readonly string[], specs: readonly JobSpec[]): string | null {
+    const others = new Map<string, { readonly name: string; readonly principal: string | null }>();
+    for (const call of this.waiting.values()) {
+      for (const name of call.names) others.set(name.toLowerCase(), { name, principal: call.principal });
+    }
+    const services = new Set(specs.filter(hasAddresses).map(({ name }) => name));
+    for (const name of names) {
+      const other = others.get(name.toLowerCase()) ?? { name, principal };
+      if (other.name !== name && services.has(name)) return caseConflict(name, other.name);
+      if (other.name === name && other.principal !== principal) {
+        return `another principal is changing job ${name}; use a different name`;
+      }
+      if (services.has(name)) others.set(name.toLowerCase(), other);
+    }
+    return null;
+  }
+
+  /** The version of another principal's job was compared already; for this controller the job is new. */
+  private withOwnVersions({ state }: Controller, call: JobCall): JobCall {
+    const isForeign = (name: string): boolean => !state.jobs.has(name) && this.find(name) !== undefined;
+    if (call.type === 'APPLY') return isForeign(call.spec.name) ? { ...call, version: 0 } : call;
+    if (call.type !== 'APPLY_ALL') return call;
+    const own = Object.entries(call.versions ?? {}).filter(([name]) => !isForeign(name));
+    return { ...call, versions: Object.fromEntries(own) };
   }
 
   onServiceChange(listener: (name: string) => void): () => void {
@@ -151,6 +186,7 @@ class Controllers implements JobService {
     this.hasStopped = true;
     this.cancelClockCheck?.();
     this.cancelPolicyCheck?.();
+    this.cancelAgentCheck?.();
     this.options.webhooks.close();
     for (const controller of this.controllers.values()) controller.stop();
     const calls = [...this.waiting.values()];
@@ -198,6 +234,27 @@ class Controllers implements JobService {
     for (const each of this.controllers.values()) each.push({ type: 'ClockSet', at: each.now(), offsetMs });
   }
 
+  private checkAgents(): void {
+    const { clock } = this.options;
+    this.cancelAgentCheck = clock.wakeAt(clock.nowMs() + AGENT_POLL_MS, () => this.checkAgents());
+    this.reportAgents(false);
+  }
+
+  /** After the restore of a backup, agents may have tasks of a framework that no controller will subscribe with. */
+  private reportAgents(isForced: boolean): void {
+    const { state: master, driver, log } = this.options;
+    const list = this.listAgents(isForced);
+    if (list === null) return;
+    const controllers = [...this.controllers.values()];
+    for (const each of controllers) each.push({ type: 'AgentsChanged', at: each.now(), list });
+    for (const frameworkId of new Set(list.tasks.map((task) => task.frameworkId))) {
+      const isOwned = controllers.some(({ state }) => state.storedFramework === frameworkId && state.jobs.size > 0);
+      if (isOwned || master.frameworks.get(frameworkId)?.recovered !== true) continue;
+      log('warn', 'ending the instances of jobs that the registry does not have', { framework: frameworkId });
+      driver.operate({ type: 'TEARDOWN', frameworkId }, () => undefined);
+    }
+  }
+
   private checkPolicy(): void {
     const { clock, policy } = this.options;
     this.cancelPolicyCheck = clock.wakeAt(clock.nowMs() + POLICY_CHECK_MS, () => this.checkPolicy());
@@ -227,6 +284,7 @@ class Controllers implements JobService {
     for (const { link, messages } of sends) for (const message of messages) driver.receive(link, message);
     for (const effect of rest) {
       if (effect.type === 'ConnectMaster') this.connect(controller, principal);
+      else if (effect.type === 'ListAgents') this.reportAgents(true);
       else if (effect.type === 'CloseLink') driver.gone(effect.link, effect.reason);
       else if (effect.type === 'Log') log(effect.level, effect.text, { ...effect.fields, principal: principal ?? '' });
       else if (effect.type === 'StoreJobs') {
@@ -243,7 +301,7 @@ class Controllers implements JobService {
       } else if (effect.type === 'AnswerJobCall') {
         const call = this.waiting.get(effect.request);
         this.waiting.delete(effect.request);
-        call?.answer(effect.status, effect.message);
+        call?.answer(effect.status, effect.message, effect.applied);
       }
     }
   }

@@ -2,7 +2,7 @@
  * Whether a job may run, by the same settings and ACLs as a framework with its principal, user and role. Submissions
  * are checked with it, and so are stored jobs before they start an instance.
  */
-import { TASK_USER } from '../../master/authorizer/actions.js';
+import { type Action, TASK_USER } from '../../master/authorizer/actions.js';
 import { priorityRefusal } from '../../master/core/authorization.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
@@ -69,10 +69,13 @@ export class JobPolicy {
     const { roles, authenticateFrameworks } = this.state.settings;
     if (principal === null && authenticateFrameworks) return 'Jobs need an authenticated client, as frameworks do';
     if (role !== '*' && roles?.includes(role) === false) return `The role ${role} is not in the master's --roles`;
-    const approves = (action: 'REGISTER_FRAMEWORK' | 'USE_SECRET', object: string): boolean =>
+    const approves = (action: Action, object: string): boolean =>
       this.state.authorizer?.approves(principal, action, object) ?? true;
     const denied = `${principal ?? 'An unauthenticated client'} is not authorized to`;
     if (!approves('REGISTER_FRAMEWORK', role)) return `${denied} use the role ${role} (ACL register_frameworks)`;
+    if (spec.volume !== undefined && !(approves('RESERVE_RESOURCES', role) && approves('CREATE_VOLUME', role))) {
+      return `${denied} create volumes for the role ${role} (ACLs reserve_resources and create_volumes)`;
+    }
     const secret = Object.values(secrets).find((name) => !approves('USE_SECRET', name));
     if (secret !== undefined) return `${denied} use the secret ${secret} (ACL use_secrets)`;
     return (

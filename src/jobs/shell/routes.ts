@@ -3,10 +3,10 @@
  * `POST /jobs/NAME/VERB` does what the command of the same name does.
  */
 import { auditable } from '../../base/audit.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { checkJob } from '../core/check-job.js';
-import type { JobCall } from '../core/events.js';
+import { type JobCall, namesOf } from '../core/events.js';
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
@@ -22,9 +22,10 @@ import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-
 import type { FoundJob, JobService } from './job-service.js';
 import { hasAddresses } from './names.js';
 import { createServiceStreams } from './service-streams.js';
-import { JobSession, nameIn } from './session.js';
+import { JobSession } from './session.js';
 
 const MAX_BODY_BYTES = 2 ** 20;
+const MAX_FILE_BYTES = 2 ** 24;
 
 /** Instances in a response without `limit`. */
 const LISTED_INSTANCES = 1000;
@@ -44,20 +45,57 @@ function notFound(name: string): MeteError {
   return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
 }
 
-async function countIn(exchange: Exchange): Promise<number> {
-  const count = ((await readJson(exchange, MAX_BODY_BYTES)) as { count?: unknown } | null)?.count;
-  if (typeof count === 'number') return count;
-  const [reason, hint] = ['it is not a number', 'send {"count": 3}'];
-  throw new MeteError('INVALID_ARGUMENT', { field: 'count', value: count, reason, hint });
+type Body = Readonly<Record<string, unknown>>;
+
+async function bodyOf(exchange: Exchange, maxBytes = MAX_BODY_BYTES): Promise<Body> {
+  return ((await readJson(exchange, maxBytes)) ?? {}) as Body;
 }
 
-/** Reads `?version=`. */
-function versionIn({ request }: Exchange): { readonly version?: number } {
-  const text = new URLSearchParams(request.query).get('version');
+function countIn({ count }: Body): number {
+  if (typeof count === 'number') return count;
+  throw invalid('count', count, 'it is not a number', 'send {"count": 3}');
+}
+
+function parameterIn({ request }: Exchange, name: string): string | null {
+  return new URLSearchParams(request.query).get(name);
+}
+
+/** Reads `?version=` or `?revision=`. */
+function numberIn<Name extends string>(exchange: Exchange, name: Name): Partial<Record<Name, number>> {
+  const text = parameterIn(exchange, name);
   if (text === null) return {};
-  if (/^\d{1,15}$/.test(text)) return { version: Number(text) };
-  const [reason, hint] = ['it is not a version', 'use the version of GET /jobs/NAME'];
-  throw new MeteError('INVALID_ARGUMENT', { field: 'version', value: text, reason, hint });
+  if (/^\d{1,15}$/.test(text)) return { [name]: Number(text) } as Record<Name, number>;
+  throw invalid(name, text, `it is not a ${name}`, `use a ${name} of GET /jobs/NAME`);
+}
+
+/** Reads `?indices=7` or `?indices=7-20`. */
+function indicesIn(exchange: Exchange): { readonly first: number; readonly last: number } {
+  const text = parameterIn(exchange, 'indices');
+  const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(text ?? '') ?? [];
+  if (Number(first) <= Number(last)) return { first: Number(first), last: Number(last) };
+  throw invalid('indices', text, 'it is not an index or an ascending range', 'write 7 or 7-20');
+}
+
+/** Reads the body of `POST /apply`. */
+function fileIn({ jobs, versions = {}, dry_run: dryRun = false, user, ...rest }: Body): JobCall {
+  const hint = 'send {"jobs": [JOB], "dry_run": false, "versions": {"NAME": 3}, "user": "NAME"}; only jobs is required';
+  const areVersions = versions instanceof Object && Object.values(versions).every(Number.isInteger);
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) throw invalid(unknown, rest[unknown], 'unknown field', hint);
+  if (!Array.isArray(jobs)) throw invalid('jobs', jobs, 'it is not a list', hint);
+  if (typeof dryRun !== 'boolean') throw invalid('dry_run', dryRun, 'it is not true or false', hint);
+  if (!areVersions) throw invalid('versions', versions, 'it is not a map of versions', hint);
+  const given = jobs.map((job, i) => {
+    try {
+      return checkJob(job);
+    } catch (error) {
+      if (!(error instanceof MeteError)) throw error;
+      throw invalid(`jobs[${i}].${error.field}`, error.value, error.reason, error.hint);
+    }
+  });
+  const specs = user === undefined ? given : given.map((spec) => checkJob({ user, ...spec }));
+  const withoutUser = given.filter((spec) => spec.user === undefined && user !== undefined).map(({ name }) => name);
+  return { type: 'APPLY_ALL', specs, versions: versions as Record<string, number>, dryRun, withoutUser };
 }
 
 function limitIn({ request }: Exchange): number {
@@ -73,15 +111,19 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
   '/jobs': async (exchange) => ({ type: 'CREATE', spec: checkJob(await readJson(exchange, MAX_BODY_BYTES)) }),
   '/jobs/:name': async (exchange, name) => {
     const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
-    if (spec.name === name) return { type: 'APPLY', spec, ...versionIn(exchange) };
+    if (spec.name === name) return { type: 'APPLY', spec, ...numberIn(exchange, 'version') };
     const [reason, hint] = [`the address is of the job ${name}`, 'use the same name'];
     throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: spec.name, reason, hint });
   },
-  '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: await countIn(exchange) }),
+  '/apply': async (exchange) => fileIn(await bodyOf(exchange, MAX_FILE_BYTES)),
+  '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: countIn(await bodyOf(exchange)) }),
   '/jobs/:name/stop': (_exchange, name) => ({ type: 'STOP', name }),
   '/jobs/:name/restart': (_exchange, name) => ({ type: 'RESTART', name }),
   '/jobs/:name/retry': (_exchange, name) => ({ type: 'RETRY', name }),
-  '/jobs/:name/rollback': (_exchange, name) => ({ type: 'ROLLBACK', name }),
+  '/jobs/:name/rollback': (exchange, name) => ({ type: 'ROLLBACK', name, ...numberIn(exchange, 'revision') }),
+  '/jobs/:name/cancel': (exchange, name) => ({ type: 'CANCEL', name, ...indicesIn(exchange) }),
+  '/jobs/:name/delete': (exchange, name) =>
+    ({ type: 'REMOVE', name, volumes: parameterIn(exchange, 'volumes') === 'forget' }),
 };
 
 /** A handler reaches jobs only through the session of its client. */
@@ -106,10 +148,11 @@ function changing({ audit }: Access, readCall: ReadCall): Handler {
     const call = await readCall(given, name);
     const { type, ...request } = call;
     const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) } });
-    session.call(call, (status, message) => {
-      const changed = session.find(nameIn(call));
-      if (status !== 200 || changed === undefined) respondText(exchange, status, message);
-      else respondJson(exchange, summarizeJob(changed.state, changed.job));
+    session.call(call, (status, message, applied) => {
+      const changed = session.find(namesOf(call)[0] ?? '');
+      if (status !== 200) respondText(exchange, status, message);
+      else if (call.type === 'APPLY_ALL') respondJson(exchange, { jobs: applied });
+      else respondJson(exchange, changed === undefined ? {} : summarizeJob(changed.state, changed.job));
     });
   };
 }

@@ -2,18 +2,14 @@
  * The jobs as one client may see and change them (docs/operate/authorization.md). Routes get a session and never the
  * job service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
  */
-import type { JobCall } from '../core/events.js';
+import { type Change, isSubmission, type JobCall, specsOf } from '../core/events.js';
 import { countOf } from '../core/policies.js';
+import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../master/authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
 import type { FoundJob, JobCallback, JobService } from './job-service.js';
 import type { JobPolicy, Submitter } from './policy.js';
-
-/** The name of the job that a call changes. */
-export function nameIn(call: JobCall): string {
-  return 'spec' in call ? call.spec.name : call.name;
-}
 
 function ownerOf({ job }: FoundJob): string | null {
   return job.stored.principal ?? null;
@@ -48,35 +44,46 @@ export class JobSession {
 
   /** Authorizes a call and makes it. It is always answered. */
   call(call: JobCall, answer: JobCallback): void {
-    const name = nameIn(call);
-    const isSubmission = 'spec' in call;
-    const found = isSubmission ? this.jobs.find(name) : this.find(name);
-    if (found === undefined && !isSubmission) return answer(404, `there is no job ${name}; mete jobs lists them`);
+    if (isSubmission(call)) {
+      for (const spec of specsOf(call)) {
+        const refusal = this.submissionRefusal(spec);
+        if (refusal !== null) return answer(403, call.type === 'APPLY_ALL' ? `job ${spec.name}: ${refusal}` : refusal);
+      }
+      // A description always runs as the client that submits it. Other calls leave the identity of the job as it is.
+      return this.jobs.call(this.client, call, answer);
+    }
+    const found = this.find(call.name);
+    if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);
     const refusal = this.callRefusal(call, found);
     if (refusal !== null) return answer(403, refusal);
-    // A description always runs as the client that submits it. Other calls leave the identity of the job as it is.
-    const isOwn = isSubmission || found === undefined || ownerOf(found) === this.client.principal;
-    this.jobs.call(isOwn ? this.client : { principal: ownerOf(found) }, call, answer);
+    const principal = ownerOf(found);
+    this.jobs.call(principal === this.client.principal ? this.client : { principal }, call, answer);
   }
 
-  private callRefusal(call: JobCall, found: FoundJob | undefined): string | null {
-    if ('spec' in call) {
-      // An agent with another default user may have registered since the last refresh.
-      if (this.policy.refusal(this.client, call.spec) !== null) this.policy.refresh();
-      return this.policy.refusal(this.client, call.spec) ?? (found === undefined ? null : this.stopRefusal(found));
-    }
-    if (found === undefined) return null;
-    const { spec, previous } = found.job.stored;
+  private submissionRefusal(spec: JobSpec): string | null {
+    const found = this.jobs.find(spec.name);
+    // An agent with another default user may have registered since the last refresh.
+    if (this.policy.refusal(this.client, spec) !== null) this.policy.refresh();
+    return this.policy.refusal(this.client, spec) ?? (found === undefined ? null : this.stopRefusal(found));
+  }
+
+  private callRefusal(call: Change, found: FoundJob): string | null {
+    const { job } = found;
+    const { spec } = job.stored;
     switch (call.type) {
       case 'STOP':
+      case 'CANCEL':
+      case 'REMOVE':
         return this.stopRefusal(found);
       case 'SCALE':
         return call.count <= countOf(spec) ? this.stopRefusal(found) : this.startRefusal(found, spec);
       case 'RESTART':
       case 'RETRY':
         return this.startRefusal(found, spec);
-      case 'ROLLBACK':
-        return this.startRefusal(found, previous?.spec ?? spec);
+      case 'ROLLBACK': {
+        const named = job.versions.find(({ revision }) => revision === call.revision);
+        return this.startRefusal(found, (named ?? previousOf(job))?.spec ?? spec);
+      }
     }
   }
 

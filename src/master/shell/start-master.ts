@@ -278,7 +278,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     audit: options.access?.audit,
     ...(rateLimits === undefined ? {} : { messageLimit: new MessageLimit(rateLimits, () => performance.now()) }),
   }));
-  const common = { driver, clock, log, onDefect, mayAct };
+  const common = { state, driver, clock, log, onDefect, mayAct };
   const jobs = options.jobs === false
     ? null
     : createJobService({ ...common, ...jobOptions(options, masterInfo, state) });

@@ -4,7 +4,7 @@
  * in task-spec.ts.
  */
 import type { Type } from 'typebox';
-import { integer, map, object, oneOf, optional, text } from '../schema/schema.js';
+import { flag, integer, map, object, oneOf, optional, since, text } from '../schema/schema.js';
 import { TASK_FIELDS } from './task-spec.js';
 
 /** The name of the frameworks that run jobs. */
@@ -27,6 +27,14 @@ const update = object(
   'How the instances of a service are replaced in an update or a drain.',
 );
 
+const volume = object(
+  {
+    path: text('Where it is: a directory in the sandbox, or with an `image` an absolute path.'),
+    size: text('Its size, such as `10GB`.'),
+  },
+  'A persistent volume for each index, on the agent where that first runs. It needs a `role`.',
+);
+
 const notify = object(
   {
     url: text('HTTP or HTTPS URL that gets a POST.'),
@@ -43,6 +51,9 @@ export const jobSpec = object(
       text('[Module](../run/modules.md): built in, or one of `files`. The instance is its driver, `args` its options.'),
     ),
     count: optional(integer('Number of instances, each with an index from 0 in `METE_INDEX`; default: 1.')),
+    parallelism: since(4, optional(integer('At most so many instances run at a time; default: no limit.'))),
+    everyAgent: since(4, optional(flag('Instead of `count`: one instance of the service on each suitable agent.'))),
+    suspend: since(4, optional(flag('Stop the job; false resumes it. Default in a file: it stays as it is.'))),
     restart: optional(
       oneOf(
         RESTART_POLICIES,
@@ -76,6 +87,12 @@ export const jobSpec = object(
     shutdownDelay: optional(
       text('Time between leaving the healthy instances and SIGTERM; default: `3secs` for services with ports, else 0.'),
     ),
+    hostPorts: since(4, optional(map(integer('Port.'), 'Fixed numbers of `ports`, by name; agents must offer them.'))),
+    containerPorts: since(
+      4,
+      optional(map(integer('Port.'), 'With an `image`: the ports in a network of its own that `ports` lead to.')),
+    ),
+    volume: since(4, optional(volume)),
     maxPerAgent: optional(integer('At most so many instances run on one agent; default: no limit.')),
     notify: optional(notify),
   },

@@ -4,6 +4,7 @@
  */
 import type { Type } from 'typebox';
 import { RUN_STATES } from '../job-responses.js';
+import { resource } from '../messages/common.js';
 import { jobSpec } from '../messages/job.js';
 import {
   agentId, flag, type FrameworkId, frameworkId, integer, list, longList, map, object, oneOf, optional, since, taskId,
@@ -38,6 +39,47 @@ export type Address = Type.Static<typeof address>;
 /** The `credential` of a job that was submitted with a password. */
 export const BY_PASSWORD = 'password';
 
+const input = object(
+  { succeeded: flag('It has not failed.'), used: flag('The follower has started since.') },
+  'The latest result of a predecessor.',
+);
+export type Input = Type.Static<typeof input>;
+export type Inputs = Readonly<Record<string, Input>>;
+
+const storedVolume = object(
+  {
+    index: integer('Index of its instance.'),
+    agentId,
+    resource,
+    reserved: flag('Its disk was reserved for it.'),
+    exists: optional(flag('Its agent has had it.')),
+  },
+  'A persistent volume.',
+);
+export type StoredVolume = Type.Static<typeof storedVolume>;
+
+export const storedVersion = object(
+  {
+    revision: since(4, integer('Its last revision.')),
+    spec: jobSpec,
+    healthy: flag('It was healthy once.'),
+    replacedMs: timeMs('When the next version took its place.', 'replaced'),
+  },
+  'A former version of a job.',
+);
+export type StoredVersion = Type.Static<typeof storedVersion>;
+
+const endedTask = object(
+  {
+    taskId,
+    agentId,
+    startedMs: optional(timeMs('When it began to run.', 'started')),
+    endedMs: timeMs('When it ended.', 'ended'),
+  },
+  'The last task of an instance that has ended.',
+);
+export type EndedTask = Type.Static<typeof endedTask>;
+
 export const storedJob = object(
   {
     spec: since(3, jobSpec),
@@ -46,7 +88,7 @@ export const storedJob = object(
     revision: integer('Counts the changes that replace its instances.'),
     version: integer('Counts all changes.'),
     previous: optional(
-      object({ spec: jobSpec, revision: integer('Its revision.') }, 'The description before the last change.'),
+      object({ spec: jobSpec, revision: integer('Its revision.') }, 'Format 3: the former version.'),
     ),
     stopped: optional(flag('No instance is wanted.')),
     createdMs: timeMs('When it was submitted.', 'created'),
@@ -57,6 +99,13 @@ export const storedJob = object(
     runs: optional(list(storedRun, 'The last runs, the latest first.')),
     isEndNotified: optional(flag('It has ended, and the notification was made.')),
     notifications: optional(list(storedNotification, 'Notifications to deliver, the oldest first.')),
+    inputs: since(4, optional(map(input, 'By predecessor; none for one whose next result is awaited.'))),
+    held: since(4, optional(flag('It waits for its predecessors.'))),
+    pending: since(4, optional(jobSpec)),
+    wasHealthy: since(4, optional(flag('This version was healthy once.'))),
+    changeFailed: since(4, optional(flag('The latest change was rolled back or given up.'))),
+    scaled: since(4, optional(flag('Its count is that of `mete scale`.'))),
+    volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
   },
   'A job.',
 );
@@ -79,6 +128,9 @@ export const storedInstance = object(
     checked: optional(flag('Its task has a health check.')),
     healthy: optional(flag('Its task is among the healthy instances.')),
     stopping: optional(flag('Its task is killed, or will be.')),
+    totalFailures: since(4, optional(integer('Failures, also after longer runs; default: `failures`.'))),
+    ended: since(4, optional(endedTask)),
+    cancelled: since(4, optional(flag('A user has stopped this index.'))),
   },
   'The latest run of an instance.',
 );
@@ -91,14 +143,22 @@ export const jobFrameworks = longList(
 );
 
 export const storedJobs = longList(
-  object({ job: storedJob, instances: longList(storedInstance, 'Instances.') }, 'A job.'),
+  object(
+    {
+      job: storedJob,
+      instances: longList(storedInstance, 'Instances.'),
+      versions: since(4, optional(list(storedVersion, 'Former versions.'))),
+    },
+    'A job.',
+  ),
   'Jobs.',
 );
 
-/** A job with the instances that have run, by index. */
+/** A job with the instances that have run, by index, and its former versions, by revision. */
 export interface JobEntry {
   readonly job: StoredJob;
   readonly instances: Map<number, StoredInstance>;
+  readonly versions: Map<number, StoredVersion>;
 }
 
 export interface JobRegistry {
@@ -118,6 +178,13 @@ export type JobOperation =
       /** Indices whose entries are removed. */
       readonly removed: readonly number[];
     }
+  | {
+      readonly type: 'SET_VERSIONS';
+      readonly name: string;
+      readonly added: readonly StoredVersion[];
+      /** Revisions. */
+      readonly removed: readonly number[];
+    }
   | { readonly type: 'SET_JOB_FRAMEWORK'; readonly principal: string; readonly frameworkId: FrameworkId };
 
 export function noJobs(): JobRegistry {
@@ -129,10 +196,12 @@ const INSTANCES_PER_ENTRY = 64;
 
 const JOB = 'job/';
 const INSTANCES = 'instances/';
+/** Each version has an entry of its own, so a change of the job does not write them again. */
+const VERSIONS = 'versions/';
 export const FRAMEWORKS = 'job-frameworks';
 
 export function isJobKey(key: string): boolean {
-  return key.startsWith(JOB) || key.startsWith(INSTANCES) || key === FRAMEWORKS;
+  return key.startsWith(JOB) || key.startsWith(INSTANCES) || key.startsWith(VERSIONS) || key === FRAMEWORKS;
 }
 
 function instancesKey(name: string, index: number): string {
@@ -145,8 +214,13 @@ export function keysOfJobOperation(operation: JobOperation, keys: Iterable<strin
     case 'SET_JOB':
       return [JOB + operation.job.spec.name];
     case 'REMOVE_JOB': {
-      const prefix = `${INSTANCES}${operation.name}/`;
-      return [JOB + operation.name, ...[...keys].filter((key) => key.startsWith(prefix))];
+      const [instances, versions] = [`${INSTANCES}${operation.name}/`, `${VERSIONS}${operation.name}/`];
+      const own = [...keys].filter((key) => key.startsWith(instances) || key.startsWith(versions));
+      return [JOB + operation.name, ...own];
+    }
+    case 'SET_VERSIONS': {
+      const { name, added, removed } = operation;
+      return [...added.map(({ revision }) => revision), ...removed].map((revision) => `${VERSIONS}${name}/${revision}`);
     }
     case 'SET_INSTANCES': {
       const { name, instances, removed } = operation;
@@ -161,8 +235,9 @@ export function keysOfJobOperation(operation: JobOperation, keys: Iterable<strin
 /** All keys with a value. */
 export function allJobKeys({ jobs, frameworks }: JobRegistry): string[] {
   const keys = new Set<string>(frameworks.size === 0 ? [] : [FRAMEWORKS]);
-  for (const [name, { instances }] of jobs) {
+  for (const [name, { instances, versions }] of jobs) {
     keys.add(JOB + name);
+    for (const revision of versions.keys()) keys.add(`${VERSIONS}${name}/${revision}`);
     for (const index of instances.keys()) keys.add(instancesKey(name, index));
   }
   return [...keys];
@@ -171,6 +246,7 @@ export function allJobKeys({ jobs, frameworks }: JobRegistry): string[] {
 type JobValue =
   | { readonly kind: 'job'; readonly value: StoredJob }
   | { readonly kind: 'instances'; readonly value: StoredInstance[] }
+  | { readonly kind: 'version'; readonly value: StoredVersion }
   | { readonly kind: 'jobFrameworks'; readonly value: Type.Static<typeof jobFrameworks> };
 
 export type JobKind = JobValue['kind'];
@@ -186,6 +262,10 @@ export function jobValueAt({ jobs, frameworks }: JobRegistry, key: string): JobV
     return entry === undefined ? null : { kind: 'job', value: entry.job };
   }
   const [, name = '', group = ''] = key.split('/');
+  if (key.startsWith(VERSIONS)) {
+    const version = jobs.get(name)?.versions.get(Number(group));
+    return version === undefined ? null : { kind: 'version', value: version };
+  }
   const first = Number(group) * INSTANCES_PER_ENTRY;
   const value: StoredInstance[] = [];
   const instances = jobs.get(name)?.instances;
@@ -199,6 +279,7 @@ export function jobValueAt({ jobs, frameworks }: JobRegistry, key: string): JobV
 /** The kind of the value of a key. */
 export function jobKindOf(key: string): JobKind {
   if (key === FRAMEWORKS) return 'jobFrameworks';
+  if (key.startsWith(VERSIONS)) return 'version';
   return key.startsWith(JOB) ? 'job' : 'instances';
 }
 
@@ -212,8 +293,7 @@ export function applyJobOperation({ jobs, frameworks }: JobRegistry, operation: 
   switch (operation.type) {
     case 'SET_JOB': {
       const { job } = operation;
-      const instances = jobs.get(job.spec.name)?.instances ?? new Map<number, StoredInstance>();
-      jobs.set(job.spec.name, { job, instances });
+      jobs.set(job.spec.name, { instances: new Map(), versions: new Map(), ...jobs.get(job.spec.name), job });
       return true;
     }
     case 'REMOVE_JOB':
@@ -223,6 +303,13 @@ export function applyJobOperation({ jobs, frameworks }: JobRegistry, operation: 
       if (entry === undefined) return false;
       for (const instance of operation.instances) entry.instances.set(instance.index, instance);
       for (const index of operation.removed) entry.instances.delete(index);
+      return true;
+    }
+    case 'SET_VERSIONS': {
+      const entry = jobs.get(operation.name);
+      if (entry === undefined) return false;
+      for (const revision of operation.removed) entry.versions.delete(revision);
+      for (const version of operation.added) entry.versions.set(version.revision, version);
       return true;
     }
     case 'SET_JOB_FRAMEWORK':
@@ -238,9 +325,18 @@ export function snapshotFrameworks({ frameworks }: Pick<JobRegistry, 'frameworks
 
 /** The jobs as a plain value. */
 export function snapshotJobs({ jobs }: JobRegistry): Type.Static<typeof storedJobs> {
-  return [...jobs.values()].map(({ job, instances }) => ({ job, instances: [...instances.values()] }));
+  return [...jobs.values()].map(({ job, instances, versions }) => ({
+    job,
+    instances: [...instances.values()],
+    ...(versions.size === 0 ? {} : { versions: [...versions.values()] }),
+  }));
 }
 
-export function addStoredJob({ jobs }: JobRegistry, job: StoredJob, instances: readonly StoredInstance[]): void {
-  jobs.set(job.spec.name, { job, instances: new Map(instances.map((instance) => [instance.index, instance])) });
+export function addStoredJob({ jobs }: JobRegistry, stored: Type.Static<typeof storedJobs>[number]): void {
+  const { job, instances, versions = [] } = stored;
+  jobs.set(job.spec.name, {
+    job,
+    instances: new Map(instances.map((instance) => [instance.index, instance])),
+    versions: new Map(versions.map((version) => [version.revision, version])),
+  });
 }

@@ -5,7 +5,7 @@ import { agentInfo, masterInfo } from '../messages/framework.js';
 import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messages/operator-shapes.js';
 import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
-import { jobFrameworks, storedInstance, storedJob } from './jobs.js';
+import { jobFrameworks, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { flag, integer, list, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { roleUsages } from './registry.js';
@@ -51,6 +51,7 @@ const SCHEMAS = {
   usages: roleUsages,
   job: storedJob,
   instances: list(storedInstance, 'Instances.'),
+  version: storedVersion,
   jobFrameworks,
 } as const;
 export type Kind = keyof typeof SCHEMAS;

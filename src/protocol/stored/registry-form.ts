@@ -9,6 +9,7 @@
  *     weights, quotas, maintenance, usages
  *     job/NAME         a job
  *     instances/NAME/N the latest runs of some instances of a job
+ *     versions/NAME/N  a former version of a job
  *     job-frameworks   the frameworks that run the jobs
  *
  * Everything is validated when read: the digest or the schema detects an entry that is missing, corrupted, unknown or
@@ -238,6 +239,7 @@ function keysOf(operation: RegistryOperation, stored: Iterable<string>): string[
     case 'SET_JOB':
     case 'REMOVE_JOB':
     case 'SET_INSTANCES':
+    case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
       return keysOfJobOperation(operation, stored);
     default:
@@ -281,12 +283,18 @@ function readJobs(registry: JobRegistry, entries: readonly RegistryEntry[], loca
   const keyed = (kind: JobKind): readonly RegistryEntry[] =>
     entries.filter(([key]) => isJobKey(key) && jobKindOf(key) === kind);
   const jobs = keyed('job').map(([key, value]) => decodeEntry('job', key, value, location));
-  for (const job of jobs.sort((a, b) => a.createdMs - b.createdMs)) addStoredJob(registry, job, []);
+  for (const job of jobs.sort((a, b) => a.createdMs - b.createdMs)) addStoredJob(registry, { job, instances: [] });
   for (const [key, value] of keyed('instances')) {
     const name = jobNameIn(key);
     const entry = registry.jobs.get(name);
     if (entry === undefined) throw bad('REGISTRY_CORRUPT', location, name, 'an instance belongs to no job');
     for (const one of decodeEntry('instances', key, value, location)) entry.instances.set(one.index, one);
+  }
+  for (const [key, value] of keyed('version')) {
+    const entry = registry.jobs.get(jobNameIn(key));
+    if (entry === undefined) throw bad('REGISTRY_CORRUPT', location, key, 'a version belongs to no job');
+    const version = decodeEntry('version', key, value, location);
+    entry.versions.set(version.revision, version);
   }
   for (const [key, value] of keyed('jobFrameworks')) {
     for (const { principal = '', frameworkId } of decodeEntry('jobFrameworks', key, value, location)) {

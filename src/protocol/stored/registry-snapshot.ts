@@ -97,7 +97,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   if (rest.schedule !== undefined) setSchedule(registry.maintenance, rest.schedule);
   startMaintenance(registry.maintenance, rest.downMachines ?? []);
   registry.roleUsages = rest.roleUsages ?? null;
-  for (const { job, instances } of rest.jobs ?? []) addStoredJob(registry.jobs, job, instances);
+  for (const job of rest.jobs ?? []) addStoredJob(registry.jobs, job);
   for (const { principal = '', frameworkId } of rest.jobFrameworks ?? []) {
     registry.jobs.frameworks.set(principal, frameworkId);
   }

@@ -137,6 +137,7 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
     case 'SET_JOB':
     case 'REMOVE_JOB':
     case 'SET_INSTANCES':
+    case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
       return applyJobOperation(registry.jobs, operation) ? CHANGED : UNCHANGED;
     default: {

@@ -214,9 +214,9 @@ export class Cluster {
 
   private startJobs(answered: (answer: JobAnswer) => void): NonNullable<MastersOptions['recovered']> {
     const { network, webhook = () => ({ outcome: 'delivered' }) } = this.options;
-    return (name, master, registrar) => {
+    return (name, master, registrar, masterState) => {
       const common = this.common(`${name}/jobs`, name);
-      return (this.jobs = startJobController({ common, network, master, registrar, answered, webhook }));
+      return (this.jobs = startJobController({ common, network, master, masterState, registrar, answered, webhook }));
     };
   }
 

@@ -2,11 +2,13 @@
  * The job controller of a simulated master: a process of its own on the master's host, which ends with the master. Both
  * write to the registry in order.
  */
+import { AGENT_POLL_MS, watchAgents } from '../../jobs/core/agent-watch.js';
 import type { ControllerEffect, ControllerEvent, WebhookResult } from '../../jobs/core/events.js';
 import { createController } from '../../jobs/core/create.js';
 import { reduceController } from '../../jobs/core/reduce.js';
 import type { ControllerState } from '../../jobs/core/state.js';
 import { nameSalt } from '../../base/mix32.js';
+import type { MasterState } from '../../master/core/state.js';
 import type { StoredNotification } from '../../protocol/stored/jobs.js';
 import { restoreRegistry } from '../../protocol/stored/registry-snapshot.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
@@ -27,6 +29,7 @@ export interface JobControllerOptions {
   readonly network: Network;
   /** The address of its master. */
   readonly master: string;
+  readonly masterState: MasterState;
   readonly registrar: DiskRegistrar;
   readonly answered: (answer: JobAnswer) => void;
   readonly webhook: Webhook;
@@ -37,12 +40,23 @@ export function startJobController(options: JobControllerOptions): ControllerPro
   const { jobs } = restoreRegistry(registrar.snapshot);
   const { nowMs } = common.world;
   const seed = nameSalt(`${common.name} ${nowMs}`);
+  const listAgents = watchAgents(options.masterState);
+  const reportAgents = (isForced: boolean): void => {
+    const list = listAgents(isForced);
+    if (list !== null) process.push({ type: 'AgentsChanged', at: process.now(), list });
+  };
+  const poll = (): void => {
+    if (!process.alive) return;
+    reportAgents(false);
+    common.world.schedule(common.world.nowMs + AGENT_POLL_MS, poll);
+  };
   const process: ControllerProcess = startProcess<ControllerState, ControllerEvent, ControllerEffect>({
     ...common,
     core: { reduce: reduceController },
     state: createController({ principal: null, user: 'root', master, timeZones, seed, nowMs, registry: jobs }),
     perform: (effect, self) => {
       if (effect.type === 'AnswerJobCall') answered(effect);
+      else if (effect.type === 'ListAgents') reportAgents(true);
       else if (effect.type === 'ConnectMaster') connect(network, self, effect.address);
       else if (effect.type === 'PostWebhook') {
         self.push({ type: 'WebhookPosted', at: self.now(), name: effect.name, result: webhook(effect.notification) });
@@ -53,6 +67,7 @@ export function startJobController(options: JobControllerOptions): ControllerPro
     },
   });
   process.push({ type: 'Started', at: process.now() });
+  poll();
   return process;
 }
 

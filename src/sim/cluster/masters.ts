@@ -43,7 +43,7 @@ export interface MastersOptions {
   readonly answer: (effect: Extract<MasterEffect, { type: 'AnswerOperator' }>) => void;
   readonly ended?: (name: string, reason: string) => void;
   /** Starts what runs in the process of a leading master, once it has read the registry. */
-  readonly recovered?: (name: string, address: string, registrar: DiskRegistrar) => Companion;
+  readonly recovered?: (name: string, address: string, registrar: DiskRegistrar, state: MasterState) => Companion;
 }
 
 /** It is killed and frozen with its master. */
@@ -243,7 +243,7 @@ export class Masters {
       });
       run.registrar = registrar;
       run.process.push({ type: 'RegistryRecovered', at: run.process.now(), registry: registrar.snapshot });
-      run.companion = this.options.recovered?.(name, run.candidate.address, registrar) ?? null;
+      run.companion = this.options.recovered?.(name, run.candidate.address, registrar, run.process.state) ?? null;
     };
     if (this.starts === 1) read();
     else this.later(this.options.storeMs(), read);

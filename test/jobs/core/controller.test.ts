@@ -215,13 +215,17 @@ test('calls that conflict with the state of a job are rejected with what to do',
   assert.equal(on.call({ type: 'SCALE', name: 'sweep', count: -1 }).status, 400);
 });
 
-test('a framework that was torn down is replaced, and its jobs run again', () => {
+test('a teardown of their framework stops jobs for good; a restart runs them in a new one', () => {
   const on = new ControlledCluster();
   on.create({ count: 2 });
   on.advance(1000);
   const frameworkId = on.view().framework_id as never;
   on.cluster.operate({ type: 'TEARDOWN', frameworkId });
   on.advance(60_000);
+  assert.deepEqual([on.job().state, on.tasks().size], ['STOPPED', 0]);
+  assert.match(on.job().message, /torn down; mete restart web/);
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(1000);
   assert.notEqual(on.view().framework_id, frameworkId);
   assert.deepEqual([on.job().state, on.tasks().size], ['RUNNING', 2]);
 });

@@ -21,9 +21,10 @@ interface Served {
 function serve(registrar: MasterRegistrar): Served {
   const clock = createHandClock();
   const defects: unknown[] = [];
-  const driver = { open: () => 1, receive: () => 'accepted' as const, gone: () => undefined };
+  const driver = { open: () => 1, receive: () => 'accepted' as const, gone: () => undefined, operate: () => undefined };
   const onDefect = (error: unknown): void => void defects.push(error);
-  const own = { policy: new JobPolicy(new World().state, {}), address: 'master:5050', webhooks: createWebhooks([]) };
+  const { state } = new World();
+  const own = { state, policy: new JobPolicy(state, {}), address: 'master:5050', webhooks: createWebhooks([]) };
   const jobs = createJobService({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
   jobs.recover(registrar);
   return {

@@ -24,7 +24,7 @@ const FOR_RUNNING: ReadonlySet<string> = new Set(['kill', 'why']);
 
 /** Commands whose argument is a job of the master. */
 const FOR_JOBS: ReadonlySet<string> = new Set([
-  'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'services',
+  'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services',
 ]);
 
 /** The built-in jobs; others are files. */

@@ -12,6 +12,7 @@ import { Resources } from '../../../resources/resources.js';
 import type { Acceptance } from './acceptance.js';
 import type { MasterEffect } from '../events.js';
 import { launch, launchGroup } from '../tasks/launch.js';
+import { claimVolumes } from './claimed-volumes.js';
 import { discardOffer, removeOffer } from './offers.js';
 import { feedbackRefusal } from '../operations/feedback.js';
 import { applyResourceOperation, dropOperation } from '../operations/resource-operations.js';
@@ -40,9 +41,9 @@ export function accept(
     return;
   }
   const acceptance = mergeOffers(state, framework, call.offerIds);
-  for (const operation of rejectMalformed(state, acceptance, operations, effects)) {
-    apply(state, acceptance, operation, effects);
-  }
+  const valid = rejectMalformed(state, acceptance, operations, effects);
+  claimVolumes(state, acceptance, valid, effects);
+  for (const operation of valid) apply(state, acceptance, operation, effects);
   recoverRemaining(state, acceptance, call.filters ?? {});
 }
 

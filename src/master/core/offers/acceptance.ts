@@ -9,7 +9,7 @@ export interface Acceptance {
   readonly framework: Framework;
   readonly agent: Agent;
   readonly role: string;
-  readonly offered: Resources;
+  offered: Resources;
   /** Resources not yet used, after the conversions so far. */
   remaining: Resources;
   /** Shared volumes of the pool; any number of tasks may use them. */

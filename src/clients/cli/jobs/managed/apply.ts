@@ -1,8 +1,8 @@
-/** `mete apply FILE`: shows what changes, asks, and changes the jobs of the file. */
+/** `mete apply FILE`: shows the master's plan for the jobs of a file, asks, and applies all of them or none. */
 import { createInterface } from 'node:readline/promises';
 import { MeteError } from '../../../../base/errors.js';
-import { hasEnded } from '../../../columns/jobs.js';
 import { changedFields } from '../../../../jobs/core/changed-fields.js';
+import type { AppliedJob } from '../../../../protocol/job-responses.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
@@ -13,7 +13,8 @@ import type { Remark } from '../../../../jobs/files/foreign-fields.js';
 import { readJobFile } from '../../../../jobs/files/job-file.js';
 import { embedLocal } from '../sent-files.js';
 import { changeLines } from './describe.js';
-import { findJob, type JobSummary, type JobView } from './requests.js';
+import { findJob, type JobSummary } from './requests.js';
+import { userOfJob } from './submit.js';
 
 export interface ApplyFlags extends ClientFlags, ChangeFlags {
   readonly yes?: boolean;
@@ -34,20 +35,52 @@ function reportRemarks(path: string, remarks: readonly Remark[], flags: ApplyFla
   throw new MeteError('INVALID_ARGUMENT', { field: 'file', value: path, reason, hint });
 }
 
-interface Plan {
-  readonly spec: JobSpec;
-  readonly before: JobView | null;
-  readonly lines: readonly string[];
+type Apply = (versions: Readonly<Record<string, number>> | null) => Promise<readonly AppliedJob[]>;
+
+/** Returns a function that applies the jobs if they still have these versions; with null it only plans. */
+function applying(request: MasterClient, jobs: readonly JobSpec[], { err }: CommandContext): Apply {
+  return async (versions) => {
+    const body = { jobs, user: userOfJob(undefined), ...(versions === null ? { dry_run: true } : { versions }) };
+    try {
+      return ((await request('/apply', body)) as { readonly jobs: readonly AppliedJob[] }).jobs;
+    } catch (error) {
+      if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+      await request('/jobs'); // fails if the master runs no jobs
+      if (versions === null) err('mete: the master is an older version, so the jobs are applied one by one');
+      return applyEach(request, jobs, versions);
+    }
+  };
 }
 
-/** Null if the job is as described. */
-async function planFor(request: MasterClient, spec: JobSpec): Promise<Plan | null> {
-  const found = await findJob(request, spec.name);
-  const before = found === null || hasEnded(found) ? null : found;
-  const fields = changedFields(before?.spec ?? ({} as JobSpec), spec).filter((name) => name !== 'name');
-  if (before !== null && fields.length === 0) return null;
-  const title = before === null ? `${spec.name}: new` : `${spec.name}: changes`;
-  return { spec, before: found, lines: [title, ...changeLines(before?.spec ?? null, spec, fields)] };
+/** For masters without `POST /apply`. */
+async function applyEach(
+  request: MasterClient,
+  jobs: readonly JobSpec[],
+  versions: Parameters<Apply>[0],
+): Promise<AppliedJob[]> {
+  const applied: AppliedJob[] = [];
+  for (const spec of jobs) {
+    const { name, count = null } = spec;
+    const { spec: before = null, version: current = 0 } = (await findJob(request, name)) ?? {};
+    const fields = changedFields(before ?? { name }, spec);
+    const action = before === null ? 'create' : fields.length === 0 ? 'unchanged' : 'change';
+    const isSent = versions !== null && action !== 'unchanged';
+    const target = `/jobs/${encodeURIComponent(name)}?version=${versions?.[name] ?? 0}`;
+    const version = isSent ? ((await request(target, spec)) as JobSummary).version : current;
+    applied.push({ name, action, version, fields, before, count, stopped: false, was_stopped: false });
+  }
+  return applied;
+}
+
+function planLines(plan: AppliedJob, given: JobSpec): string[] {
+  const { name, action, fields, before, count, stopped, was_stopped: wasStopped } = plan;
+  const stays = stopped && wasStopped ? `; it stays stopped until mete restart ${name}` : '';
+  if (action === 'unchanged') return [`${name}: unchanged${stays}`];
+  const user = given.user ?? userOfJob(undefined);
+  const spec = { ...given, ...(count === null ? {} : { count }), ...(user === undefined ? {} : { user }) };
+  const state = stopped === wasStopped ? [] : [stopped ? '  it is stopped' : '  it is resumed'];
+  const title = `${name}: ${action === 'create' ? 'new' : 'changes'}${stays}`;
+  return [title, ...changeLines(before, spec, fields), ...state];
 }
 
 async function confirm(context: CommandContext): Promise<boolean> {
@@ -72,27 +105,24 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
     return true;
   }
   if (jobs.length === 0) context.err('mete: the file has no jobs');
-  const request = clientOf(flags, context);
-  const plans: Plan[] = [];
+  const apply = applying(clientOf(flags, context), jobs, context);
+  const specs = new Map(jobs.map((spec) => [spec.name, spec]));
   let isApplied = true;
   await reportChanges(flags, context, async (report) => {
-    for (const spec of jobs) {
-      const plan = await planFor(request, spec);
-      if (plan === null) report(`${spec.name}: unchanged`);
-      else plans.push(plan);
+    const plans = await apply(null);
+    for (const plan of plans) for (const line of planLines(plan, specs.get(plan.name)!)) report(line);
+    const isDryRun = flags.dryRun === true;
+    if (plans.some(({ action }) => action !== 'unchanged') && !isDryRun && flags.yes !== true) {
+      isApplied = await confirm(context);
     }
-    for (const { lines } of plans) for (const line of lines) report(line);
-    if (plans.length > 0 && flags.dryRun !== true && flags.yes !== true) isApplied = await confirm(context);
     if (!isApplied) return;
-    for (const { spec, before } of plans) {
-      const change = { action: before === null ? 'create' : 'change', kind: 'job', id: spec.name };
-      if (flags.dryRun === true) {
-        report(`${spec.name}: would be applied`, change);
-        continue;
-      }
-      const target = `/jobs/${encodeURIComponent(spec.name)}?version=${before?.version ?? 0}`;
-      const { version } = (await request(target, spec)) as JobSummary;
-      report(`${spec.name}: applied as version ${version}`, { ...change, version });
+    const versions = Object.fromEntries(plans.map(({ name, version }) => [name, version]));
+    const applied = isDryRun ? plans : await apply(versions);
+    for (const { name, action, version } of applied) {
+      if (action === 'unchanged') continue;
+      const change = { action, kind: 'job', id: name };
+      if (isDryRun) report(`${name}: would be applied`, change);
+      else report(`${name}: applied as version ${version}`, { ...change, version });
     }
   });
   return isApplied;

@@ -1,17 +1,25 @@
-/** `mete scale|restart|stop|retry|rollback|wait`: change jobs, and wait for them. */
-import { MeteError } from '../../../../base/errors.js';
+/** `mete scale|restart|stop|retry|rollback|delete|wait`: change jobs, and wait for them. */
+import { invalid, MeteError } from '../../../../base/errors.js';
+import type { VolumeView } from '../../../../protocol/job-responses.js';
+import { hasEnded } from '../../../columns/jobs.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import { type CommandContext, ExitCode } from '../../context.js';
 import { cancellable } from '../../interrupts.js';
 import { findTarget } from '../../lookup/find-object.js';
 import type { MasterClient } from '../../master-client.js';
+import { operatorCall } from '../../operator-call.js';
 import { jobLine } from './describe.js';
-import { changeJob, isSettled, type JobSummary, nameOfJob, watchJob } from './requests.js';
+import { changeJob, isSettled, type JobSummary, nameOfJob, readJob, watchJob } from './requests.js';
 
 export interface JobFlags extends ClientFlags, ChangeFlags {
   /** False: returns when the change is stored. */
   readonly wait?: boolean;
+  /** Of `rollback`: the revision. */
+  readonly to?: number;
+  /** Of `delete`. */
+  readonly volumes?: boolean;
+  readonly keepVolumes?: boolean;
 }
 
 /** The error for a name that no job has: tasks and frameworks have another command. */
@@ -39,6 +47,25 @@ async function untilStopped(request: MasterClient, name: string, { err }: Comman
   }
 }
 
+/** `sweep.7` and `sweep.7-20` of `mete stop`: the job and its indices. */
+const INDICES = /^(.+)\.(\d+(?:-\d+)?)$/;
+
+/** The job that an operand names, and the rest of the path of the request. */
+async function targetOf(
+  request: MasterClient,
+  verb: string,
+  text: string,
+  { to }: JobFlags,
+): Promise<readonly [name: string, action: string]> {
+  const [, job = text, indices] = (verb === 'stop' ? INDICES.exec(text) : null) ?? [];
+  const name = await nameOfJob(request, job, true);
+  if (indices !== undefined) return [name, `cancel?indices=${indices}`];
+  if (to === undefined) return [name, verb];
+  // An older master would ignore the revision.
+  if ((await readJob(request, name)).versions !== undefined) return [name, `${verb}?revision=${to}`];
+  throw invalid('--to', to, 'the master is an older version, which keeps only one former version', 'remove it');
+}
+
 /** Changes jobs in order. `stop` waits until their instances have ended. */
 export async function changeJobs(
   verb: string,
@@ -53,8 +80,8 @@ export async function changeJobs(
       report(jobLine(job), { action: verb, kind: 'job', id: job.name, version: job.version });
     const stopping: string[] = [];
     for (const text of names) {
-      const name = await nameOfJob(request, text, true);
-      const job = await changeJob(request, name, verb, body).catch(async (error: unknown) => {
+      const [name, action] = await targetOf(request, verb, text, flags);
+      const job = await changeJob(request, name, action, body).catch(async (error: unknown) => {
         throw await explainMissing(error, request, name);
       });
       if (job.state === 'STOPPING' && flags.wait !== false) stopping.push(name);
@@ -64,12 +91,57 @@ export async function changeJobs(
   });
 }
 
+/** Destroys a volume with the permissions of the user, and releases its disk. */
+async function destroyVolume(request: MasterClient, volume: VolumeView): Promise<void> {
+  const agent = { agent_id: { value: volume.agent_id } };
+  await operatorCall(request, 'DESTROY_VOLUMES', { ...agent, volumes: [volume.resource] });
+  const { disk: _volume, ...disk } = volume.resource;
+  if (volume.reserved) await operatorCall(request, 'UNRESERVE_RESOURCES', { ...agent, resources: [disk] });
+}
+
+/** Stops jobs that run, and removes them. */
+export async function deleteJobs(names: readonly string[], flags: JobFlags, context: CommandContext): Promise<void> {
+  const request = clientOf(flags, context);
+  if (flags.volumes === true && flags.keepVolumes === true) {
+    throw invalid('--keep-volumes', undefined, '--volumes is set, too', 'remove one of them');
+  }
+  const forgets = flags.volumes === true || flags.keepVolumes === true;
+  // Nothing is deleted if one of them is unknown or has data.
+  const jobs = new Map<string, JobSummary>();
+  for (const text of names) {
+    const name = await nameOfJob(request, text, true);
+    const job = await readJob(request, name).catch(async (error: unknown) => {
+      throw await explainMissing(error, request, name);
+    });
+    if (job.versions === undefined) throw invalid('job', name, 'the master is too old to delete jobs', 'use mete stop');
+    const hint = 'add --volumes to delete their data, or --keep-volumes to leave them on the agents';
+    if ((job.volumes ?? []).length > 0 && !forgets) throw invalid('job', name, 'it has volumes', hint);
+    jobs.set(name, job);
+  }
+  await reportChanges(flags, context, async (report) => {
+    // Those that wait go first, or the end of their predecessors would start them.
+    const inOrder = [...jobs.values()].sort((a, b) => a.running - b.running);
+    for (const job of inOrder) {
+      const { name } = job;
+      if (!hasEnded(job)) await changeJob(request, name, 'stop');
+      await untilStopped(request, name, context);
+      for (const volume of flags.volumes === true ? ((await readJob(request, name)).volumes ?? []) : []) {
+        await destroyVolume(request, volume);
+        report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
+      }
+      await changeJob(request, name, forgets ? 'delete?volumes=forget' : 'delete');
+      report(`deleted job ${name}`, { action: 'delete', kind: 'job', id: name });
+    }
+  });
+}
+
 export interface WaitFlags extends ClientFlags {
   /** In milliseconds. */
   readonly timeout?: number;
 }
 
-function exitCodeOf({ state, service, last_run: run }: JobSummary): number {
+function exitCodeOf({ state, service, last_run: run, change_failure: failure = null }: JobSummary): number {
+  if (failure !== null) return ExitCode.FAILED;
   const last = state === 'SCHEDULED' ? (run?.state ?? 'SUCCEEDED') : state;
   return last === 'SUCCEEDED' || (service && state === 'RUNNING') ? ExitCode.OK : ExitCode.FAILED;
 }

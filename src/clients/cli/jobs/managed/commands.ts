@@ -17,12 +17,12 @@ import type { ShowFlags } from './show.js';
 const VERBS = [
   ['restart', 'replace all instances of services, or run jobs that have ended again'],
   ['retry', 'run the failed instances of jobs again'],
-  ['rollback', 'return services to their previous version'],
 ] as const;
 
 export function addManagedJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withOutput(withClientFlags(program.command('jobs')), context, "print the master's full response as JSON")
     .description('list the services and other jobs that the master looks after')
+    .option('-a, --all', 'on a terminal: also list the jobs that have ended long ago')
     .action(async (flags: ShowFlags) => (await import('./show.js')).showJobs(flags, context));
   withOutput(withClientFlags(program.command('job')), context, "print the master's full response as JSON")
     .description('show a job: its state, description and instances')
@@ -46,6 +46,11 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
       if (file === undefined) return command.error("missing required argument 'file'");
       done((await (await import('./apply.js')).applyFile(file, flags, context)) ? 0 : 1);
     });
+  addChangeCommands(program, context, done);
+  addServicesCommand(program, context, done);
+}
+
+function addChangeCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withClientFlags(program.command('scale'))
     .description('change the number of instances of a job')
     .argument('<name>')
@@ -56,7 +61,7 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
     });
   withClientFlags(program.command('stop'))
     .description('end all instances of jobs; mete restart starts them again')
-    .argument('<name...>')
+    .argument('<name...>', 'jobs, or indices of one, such as sweep.7 or sweep.7-20')
     .option('--no-wait', 'do not wait for the end of the instances')
     .option(...JSON_CHANGES)
     .action(async (names: string[], flags: JobFlags) => {
@@ -70,6 +75,23 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
         await (await import('./change.js')).changeJobs(verb, names, {}, flags, context);
       });
   }
+  withClientFlags(program.command('rollback'))
+    .description('return services to their last healthy version')
+    .argument('<name...>')
+    .option('--to <revision>', 'one of those that mete job lists', flagReader(integer({ min: 1 }), '--to', context))
+    .option(...JSON_CHANGES)
+    .action(async (names: string[], flags: JobFlags) => {
+      await (await import('./change.js')).changeJobs('rollback', names, {}, flags, context);
+    });
+  withClientFlags(program.command('delete'))
+    .description('stop jobs and remove them with their versions')
+    .argument('<name...>')
+    .option('--volumes', 'also delete their volumes, with all data')
+    .option('--keep-volumes', 'leave their volumes on the agents')
+    .option(...JSON_CHANGES)
+    .action(async (names: string[], flags: JobFlags) => {
+      await (await import('./change.js')).deleteJobs(names, flags, context);
+    });
   withClientFlags(program.command('wait'))
     .summary('wait for jobs to end')
     .description('wait until jobs have ended, or all instances of services are healthy; exit with 1 on failure')
@@ -78,7 +100,6 @@ export function addManagedJobCommands(program: Command, context: CommandContext,
     .action(async (names: string[], flags: WaitFlags) => {
       done(await (await import('./change.js')).waitForJobs(names, flags, context));
     });
-  addServicesCommand(program, context, done);
 }
 
 function addServicesCommand(program: Command, context: CommandContext, done: (code: number) => void): void {

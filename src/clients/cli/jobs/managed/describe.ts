@@ -12,7 +12,8 @@ export function progressText({ service, count, running, succeeded, failed }: Job
 }
 
 export function jobLine(job: JobSummary): string {
-  const message = job.message === '' ? '' : `; ${job.message}`;
+  const text = job.message || (job.change_failure ?? '');
+  const message = text === '' ? '' : `; ${text}`;
   return printableCell(`${job.name}: ${job.state}, ${progressText(job)}${message}`);
 }
 

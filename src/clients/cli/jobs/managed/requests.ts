@@ -34,7 +34,7 @@ export async function nameOfJob(request: MasterClient, text: string, isTarget = 
   return (await jobCalled(request, text, isTarget))?.name ?? text;
 }
 
-/** `verb`: that of the command, such as `stop`. */
+/** `verb`: that of the command, such as `stop`, perhaps with a query. */
 export async function changeJob(
   request: MasterClient,
   name: string,
@@ -44,9 +44,13 @@ export async function changeJob(
   return (await request(`${pathOf(name)}/${verb}`, body)) as JobSummary;
 }
 
-/** Whether a job has reached the state that it should have: it has ended, waits for its next run, or is healthy. */
+/**
+ * Whether a job has reached the state that it should have, or never will: it has ended, waits for its next run, is
+ * healthy, or its latest change has failed.
+ */
 export function isSettled(job: JobSummary): boolean {
-  const { state, service, healthy, count } = job;
+  const { state, service, healthy, count, change_failure: failure = null } = job;
+  if (failure !== null) return true;
   return hasEnded(job) || state === 'SCHEDULED' || (service && state === 'RUNNING' && healthy >= count);
 }
 

@@ -1,7 +1,7 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
-import { inOrder, specFacts } from '../../../columns/jobs.js';
-import type { RunView } from '../../../../protocol/job-responses.js';
+import { endOf, hasEnded, inOrder, specFacts } from '../../../columns/jobs.js';
+import type { RunView, VersionView } from '../../../../protocol/job-responses.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
@@ -12,10 +12,14 @@ import { type JobSummary, type JobView, nameOfJob, readJob } from './requests.js
 
 export interface ShowFlags extends ClientFlags {
   readonly json?: boolean;
+  readonly all?: boolean;
 }
 
 /** Instances that `mete job` shows. */
 const SHOWN_INSTANCES = 50;
+/** Of the one-time jobs that have ended, a terminal shows the last few of the last day. */
+const RECENT_JOBS = 10;
+const RECENT_SECONDS = 86_400;
 
 function untilText(seconds: number): string {
   return `in ${timeBetween(Date.now(), seconds * 1000, Math.round)}`;
@@ -59,6 +63,13 @@ function messageLines(messages: readonly (readonly [of: string, text: string])[]
   return lines.length === 0 ? '' : `\n\n${lines.map((line) => wrapWords(line, terminal.columns, '  ')).join('\n')}`;
 }
 
+function activeAndRecent(jobs: readonly JobSummary[]): JobSummary[] {
+  const isOver = (job: JobSummary): boolean => hasEnded(job) && !job.service && job.schedule === null;
+  const recent = jobs.filter((job) => isOver(job) && endOf(job) > Date.now() / 1000 - RECENT_SECONDS);
+  const shown = new Set(recent.slice(0, RECENT_JOBS));
+  return jobs.filter((job) => !isOver(job) || shown.has(job));
+}
+
 export async function showJobs(flags: ShowFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
   const response = (await request('/jobs')) as { readonly jobs: readonly JobSummary[] };
@@ -67,8 +78,12 @@ export async function showJobs(flags: ShowFlags, context: CommandContext): Promi
     return;
   }
   const isEmpty = response.jobs.length === 0 && context.terminal.isTerminal;
+  const all = inOrder(response.jobs);
+  const shown = flags.all === true || !context.terminal.isTerminal ? all : activeAndRecent(all);
   if (isEmpty) context.err('mete: there are no jobs; docs/run/services.md has examples');
-  else context.out(jobTable(inOrder(response.jobs), context.terminal));
+  else context.out(jobTable(shown, context.terminal));
+  const hidden = all.length - shown.length;
+  if (hidden > 0) context.err(`mete: ${hidden} more ended earlier; mete jobs --all lists them`);
   // After a failover, the state of running instances is unknown at first.
   const missing = response.jobs.some(({ state }) => state === 'STARTING') ? await missingTasks(request) : null;
   if (missing !== null) context.err(`mete: ${missing}`);
@@ -86,14 +101,33 @@ function runTable(runs: readonly RunView[], terminal: TerminalSize): string {
 
 function instanceTable({ instances, service, spec }: JobView, terminal: TerminalSize): string {
   const hasHealth = service || spec.health !== undefined;
-  const rows = instances.map(({ index, state, healthy, task_id: task, agent_id: agent, failures, retry, message }) => [
-    String(index),
-    retry === null ? state : `${state} ${timeBetween(Date.now(), retry * 1000, Math.ceil)}`,
-    ...(hasHealth ? [healthy ? 'yes' : 'no'] : []),
-    task ?? '', shortId(agent ?? ''), String(failures), message,
-  ]);
-  const head = ['INDEX', 'STATE', ...(hasHealth ? ['HEALTHY'] : []), 'TASK', 'AGENT', 'FAILURES', 'MESSAGE'];
+  const rows = instances.map((instance) => {
+    const { index, state, healthy, retry, started = null, ended = null } = instance;
+    return [
+      String(index),
+      retry === null ? state : `${state} ${timeBetween(Date.now(), retry * 1000, Math.ceil)}`,
+      ...(hasHealth ? [healthy ? 'yes' : 'no'] : []),
+      instance.task_id ?? '',
+      shortId(instance.agent_id ?? ''),
+      started === null ? '' : `${ageText(started)} ago`,
+      started === null ? '' : timeBetween(started * 1000, ended === null ? Date.now() : ended * 1000),
+      String(instance.failures),
+      instance.message,
+    ];
+  });
+  const health = hasHealth ? ['HEALTHY'] : [];
+  const head = ['INDEX', 'STATE', ...health, 'TASK', 'AGENT', 'STARTED', 'TIME', 'FAILURES', 'MESSAGE'];
   return printTable(head, rows, terminal);
+}
+
+function versionTable(versions: readonly VersionView[], terminal: TerminalSize): string {
+  const rows = versions.map(({ revision, healthy, replaced, fields }) => [
+    String(revision),
+    healthy ? 'yes' : 'no',
+    replaced === null ? 'current' : `${ageText(replaced)} ago`,
+    fields.join(', '),
+  ]);
+  return printTable(['REVISION', 'WAS HEALTHY', 'REPLACED', 'DIFFERS IN'], rows, terminal);
 }
 
 export async function showJob(text: string, flags: ShowFlags, context: CommandContext): Promise<void> {
@@ -101,7 +135,7 @@ export async function showJob(text: string, flags: ShowFlags, context: CommandCo
   const request = clientOf(flags, context);
   const job = await readJob(request, await nameOfJob(request, text), flags.json === true ? 1_000_000 : SHOWN_INSTANCES);
   if (flags.json === true) return out(JSON.stringify(job, null, 2));
-  const { name, instances, instances_total: total, next_run: next, runs } = job;
+  const { name, instances, instances_total: total, next_run: next, runs, versions = [], volumes = [] } = job;
   out(factLines([
     ['Job', name],
     ['State', job.state],
@@ -118,6 +152,9 @@ export async function showJob(text: string, flags: ShowFlags, context: CommandCo
   ], terminal));
   if (terminal.isTsv === true) return;
   if (runs.length > 0) out(`\n${runTable(runs, terminal)}`);
+  if (versions.length > 1) out(`\n${versionTable(versions, terminal)}`);
+  const volumeRows = volumes.map(({ index, id, agent_id: agent }) => [String(index), id, shortId(agent)]);
+  if (volumes.length > 0) out(`\n${printTable(['INDEX', 'VOLUME', 'AGENT'], volumeRows, terminal)}`);
   if (instances.length > 0) out(`\n${instanceTable(job, terminal)}`);
   const hidden = total - instances.length;
   if (hidden > 0) context.err(`mete: ${hidden} more instances; mete job ${name} --json lists them`);

@@ -1,0 +1,74 @@
+/**
+ * What job controllers need to know of the master beyond offers: its agents, with their volumes and with the tasks that
+ * they had when they registered. The driver of the controllers polls this, and passes changes on as `AgentsChanged`.
+ */
+import type { Agent, MasterState } from '../../master/core/state.js';
+import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
+import type { OfferMessage } from '../../protocol/messages/offer.js';
+import { isTerminal } from '../../protocol/messages/task.js';
+import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
+
+export const AGENT_POLL_MS = 1000;
+
+export interface AgentFacts extends Pick<OfferMessage, 'hostname' | 'attributes'> {
+  /** `inactive`: disconnected or deactivated. `absent`: it has not reregistered since the failover. */
+  readonly status: 'active' | 'inactive' | 'draining' | 'absent';
+  /** The ids of its persistent volumes. */
+  readonly volumes: readonly string[];
+}
+
+export interface ReportedTask {
+  readonly frameworkId: FrameworkId;
+  readonly agentId: AgentId;
+  readonly taskId: TaskId;
+}
+
+export interface AgentList {
+  /** Unreachable agents are not listed. */
+  readonly agents: ReadonlyMap<AgentId, AgentFacts>;
+  readonly gone: ReadonlySet<AgentId>;
+  /** The tasks of jobs on the agents that have registered since the last list. */
+  readonly tasks: readonly ReportedTask[];
+}
+
+interface Seen extends Pick<Agent, 'link' | 'checkpointed'> {
+  readonly facts: AgentFacts;
+}
+
+function factsOf(info: Agent['info'], status: AgentFacts['status'], volumes: string[]): AgentFacts {
+  return { hostname: info.hostname, attributes: info.attributes ?? [], status, volumes };
+}
+
+/** Returns a function that lists the agents; it returns null if nothing has changed, unless it is forced. */
+export function watchAgents(master: MasterState): (isForced?: boolean) => AgentList | null {
+  const seen = new Map<AgentId, Seen>();
+  let sizes = '';
+  return (isForced = false) => {
+    const { agents, recoveredAgents, goneAgents, draining } = master;
+    const before = sizes;
+    sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;
+    let isChanged = isForced || sizes !== before;
+    const tasks: ReportedTask[] = [];
+    for (const agent of agents.values()) {
+      const { id, link, checkpointed } = agent;
+      const status = draining.has(id) ? 'draining' : agent.active ? 'active' : 'inactive';
+      const last = seen.get(id);
+      if (last?.link === link && last.checkpointed === checkpointed && last.facts.status === status) continue;
+      isChanged = true;
+      const volumes = checkpointed.lots.flatMap(({ descriptor }) => descriptor.disk?.persistence?.id ?? []);
+      seen.set(id, { link, checkpointed, facts: factsOf(agent.info, status, volumes) });
+      if (last?.link === link) continue;
+      for (const { id: taskId, framework, state } of agent.tasks) {
+        if (framework.info.name !== JOBS_FRAMEWORK || isTerminal(state)) continue;
+        tasks.push({ frameworkId: framework.id, agentId: id, taskId });
+      }
+    }
+    if (!isChanged) return null;
+    const listed = new Map([...recoveredAgents].map(([id, info]) => [id, factsOf(info, 'absent', [])]));
+    for (const [id, { facts }] of seen) {
+      if (agents.has(id)) listed.set(id, facts);
+      else seen.delete(id);
+    }
+    return { agents: listed, gone: new Set(goneAgents.keys()), tasks };
+  };
+}

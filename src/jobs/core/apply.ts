@@ -1,0 +1,211 @@
+/**
+ * Submissions of descriptions. All of a call are planned first, without a change. Then they are carried out in one
+ * event, and so in one write, or not at all. A dry run returns the same plans.
+ */
+import type { AppliedJob } from '../../protocol/job-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import { inputOf, isRecurring, predecessorsOf } from './after.js';
+import { changedFields } from './changed-fields.js';
+import {
+  conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission,
+} from './events.js';
+import { stateDemandSoon } from './launch.js';
+import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
+import { isService } from './policies.js';
+import { announceRun } from './runs.js';
+import { reschedule, runIfDue } from './schedule.js';
+import { amend, type ControllerState, hasTasks, isIdle, isOver, type Job, latestSpecOf } from './state.js';
+import { continueUpdateSoon } from './update.js';
+import { changeSpec, isCompatible, nextVersion } from './versions.js';
+
+/** Fields that running instances need not be replaced for. */
+const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
+  'count', 'parallelism', 'unreachable', 'update', 'shutdownDelay', 'notify', 'retries',
+]);
+
+/**
+ * `create`: a new job. `rerun`: the job starts afresh. `adjust`: only live fields change. `redescribe`: the instances
+ * that start later get the new description. `roll`: the instances of a service are replaced.
+ */
+type Step = 'none' | 'create' | 'rerun' | 'adjust' | 'redescribe' | 'roll';
+
+interface Plan {
+  readonly step: Step;
+  readonly spec: JobSpec;
+  /** The description replaces the count of `mete scale`. */
+  readonly hasCount: boolean;
+  /** The job is stopped afterwards. */
+  readonly isStopped: boolean;
+}
+
+/** Returns what the call does to each job, predecessors first. */
+export function submit(state: ControllerState, call: Submission, effects: ControllerEffects): AppliedJob[] | Refusal {
+  const specs = inOrder(state, call.type === 'APPLY_ALL' ? call.specs : [call.spec]);
+  if ('status' in specs) return specs;
+  // A change must not drop a run that is due.
+  for (const job of specs.flatMap(({ name }) => state.jobs.get(name) ?? [])) runIfDue(state, job, effects);
+  const plans: Plan[] = [];
+  for (const spec of specs) {
+    const plan = planFor(state, call, spec);
+    if ('status' in plan) return plan;
+    plans.push(plan);
+  }
+  const applied = plans.map((plan) => describe(state, plan));
+  if (isDryRun(call)) return applied;
+  for (const plan of plans) carryOut(state, plan, effects);
+  return applied.map((one) => ({ ...one, version: state.jobs.get(one.name)?.stored.version ?? 0 }));
+}
+
+/** Sorts descriptions so that predecessors come first. Rejects unknown predecessors and cycles. */
+function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] | Refusal {
+  const given = new Map<string, JobSpec>();
+  for (const spec of specs) {
+    if (given.has(spec.name)) return { status: 400, message: `two jobs are called ${spec.name}; rename one of them` };
+    given.set(spec.name, spec);
+  }
+  for (const spec of specs) {
+    const known = state.jobs.get(spec.name)?.stored.inputs;
+    const exists = (name: string): boolean =>
+      given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined;
+    const missing = predecessorsOf(spec).find((name) => name === spec.name || !exists(name));
+    if (missing === undefined) continue;
+    return conflict(`job ${spec.name}: after: there is no other job ${missing}; submit it first`);
+  }
+  const specOf = (name: string): JobSpec | undefined => {
+    const job = state.jobs.get(name);
+    return given.get(name) ?? (job === undefined ? undefined : latestSpecOf(job));
+  };
+  // Depth first, without recursion: a chain may be long.
+  const sorted = new Set<JobSpec>();
+  const open = new Set<JobSpec>();
+  const path = [...specs].reverse();
+  for (let spec = path.at(-1); spec !== undefined; spec = path.at(-1)) {
+    if (open.delete(spec) || sorted.has(spec)) {
+      sorted.add(spec);
+      path.pop();
+      continue;
+    }
+    open.add(spec);
+    const others = predecessorsOf(spec).flatMap((name) => specOf(name) ?? []);
+    const loop = others.find((other) => open.has(other));
+    if (loop !== undefined) return conflict(`after: jobs ${spec.name} and ${loop.name} wait for each other`);
+    for (const other of others) path.push(other);
+  }
+  return [...sorted].filter((spec) => given.get(spec.name) === spec);
+}
+
+function planFor(state: ControllerState, call: Submission, { suspend, ...given }: JobSpec): Plan | Refusal {
+  const { name, timezone = 'UTC' } = given;
+  if (state.timeZones(timezone) === null) {
+    const reason = 'unknown time zone; use an IANA name, such as Europe/Berlin';
+    return { status: 400, message: `job ${name}: timezone ${JSON.stringify(timezone)}: ${reason}` };
+  }
+  const job = state.jobs.get(name);
+  const version = job?.stored.version ?? 0;
+  if ((expectedVersion(call, name) ?? version) !== version) {
+    return conflict(`job ${name} has changed in the meantime; apply the file again`);
+  }
+  const hasCount = given.count !== undefined || given.everyAgent === true;
+  const created: Plan = { step: 'create', spec: given, hasCount, isStopped: suspend === true };
+  if (job === undefined) return created;
+  const before = latestSpecOf(job);
+  if (job.stored.volumes !== undefined && (before.volume?.size !== given.volume?.size || before.role !== given.role)) {
+    return conflict(`job ${name} has volumes, so its role and volume.size are fixed; delete it to change them`);
+  }
+  if (call.type === 'CREATE') {
+    if (isOver(job)) return created;
+    return conflict(`job ${name} exists; change it with mete apply, or end it with mete stop ${name}`);
+  }
+  const counted = job.stored.scaled === true && !hasCount ? { ...given, count: before.count ?? 1 } : given;
+  const changed = changedFields(before, counted);
+  const isSame = changed.join() === 'user' && call.type === 'APPLY_ALL' && call.withoutUser?.includes(name) === true;
+  const [spec, fields] = isSame ? [before, []] : [counted, changed];
+  const isLasting = isService(before) || (isRecurring(state, before) && isRecurring(state, spec));
+  // Only a file describes a state. A single description is a request to run.
+  const staysStopped = call.type === 'APPLY_ALL' && job.stored.stopped === true && (isLasting || fields.length === 0);
+  const isStopped = suspend ?? staysStopped;
+  const runsAgain = call.type === 'APPLY' && !isLasting && isOver(job) && !isStopped;
+  const step = runsAgain ? 'rerun' : stepFor(job, spec, fields, isLasting, isStopped);
+  return typeof step === 'string' ? { step, spec, hasCount, isStopped } : step;
+}
+
+function stepFor(
+  job: Job,
+  spec: JobSpec,
+  fields: readonly string[],
+  isLasting: boolean,
+  isStopped: boolean,
+): Step | Refusal {
+  const { spec: before, stopped } = job.stored;
+  const { name } = spec;
+  if (stopped === true && !isStopped) {
+    return isIdle(job) ? 'rerun' : conflict(`job ${name} is stopping; apply the file again when it has ended`);
+  }
+  if (fields.length === 0) return 'none';
+  if (fields.every((field) => LIVE_FIELDS.has(field))) return 'adjust';
+  if (isLasting && isCompatible(before, spec)) return isService(spec) && stopped !== true ? 'roll' : 'redescribe';
+  if (!hasTasks(job)) return 'rerun';
+  if (isLasting) return conflict(`job ${name} is running, and would become another kind of job; stop it first`);
+  return conflict(`job ${name} is running, and only services can change while they run; stop it first`);
+}
+
+function describe(state: ControllerState, { step, spec, isStopped }: Plan): AppliedJob {
+  const job = state.jobs.get(spec.name);
+  const before = job === undefined || step === 'create' ? null : latestSpecOf(job);
+  const wasStopped = job?.stored.stopped === true;
+  const isSame = step === 'none' && wasStopped === isStopped;
+  return {
+    name: spec.name,
+    action: before === null ? 'create' : isSame ? 'unchanged' : 'change',
+    version: job?.stored.version ?? 0,
+    fields: changedFields(before ?? { name: spec.name }, spec),
+    before: isSame ? null : before,
+    count: spec.count ?? null,
+    stopped: isStopped,
+    was_stopped: wasStopped,
+  };
+}
+
+function carryOut(state: ControllerState, plan: Plan, effects: ControllerEffects): void {
+  const { step, spec, hasCount, isStopped } = plan;
+  let job = state.jobs.get(spec.name);
+  if (job === undefined || step === 'create') job = createJob(state, spec, effects);
+  else if (step === 'rerun') job = recreateJob(state, job, spec, effects);
+  else if (step === 'adjust') adjust(state, job, spec, effects);
+  else if (step === 'redescribe') redescribe(state, job, spec, effects);
+  else if (step === 'roll') roll(state, job, spec, effects);
+  // The file describes the version that a failed update has returned to.
+  else if (job.stored.changeFailed === true) amend(state, job, { changeFailed: undefined, message: undefined });
+  if (hasCount && job.stored.scaled === true) amend(state, job, { scaled: undefined });
+  if (isStopped && job.stored.stopped !== true) stopJob(state, job, effects);
+  continueUpdateSoon(state, job, effects);
+}
+
+/** Changes live fields. Of a service with a pending version, only the count applies to the running one. */
+export function adjust(state: ControllerState, job: Job, spec: JobSpec, effects: ControllerEffects): void {
+  const { spec: running, pending } = job.stored;
+  const wasIdle = isIdle(job);
+  if (pending === undefined) changeSpec(state, job, spec);
+  else changeSpec(state, job, spec.count === pending.count ? running : { ...running, count: spec.count ?? 1 }, spec);
+  startIfDue(state, job, effects);
+  if (wasIdle && !isIdle(job) && !isService(spec)) announceRun(state, job, 'retry');
+}
+
+export function redescribe(state: ControllerState, job: Job, spec: JobSpec, effects: ControllerEffects): void {
+  nextVersion(state, job, spec);
+  changeSpec(state, job, spec);
+  reschedule(state, job, effects);
+  stateDemandSoon(state, effects);
+  // A follower that has ended runs no additional instances on a result that it has used.
+  if (!isIdle(job)) startIfDue(state, job, effects);
+  else state.ending.add(job);
+}
+
+/** The running version stays until the predecessors of the new one have ended as it requires. */
+function roll(state: ControllerState, job: Job, spec: JobSpec, effects: ControllerEffects): void {
+  const running = job.stored.spec;
+  if (changedFields(running, spec).every((field) => LIVE_FIELDS.has(field))) changeSpec(state, job, spec);
+  else changeSpec(state, job, running, spec);
+  if (job.isHeld && job.stored.pending !== undefined) nextVersion(state, job, spec);
+  startIfDue(state, job, effects);
+}

@@ -1,0 +1,136 @@
+/** How a job is added, replaced, stopped and removed. */
+import type { JobSpec } from '../../protocol/messages/job.js';
+import type { StoredJob } from '../../protocol/stored/jobs.js';
+import { addFollower, inputsFor, isRecurring, obstacleFor, predecessorsOf, removeFollower } from './after.js';
+import { changedFields } from './changed-fields.js';
+import type { ControllerEffects } from './events.js';
+import { needsOf } from './needs.js';
+import { isService } from './policies.js';
+import { announceRun } from './runs.js';
+import { reschedule } from './schedule.js';
+import {
+  amend, type ControllerState, type Job, PHASES, type Phase, removeInstance, setHeld,
+} from './state.js';
+import { matchCount, startUpdate } from './update.js';
+import { changeSpec, fallbackOf, nextVersion } from './versions.js';
+
+export function addJob(state: ControllerState, stored: StoredJob): Job {
+  const job: Job = {
+    stored,
+    needs: needsOf(stored.spec),
+    refusal: state.refusalOf(stored),
+    versions: [],
+    storedVersions: [],
+    instances: new Map(),
+    counts: Object.fromEntries(PHASES.map((phase) => [phase, 0])) as Record<Phase, number>,
+    ready: new Set(),
+    queued: new Set(),
+    agents: new Map(),
+    healthy: 0,
+    isHeld: stored.held === true,
+    surge: 0,
+    spreadRound: 0,
+    spreadUntilMs: null,
+    progressMs: state.nowMs,
+    unplacedMs: null,
+    endedMs: 0,
+    crash: null,
+    attempts: 0,
+    isNotifying: false,
+    failingMs: -Infinity,
+  };
+  state.jobs.set(stored.spec.name, job);
+  addFollower(state, job);
+  return job;
+}
+
+/** Adds a job. It takes over only the counters, runs, notifications and volumes of an ended job with this name. */
+export function createJob(state: ControllerState, spec: JobSpec, effects: ControllerEffects): Job {
+  const job = replace(state, spec, false);
+  begin(state, job, 'new-job', effects);
+  return job;
+}
+
+/** Runs a job without running tasks again, perhaps with a new description. */
+export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, effects: ControllerEffects): Job {
+  const { spec: before, stopped, wasHealthy, scaled } = former.stored;
+  const isChanged = changedFields(before, spec).length > 0;
+  if (isChanged) nextVersion(state, former, spec);
+  // A follower of a schedule that is resumed waits for the next run.
+  const job = replace(state, spec, stopped === true && isRecurring(state, spec));
+  job.versions = former.versions;
+  amend(state, job, { scaled, wasHealthy: isChanged ? undefined : wasHealthy });
+  if (job.stored.wasHealthy !== true && fallbackOf(job) !== undefined) amend(state, job, { onTrial: true });
+  begin(state, job, 'run', effects);
+  return job;
+}
+
+function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean): Job {
+  const { nowMs, principal } = state;
+  const former = state.jobs.get(spec.name);
+  const { revision = 0, version = 0, runs, notifications, inputs, volumes, credential } = former?.stored ?? {};
+  if (former !== undefined) removeJob(state, former);
+  const owner = principal === null ? {} : { principal };
+  const times = { createdMs: nowMs, changedMs: nowMs };
+  const job = addJob(state, { spec, ...owner, revision: revision + 1, version: version + 1, ...times });
+  amend(state, job, {
+    credential,
+    notifications,
+    volumes,
+    runs: spec.schedule === undefined ? undefined : runs,
+    inputs: inputsFor(state, spec, inputs, keepsUsed),
+  });
+  job.isNotifying = former?.isNotifying ?? false;
+  setHeld(state, job, predecessorsOf(spec).length > 0);
+  return job;
+}
+
+function begin(state: ControllerState, job: Job, beginning: 'run' | 'new-job', effects: ControllerEffects): void {
+  if (job.stored.spec.schedule === undefined) announceRun(state, job, beginning);
+  reschedule(state, job, effects);
+  startIfDue(state, job, effects);
+}
+
+/** Starts a job, or rolls out the next version of a service, unless it still waits for other jobs. */
+export function startIfDue(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { pending, stopped } = job.stored;
+  if (pending !== undefined && stopped !== true && obstacleFor(state, job) === null) {
+    nextVersion(state, job, pending);
+    job.stored = { ...job.stored, changedMs: state.nowMs };
+  }
+  matchCount(state, job, effects);
+  const isNew = pending !== job.stored.pending || (job.stored.onTrial === true && !state.updating.has(job));
+  if (isNew && !job.isHeld && isService(job.stored.spec)) startUpdate(state, job, effects);
+}
+
+export function stopJob(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { pending } = job.stored;
+  if (pending !== undefined) nextVersion(state, job, pending);
+  changeSpec(state, job, job.stored.spec);
+  amend(state, job, { stopped: true, dueMs: undefined, onTrial: undefined });
+  setHeld(state, job, false);
+  matchCount(state, job, effects);
+}
+
+export function removeJob(state: ControllerState, job: Job): void {
+  const { spec } = job.stored;
+  for (const instance of [...job.instances.values()]) removeInstance(state, instance);
+  removeFollower(state, job);
+  state.jobs.delete(spec.name);
+  state.updating.delete(job);
+  state.ended.delete(job);
+  state.changedJobs.delete(job);
+  state.removedJobs.add(spec.name);
+  if (isService(spec)) state.changedServices.add(spec.name);
+  for (const name of predecessorsOf(spec)) {
+    const predecessor = state.jobs.get(name);
+    if (predecessor !== undefined && !state.ended.has(predecessor)) state.ending.add(predecessor);
+  }
+}
+
+/** Forgets a job without a write to the registry, where the job of another principal has replaced it. */
+export function forgetJob(state: ControllerState, name: string): void {
+  const job = state.jobs.get(name);
+  if (job !== undefined) removeJob(state, job);
+  state.removedJobs.delete(name);
+}

@@ -1,0 +1,60 @@
+/** The beginning of a run of a job: its instances start afresh, and its followers wait for its new result. */
+import { allUsed, followersOf, hasNewSet, inputOf, obstacleFor } from './after.js';
+import { stopTask } from './health.js';
+import { notify } from './notify.js';
+import { isService } from './policies.js';
+import { amend, type ControllerState, isIdle, type Job, mayRun, removeInstance, setHeld } from './state.js';
+
+/** Forgets the results of the last run, and stops what is left of it. */
+export function resetInstances(state: ControllerState, job: Job): void {
+  amend(state, job, { message: undefined, isEndNotified: undefined });
+  for (const instance of [...job.instances.values()]) {
+    instance.retries = 0;
+    instance.failures = 0;
+    instance.isCancelled = false;
+    if (mayRun(instance)) stopTask(state, instance);
+    else removeInstance(state, instance);
+  }
+}
+
+/**
+ * `run`: the job runs again. `retry`: it continues its last run. `new-job`: another job has taken its name; that
+ * concerns only the followers that have not started, so that a script can submit the same chain again.
+ */
+export type Beginning = 'run' | 'retry' | 'new-job';
+
+/** Makes the followers of a job wait for its next result. Those that have ended wait again, and so do theirs. */
+export function announceRun(state: ControllerState, job: Job, beginning: Beginning): void {
+  const begun = [job];
+  for (const predecessor of begun) {
+    const { name } = predecessor.stored.spec;
+    for (const follower of followersOf(state, predecessor)) {
+      const { spec, inputs, pending, stopped } = follower.stored;
+      const isWaiting = follower.isHeld || pending !== undefined;
+      if (inputOf(inputs, name) === undefined || (beginning === 'new-job' && !isWaiting)) continue;
+      if (beginning === 'run' && !isService(spec)) discardSet(state, follower, name);
+      const others = Object.entries(follower.stored.inputs ?? {}).filter(([other]) => other !== name);
+      amend(state, follower, { inputs: Object.fromEntries(others) });
+      if (!isIdle(follower) || stopped === true || isService(spec)) continue;
+      waitAgain(state, follower);
+      begun.push(follower);
+    }
+  }
+}
+
+/** A complete set of results that a follower has not used is never mixed with the next one. */
+function discardSet(state: ControllerState, job: Job, predecessor: string): void {
+  if (!hasNewSet(state, job)) return;
+  const isSkipped = job.stored.stopped !== true && obstacleFor(state, job) === null;
+  amend(state, job, { inputs: allUsed(job.stored.inputs ?? {}) });
+  if (!isSkipped) return;
+  const message = `it was still running when job ${predecessor} began a run, and skips the one before`;
+  amend(state, job, { message });
+  notify(state, job, 'skipped', message);
+}
+
+/** REQUIRES: the follower has ended. */
+export function waitAgain(state: ControllerState, job: Job): void {
+  resetInstances(state, job);
+  setHeld(state, job, true);
+}

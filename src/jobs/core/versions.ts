@@ -1,0 +1,64 @@
+/**
+ * The versions of a job: its description, and the last ten before it, each with whether it was ever healthy. A version
+ * is identified by its revision.
+ */
+import type { JobSpec } from '../../protocol/messages/job.js';
+import type { StoredVersion } from '../../protocol/stored/jobs.js';
+import { addFollower, inputsFor, removeFollower } from './after.js';
+import { needsOf } from './needs.js';
+import { isService } from './policies.js';
+import { amend, type ControllerState, type Job } from './state.js';
+
+const MAX_VERSIONS = 10;
+
+function setSpecs(state: ControllerState, job: Job, spec: JobSpec, pending: JobSpec | undefined): void {
+  const { stored } = job;
+  const latest = pending ?? spec;
+  const isSameChain = latest.after === (stored.pending ?? stored.spec).after;
+  removeFollower(state, job);
+  const inputs = isSameChain ? stored.inputs : inputsFor(state, latest, stored.inputs, true);
+  amend(state, job, { spec, pending, inputs });
+  addFollower(state, job);
+  job.needs = needsOf(spec);
+}
+
+/** A change by a user that replaces no instance. `pending`: the next version of a service, which waits. */
+export function changeSpec(state: ControllerState, job: Job, spec: JobSpec, pending?: JobSpec): void {
+  setSpecs(state, job, spec, pending);
+  const version = job.stored.version + 1;
+  amend(state, job, { version, changedMs: state.nowMs, message: undefined, changeFailed: undefined });
+}
+
+/** Whether a job can return to a version without becoming another kind of job, or losing its volumes. */
+export function isCompatible(spec: JobSpec, other: JobSpec): boolean {
+  const isSameKind = isService(spec) === isService(other) && (spec.everyAgent ?? false) === (other.everyAgent ?? false);
+  const { volume } = spec;
+  const keepsVolume = volume === undefined || (volume.size === other.volume?.size && spec.role === other.role);
+  return isSameKind && keepsVolume && (spec.schedule === undefined) === (other.schedule === undefined);
+}
+
+/** The latest former version of a service that was healthy. */
+export function fallbackOf({ stored: { spec }, versions }: Job): StoredVersion | undefined {
+  return isService(spec) ? versions.find((one) => one.healthy && isCompatible(spec, one.spec)) : undefined;
+}
+
+/** Where `mete rollback` leads without `--to`. */
+export function previousOf(job: Job): StoredVersion | undefined {
+  const { spec } = job.stored;
+  return isService(spec) ? fallbackOf(job) : job.versions.find((one) => isCompatible(spec, one.spec));
+}
+
+/** Makes a description the current one. `restored`: the former version that it comes from. */
+export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, restored?: StoredVersion): void {
+  const { spec: before, revision, wasHealthy = false } = job.stored;
+  const replaced = { revision, spec: before, healthy: wasHealthy, replacedMs: state.nowMs };
+  const all = [replaced, ...job.versions.filter((one) => one !== restored)];
+  // The latest healthy version outlives any number of failed ones.
+  const kept = all.findIndex(({ healthy }) => healthy);
+  job.versions = all.filter((_one, i) => i === kept || i < (kept < MAX_VERSIONS ? MAX_VERSIONS : MAX_VERSIONS - 1));
+  setSpecs(state, job, spec, undefined);
+  const isHealthy = restored?.healthy === true;
+  const isOnTrial = !isHealthy && fallbackOf(job) !== undefined;
+  amend(state, job, { revision: revision + 1, wasHealthy: isHealthy || undefined, onTrial: isOnTrial || undefined });
+  job.crash = null;
+}

@@ -1,0 +1,57 @@
+/** Waiting instances: the limit on parallel ones, and the notification of a service that cannot be placed. */
+import { msOf } from '../../framework/task/core/template.js';
+import type { ControllerEffects } from './events.js';
+import { stateDemandSoon } from './launch.js';
+import { FAILING_MS, notifyFailing } from './notify.js';
+import { isService, progressDeadlineOf } from './policies.js';
+import { type ControllerState, type Job, setPhase, timerOf } from './state.js';
+import { delayOf } from './update.js';
+import { hasDoubtfulVolume } from './volumes.js';
+
+/** A service reports an instance that has waited for resources for this time, or for a shorter `progressDeadline`. */
+const UNPLACED_MS = 30_000;
+
+/** Looks at the jobs whose instances have changed in this event. */
+export function checkWaiting(state: ControllerState, effects: ControllerEffects): void {
+  for (const job of state.touched) {
+    if (isService(job.stored.spec)) watchPlacement(state, job, effects);
+    else limitParallelism(state, job, effects);
+    if (hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
+  }
+  state.touched.clear();
+}
+
+/** Lower indices start first. Instances in their backoff count; running ones are not stopped for a lower limit. */
+function limitParallelism(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { instances, counts, ready, queued } = job;
+  const { parallelism = Infinity } = job.stored.spec;
+  let free = parallelism - (instances.size - counts.succeeded - counts.failed - counts.queued);
+  if (free < 0 && ready.size > 0) {
+    for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued');
+    stateDemandSoon(state, effects);
+  }
+  if (free <= 0 || queued.size === 0) return;
+  for (const instance of queued) {
+    if (free-- <= 0) break;
+    setPhase(state, instance, 'ready');
+  }
+  stateDemandSoon(state, effects);
+}
+
+function watchPlacement(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec } = job.stored;
+  if (job.ready.size === 0) job.unplacedMs = null;
+  if (job.ready.size === 0 || job.unplacedMs !== null) return;
+  job.unplacedMs = state.nowMs + Math.min(UNPLACED_MS, msOf(progressDeadlineOf(spec)));
+  effects.push({ type: 'SetTimer', timer: timerOf('unplaced', spec.name), atMs: job.unplacedMs });
+}
+
+export function unplacedTimerFired(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec, onTrial } = job.stored;
+  const [instance] = job.ready;
+  if (instance === undefined || state.nowMs < (job.unplacedMs ?? Infinity)) return;
+  // A version on trial reports its rollback.
+  if (onTrial !== true) notifyFailing(state, job, `instance ${instance.index} ${delayOf(instance) ?? ''}`);
+  job.unplacedMs = state.nowMs + FAILING_MS;
+  effects.push({ type: 'SetTimer', timer: timerOf('unplaced', spec.name), atMs: job.unplacedMs });
+}
