@@ -2,13 +2,14 @@
  * The controller's reaction to changes of agents: services on every agent, volumes, and tasks that it does not know.
  */
 import { call } from '../../framework/driver/core/calls.js';
-import { hasAttributes } from '../../framework/task/core/attributes.js';
+import { mayRunOn } from '../../framework/task/core/template.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentFacts, AgentList } from './agent-watch.js';
 import type { ControllerEffects } from './events.js';
 import { startIfDue } from './lifecycle.js';
 import type { ControllerState, Job } from './state.js';
+import { templateOf } from './task.js';
 import { continueUpdateSoon } from './update.js';
 import { checkVolumes } from './volumes.js';
 
@@ -37,8 +38,8 @@ function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects:
 /** Gives an index to each suitable agent. An agent keeps its index until it drains, is unreachable or is removed. */
 export function chooseAgents({ agents }: ControllerState, job: Job): void {
   if (agents === null) return;
-  const { constraints } = job.stored.spec;
-  const isSuitable = (facts: AgentFacts): boolean => hasAttributes(facts as OfferMessage & AgentFacts, constraints);
+  const template = templateOf(job.stored.spec);
+  const isSuitable = (facts: AgentFacts): boolean => mayRunOn(template, facts as OfferMessage & AgentFacts);
   const chosen = new Set<AgentId>();
   for (const [index, id] of job.agents) {
     const facts = agents.get(id);
