@@ -1,4 +1,4 @@
-/** Exit codes, and how errors are printed. docs/operate/operations.md lists the codes. */
+/** Exit codes, and how errors are printed. docs/start/command-line.md lists the codes. */
 import { ERRORS, MeteError } from '../../base/errors.js';
 
 /** Those of sysexits.h and of a shell. */

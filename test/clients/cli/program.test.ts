@@ -92,8 +92,8 @@ test('a load test does not promise to kill a master that it has not started', as
   }
 });
 
-test('the exit codes are those of docs/operate/operations.md', () => {
-  const page = readFileSync(join(ROOT, 'docs', 'operate/operations.md'), 'utf8');
+test('the exit codes are those of docs/start/command-line.md', () => {
+  const page = readFileSync(join(ROOT, 'docs', 'start/command-line.md'), 'utf8');
   const [, table = ''] = /^\| code \| meaning \|\n[^\n]*\n((?:\|.*\n)+)/m.exec(page) ?? [];
   const codes = [...table.matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code));
   assert.deepEqual(codes, Object.values(ExitCode));

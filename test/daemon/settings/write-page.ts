@@ -1,12 +1,18 @@
-/** Writes docs/reference/configuration.md; with --check it only checks whether the file is up to date. */
+/** Writes the references of settings and of commands; with --check it only checks whether they are up to date. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { commandsPage } from '../../clients/cli/commands-page.js';
 import { configurationPage } from './page.js';
 
-const PAGE = 'docs/reference/configuration.md';
-const wanted = configurationPage();
-if (!process.argv.includes('--check')) {
-  writeFileSync(PAGE, wanted);
-} else if (!existsSync(PAGE) || readFileSync(PAGE, 'utf8') !== wanted) {
-  process.stdout.write(`${PAGE} is out of date: run npm run configuration and commit it\n`);
-  process.exitCode = 1;
+const PAGES = {
+  'docs/reference/configuration.md': configurationPage(),
+  'docs/reference/cli.md': await commandsPage(),
+};
+
+for (const [path, wanted] of Object.entries(PAGES)) {
+  if (!process.argv.includes('--check')) {
+    writeFileSync(path, wanted);
+  } else if (!existsSync(path) || readFileSync(path, 'utf8') !== wanted) {
+    process.stdout.write(`${path} is out of date: run npm run configuration and commit it\n`);
+    process.exitCode = 1;
+  }
 }

@@ -74,7 +74,7 @@ function addFieldFlag(command: Command, { flag, path, node, help }: FieldFlag): 
 
 export function addCommandFlags(command: Command): void {
   command
-    .optionsGroup('Options of commands (of a module: for each task, but --timeout for all together):')
+    .optionsGroup('Options of commands, and of the tasks of a module:')
     .option('--file <path>', 'copy this file or directory into the sandbox; repeatable', collect)
     .option('--stdin <file>', 'standard input of the command; -: wait for that of mete, however long it takes')
     .option('--gpus <n>', 'number of GPUs');
