@@ -125,9 +125,7 @@ void AgentTable::closedWith(const std::vector<double>& least, std::vector<int32_
     const int agent = found_[i];
     const Agent& a = agents[agent];
     if (a.open || !a.known || !a.offerable || a.taken) continue;
-    int k = 0;
-    while (k < kinds && free_[k][agent] >= least[k]) k++;
-    if (k == kinds) list.push_back(agent);
+    if (hasAtLeast(agent, least)) list.push_back(agent);
   }
 }
 

@@ -128,6 +128,13 @@ class AgentTable {
     return false;
   }
 
+  bool hasAtLeast(int agent, const std::vector<double>& least) const {
+    for (int k = 0; k < kinds; k++) {
+      if (least[k] > 0 && free_[k][agent] < least[k]) return false;
+    }
+    return true;
+  }
+
   void openAgent(int agent) {
     if (agents[agent].open) return;
     agents[agent].open = true;

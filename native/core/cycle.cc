@@ -85,6 +85,8 @@ int Cycle::countWanting() {
   const RoleTable& roles = tables_.roles;
   const DemandTable& demands = tables_.demands;
   int wanting = 0;
+  bool isFirst = true;
+  visit_.isAllStated = demands.count > 0 && options_.incremental;
   visit_.waitingOf.assign(demands.count > 0 ? roles.roles.size() : 0, 0);
   for (size_t r = 0; r < roles.roles.size(); r++) {
     const Role& role = roles.roles[r];
@@ -97,6 +99,9 @@ int Cycle::countWanting() {
       if (client < 0 || !demands.isWaiting(client)) continue;
       if (demands.count > 0) visit_.waitingOf[r]++;
       if (roles.clients[client].room != 0) wanting++;
+      if (!demands.states(client)) visit_.isAllStated = false;
+      if (visit_.isAllStated) demands.keepLeast(client, visit_.leastNeeded, isFirst);
+      isFirst = false;
     }
   }
   return wanting;

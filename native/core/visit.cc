@@ -8,7 +8,8 @@
 namespace mete {
 
 Visit::Visit(EngineTables& tables, const EngineOptions& options, EngineCounters& counters)
-    : tables_(tables),
+    : leastNeeded(options.kinds, 0.0),
+      tables_(tables),
       options_(options),
       counters_(counters),
       offering_(tables.roles, tables.agents, tables.ledger),
@@ -31,10 +32,15 @@ void Visit::findUnmetNodes() {
   }
 }
 
+/** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
+bool Visit::hasAnythingWanted() const {
+  return tables_.agents.hasAnything(agent_) && (!isAllStated || tables_.agents.hasAtLeast(agent_, leastNeeded));
+}
+
 void Visit::visit(int agent) {
   SorterForest& forest = tables_.forest;
   agent_ = agent;
-  anythingLeft_ = tables_.agents.hasAnything(agent);
+  anythingLeft_ = hasAnythingWanted();
   if (!anythingLeft_ || !forest.exists(0)) return;
   counters_.visits++;
   remainder_++;
@@ -291,7 +297,7 @@ void Visit::grant(int client) {
     tables_.holds.change(c.node, agent_, lot.descriptor, lot.kind, lot.amount, 1);
     tables_.holds.change(role.roleNode, agent_, lot.descriptor, lot.kind, lot.amount, 1);
   }
-  anythingLeft_ = tables_.agents.hasAnything(agent_);
+  anythingLeft_ = hasAnythingWanted();
 }
 
 }  // namespace mete

@@ -77,6 +77,9 @@ class Visit {
   int newWaiting = 0;
   /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
   std::vector<int32_t> waitingOf;
+  /** Whether all waiting clients state their demand; then each of their tasks needs at least `leastNeeded`. */
+  bool isAllStated = false;
+  std::vector<double> leastNeeded;
 
   void beginStage(double run, int stage, uint32_t salt);
 
@@ -85,6 +88,7 @@ class Visit {
 
  private:
   void findUnmetNodes();
+  bool hasAnythingWanted() const;
   void shuffleRoles();
   void walkRoles(int parent);
   void visitRole(int role);

@@ -210,6 +210,11 @@ export class AgentTable {
     return false;
   }
 
+  hasAtLeast(agent: number, least: Float64Array): boolean {
+    for (let k = 0; k < this.kinds; k++) if (least[k]! > 0 && this.free[k]![agent]! < least[k]!) return false;
+    return true;
+  }
+
   openAgent(agent: number): void {
     if (this.openFlag[agent] === 1) return;
     this.openFlag[agent] = 1;
@@ -222,10 +227,7 @@ export class AgentTable {
     for (let i = 0; i < count; i++) {
       const agent = this.found[i]!;
       if (this.openFlag[agent] === 1 || this.known[agent] === 0 || this.offerable[agent] === 0) continue;
-      if (this.taken[agent] === 1) continue;
-      let k = 0;
-      while (k < this.kinds && this.free[k]![agent]! >= least[k]!) k++;
-      if (k === this.kinds) list.push(agent);
+      if (this.taken[agent] === 0 && this.hasAtLeast(agent, least)) list.push(agent);
     }
   }
 

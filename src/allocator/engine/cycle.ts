@@ -94,8 +94,11 @@ export class Cycle {
   /** The number of clients that can be offered something. At 0 all agents stay open. */
   private countWanting(): number {
     const { forest, roles, demands } = this.tables;
-    const { waitingOf } = this.visit;
+    const { visit } = this;
+    const { waitingOf } = visit;
     let wanting = 0;
+    let isFirst = true;
+    visit.isAllStated = demands.count > 0 && this.options.incremental;
     waitingOf.length = 0;
     for (let role = 0; role < roles.capacity; role++) {
       if (demands.count > 0) waitingOf.push(0);
@@ -110,6 +113,9 @@ export class Cycle {
         if (client < 0 || !demands.isWaiting(client)) continue;
         if (demands.count > 0) waitingOf[role]!++;
         if (roles.clientRoom[client] !== 0) wanting++;
+        if (!demands.states(client)) visit.isAllStated = false;
+        if (visit.isAllStated) demands.keepLeast(client, visit.leastNeeded, isFirst);
+        isFirst = false;
       }
     }
     return wanting;

@@ -49,6 +49,9 @@ export class Visit {
   newWaiting = 0;
   /** For each role, the number of active clients whose demand is not met. Empty if no client states one. */
   readonly waitingOf: number[] = [];
+  /** Whether all waiting clients state their demand; then each of their tasks needs at least `leastNeeded`. */
+  isAllStated = false;
+  readonly leastNeeded: Float64Array;
   /**
    * Incremented whenever the remaining resources of the visited agent change. Cached verdicts are valid if they equal
    * it; negative ones mean no. Used by the fast path.
@@ -72,6 +75,7 @@ export class Visit {
     private readonly options: EngineOptions,
     private readonly counters: EngineCounters,
   ) {
+    this.leastNeeded = new Float64Array(options.kinds);
     this.offering = new Offering(tables);
     this.taskCut = new TaskCut(tables.roles.kinds, tables.excluded);
   }
@@ -93,11 +97,17 @@ export class Visit {
     }
   }
 
+  /** A full agent often has some memory left, in which no task fits. No client needs to be asked then. */
+  private hasAnythingWanted(): boolean {
+    const { agents } = this.tables;
+    return agents.hasAnything(this.agent) && (!this.isAllStated || agents.hasAtLeast(this.agent, this.leastNeeded));
+  }
+
   /** Visits one agent; grants go to the grant list. */
   visit(agent: number): void {
-    const { forest, agents } = this.tables;
+    const { forest } = this.tables;
     this.agent = agent;
-    this.anythingLeft = agents.hasAnything(agent);
+    this.anythingLeft = this.hasAnythingWanted();
     if (!this.anythingLeft || !forest.exists(0)) return;
     this.counters.visits++;
     this.remainder++;
@@ -353,6 +363,6 @@ export class Visit {
       holds.change(clientNode, agent, lot.descriptor, lot.kind, lot.amount, 1);
       holds.change(roleNode, agent, lot.descriptor, lot.kind, lot.amount, 1);
     }
-    this.anythingLeft = agents.hasAnything(agent);
+    this.anythingLeft = this.hasAnythingWanted();
   }
 }
