@@ -267,7 +267,7 @@ function tasksAt({ encoding }: AllocatorState, grants: Int32Array, at: number): 
  * selected from `resources`, which the engine knows, in its order. Complete lots, and a complete value, are reused.
  */
 function partialGrant(
-  { encoding }: AllocatorState,
+  { arithmetic, encoding }: AllocatorState,
   resources: Resources,
   amounts: Float64Array,
   offset: number,
@@ -289,7 +289,8 @@ function partialGrant(
     }
     if (at > first) lots.push(partOfLot(lot, amounts[first + 1]!, (at - first) / 2));
   }
-  return isSameList(lots, resources.lots) ? resources : Resources.ofNormal(lots);
+  // Tasks repeat, and equal offers share their messages and their encoding.
+  return isSameList(lots, resources.lots) ? resources : arithmetic.share(Resources.ofNormal(lots));
 }
 
 function isSameList(a: readonly Lot[], b: readonly Lot[]): boolean {

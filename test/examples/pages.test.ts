@@ -25,6 +25,7 @@ const PAGES = [
   ['node/fair-gate.md', 'fair-gate.ts'],
   ['node/in-process.md', 'in-process.ts'],
   ['node/allocator.md', 'library.ts'],
+  ['node/rows.md', 'rows.ts'],
   ['node/testing.md', 'testing.ts'],
   ['node/testing.md', 'testing-calls.ts'],
 ];

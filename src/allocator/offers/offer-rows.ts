@@ -4,6 +4,8 @@ import type { AgentColumns } from '../agents/agent-columns.js';
 import { invalid } from '../checks/basic-checks.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
 
+const FEW_ROWS = 64;
+
 /** Throws MeteError (INVALID_ARGUMENT) unless `row` is one of `count` rows. */
 export function checkRow(field: string, row: unknown, count: number): number {
   if (typeof row === 'number' && row >>> 0 === row && row < count) return row;
@@ -44,7 +46,8 @@ export class OfferColumns implements OfferRows {
   /** Makes room for more rows at once. */
   reserve(more: number): void {
     const length = this.count + more;
-    if (length <= this.agents.length) return;
+    // Setting a length takes as long as adding some dozen rows.
+    if (more < FEW_ROWS || length <= this.agents.length) return;
     for (const column of [this.agents, this.clients, this.agentIds, this.values]) column.length = length;
   }
 
