@@ -221,12 +221,21 @@ class TaskExecutor implements Executor {
     const { info } = task;
     this.alone = info.executor === undefined && info.command !== undefined;
     const limitMs = info.maxCompletionTimeMs;
-    if (limitMs !== undefined) task.timer = startTimer(() => endOverdue(task, limitMs), limitMs);
+    const startMs = performance.now();
+    const limitTime = (delayMs: number): void => {
+      if (limitMs === undefined) return;
+      if (task.timer !== null) clearTimeout(task.timer);
+      const leftMs = Math.max(0, startMs + delayMs + limitMs - performance.now());
+      task.timer = startTimer(() => endOverdue(task, limitMs), Math.ceil(leftMs));
+    };
+    limitTime(0);
     task.handle = this.options.startTask(info, this.alone, {
       running: (place) => {
         if (place === undefined) return this.sendUpdate(info.taskId, { state: 'TASK_RUNNING' });
         task.containerStatus = containerStatusOf(place);
-        if (!isReported) this.sendRunning(task, {});
+        const { range } = place;
+        if (range !== undefined) limitTime(range.delayMs);
+        if (!isReported) this.sendRunning(task, range === undefined ? {} : { labels: range.labels });
         this.watch(task, place);
       },
       ended: (report) => this.ended(task, report),

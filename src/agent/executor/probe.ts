@@ -15,6 +15,7 @@ import type { CommandInfo } from '../../protocol/messages/common.js';
 import type { NetworkInfos } from '../../protocol/messages/container.js';
 import type { ImageHealthCheck } from '../../containers/oci/image-health-check.js';
 import { requestStatus } from './http-probe.js';
+import type { TaskStatus } from '../../protocol/messages/task.js';
 
 /** The execution environment of a task, in which command checks run. */
 export interface ProbePlace {
@@ -26,6 +27,8 @@ export interface ProbePlace {
   readonly containerId?: string;
   /** The health check of its image, for tasks without one. */
   readonly healthCheck?: ImageHealthCheck | undefined;
+  /** For a range of indices: the labels of its TASK_RUNNING, and how much later than the task its last index began. */
+  readonly range?: { readonly labels: NonNullable<TaskStatus['labels']>; readonly delayMs: number };
 }
 
 /** Loopback address to connect to: 127.0.0.1 or ::1. */

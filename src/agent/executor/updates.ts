@@ -15,6 +15,7 @@ export interface TaskReport {
   readonly message?: string;
   readonly reason?: Reason;
   readonly data?: Uint8Array;
+  readonly labels?: TaskStatus['labels'];
   /** Latest result of the health check. */
   readonly healthy?: boolean;
   /** Latest result of the check. */
@@ -77,6 +78,7 @@ export function createUpdates(executorId: ExecutorId): Updates {
         ...(report.message === undefined ? {} : { message: report.message.slice(0, MESSAGE_LENGTH) }),
         ...(report.reason === undefined ? {} : { reason: report.reason }),
         ...(report.data === undefined ? {} : { data: report.data }),
+        ...(report.labels === undefined ? {} : { labels: report.labels }),
         ...(report.healthy === undefined ? {} : { healthy: report.healthy }),
         ...(report.checkStatus === undefined ? {} : { checkStatus: report.checkStatus }),
         ...(report.containerStatus === undefined ? {} : { containerStatus: report.containerStatus }),

@@ -18,6 +18,7 @@ import { CommandInput, type InputPart } from './command-input.js';
 import { readEnvironment } from '../environment.js';
 import { createExecutor, type Executor } from '../executor.js';
 import { hasInput, launchOf } from './hosted-launch.js';
+import { isRange, startRangeTask } from './range-task.js';
 import { nestedCommand, type NestedContainers } from './nested-commands.js';
 import type { TaskEvents, TaskHandle } from '../task-handle.js';
 import type { TaskReport } from '../updates.js';
@@ -57,6 +58,7 @@ export class HostedCommand {
   private input: CommandInput | null = null;
   /** There is no task. */
   private isIdle = false;
+  private hasRange = false;
 
   constructor(private readonly options: HostedCommandOptions) {
     const { container, openFiles } = options;
@@ -138,7 +140,8 @@ export class HostedCommand {
   /** Kills the command. Only the exit of the executor is reported. */
   destroy(): void {
     this.isDestroyed = true;
-    this.link = null;
+    // A range still reports the indices that have succeeded.
+    if (!this.hasRange) this.link = null;
     if (this.tasks.size === 0) this.exit(KILLED);
     for (const task of this.tasks) task.kill(0);
   }
@@ -158,7 +161,9 @@ export class HostedCommand {
       queueMicrotask(() => ended(reportOf(UNKNOWN_STATUS)));
       return task;
     }
-    task = startCommandTask(info, this.contextOf(), { running: (place) => events.running(place), ended });
+    this.hasRange = this.options.container.isDefault !== true && !hasInput(info) && isRange(info);
+    const startTask = this.hasRange ? startRangeTask : startCommandTask;
+    task = startTask(info, this.contextOf(), { ...events, ended });
     this.tasks.add(task);
     return task;
   }

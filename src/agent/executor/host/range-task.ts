@@ -1,0 +1,70 @@
+/** Runs the task of a range of indices (src/protocol/messages/ranges.ts) with the launcher's runner. */
+import type { LaunchedProcess } from '../../../containers/launch/launcher.js';
+import { rangeCommand, type RangeProgress, readProgress } from '../../../containers/launch/range-runner.js';
+import { RANGE_MS, rangeOf, succeededLabel } from '../../../protocol/messages/ranges.js';
+import type { TaskInfo } from '../../../protocol/messages/task.js';
+import { type CommandContext, reportOf, startCommandTask } from '../command-task.js';
+import type { ProbePlace } from '../probe.js';
+import type { TaskEvents, TaskHandle } from '../task-handle.js';
+
+/** The interval of reads of the runner's events, after the time limit of the range. */
+const POLL_MS = 50;
+
+/** Whether a task has a range, and nothing that belongs to a single process. Otherwise its first index runs alone. */
+export function isRange(info: TaskInfo): boolean {
+  const isSingle = [info.container, info.healthCheck, info.check].some((field) => field !== undefined);
+  return !isSingle && rangeOf(info) !== null;
+}
+
+/** As `startCommandTask`; `running` comes when the last index of the range is known. REQUIRES: `isRange`. */
+export function startRangeTask(info: TaskInfo, context: CommandContext, events: TaskEvents): TaskHandle {
+  const range = rangeOf(info)!;
+  const { runsRanges = false } = context.launcher;
+  let runner: LaunchedProcess | null = null;
+  let place: ProbePlace | null = null;
+  let isReported = false;
+  let timer: NodeJS.Timeout | undefined;
+
+  /** Reports TASK_RUNNING once: when the range is sealed, or with `isForced` at once. */
+  const check = (started: ProbePlace, isForced: boolean): RangeProgress => {
+    const progress = readProgress(started.launch.directory, range.last - range.first + 1);
+    const { succeededMs, isSealed } = progress;
+    clearTimeout(timer);
+    if (isReported) return progress;
+    isReported = isSealed || isForced;
+    if (!isReported) timer = setTimeout(() => check(started, false), POLL_MS);
+    else if (succeededMs === null) events.running(started);
+    else {
+      const delayMs = succeededMs.reduce((sum, ms) => sum + ms, 0);
+      events.running({ ...started, range: { labels: [succeededLabel(succeededMs)], delayMs } });
+    }
+    return progress;
+  };
+
+  const task = startCommandTask(info, {
+    ...context,
+    prepare: async (given, kill) => {
+      const launch = await context.prepare(given, kill);
+      return runsRanges ? { ...launch, command: rangeCommand(launch, range) } : launch;
+    },
+    started: (process) => context.started((runner = process)),
+  }, {
+    running: (started) => {
+      place = started ?? null;
+      if (started === undefined) return;
+      if (runsRanges) timer = setTimeout(() => check(started, false), RANGE_MS);
+      else check(started, true);
+    },
+    ended: (report) => {
+      const exit = place === null ? null : check(place, true).exit;
+      events.ended(exit === null ? report : reportOf(exit.status, null, exit.missing));
+    },
+  });
+  return {
+    kill: (graceMs) => {
+      // The runner must get the signal before its command ends by it, or it would not grant the grace period.
+      if (runsRanges && !isReported) runner?.signal('SIGTERM', 'process');
+      task.kill(graceMs);
+    },
+  };
+}

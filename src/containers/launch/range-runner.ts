@@ -1,0 +1,77 @@
+/** The command and the events of the launcher's runner of ranges. Twin of native/launcher/range.h. */
+import { closeSync, constants, existsSync, openSync, readSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { MAX_RANGE_INDICES, RANGE_MS, type RangeIds } from '../../protocol/messages/ranges.js';
+import { type Command, programOf } from './command.js';
+import { wrapperLength } from './direct-command.js';
+import type { Launch } from './launcher.js';
+
+/** The program of the launcher, also for users who may not enter its directory. */
+const LAUNCHER = '/proc/self/exe';
+const EVENTS_FILE = '.mete-range';
+const MAX_EVENT_BYTES = 32;
+
+export interface RangeProgress {
+  /** The run times of the indices that have succeeded; null: no index runs in a directory of its own. */
+  readonly succeededMs: readonly number[] | null;
+  /** No further index will start. */
+  readonly isSealed: boolean;
+  /** The wait status of the last index and its bytes of lost output; null before it has ended. */
+  readonly exit: { readonly status: number; readonly missing: number } | null;
+}
+
+/** The file that counts the OOM kills in a control group of version 2 or 1; empty without a memory limit. */
+function oomFileOf(entrances: readonly string[]): string {
+  const directories = entrances.map((path) => dirname(path));
+  const files = directories.flatMap((path) => [join(path, 'memory.events'), join(path, 'memory.oom_control')]);
+  return files.find((path) => existsSync(path)) ?? '';
+}
+
+/** The command that runs that of a launch for each index. */
+export function rangeCommand(
+  { command, entrances = [] }: Launch,
+  { first, last, prefix, suffix }: RangeIds & { readonly last: number },
+  limitMs = RANGE_MS,
+): Command {
+  const { program, argv } = programOf(command);
+  const options = [first, last, limitMs, prefix, suffix, oomFileOf(entrances), wrapperLength(command)].map(String);
+  return { shell: false, value: LAUNCHER, arguments: ['mete_launcher', '--range', ...options, program, ...argv] };
+}
+
+/** Commands can write to the file, so other lines are ignored. `indices`: the size of the range. */
+export function parseProgress(text: string, indices: number): RangeProgress {
+  let succeededMs: number[] | null = null;
+  let elapsedMs = 0;
+  let isSealed = false;
+  let exit: RangeProgress['exit'] = null;
+  // The last line may be incomplete.
+  for (const line of text.split('\n').slice(0, -1)) {
+    const [, event, first = '0', second = '0'] = /^([a-z]+)(?: (\d{1,9}))?(?: (\d{1,15}))?$/.exec(line) ?? [];
+    if (event === 'range') succeededMs ??= [];
+    if (event === 'next' && !isSealed && succeededMs !== null && succeededMs.length < indices - 1) {
+      const endMs = Math.max(elapsedMs, Number(first));
+      succeededMs.push(endMs - elapsedMs);
+      elapsedMs = endMs;
+    }
+    if (event === 'exit') exit = { status: Number(first), missing: Number(second) };
+    isSealed ||= event === 'plain' || event === 'last' || event === 'exit';
+  }
+  return { succeededMs, isSealed, exit };
+}
+
+/** Reads the events in a sandbox. The file is missing until the runner has started. */
+export function readProgress(sandbox: string, indices: number): RangeProgress {
+  const bytes = Buffer.allocUnsafe(MAX_RANGE_INDICES * MAX_EVENT_BYTES);
+  let length = 0;
+  let file: number | undefined;
+  try {
+    // A command may have replaced it with a link or a pipe.
+    file = openSync(join(sandbox, EVENTS_FILE), constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    length = readSync(file, bytes, 0, bytes.length, 0);
+  } catch {
+    // No events.
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+  return parseProgress(bytes.toString('latin1', 0, length), indices);
+}
