@@ -12,6 +12,7 @@ import { addJob } from './lifecycle.js';
 import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
+import { recoverFollowers } from './ranges.js';
 import {
   addInstance, type ControllerState, isBetweenRuns, isRegular, isWanted, type Job, type Phase, setTask,
 } from './state.js';
@@ -129,6 +130,7 @@ function recoverJob(state: ControllerState, entry: JobEntry): void {
   if (onTrial === true && !job.isHeld) state.updating.add(job);
   state.ending.add(job);
   if (!job.isHeld && !isBetweenRuns(job) && stopped !== true) addMissing(state, job);
+  for (const one of instances) recoverFollowers(state, job, one);
 }
 
 function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boolean, nowMs: number): Phase {

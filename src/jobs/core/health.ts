@@ -48,6 +48,8 @@ export function warmTimerFired(state: ControllerState, instance: Instance): void
 /** Ends the task of an instance. */
 export function stopTask(state: ControllerState, instance: Instance): void {
   const { taskId, phase, job } = instance;
+  // The follower of a range has no task yet; it stops when the range is split.
+  if (taskId === null && instance.isCancelled) state.changedInstances.add(instance);
   if (taskId === null || phase === 'stopping') return;
   setPhase(state, instance, 'stopping');
   instance.isSurplus = false;
@@ -69,5 +71,7 @@ export function killAfter(state: ControllerState, taskId: TaskId, delayMs: numbe
 export function killIfDue(state: ControllerState, instance: Instance, effects: ControllerEffects): void {
   const { taskId, agentId, phase, killMs } = instance;
   if (taskId === null || phase !== 'stopping' || state.nowMs < killMs) return;
+  // Its task may run another index by now.
+  if (instance.isCancelled && (instance.followers?.length ?? 0) > 0) return;
   call(state.scheduler, { type: 'KILL', taskId, ...(agentId === null ? {} : { agentId }) }, effects);
 }

@@ -28,6 +28,7 @@ export function recordOf(instance: Instance): StoredInstance {
     ...(taskId !== null && instance.isChecked ? { checked: true } : {}),
     ...(instance.isHealthy ? { healthy: true } : {}),
     ...(phase === 'stopping' ? { stopping: true } : {}),
+    ...(instance.followers === undefined ? {} : { followers: instance.followers.length }),
   };
 }
 

@@ -71,6 +71,8 @@ export interface Instance {
   message: string;
   /** The registry has an entry for it. */
   isStored: boolean;
+  /** Other instances that its task may run (ranges.ts); empty if it is the last one of a range. */
+  followers: Instance[] | undefined;
 }
 
 export interface Job {
@@ -103,6 +105,8 @@ export interface Job {
   progressMs: number;
   /** When a service reports that it has `ready` instances; null while it has none. */
   unplacedMs: number | null;
+  /** The most indices for its next task (ranges.ts); absent: one. */
+  rangeSize?: number;
   /** When a task of it last ended. */
   endedMs: number;
   /** The latest failure of an instance that keeps failing. */
@@ -361,6 +365,7 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     retryMs: 0,
     message: '',
     isStored: false,
+    followers: undefined,
   };
   job.instances.set(at, instance);
   job.counts[phase]++;
@@ -395,7 +400,18 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   state.byTask.set(taskId, instance);
 }
 
+/** The task of a range will not run these instances. */
+function releaseFollowers(state: ControllerState, followers: readonly Instance[]): void {
+  for (const follower of followers) {
+    if (!isWanted(follower.job, follower.index)) removeInstance(state, follower);
+    else if (follower.isCancelled) setCancelled(state, follower);
+    else setPhase(state, follower, 'ready');
+  }
+}
+
 export function forgetTask(state: ControllerState, instance: Instance): void {
+  releaseFollowers(state, instance.followers ?? []);
+  instance.followers = undefined;
   if (instance.taskId !== null) state.byTask.delete(instance.taskId);
   instance.taskId = null;
   instance.agentId = null;

@@ -11,6 +11,7 @@ import { killIfDue, noteHealth } from './health.js';
 import { stateDemandSoon } from './launch.js';
 import { notifyFailing } from './notify.js';
 import { restartOf, waitsForAgents } from './policies.js';
+import { endOfIndex, hasFollowers, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import {
   type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setCancelled, setHealthy, setPhase, TIMERS,
 } from './state.js';
@@ -38,8 +39,15 @@ export function handleStatus(state: ControllerState, status: TaskStatus, effects
     return;
   }
   if (hasEnded(status)) {
-    taskEnded(state, instance, status, effects);
+    noteRunTime(state, instance, status);
+    if (hasFollowers(instance)) stateDemandSoon(state, effects);
+    taskEnded(state, instance, endOfIndex(instance, status), effects);
     state.recording.add(taskId);
+    state.continuations.push({ type: 'acknowledge', status });
+  } else if (instance.followers !== undefined && splitsRange(status)) {
+    const end = (index: Instance, success: TaskStatus): void => taskEnded(state, index, success, effects);
+    isAlive(state, splitRange(state, instance, status, end), status, effects);
+    stateDemandSoon(state, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {
     if (outcomeOf(status) === 'unreachable') unreachable(state, instance, effects);

@@ -12,6 +12,7 @@ import { changedFields } from './changed-fields.js';
 import { requestOf } from './needs.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
+import { listedTaskId } from './ranges.js';
 import {
   type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase, wantedCount,
 } from './state.js';
@@ -43,7 +44,9 @@ function stateOf({ updating }: ControllerState, job: Job): JobState {
   const launched = counts.running + counts.starting + counts.storing;
   const up = spec.health === undefined ? counts.running : job.healthy;
   if (isService(spec)) return up >= wantedCount(job) ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
-  return counts.running > 0 ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
+  // The indices of a range run before they are reported.
+  const hasRanges = (job.rangeSize ?? 1) > 1 && launched > 0;
+  return counts.running > 0 || hasRanges ? 'RUNNING' : launched > 0 ? 'STARTING' : 'WAITING';
 }
 
 /** How an instance failed that does not run, for jobs that are not as they should be. */
@@ -137,7 +140,7 @@ function viewInstance(instance: Instance): InstanceView {
   return {
     index,
     state: phase === 'failed' && instance.isCancelled ? 'CANCELLED' : STATES[phase],
-    task_id: last?.taskId ?? taskId,
+    task_id: last?.taskId ?? listedTaskId(instance),
     agent_id: last?.agentId ?? agentId,
     started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
     ended: secondsOf(last?.endedMs),

@@ -128,6 +128,7 @@ export const storedInstance = object(
     checked: optional(flag('Its task has a health check.')),
     healthy: optional(flag('Its task is among the healthy instances.')),
     stopping: optional(flag('Its task is killed, or will be.')),
+    followers: since(4, optional(integer('Its task may run so many further indices; 0: it has run others before.'))),
     totalFailures: since(4, optional(integer('Failures, also after longer runs; default: `failures`.'))),
     ended: since(4, optional(endedTask)),
     cancelled: since(4, optional(flag('A user has stopped this index.'))),
