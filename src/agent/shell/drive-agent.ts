@@ -24,7 +24,7 @@ import type { Containerizer } from '../../containers/containerizer.js';
 import { createFetcher, type Fetcher } from '../../containers/sandbox/fetcher.js';
 import { withholdOpenFiles } from '../../containers/launch/open-files.js';
 import { markEnd } from '../../containers/sandbox/sandbox.js';
-import type { AgentEffect, AgentEvent } from '../core/events.js';
+import type { AgentEffect, AgentEvent, LaunchExecutor } from '../core/events.js';
 import { reduceAgent } from '../core/reduce.js';
 import type { AgentState } from '../core/state.js';
 import type { CheckpointFiles } from './checkpoint-files.js';
@@ -39,6 +39,7 @@ import type { AgentAccess } from './operator-access.js';
 import { createOutputGate, type OutputGate } from './write-ahead.js';
 import { dropOverflow } from './slow-executors.js';
 import { type PortLimits, watchPorts } from './ports-watch.js';
+import { noteOwner } from './sandbox-owners.js';
 import { type SandboxLimits, watchSandboxes } from './sandbox-watch.js';
 import { TaskSecrets, type TaskSecretsOptions } from './task-secrets.js';
 import { changeVolumes } from './volumes.js';
@@ -316,12 +317,16 @@ function watchOf(options: AgentDriverOptions, runner: RunnerAccess, executors: E
 export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const { state, clock, log, withKey } = options;
   const [auth, secrets] = [authenticationOf(options), new TaskSecrets(options)];
+  const launch = (effect: LaunchExecutor): void => {
+    noteOwner(effect, options.workDir.path);
+    executors.launch(effect);
+  };
   const perform = (effect: Turn['rest'][number]): void => {
     if (effect.type === 'CloseLink') links.close(effect.link, effect.reason);
     else if (effect.type === 'Log') log(effect.level, effect.text, effect.fields);
     else if (effect.type === 'UseClusterAcls') options.acls.use(effect.acls);
     else if (effect.type === 'ConnectMaster') void connect(effect.address);
-    else if (effect.type === 'LaunchExecutor') executors.launch(effect);
+    else if (effect.type === 'LaunchExecutor') launch(effect);
     else if (effect.type === 'ResizeExecutor') resize(effect);
     else if (effect.type === 'DestroyExecutor') executors.destroy(effect.containerId);
     else if (effect.type === 'LinkVolumes' || effect.type === 'RemoveVolumes') changeVolumes(options, effect);

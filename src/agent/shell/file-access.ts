@@ -12,6 +12,7 @@ import { type Access, authorizeRequest, REFUSED } from '../../platform/http/acce
 import { cleanPath } from '../../platform/http/virtual-files.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { AgentState } from '../core/state.js';
+import { notedOwner } from './sandbox-owners.js';
 import { userOf } from './visible-state.js';
 
 const LOG = /^\/(slave|agent)\/log$/;
@@ -27,7 +28,11 @@ function mayReadSandbox(authorizer: Authorizer, subject: Subject, { state, workD
   const match = EXECUTOR.exec(`${below}/`);
   const [frameworkId, executorId] = [match?.[1] as FrameworkId, match?.[2] as ExecutorId];
   const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
-  if (framework === undefined) return authorizer.approves(subject, 'ACCESS_SANDBOX');
+  if (framework === undefined) {
+    const owner = match === null || frameworkId === '..' ? undefined : notedOwner(state, workDir, frameworkId);
+    if (owner === undefined) return authorizer.approves(subject, 'ACCESS_SANDBOX');
+    return mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', owner);
+  }
   const { executors, completedExecutors } = framework;
   const executor = executors.get(executorId) ?? completedExecutors.find(({ id }) => id === executorId);
   return mayViewPart(authorizer, subject, 'ACCESS_SANDBOX', framework.info, executor && userOf(executor));

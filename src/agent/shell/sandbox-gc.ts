@@ -12,6 +12,7 @@ import { dirname, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { runTool } from '../../containers/sandbox/tool.js';
 import { keepReserve } from './disk-reserve.js';
+import { OWNER_FILE } from './sandbox-owners.js';
 import { CODE_DIRECTORY } from './work-dir.js';
 
 export interface SandboxGcSettings {
@@ -92,9 +93,9 @@ function removeEmpty(directory: string, root: string): void {
   for (let above = dirname(directory); above !== root; above = dirname(above)) {
     try {
       const names = readdirSync(above);
-      if (names.some((name) => name !== 'latest')) return;
-      // The link is dangling.
-      if (names.length > 0) rmSync(join(above, 'latest'), { force: true });
+      // The link is dangling, and the note has no sandboxes left.
+      if (names.some((name) => name !== 'latest' && name !== OWNER_FILE)) return;
+      for (const name of names) rmSync(join(above, name), { force: true });
       rmdirSync(above);
     } catch {
       return;

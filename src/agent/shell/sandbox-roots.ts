@@ -1,15 +1,18 @@
 /**
  * The files of an agent that are readable over HTTP: its log as `/slave/log`, and each sandbox under its own path and
  * as `/frameworks/F/executors/E/runs/CONTAINER`, the last one also as `…/runs/latest`. As in Mesos no parent directory
- * is visible. Sandboxes are readable until they are removed, even if their executor is forgotten.
+ * is visible. Sandboxes are readable until they are removed, even if their executor is forgotten, or the
+ * agent has another id now.
  * Persistent volumes are readable through the links in a sandbox while its executor uses them; later they may belong to
  * another user.
  */
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { volumeDirectories } from '../../containers/sandbox/persistent-volumes.js';
 import type { Root, Roots } from '../../platform/http/virtual-files.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { AgentState, Executor } from '../core/state.js';
+import { agentDirectories } from './sandbox-owners.js';
 
 export interface SandboxRootsOptions {
   readonly state: AgentState;
@@ -59,8 +62,10 @@ export function sandboxRoots({ state, workDir, logFile }: SandboxRootsOptions): 
         return sandbox === undefined ? null : [`${workDir}${sandbox}`, `${workDir}${sandbox}`];
       }
       const run = RUN.exec(path)?.[0];
-      const agentId = state.info.id;
-      return run === undefined || agentId === undefined ? null : [run, join(workDir, 'slaves', agentId, run)];
+      if (run === undefined) return null;
+      const places = agentDirectories(state, workDir).map((directory) => join(directory, run));
+      const place = places.length > 1 ? places.find((one) => existsSync(one)) : places[0];
+      return place === undefined ? null : [run, place];
     },
     linkedFrom(sandbox) {
       const executor = executorIn(state, sandbox);

@@ -17,6 +17,8 @@ const OBJECT = 'its id, a unique part of the id, or its name';
 /** Of commands that change it. */
 const TARGET = 'its id, also without the prefix of the master (0007-driver), or its name';
 
+const PREVIOUS = ['--previous', 'use the run before the newest, such as the one that crashed'] as const;
+
 export function addTaskCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withOutput(withClientFlags(program.command('status')), context)
     .summary('show a task, framework, agent, or the cluster')
@@ -39,6 +41,7 @@ export function addTaskCommands(program: Command, context: CommandContext, done:
     .argument('<task...>', `${OBJECT}, or the name of a job; of several runs the newest`)
     .option('-f, --follow', 'print new output until the task ends, then exit with its status')
     .option('--stderr', 'print stderr instead of stdout')
+    .option(...PREVIOUS)
     .option('-n, --tail <lines>', 'print only the last lines', flagReader(integer({ min: 0 }), '--tail', context))
     .option('--since <time|duration>', 'leave out rotated files that were last written to before this time')
     .action(async (texts: string[], flags: LogFlags) => {
@@ -60,12 +63,14 @@ export function addTaskCommands(program: Command, context: CommandContext, done:
       done(await runInTask(text, words, flags, context));
     });
   withOutput(withClientFlags(program.command('files')), context, 'print a directory as JSON')
-    .description("list a directory in a task's sandbox, or print a file")
+    .description("list a directory in a task's sandbox, print a file, or download files")
     .argument('<task>', OBJECT)
     .argument('[path]', 'path in the sandbox')
+    .option('--download <directory>', 'copy the path, or all files; those of each index of a job to DIRECTORY/INDEX')
+    .option(...PREVIOUS)
     .action(async (text: string, path: string | undefined, flags: FilesFlags) => {
       const { showFiles } = await import('./files.js');
-      await showFiles(text, path, flags, context);
+      done(await showFiles(text, path, flags, context));
     });
   withClientFlags(program.command('kill'))
     .summary('kill tasks, or frameworks with all their tasks')

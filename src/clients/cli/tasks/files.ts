@@ -1,30 +1,96 @@
-/** `mete files TASK [PATH]`: lists a directory in the sandbox of a task, or prints a file. */
-import { MeteError } from '../../../base/errors.js';
-import type { FileJson } from '../../../protocol/master-responses.js';
+/** `mete files TASK [PATH]`: lists a directory in the sandbox of a task, prints a file, or downloads them. */
+import { join } from 'node:path';
+import { counted } from '../../../base/counted.js';
+import { invalid, MeteError } from '../../../base/errors.js';
+import type { FileJson, TaskJson } from '../../../protocol/master-responses.js';
+import { indexOf } from '../../columns/jobs.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
-import type { CommandContext } from '../context.js';
-import { taskTextOf } from '../lookup/job-tasks.js';
+import { type CommandContext, ExitCode } from '../context.js';
+import { readingOnce } from '../lookup/find-object.js';
+import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { clockText } from '../object-text.js';
-import { printTable } from '../table.js';
-import { findRun } from './find-run.js';
+import { printableCell, printTable } from '../table.js';
+import { download } from './download.js';
 import { noSandbox, openSandbox } from './sandbox.js';
+import { findRuns, type Runs } from './task-runs.js';
 
 export interface FilesFlags extends ClientFlags {
   readonly json?: boolean;
+  readonly previous?: boolean;
+  /** A local directory. */
+  readonly download?: string;
 }
+
+const TASKS_AT_ONCE = 8;
 
 function rowOf({ path, mode, uid, size, mtime }: FileJson): string[] {
   return [mode, uid, String(size), clockText(mtime), path.replace(/^.*\//, '') + (mode.startsWith('d') ? '/' : '')];
 }
 
+/** Each index of a job with several gets a directory of its own. A task whose files are missing stops no other. */
+async function downloadAll(
+  { tasks, count }: Runs,
+  path: string,
+  flags: FilesFlags,
+  context: CommandContext,
+): Promise<number> {
+  const { download: to = '' } = flags;
+  const request = readingOnce(clientOf(flags, context));
+  const access = accessOf(flags, context);
+  const isArray = (count ?? 1) > 1;
+  const queue = tasks.values();
+  let [fileCount, done] = [0, 0];
+  const work = async (): Promise<void> => {
+    for (const task of queue) {
+      try {
+        const { files, findDirectory } = await openSandbox(request, access, task);
+        const directory = await findDirectory();
+        if (directory === null) throw noSandbox(task);
+        const copied = await download(files, directory, path, isArray ? join(to, String(indexOf(task))) : to);
+        fileCount += copied;
+        done++;
+      } catch (error) {
+        if (!isArray || !(error instanceof MeteError) || error.field === '--download') throw error;
+        context.err(printableCell(`mete: files of ${task.name} are missing: ${error.reason}`));
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: TASKS_AT_ONCE }, work));
+  context.err(`mete: downloaded ${counted(fileCount, 'file')}${isArray ? ` of ${done} of ${count} instances` : ''}`);
+  return done < (count ?? 1) ? ExitCode.OUTPUT_LOST : ExitCode.OK;
+}
+
+/** Returns the exit code. */
 export async function showFiles(
   text: string,
   path: string | undefined,
   flags: FilesFlags,
   context: CommandContext,
+): Promise<number> {
+  const request = clientOf(flags, context);
+  const isDownload = flags.download !== undefined;
+  if (isDownload && path?.split('/').includes('..') === true) {
+    throw invalid('path', path, 'it leaves the sandbox', 'give a path without ..');
+  }
+  const lookup = { request, context, isPrevious: flags.previous, maxIndices: isDownload ? Infinity : 2 };
+  const runs = await findRuns(lookup, text, await jobInsteadOfTask(request, text));
+  if (isDownload) return downloadAll(runs, path ?? '', flags, context);
+  const [task] = runs.tasks;
+  if (task === undefined || (runs.count ?? 1) > 1) {
+    throw invalid('job', text, 'it has several instances', `select one, such as ${task?.name}, or add --download DIR`);
+  }
+  await showPath(text, task, path, flags, context);
+  return ExitCode.OK;
+}
+
+async function showPath(
+  text: string,
+  record: TaskJson,
+  path: string | undefined,
+  flags: FilesFlags,
+  context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const { record } = await findRun(request, ['task'], await taskTextOf(request, text), context);
   const { files, findDirectory } = await openSandbox(request, accessOf(flags, context), record);
   const directory = await findDirectory();
   if (directory === null) throw noSandbox(record);

@@ -13,6 +13,7 @@ import type { MasterClient } from '../master-client.js';
 import type { AgentAccess } from './agent-files.js';
 import { type Output, outputReader } from './output-reader.js';
 import { openSandbox } from './sandbox.js';
+import { instanceRuns } from './task-runs.js';
 
 /** Most instances whose output a command prints. */
 export const MAX_INSTANCES = 100;
@@ -67,11 +68,13 @@ class JobFollower {
   async read(job: JobView): Promise<boolean> {
     const { request, since, start, streams } = this.options;
     const found = streams.length === 0 ? [] : await tasksOfJob(request, job, since);
-    const wanted = new Set(this.isFirst && start !== undefined ? latestTasks(found).slice(0, MAX_INSTANCES) : found);
-    for (const task of found) {
+    const lookup = { request, context: this.context, maxIndices: MAX_INSTANCES };
+    const latest = this.isFirst && start !== undefined ? await instanceRuns(lookup, job.name, job) : found;
+    const wanted = new Set(latest.map(({ id }) => id));
+    for (const task of new Set([...latest, ...found])) {
       const known = this.tasks.get(task.id);
       const fresh = { task, start: this.isFirst ? start : undefined, readers: null, failures: 0 };
-      if (known === undefined) this.tasks.set(task.id, { ...fresh, isDone: !wanted.has(task) });
+      if (known === undefined) this.tasks.set(task.id, { ...fresh, isDone: !wanted.has(task.id) });
       else known.task = task;
     }
     this.isFirst = false;

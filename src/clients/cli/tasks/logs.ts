@@ -2,25 +2,25 @@
 import { nextBackoffMs } from '../../../base/backoff.js';
 import { MeteError } from '../../../base/errors.js';
 import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
-import { latestTasks } from '../../columns/jobs.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { taskAgain } from '../lookup/list-objects.js';
-import { jobInsteadOfTask, noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
+import { jobInsteadOfTask } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
 import { readMoment } from '../moment.js';
 import { printableCell } from '../table.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
-import { findRun } from './find-run.js';
 import { type FollowedJob, followJob, MAX_INSTANCES } from './job-output.js';
 import { type Output, outputReader } from './output-reader.js';
 import { noSandbox, openSandbox, type Sandbox } from './sandbox.js';
+import { findRuns, type Lookup } from './task-runs.js';
 
 export interface LogFlags extends ClientFlags {
   readonly follow?: boolean;
   readonly stderr?: boolean;
+  readonly previous?: boolean;
   /** Number of lines. */
   readonly tail?: number;
   /** A time, or a duration before now. */
@@ -64,20 +64,14 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
 
 type NamedTask = readonly [text: string, record: TaskJson];
 
-async function taskNamed(request: MasterClient, text: string, context: CommandContext): Promise<NamedTask> {
-  const { record } = await findRun(request, ['task'], text, context);
-  const isNamed = [record.id, record.name].includes(text) || /[/-]/.test(text);
-  if (!isNamed) context.err(`mete: no task is called ${printableCell(text)}; this is ${printableCell(record.id)}`);
-  return [text, record];
-}
-
-/** The latest task of each instance. */
-async function instancesOf(request: MasterClient, job: JobView, { err }: CommandContext): Promise<NamedTask[]> {
-  const tasks = latestTasks(await tasksOfJob(request, job));
-  if (tasks.length === 0) throw noTaskError(job);
-  const isCut = tasks.length > MAX_INSTANCES;
-  if (isCut) err(`mete: these are ${MAX_INSTANCES} of the instances; mete logs ${job.name}.INDEX prints another one`);
-  return tasks.slice(0, MAX_INSTANCES).map((task) => [task.name, task]);
+/** The task of a text, or one for each instance of its job. */
+async function tasksNamed(lookup: Lookup, text: string, job: JobView | null): Promise<NamedTask[]> {
+  const { tasks, count } = await findRuns(lookup, text, job);
+  if (count !== null && (job === null ? count === MAX_INSTANCES : count > MAX_INSTANCES)) {
+    const others = `mete logs ${job?.name ?? text}.INDEX prints another one, mete files --download copies all`;
+    lookup.context.err(`mete: these are ${tasks.length} of the instances; ${others}`);
+  }
+  return tasks.map((task) => [count === null ? text : task.name, task]);
 }
 
 function startOf({ tail, since }: LogFlags): Pick<Output, 'tail' | 'sinceMs'> {
@@ -91,13 +85,13 @@ export async function printLogs(
   context: CommandContext,
 ): Promise<number> {
   const request = clientOf(flags, context);
+  const lookup = { request, context, isPrevious: flags.previous, maxIndices: MAX_INSTANCES };
   const tasks: NamedTask[] = [];
   const jobs: JobView[] = [];
   for (const text of texts) {
     const job = await jobInsteadOfTask(request, text);
-    if (job === null) tasks.push(await taskNamed(request, text, context));
-    else if (flags.follow === true) jobs.push(job);
-    else tasks.push(...(await instancesOf(request, job, context)));
+    if (job !== null && flags.follow === true && flags.previous !== true) jobs.push(job);
+    else tasks.push(...(await tasksNamed(lookup, text, job)));
   }
   const hasMany = tasks.length + jobs.reduce((sum, { count }) => sum + count, 0) > 1;
   let last = '';
@@ -110,8 +104,16 @@ export async function printLogs(
   const print = ([text, record]: NamedTask): Promise<number> =>
     printTask(text, record, { request, flags, write: writeOf(text) }, context);
   if (flags.follow !== true) {
-    for (const task of tasks) await print(task);
-    return ExitCode.OK;
+    let code: number = ExitCode.OK;
+    for (const task of tasks) {
+      await print(task).catch((error: unknown) => {
+        // One removed sandbox must not hide the others.
+        if (tasks.length === 1 || !(error instanceof MeteError)) throw error;
+        context.err(`mete: output of ${printableCell(task[0])} is missing: ${error.reason}`);
+        code = ExitCode.OUTPUT_LOST;
+      });
+    }
+    return code;
   }
   const write: FollowedJob['write'] = ({ name }, _stream, bytes) => writeOf(name)(bytes);
   const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;

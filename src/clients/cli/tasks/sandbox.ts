@@ -22,15 +22,22 @@ function directoriesOf(task: TaskJson): string[] {
   return runs.flatMap((run) => own.map((below) => `${executor}/runs/${run}${below}`));
 }
 
+/** The agent of a task, or else the one that has its address now: it may have the same work directory. */
+async function agentOf(request: MasterClient, { slave_id, hostname, port }: TaskJson): Promise<AgentJson | undefined> {
+  const list = async (query: string): Promise<AgentJson[]> =>
+    ((await request(`/slaves${query}`)) as { slaves: AgentJson[] }).slaves;
+  const [own] = await list(`?${new URLSearchParams({ slave_id }).toString()}`);
+  if (own !== undefined || hostname === '') return own;
+  return (await list('')).find((agent) => agent.hostname === hostname && agent.port === port);
+}
+
 /** Throws MeteError: UNAVAILABLE if the agent is not registered; errors of the client. */
 export async function openSandbox(
   request: MasterClient,
   { credential, tls }: AgentAccess,
   task: TaskJson,
 ): Promise<Sandbox> {
-  const query = new URLSearchParams({ slave_id: task.slave_id }).toString();
-  const { slaves } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
-  const [agent] = slaves;
+  const agent = await agentOf(request, task);
   if (agent === undefined) {
     const hint = 'its files can be read when it has registered again';
     throw new MeteError('UNAVAILABLE', {

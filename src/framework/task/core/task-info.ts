@@ -92,6 +92,9 @@ const commandOf = cached((template: TaskTemplate): CommandInfo => {
   return { ...programOf(template), ...(user === undefined ? {} : { user }), ...(uris.length === 0 ? {} : { uris }) };
 });
 
+/** A redirect is healthy as it is: its target may be another server, or need TLS or a login. */
+const REDIRECTS = [300, 301, 302, 303, 307, 308];
+
 function healthCheckOf(template: TaskTemplate, ports: readonly number[]): Pick<TaskInfo, 'healthCheck'> {
   const { health, ports: names = [], ignoresImageHealthCheck = false } = template;
   if (health === undefined) return ignoresImageHealthCheck ? { healthCheck: NO_CHECK } : {};
@@ -104,7 +107,7 @@ function healthCheckOf(template: TaskTemplate, ports: readonly number[]): Pick<T
     gracePeriodSeconds: msOf(gracePeriod) / 1000,
     consecutiveFailures: health.failures ?? 3,
   };
-  if (type === 'http') return { healthCheck: { ...times, type: 'HTTP', http: { port, path } } };
+  if (type === 'http') return { healthCheck: { ...times, type: 'HTTP', http: { port, path, statuses: REDIRECTS } } };
   if (type === 'tcp') return { healthCheck: { ...times, type: 'TCP', tcp: { port } } };
   return { healthCheck: { ...times, type: 'COMMAND', command: { value: command } } };
 }

@@ -1,0 +1,52 @@
+/**
+ * Notes the owner of a framework beside its sandboxes. Sandboxes outlive the agent's memory of their framework, as
+ * after a restart, and their owner must still be able to read them.
+ */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeParents } from '../../containers/sandbox/sandbox.js';
+import type { ViewedFramework } from '../../master/authorizer/viewing.js';
+import type { LaunchExecutor } from '../core/events.js';
+import type { AgentState } from '../core/state.js';
+
+/** In the directory of the framework, to which only the agent can write. */
+export const OWNER_FILE = 'owner.json';
+
+/** Writes the note with the first sandbox of a framework. Without a note, only operators can read later. */
+export function noteOwner({ frameworkInfo, directory }: LaunchExecutor, workDir: string): void {
+  const { name, user, principal } = frameworkInfo;
+  // From `executors/ID/runs/CONTAINER`.
+  const place = join(directory, '../../../..');
+  if (existsSync(join(place, OWNER_FILE))) return;
+  try {
+    makeParents(workDir, place);
+    writeFileSync(join(place, OWNER_FILE), JSON.stringify({ name, user, principal }), { mode: 0o600 });
+  } catch {
+    // The launch reports a disk that is full.
+  }
+}
+
+/** The directories of the agent's id, and then of its former ids. */
+export function agentDirectories({ info }: AgentState, workDir: string): string[] {
+  const root = join(workDir, 'slaves');
+  const ids: string[] = info.id === undefined ? [] : [info.id];
+  try {
+    ids.push(...readdirSync(root).filter((name) => name !== info.id && name !== 'latest'));
+  } catch {
+    // No task has run yet.
+  }
+  return ids.map((id) => join(root, id));
+}
+
+/** Undefined if there is no readable note. */
+export function notedOwner(state: AgentState, workDir: string, frameworkId: string): ViewedFramework | undefined {
+  for (const directory of agentDirectories(state, workDir)) {
+    try {
+      const text = readFileSync(join(directory, 'frameworks', frameworkId, OWNER_FILE), 'utf8');
+      return JSON.parse(text) as ViewedFramework;
+    } catch {
+      continue;
+    }
+  }
+  return undefined;
+}

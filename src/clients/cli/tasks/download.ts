@@ -1,0 +1,65 @@
+/** `mete files --download`: copies files and directories from the sandboxes of tasks to this machine. */
+import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { MeteError } from '../../../base/errors.js';
+import type { AgentFiles } from './agent-files.js';
+
+/** A file that cannot be read completely is removed. */
+async function copyFile(files: AgentFiles, from: string, to: string, isExecutable: boolean): Promise<void> {
+  mkdirSync(dirname(to), { recursive: true });
+  // An existing link is replaced, not followed.
+  rmSync(to, { force: true });
+  const file = openSync(to, 'wx', isExecutable ? 0o777 : 0o666);
+  let failure: Error | undefined;
+  try {
+    await files.read(from, { from: 0 }, (bytes) => {
+      try {
+        writeFileSync(file, bytes);
+      } catch (error) {
+        throw (failure = error as Error);
+      }
+    });
+  } catch (error) {
+    rmSync(to, { force: true });
+    // The reader would blame the agent for a full disk here.
+    throw failure ?? error;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** `above`: the listings of the directories around it. Agents list a link as its target, which may be one of those. */
+async function copyDirectory(files: AgentFiles, from: string, to: string, above: readonly string[]): Promise<number> {
+  const entries = ((await files.list(from)) ?? []).map((entry) => ({ ...entry, path: posix.basename(entry.path) }));
+  const listing = JSON.stringify(entries);
+  if (above.includes(listing)) return 0;
+  mkdirSync(to, { recursive: true });
+  let count = 0;
+  for (const { path: name, mode } of entries) {
+    if (['', '.', '..'].includes(name) || (process.platform === 'win32' && /[\\:]/.test(name))) continue;
+    const [source, target] = [`${from}/${name}`, join(to, name)];
+    if (mode.startsWith('d')) count += await copyDirectory(files, source, target, [...above, listing]);
+    if (!mode.startsWith('-')) continue;
+    await copyFile(files, source, target, mode[3] === 'x');
+    count++;
+  }
+  return count;
+}
+
+/** Copies `path` of a sandbox to the same path below `to`, and returns the number of files. Throws MeteError. */
+export async function download(files: AgentFiles, sandbox: string, path: string, to: string): Promise<number> {
+  const [source, target] = [posix.join(sandbox, path), join(to, path)];
+  try {
+    if (path !== '' && (await files.size(source)) !== null) {
+      await copyFile(files, source, target, false);
+      return 1;
+    }
+    if ((await files.list(source)) !== null) return await copyDirectory(files, source, target, []);
+  } catch (cause) {
+    if (cause instanceof MeteError) throw cause;
+    const [reason, hint] = [(cause as Error).message, 'give a directory that you can write to'];
+    throw new MeteError('INVALID_ARGUMENT', { field: '--download', value: to, reason, hint, cause });
+  }
+  const [reason, hint] = ['no such file or directory', 'mete files lists the sandbox'];
+  throw new MeteError('NOT_FOUND', { field: 'path', value: path, reason, hint });
+}

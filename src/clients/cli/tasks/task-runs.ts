@@ -1,0 +1,165 @@
+/**
+ * Finds the tasks whose output and files a user means. The master's memory has only the latest ended tasks, but their
+ * sandboxes stay for days. So the history and the instances of a job are asked, too.
+ */
+import { MeteError } from '../../../base/errors.js';
+import { groupBy } from '../../../base/group-by.js';
+import type { HistoryTaskJson, HistoryTasksJson } from '../../../protocol/history-responses.js';
+import type { InstanceView, JobView } from '../../../protocol/job-responses.js';
+import type { TaskJson } from '../../../protocol/master-responses.js';
+import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
+import { indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
+import type { CommandContext } from '../context.js';
+import { jobInsteadOfTask, noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
+import { listObjects } from '../lookup/list-objects.js';
+import type { MasterClient } from '../master-client.js';
+import { printableCell } from '../table.js';
+import { findRun } from './find-run.js';
+
+const PAGE_TASKS = 10_000;
+
+export interface Lookup {
+  readonly request: MasterClient;
+  readonly context: CommandContext;
+  /** The run before the latest one. */
+  readonly isPrevious?: boolean | undefined;
+  /** Of a job, the indices below this. */
+  readonly maxIndices: number;
+}
+
+type Known = Pick<TaskJson, 'id' | 'name' | 'framework_id' | 'framework_name' | 'slave_id' | 'state'>;
+
+function taskOf(known: Known & Partial<TaskJson>): TaskJson {
+  return { executor_id: '', resources: {}, role: '', statuses: [], hostname: '', port: 0, ...known };
+}
+
+function taskOfRecord(record: HistoryTaskJson): TaskJson {
+  const { id, name, framework_id, framework_name, agent_id, agent, state, start, message = '' } = record;
+  const [, hostname = '', port = 0] = /^\[?(.*?)\]?:(\d+)$/.exec(agent) ?? [];
+  const known = { id, name, framework_id, framework_name, slave_id: agent_id, state, message };
+  return taskOf({ ...known, hostname, port: Number(port), statuses: [{ state, timestamp: start }] });
+}
+
+/** Tasks of the history, the latest first, until they are enough. None if the master keeps no history. */
+async function pastTasks(
+  { request, context }: Lookup,
+  parameters: Readonly<Record<string, string>>,
+  firstPage: number,
+  areEnough: (tasks: readonly TaskJson[]) => boolean,
+): Promise<TaskJson[]> {
+  const tasks: TaskJson[] = [];
+  let page: Record<string, string> = { limit: String(Math.min(firstPage, PAGE_TASKS)) };
+  try {
+    for (;;) {
+      const query = new URLSearchParams({ ...parameters, ...page }).toString();
+      const { tasks: records = [], next } = (await request(`/history/tasks?${query}`)) as Partial<HistoryTasksJson>;
+      tasks.push(...records.map(taskOfRecord));
+      if (next === undefined || areEnough(tasks)) return tasks;
+      page = { limit: String(PAGE_TASKS), after: next };
+    }
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    if (error.code !== 'NOT_FOUND') context.err(`mete: older tasks may be missing: ${error.reason}`);
+    return tasks;
+  }
+}
+
+/** The registry has the last task of each instance, also where the history is on another master. */
+async function tasksOfInstances(request: MasterClient, { name, count, framework_id }: JobView): Promise<TaskJson[]> {
+  const { instances = [] } = (await request(`/jobs/${name}?limit=${count}`)) as Partial<JobView>;
+  return instances.flatMap(({ index, state, task_id: id, agent_id, message }: InstanceView) => {
+    const hasEnded = state === 'SUCCEEDED' || state === 'FAILED';
+    if (!hasEnded || id === null || agent_id === null || framework_id === null) return [];
+    const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK, slave_id: agent_id };
+    return [taskOf({ ...known, state: state === 'FAILED' ? 'TASK_FAILED' : 'TASK_FINISHED', message })];
+  });
+}
+
+/** The latest or previous task of each index, by index. `job` is null if the master has forgotten it. */
+export async function instanceRuns(lookup: Lookup, name: string, job: JobView | null): Promise<TaskJson[]> {
+  const { request, isPrevious = false, maxIndices } = lookup;
+  // The previous run may be that of an earlier job with this name.
+  const since = job === null || isPrevious ? 0 : job.created;
+  const indices = Math.min(maxIndices, job?.count || Infinity);
+  const select = (tasks: readonly TaskJson[]): TaskJson[] => {
+    const own = tasks.filter((task) => task.framework_name === JOBS_FRAMEWORK && indexOf(task) < indices);
+    const all = instanceTasks({ name, created: since } as JobView, own);
+    const latest = new Set(latestTasks(all));
+    return latestTasks(isPrevious ? all.filter((task) => !latest.has(task)) : all);
+  };
+  const live = job === null ? [] : await tasksOfJob(request, job, since);
+  const parameters = { job: name, since: String(since) };
+  const past = await pastTasks(lookup, parameters, 2 * indices, (tasks) => select(tasks).length >= indices);
+  // Of equal tasks the last one counts, and the master's memory knows the most.
+  const found = select([...past.reverse(), ...live]);
+  if (job === null || found.length >= indices || job.count === 0) return found;
+  return select([...(await tasksOfInstances(request, job)), ...past, ...live]);
+}
+
+function startOf({ statuses }: TaskJson): number {
+  return statuses[0]?.timestamp ?? Infinity;
+}
+
+/**
+ * The tasks with exactly this id or name, active and later ones first; or else those of a forgotten job with this name.
+ */
+async function runsCalled(lookup: Lookup, text: string): Promise<TaskJson[]> {
+  const { objects } = await listObjects(lookup.request, ['task'], text);
+  const live = objects.flatMap((object) =>
+    (object.kind === 'task' && [object.id, object.name].includes(text) ? [object.record] : []));
+  // Only a later task can matter, unless the previous one is wanted. That spares the master most of its history.
+  const since = lookup.isPrevious === true ? 0 : live.reduce((latest, task) => Math.max(latest, startOf(task)), 0);
+  const past = since === Infinity ? [] : await pastTasks(lookup, { name: text, since: String(since) }, 4, () => true);
+  const byTask = groupBy([...live, ...past], ({ framework_id, id }) => `${framework_id}/${id}`);
+  return [...byTask.values()].flatMap((same) => same.slice(0, 1))
+    .sort((a, b) => Number(isTerminal(a.state)) - Number(isTerminal(b.state)) || startOf(b) - startOf(a));
+}
+
+export interface Runs {
+  /** Of a job by index. */
+  readonly tasks: readonly TaskJson[];
+  /** The number of indices if the text names a job; else null. */
+  readonly count: number | null;
+}
+
+function noPreviousRun(text: string): MeteError {
+  const [reason, hint] = ['no earlier run is known', `mete history ${printableCell(text)} lists its runs`];
+  return new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
+}
+
+/** `JOB.INDEX` of a job that has ended, from the registry. */
+async function storedInstance({ request }: Lookup, text: string): Promise<TaskJson | undefined> {
+  const job = /\.\d+$/.test(text) ? await jobInsteadOfTask(request, text.replace(/\.\d+$/, '')) : null;
+  return job === null ? undefined : (await tasksOfInstances(request, job)).find(({ name }) => name === text);
+}
+
+async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
+  const { request, context, isPrevious = false } = lookup;
+  const [latest, before] = await runsCalled(lookup, text);
+  if (latest?.framework_name === JOBS_FRAMEWORK && ![latest.id, latest.name].includes(text)) {
+    const tasks = await instanceRuns(lookup, text, null);
+    return { tasks, count: tasks.length };
+  }
+  if (isPrevious) return { tasks: before === undefined ? [] : [before], count: null };
+  if (latest !== undefined && before !== undefined && isTerminal(latest.state) === isTerminal(before.state)) {
+    const newest = `task ${latest.framework_id}/${latest.id} (${latest.state})`;
+    context.err(printableCell(`mete: ${text} has several runs; this is the newest: ${newest}`));
+  }
+  const exact = latest ?? (await storedInstance(lookup, text));
+  if (exact !== undefined) return { tasks: [exact], count: null };
+  const { record } = await findRun(request, ['task'], text, context);
+  if (!/[/-]/.test(text)) {
+    context.err(`mete: no task is called ${printableCell(text)}; this is ${printableCell(record.id)}`);
+  }
+  return { tasks: [record], count: null };
+}
+
+/** The tasks for a text, at least one. `job` is that of `jobInsteadOfTask`. Throws MeteError. */
+export async function findRuns(lookup: Lookup, text: string, job: JobView | null): Promise<Runs> {
+  const runs = job === null
+    ? await taskRuns(lookup, text)
+    : { tasks: await instanceRuns(lookup, job.name, job), count: job.count };
+  if (runs.tasks.length > 0) return runs;
+  throw job === null || lookup.isPrevious === true ? noPreviousRun(text) : noTaskError(job);
+}
