@@ -8,6 +8,7 @@ import type { HistoryTaskJson, HistoryTasksJson } from '../../../protocol/histor
 import type { InstanceView, JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
+import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
 import type { CommandContext } from '../context.js';
@@ -31,7 +32,8 @@ export interface Lookup {
 type Known = Pick<TaskJson, 'id' | 'name' | 'framework_id' | 'framework_name' | 'slave_id' | 'state'>;
 
 function taskOf(known: Known & Partial<TaskJson>): TaskJson {
-  return { executor_id: '', resources: {}, role: '', statuses: [], hostname: '', port: 0, ...known };
+  const unknown = { resources: {}, role: '', statuses: [], hostname: '', port: 0 };
+  return { executor_id: rangeTaskOf(known.id) ?? '', ...unknown, ...known };
 }
 
 function taskOfRecord(record: HistoryTaskJson): TaskJson {
