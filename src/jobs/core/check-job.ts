@@ -1,6 +1,7 @@
 /** Validates the description of a job. The errors name the field, and the similar one for a misspelled field. */
-import { parseCron } from '../../base/cron.js';
+import { checkZoneName, parseCron } from '../../base/cron.js';
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
+import { utf8Length } from '../../base/utf8.js';
 import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
@@ -17,9 +18,9 @@ type Check = (spec: JobSpec) => ErrorDetail | null;
 
 const CHECKS: readonly Check[] = [
   (spec) => {
-    const { length } = JSON.stringify(spec);
+    const length = utf8Length(JSON.stringify(spec));
     const hint = 'compress large files, or give their `url`';
-    return length <= MAX_BYTES ? null : fault('job', length, `it has more than ${MAX_BYTES} characters`, hint);
+    return length <= MAX_BYTES ? null : fault('job', length, `it has more than ${MAX_BYTES} bytes`, hint);
   },
   ({ name }) =>
     NAME.test(name)
@@ -95,6 +96,7 @@ function checkSchedule(spec: JobSpec): ErrorDetail | null {
     return fault('schedule', schedule, 'the job has `after`, too', 'give the schedule to the first job of the chain');
   }
   parseCron(schedule);
+  checkZoneName(spec.timezone ?? 'UTC');
   return null;
 }
 

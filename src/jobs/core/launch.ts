@@ -129,7 +129,7 @@ function newTask(state: ControllerState, instance: Instance, offer: OfferMessage
   }
   setPhase(state, instance, 'storing');
   state.changedInstances.add(instance);
-  return taskOf(instance, share, state.master);
+  return taskOf(instance, share, state.master, offer.hostname);
 }
 
 /** The number in a task id. */

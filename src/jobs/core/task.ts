@@ -1,4 +1,5 @@
 /** The template of a job, and the task of one of its instances. */
+import { utf8Length } from '../../base/utf8.js';
 import { commandTaskOf } from '../../framework/task/core/task-info.js';
 import { cached, roleOf, type Share, type TaskTemplate } from '../../framework/task/core/template.js';
 import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
@@ -23,16 +24,17 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   return { ...labelled, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
 });
 
-/** Characters of the description. */
-export const sizeOf = cached((spec: JobSpec): number => JSON.stringify(spec).length);
+/** Bytes of the description. */
+export const sizeOf = cached((spec: JobSpec): number => utf8Length(JSON.stringify(spec)));
 
-function environmentOf({ job, index }: Instance, master: string): Record<string, string> {
+function environmentOf({ job, index }: Instance, master: string, hostname: string): Record<string, string> {
   const { spec } = job.stored;
   const { scheduledMs, startedMs } = lastRunOf(job) ?? {};
   const runMs = scheduledMs ?? startedMs;
   return {
     METE_JOB: spec.name,
     METE_INDEX: String(index),
+    METE_HOST: hostname,
     METE_COUNT: String(wantedCount(job)),
     ...(runMs === undefined ? {} : { METE_SCHEDULED: String(Math.floor(runMs / 1000)) }),
     ...(spec.module === undefined ? {} : { METE_MASTER: master, METE_ROLE: roleOf(spec) }),
@@ -46,7 +48,7 @@ function discoveryOf({ name, ports: names = [] }: JobSpec, ports: readonly numbe
 }
 
 /** REQUIRES: the instance has the ids of the task and its agent. */
-export function taskOf(instance: Instance, share: Share, master: string): TaskInfo {
+export function taskOf(instance: Instance, share: Share, master: string, hostname: string): TaskInfo {
   const { spec } = instance.job.stored;
   const { ports: names = [], containerPorts, volume } = spec;
   const inner = new Map(Object.entries(containerPorts ?? {}));
@@ -56,7 +58,7 @@ export function taskOf(instance: Instance, share: Share, master: string): TaskIn
     taskId: instance.taskId!,
     agentId: instance.agentId!,
     share: { ...share, ports: mappings.map(({ containerPort }) => containerPort) },
-    env: environmentOf(instance, master),
+    env: environmentOf(instance, master, hostname),
   });
   const { container } = task;
   const network = containerPorts === undefined ? {} : { networkInfos: [{ name: 'bridge', portMappings: mappings }] };

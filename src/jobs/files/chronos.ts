@@ -28,7 +28,7 @@ export const JOB_RULES: Rules = {
 
 export const CONTAINER_RULES: Rules = {
   forcePullImage: ['ignored', 'the agent decides when it pulls'],
-  volumes: ['unsupported', 'jobs have no volumes'],
+  volumes: ['unsupported', 'convert the file, and give the job a `volume`'],
   parameters: ['unsupported', 'jobs have no options of Docker'],
   network: ['unsupported', HOST_NETWORK, 'HOST'],
   networkName: ['unsupported', HOST_NETWORK],

@@ -10,8 +10,8 @@ import {
 
 const BACKOFF = 'the backoff is 1 s, doubled up to 5 minutes';
 const ORDER = 'services start at the same time';
-const HOST_NETWORK = 'instances use the network of their agent, and must listen on the port in PORT_NAME';
-const NO_VOLUMES = 'jobs have no volumes';
+const HOST_NETWORK = 'instances use the network of their agent, or a bridge with port mappings';
+const NO_VOLUMES = 'convert the file, and give the job a `volume`';
 const DOCKER = 'jobs have no options of Docker';
 const LOGIN = 'agents pull images with their own credentials';
 
@@ -26,7 +26,6 @@ export const APP_RULES: Rules = {
   executor: ['unsupported', 'jobs have no custom executors', '//cmd'],
   executorResources: ['unsupported', 'jobs have no custom executors'],
   readinessChecks: ['unsupported', 'the health check decides whether an instance is ready'],
-  requirePorts: ['unsupported', 'mete chooses the ports'],
   ipAddress: ['unsupported', HOST_NETWORK],
   residency: ['unsupported', NO_VOLUMES],
   resourceLimits: ['unsupported', 'the resources of an instance are its limits'],
@@ -48,7 +47,6 @@ export const DOCKER_RULES: Rules = {
   forcePullImage: ['ignored', 'the agent decides when it pulls'],
   credential: ['unsupported', LOGIN],
   pullConfig: ['unsupported', LOGIN],
-  network: ['unsupported', HOST_NETWORK, 'HOST'],
   parameters: ['unsupported', DOCKER],
   privileged: ['unsupported', DOCKER],
 };
@@ -75,33 +73,46 @@ interface Port {
   readonly name: string;
   /** The number in the file; 0: none. */
   readonly asked: number;
+  /** A fixed number on the agent, and the one in the container. */
+  readonly host?: number | undefined;
+  readonly inner?: number | undefined;
 }
 
 const SERVICE_PORT = 'there are no service ports; mete services configures a load balancer';
 
 /** Ports without names are called by their position. */
-function portsIn(app: Fields, mappings: readonly Fields[]): Port[] {
+function portsIn(app: Fields, { mappings, isBridged }: Container): Port[] {
   const isUnstated = app.any('portDefinitions') === undefined && app.any('ports') === undefined;
+  const isRequired = app.flag('requirePorts') === true;
+  const portOf = (name: string, asked: number): Port => ({ name, asked, host: (isRequired && asked) || undefined });
   const defined = app.objects('portDefinitions').map((port, i) => {
-    const found = { name: jobNameOf(port.text('name') ?? String(i)), asked: port.number('port') ?? 0 };
-    if (found.asked !== 0) port.remark('ignored', 'port', SERVICE_PORT);
+    const found = portOf(jobNameOf(port.text('name') ?? String(i)), port.number('port') ?? 0);
+    if (found.asked !== 0 && !isRequired) port.remark('ignored', 'port', SERVICE_PORT);
     port.finish(PORT_RULES);
     return found;
   });
-  const numbers = app.list('ports').map((n, i) => ({ name: String(i), asked: typeof n === 'number' ? n : 0 }));
-  if (defined.length === 0 && numbers.some(({ asked }) => asked !== 0)) app.remark('ignored', 'ports', SERVICE_PORT);
-  const mapped = mappings.map((port, i) => {
+  const numbers = app.list('ports').map((n, i) => portOf(String(i), typeof n === 'number' ? n : 0));
+  const hasNumbers = defined.length === 0 && numbers.some(({ asked }) => asked !== 0);
+  if (hasNumbers && !isRequired) app.remark('ignored', 'ports', SERVICE_PORT);
+  const mapped = mappings.map((port, i): Port => {
     const name = jobNameOf(port.text('name') ?? String(i));
+    const inner = (isBridged && port.number('containerPort')) || undefined;
+    const host = port.number('hostPort') || undefined;
     port.finish({
       ...PORT_RULES,
-      containerPort: ['unsupported', HOST_NETWORK, 0],
-      hostPort: ['unsupported', 'mete chooses the ports', 0],
+      ...(isBridged ? { protocol: ['unsupported', 'only TCP is mapped', 'tcp'] } : {}),
+      containerPort: ['unsupported', 'it needs an image and a bridge network', 0],
       servicePort: ['ignored', SERVICE_PORT, 0],
     });
-    return { name, asked: 0 };
+    return { name, asked: 0, host, inner };
   });
   const [first = []] = [mapped, defined, numbers].filter((ports) => ports.length > 0);
   return first.length === 0 && isUnstated ? [{ name: 'default', asked: 0 }] : first;
+}
+
+function numbersOf(ports: readonly Port[], which: 'host' | 'inner'): object | undefined {
+  const given = ports.filter((port) => port[which] !== undefined);
+  return unlessEmpty(Object.fromEntries(given.map((port) => [port.name, port[which]])));
 }
 
 /** Marathon's variables that depend on the task, except for those that the app sets itself. */
@@ -216,17 +227,27 @@ function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Reco
   };
 }
 
-function containerIn(app: Fields): { image: string | undefined; mappings: Fields[] } {
+interface Container {
+  readonly image: string | undefined;
+  readonly mappings: readonly Fields[];
+  readonly isBridged: boolean;
+}
+
+function containerIn(app: Fields): Container {
   const container = app.object('container');
   const docker = container.object('docker');
   const image = docker.text('image');
   const mappings = [...container.objects('portMappings'), ...docker.objects('portMappings')];
+  let isBridged = false;
+  const modes = [[docker, 'network'] as const, ...app.objects('networks').map((net) => [net, 'mode'] as const)];
+  for (const [fields, name] of modes) {
+    const mode = fields.text(name) ?? (name === 'mode' ? 'container' : 'HOST');
+    if (['BRIDGE', 'container/bridge'].includes(mode) && image !== undefined && mappings.length > 0) isBridged = true;
+    else if (mode.toUpperCase() !== 'HOST') fields.remark('unsupported', name, HOST_NETWORK);
+  }
   container.finish({ ...CONTAINER_RULES, type: 'output' });
   docker.finish(DOCKER_RULES);
-  for (const network of app.objects('networks')) {
-    if (network.text('mode') !== 'host') network.remark('unsupported', 'mode', HOST_NETWORK);
-  }
-  return { image, mappings };
+  return { image, mappings, isBridged };
 }
 
 function unreachableIn(app: Fields): string | undefined {
@@ -260,8 +281,9 @@ function jobOf(app: Fields, parent: string): object {
   }
   const id = idIn(app, parent);
   const count = app.number('instances') ?? 1;
-  const { image, mappings } = containerIn(app);
-  const ports = portsIn(app, mappings);
+  const container = containerIn(app);
+  const { image } = container;
+  const ports = portsIn(app, container);
   const { env, secrets } = variablesIn(app);
   const assignments = assignmentsFor(ports, new Set([...Object.keys(env), ...Object.keys(secrets)]));
   const amounts = { cpus: app.number('cpus'), mem: app.number('mem') };
@@ -279,6 +301,8 @@ function jobOf(app: Fields, parent: string): object {
     killTimeout: grace === undefined ? undefined : `${grace}secs`,
     resources: unlessEmpty(withoutUndefined({ ...amounts, ...optional })),
     ports: unlessEmpty(ports.map(({ name }) => name)),
+    hostPorts: numbersOf(ports, 'host'),
+    containerPorts: numbersOf(ports, 'inner'),
     env: { ...descriptionOf(app, id, image), ...env },
     secrets: unlessEmpty(secrets),
     files: unlessEmpty(filesIn(app, ['destPath', 'outputFile'])),

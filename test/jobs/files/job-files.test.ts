@@ -89,13 +89,23 @@ test('groups, lists and responses have several apps', () => {
 });
 
 test('fields that jobs do not have are named', () => {
-  const docker = { image: 'nginx', network: 'BRIDGE', portMappings: [{ containerPort: 80 }], privileged: false };
+  const docker = { image: 'nginx', network: 'USER', portMappings: [{ containerPort: 80 }], privileged: false };
   const container = { type: 'DOCKER', docker, volumes: [{}] };
   assert.deepEqual(remarksOn({ id: 'a', container, constraints: [['rack', 'GROUP_BY']], backoffSeconds: 5, cpu: 1 }), [
     'ignored backoffSeconds', 'ignored cmd', 'unsupported constraints[0]', 'unsupported container.docker.network',
     'unsupported container.docker.portMappings[0].containerPort', 'unsupported container.volumes', 'unsupported cpu',
   ]);
   assert.throws(() => jobOf({ apps: [{ id: 'a', cmd: 'x', mem: '1G' }] }), /apps\[0\]\.mem "1G": it is not a number/);
+});
+
+test('fixed and mapped ports are carried over', () => {
+  const fixed = { id: 'a', cmd: 'x', requirePorts: true, portDefinitions: [{ port: 8080, name: 'http' }, { port: 0 }] };
+  assert.deepEqual([jobOf(fixed).hostPorts, remarksOn(fixed)], [{ http: 8080 }, []]);
+  const portMappings = [{ containerPort: 80, hostPort: 0, protocol: 'tcp' }, { containerPort: 443, hostPort: 8443 }];
+  const container = { docker: { image: 'nginx' }, portMappings };
+  const bridged = { id: 'a', cmd: 'x', container, networks: [{ mode: 'container/bridge' }] };
+  const { hostPorts, containerPorts } = jobOf(bridged);
+  assert.deepEqual([hostPorts, containerPorts, remarksOn(bridged)], [{ 1: 8443 }, { 0: 80, 1: 443 }, []]);
 });
 
 const NIGHTLY = {

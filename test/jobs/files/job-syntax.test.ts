@@ -97,3 +97,12 @@ test('a local archive is sent as it is', async () => {
   const [job] = await read('{$schema: s, name: a, command: x, files: [{path: a.tar, extract: true}]}');
   assert.deepEqual(job, { name: 'a', command: 'x', files: [{ name: 'a.tar', text: 'x'.repeat(5000), extract: true }] });
 });
+
+test('the size of a job counts bytes, and an ambiguous time zone is refused', async () => {
+  await read(`{name: a, command: ${'\u5b57'.repeat(87_000)}}`);
+  await assert.rejects(read(`{name: a, command: ${'\u5b57'.repeat(88_000)}}`), /more than 262144 bytes/);
+  const inZone = (zone: string): Promise<unknown> =>
+    read(`{name: a, command: x, schedule: 0 9 * * *, timezone: ${zone}}`);
+  await inZone('Europe/London');
+  await assert.rejects(inZone('bst'), /"bst": at .*ambiguous, and would mean Asia\/Dhaka/);
+});

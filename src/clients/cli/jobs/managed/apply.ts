@@ -1,5 +1,5 @@
 /** `mete apply FILE`: shows the master's plan for the jobs of a file, asks, and applies all of them or none. */
-import { createInterface } from 'node:readline/promises';
+import { createInterface } from 'node:readline';
 import { MeteError } from '../../../../base/errors.js';
 import { changedFields } from '../../../../jobs/core/changed-fields.js';
 import type { AppliedJob } from '../../../../protocol/job-responses.js';
@@ -8,6 +8,7 @@ import { type ClientFlags, clientOf } from '../../client-flags.js';
 import { type ChangeFlags, reportChanges } from '../../changes.js';
 import type { CommandContext } from '../../context.js';
 import type { MasterClient } from '../../master-client.js';
+import { CancelledError } from '../../report-error.js';
 import { printableCell } from '../../table.js';
 import type { Remark } from '../../../../jobs/files/foreign-fields.js';
 import { readJobFile } from '../../../../jobs/files/job-file.js';
@@ -90,7 +91,12 @@ async function confirm(context: CommandContext): Promise<boolean> {
   }
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
-    return /^y(?:es)?$/i.test((await lines.question('Apply these changes? [y/N] ')).trim());
+    // Ctrl-C and Ctrl-D close the reader.
+    const answer = await new Promise<string | null>((resolve) => {
+      lines.once('close', () => resolve(null)).question('Apply these changes? [y/N] ', resolve);
+    });
+    if (answer === null) throw new CancelledError();
+    return /^y(?:es)?$/i.test(answer.trim());
   } finally {
     lines.close();
   }

@@ -37,11 +37,13 @@ async function explainMissing(error: unknown, request: MasterClient, name: strin
 /** How long `stop` waits before it says so. */
 const NOTICE_MS = 15_000;
 
-async function untilStopped(request: MasterClient, name: string, { err }: CommandContext): Promise<JobSummary> {
-  const notice = setTimeout(err, NOTICE_MS, `mete: waiting for instances to end; mete job ${name} lists them`);
+async function untilStopped(name: string, flags: ClientFlags, context: CommandContext): Promise<JobSummary> {
+  const notice = setTimeout(context.err, NOTICE_MS, `mete: waiting for instances to end; mete job ${name} lists them`);
   try {
-    return await cancellable(({ signal }) =>
-      watchJob(request, name, { until: ({ state }) => state !== 'STOPPING', signal }));
+    return await cancellable(({ signal }) => {
+      const request = clientOf(flags, context, '--master', signal);
+      return watchJob(request, name, { until: ({ state }) => state !== 'STOPPING', signal });
+    });
   } finally {
     clearTimeout(notice);
   }
@@ -87,7 +89,7 @@ export async function changeJobs(
       if (job.state === 'STOPPING' && flags.wait !== false) stopping.push(name);
       else print(job);
     }
-    for (const name of stopping) print(await untilStopped(request, name, context));
+    for (const name of stopping) print(await untilStopped(name, flags, context));
   });
 }
 
@@ -124,7 +126,7 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
     for (const job of inOrder) {
       const { name } = job;
       if (!hasEnded(job)) await changeJob(request, name, 'stop');
-      await untilStopped(request, name, context);
+      await untilStopped(name, flags, context);
       for (const volume of flags.volumes === true ? ((await readJob(request, name)).volumes ?? []) : []) {
         await destroyVolume(request, volume);
         report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
@@ -152,11 +154,11 @@ export async function waitForJobs(
   flags: WaitFlags,
   context: CommandContext,
 ): Promise<number> {
-  const request = clientOf(flags, context);
   const { timeout } = flags;
   return cancellable(async (cancel) => {
     const deadline = timeout === undefined ? null : AbortSignal.timeout(timeout);
     const signal = deadline === null ? cancel.signal : AbortSignal.any([cancel.signal, deadline]);
+    const request = clientOf(flags, context, '--master', signal);
     try {
       const ended = await Promise.all(names.map(async (text) =>
         watchJob(request, await nameOfJob(request, text), { until: isSettled, signal })));
