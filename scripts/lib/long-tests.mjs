@@ -70,6 +70,7 @@ export const LONG = [
   'e2e/word-count-inputs',
   'examples/',
   'faults/',
+  'framework/task-ends',
   'fuzz-http/',
   'library/gate-examples',
   'master/forecast',
