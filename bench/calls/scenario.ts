@@ -1,6 +1,7 @@
 /** Functions on a cluster, through `connect`. */
 import { connect } from '../../src/library/connect.js';
 import { mb, ms, problem, us } from '../harness/problem.js';
+import { comparePeers } from './peers.js';
 
 export default problem<{ calls: number; items: number }>({
   name: 'calls',
@@ -46,4 +47,5 @@ export default problem<{ calls: number; items: number }>({
       }
     },
   },
+  comparePeers,
 });

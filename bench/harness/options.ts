@@ -49,8 +49,8 @@ they differ, a run fails or a budget is exceeded; 64 for an invalid command line
   --repeats N         how many times each case is run and timed
   --budgets           check the budgets of ratios, never absolute times. Unless other options select what is
                       run, only sizes and contenders with budgets run
-  --peers             compare command-tasks with GNU parallel, HyperQueue, Ray and Slurm instead. They are installed in
-                      a temporary directory; needs Linux, Python and Debian's apt-get
+  --peers             compare calls or command-tasks with other programs, such as Ray, instead. They are installed in
+                      a temporary directory, or kept in METE_PEERS_DIR; needs Linux, Python and Debian's apt-get
   --against COMMIT    with npm run bench: build that commit, and run the main benchmarks or the named problems
                       alternately on both versions. Takes only --quick and --repeats. Exit code 1 for a regression
   --json FILE         write all measurements
@@ -99,7 +99,7 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   });
   if (values.peers) {
     const peersOf = problems.filter(({ comparePeers }) => comparePeers !== undefined);
-    return peersOf.length > 0 ? { peersOf } : { wrong: '--peers: only command-tasks has peers' };
+    return peersOf.length > 0 ? { peersOf } : { wrong: '--peers: only calls and command-tasks have peers' };
   }
   if (values.list) return { text: problems.map(describeProblem).join('\n\n') };
   const contenders = contendersOf(values.engine, values.contender);

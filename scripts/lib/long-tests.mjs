@@ -72,6 +72,7 @@ export const LONG = [
   'faults/',
   'framework/task-ends',
   'fuzz-http/',
+  'library/call-faults',
   'library/gate-examples',
   'master/forecast',
   'master/random',

@@ -59,6 +59,9 @@ export const ERRORS = {
   CHECKPOINT_CORRUPT: { httpStatus: 500, retry: false, summary: 'The checkpoint of an agent is corrupted.' },
   CHECKPOINT_TOO_NEW: { httpStatus: 500, retry: false, summary: 'A later version of mete wrote the checkpoint.' },
   CHECKPOINT_FAILED: { httpStatus: 500, retry: false, summary: 'An agent cannot write its checkpoint.' },
+  CRASHED: { httpStatus: 500, retry: true, summary: 'A call has ended its thread or its executor.' },
+  IMPORT_FAILED: { httpStatus: 500, retry: false, summary: 'An agent cannot load the module of a function.' },
+  UNSENDABLE_RESULT: { httpStatus: 500, retry: false, summary: 'The result of a call cannot be sent.' },
   INTERNAL: { httpStatus: 500, retry: false, summary: 'An invariant of mete is violated: a bug.' },
 } as const satisfies Record<string, ErrorClass>;
 

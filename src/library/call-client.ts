@@ -1,43 +1,34 @@
-/** Runs the functions of a program as tasks: what a real cluster and a test cluster have in common. */
+/** `run` and `map`: what a real cluster and a test cluster have in common. */
 import { invalid } from '../base/errors.js';
-import { noMasterError } from '../framework/task/shell/execute-errors.js';
 import type { Masters } from '../framework/driver/shell/master-source.js';
-import type { StackMapper } from '../framework/modules/shell/stack-mapper.js';
-import type { JobCode } from '../modules/job-task.js';
-import { sendable } from '../protocol/codec/sendable.js';
-import { CallBatches } from './call-batches.js';
+import { noMasterError } from '../framework/task/shell/execute-errors.js';
+import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
+import { checkNames } from './check-options.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
 import { mapCalls } from './map-calls.js';
-import type { RemoteBatch, RemoteResult } from './remote-function.js';
-import { type Call, closed, RoleClient, type RoleHost } from './role-client.js';
-import { templateOf, timeoutMsOf } from './task-options.js';
-import { thrownValue } from './thrown.js';
+import { onAbort } from './on-abort.js';
+import { nameOfFunction, type RemoteFunction } from './remote-function.js';
+import { RoleClient, type RoleHost } from './role-client.js';
+import { closed } from './role-framework.js';
+import { COMMON_OPTIONS, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
+import { encodeValue } from './values.js';
 
 export const CONNECT_MS = 10_000;
-/** The tasks of a `map` while nothing runs, and how many more there may be for each running one. */
-const SPARE_TASKS = 4;
-const HELD_RESULTS = 4;
-const MAX_BATCHED_ITEMS = 20_000;
+/** The batches of a `map` while it has no lease, and how many more there may be for each lease. */
+const SPARE_BATCHES = 4;
+const HELD_BATCHES = 4;
+const MAX_BATCHED_ITEMS = 4000;
+const MAX_SHAPES = 1000;
+/** An executor that has been idle for this time makes room for a waiting call of this client. */
+const CRAMPED_IDLE_MS = 200;
 
-export interface CallCode {
-  readonly job: JobCode;
-  readonly mapStack: StackMapper;
-}
-
-/** A function with its options. */
-interface Prepared {
-  readonly client: RoleClient;
-  /** Runs it for some arguments in one task. */
-  readonly runTask: (piece: readonly unknown[], signal: AbortSignal | undefined) => Promise<RemoteBatch>;
-  /** The result of the first attempt that succeeds; throws the error of the last one. */
-  readonly resultOf: (attempt: () => Promise<RemoteResult>) => Promise<unknown>;
-}
+const RUN_OPTIONS = [...COMMON_OPTIONS, 'retries', 'backoff', 'onProgress'];
+const MAP_OPTIONS = [...RUN_OPTIONS, 'concurrency', 'ordered'];
+const SHAPE_OPTIONS: ReadonlySet<string> = new Set([...TASK_OPTIONS, 'cpus', 'memMb', 'environment']);
 
 export interface CallHost extends RoleHost {
-  /** Whether the short calls of a `map` share tasks. */
-  readonly hasBatches: boolean;
   /** Makes a function available to agents. */
-  codeOf(call: RemoteCall<never, unknown>): Promise<CallCode>;
+  codeOf(call: RemoteFunction): Promise<CallCode>;
 }
 
 function count(field: string, value: number, least: number): number {
@@ -48,6 +39,8 @@ function count(field: string, value: number, least: number): number {
 export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   private readonly roles = new Map<string, Promise<RoleClient>>();
   private readonly clients = new Set<RoleClient>();
+  /** By the options that they were made of: checking these takes longer than a call. */
+  private readonly shapes = new Map<string, Shape>();
   private closing: Promise<void> | null = null;
 
   constructor(
@@ -57,12 +50,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
 
   /** Resolves when the master has accepted the default role. Throws MeteError: UNAVAILABLE, FORBIDDEN. */
   async open(): Promise<void> {
-    await this.clientOf(undefined);
-  }
-
-  /** Whether a call waits for the result of this task. */
-  expects(taskId: string): boolean {
-    return [...this.clients].some((client) => client.expects(taskId));
+    await this.clientOf(this.options.role);
   }
 
   checkOpen(): void {
@@ -70,17 +58,18 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   }
 
   /** The framework of a role; tenants share no executors. */
-  private clientOf(named: string | undefined): Promise<RoleClient> {
+  private clientOf(role = '*'): Promise<RoleClient> {
     this.checkOpen();
-    const role = named ?? this.options.role ?? '*';
-    const opened = this.roles.get(role) ?? this.openRole(new RoleClient(role, this.host, this.options.onLog), role);
+    const opened = this.roles.get(role) ?? this.openRole(role);
     this.roles.set(role, opened);
     return opened;
   }
 
-  private async openRole(client: RoleClient, role: string): Promise<RoleClient> {
-    const { connectTimeoutMs = CONNECT_MS } = this.options;
+  private async openRole(role: string): Promise<RoleClient> {
+    const { connectTimeoutMs = CONNECT_MS, onLog } = this.options;
     const masters = this.host.connection.masters as Masters;
+    const cramped = (): void => this.clients.forEach((each) => each.retireExecutors(CRAMPED_IDLE_MS));
+    const client = new RoleClient(role, this.host, onLog, cramped);
     this.clients.add(client);
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_done, fail) => {
@@ -100,10 +89,12 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   }
 
   async run<A, R>(call: RemoteCall<A, R>, argument?: A, options: CallOptions = {}): Promise<Awaited<R>> {
-    options.signal?.throwIfAborted();
-    const piece = [sendable(argument, 'argument')];
-    const { runTask, resultOf } = await this.prepare(call, options);
-    return resultOf(async () => (await runTask(piece, options.signal)).results[0]!) as Promise<Awaited<R>>;
+    checkNames(options, RUN_OPTIONS);
+    const { signal } = options;
+    signal?.throwIfAborted();
+    const bytes = encodeValue(argument, 'argument');
+    const [client, spec] = await this.prepare(call as RemoteFunction, options);
+    return this.start(client, spec, bytes, signal) as Promise<Awaited<R>>;
   }
 
   async *map<A, R>(
@@ -111,91 +102,67 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     items: Iterable<A> | AsyncIterable<A>,
     options: MapOptions = {},
   ): AsyncGenerator<Awaited<R>, void, undefined> {
+    checkNames(options, MAP_OPTIONS);
     const { concurrency = Infinity, ordered = true, signal } = options;
     const limit = count('concurrency', concurrency, 1);
-    const { client, runTask, resultOf } = await this.prepare(call, options);
-    // These options concern single calls.
-    const isSingle = !this.host.hasBatches || (options.timeout ?? options.onProgress ?? options.concurrency) != null;
-    let batches: CallBatches | undefined;
-    const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> => {
-      const argument = sendable(item, 'argument');
-      const attempt = async (): Promise<RemoteResult> => {
-        if (isSingle) return (await runTask([argument], stop)).results[0]!;
-        return (batches ??= new CallBatches((given) => runTask(given, stop))).run(argument);
-      };
-      return (await resultOf(attempt)) as Awaited<R>;
-    };
+    const [client, spec] = await this.prepare(call as RemoteFunction, options);
+    /** The cost of its own calls: the function may have been quick for others. */
+    const own = { ...spec, code: { ...spec.code, cost: 1 } };
+    const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> =>
+      this.start(client, own, encodeValue(item, 'argument'), stop) as Promise<Awaited<R>>;
     // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
     const most = (): number => {
-      const tasks = SPARE_TASKS + HELD_RESULTS * client.runningCalls;
-      return Math.min(limit, Math.max(tasks, Math.min(tasks * (batches?.size ?? 1), MAX_BATCHED_ITEMS)));
+      const batches = SPARE_BATCHES + HELD_BATCHES * client.leaseCount;
+      return Math.min(limit, Math.max(batches, Math.min(batches / own.code.cost, MAX_BATCHED_ITEMS)));
     };
     yield* mapCalls(items, runItem, { ordered, signal, most });
   }
 
+  private start(client: RoleClient, spec: CallSpec, argument: Uint8Array, signal?: AbortSignal): Promise<unknown> {
+    signal?.throwIfAborted();
+    let call!: Call;
+    const settled = new Promise((done, fail) => {
+      const ignoreSignal = signal && onAbort(signal, () => call.settle(false, signal.reason));
+      call = new Call(spec, argument, (isFulfilled, value) => {
+        ignoreSignal?.();
+        (isFulfilled ? done : fail)(value);
+      });
+    });
+    client.add(call);
+    return this.host.wait(settled, call);
+  }
+
+  private shapeOf(options: CallOptions): Shape {
+    const given = Object.fromEntries(Object.entries(options).filter(([name]) => SHAPE_OPTIONS.has(name)));
+    const text = JSON.stringify(given);
+    const known = this.shapes.get(text);
+    if (known !== undefined) return known;
+    const key = JSON.stringify(templateOf(given, this.options.role));
+    // A copy: the caller may change its options.
+    const shape = { key, template: JSON.parse(key) as Shape['template'] };
+    if (this.shapes.size === MAX_SHAPES) this.shapes.clear();
+    this.shapes.set(text, shape);
+    return shape;
+  }
+
   /** Checks the options, and makes the function available to agents. */
-  private async prepare(call: RemoteCall<never, unknown>, options: CallOptions): Promise<Prepared> {
+  private async prepare(call: RemoteFunction, options: CallOptions): Promise<[RoleClient, CallSpec]> {
     this.checkOpen();
-    const template = templateOf(options, this.options.role);
-    const limits = { memoryMb: template.resources!['mem']!, timeoutMs: timeoutMsOf(options) };
+    const { onProgress, onOutput, timeout, backoff } = options;
+    const shape = this.shapeOf(options);
+    const [timeoutMs, backoffMs] = [durationMsOf('timeout', timeout), durationMsOf('backoff', backoff)];
     const retries = count('retries', options.retries ?? 0, 0);
     if (typeof call !== 'function') {
       throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
     }
-    const { job, mapStack } = await this.host.codeOf(call);
-    const client = await this.clientOf(options.role);
-    const common = { name: job.name, code: call, template, progress: options.onProgress ?? (() => undefined) };
-    return {
-      client,
-      runTask: (piece, signal) => {
-        const task = { job, options: {}, piece, inputs: [], limits };
-        return this.host.wait(started(client, { ...common, task, losses: 0 }, signal)) as Promise<RemoteBatch>;
-      },
-      async resultOf(attempt) {
-        for (let failures = 0; ; failures++) {
-          const result = await attempt();
-          if (!('thrown' in result)) return result.value;
-          if (failures >= retries) throw thrownValue(result.thrown, mapStack);
-        }
-      },
-    };
+    const code = await this.host.codeOf(call);
+    const name = nameOfFunction(call);
+    const spec = { name, function: call, code, shape, timeoutMs, retries, backoffMs, onProgress, onOutput };
+    return [await this.clientOf(shape.template.role), spec];
   }
 
   close(): Promise<void> {
-    this.closing ??= this.shut();
+    this.closing ??= Promise.all([...this.clients].map((client) => client.close())).then(() => undefined);
     return this.closing;
   }
-
-  private async shut(): Promise<void> {
-    const clients = await Promise.all([...this.roles.values()].map((client) => client.catch(() => null)));
-    await Promise.all(clients.filter((client) => client !== null).map((client) => client.close()));
-  }
-}
-
-/** Runs one call; aborting the signal cancels it. */
-function started(
-  client: RoleClient,
-  call: Omit<Call, 'done' | 'failed'>,
-  signal: AbortSignal | undefined,
-): Promise<unknown> {
-  return new Promise((done, fail) => {
-    signal?.throwIfAborted();
-    const settled = (): void => signal?.removeEventListener('abort', abort);
-    const cancel = client.add({
-      ...call,
-      done: (result) => {
-        settled();
-        done(result);
-      },
-      failed: (error) => {
-        settled();
-        fail(error);
-      },
-    });
-    const abort = (): void => {
-      cancel();
-      fail(signal!.reason as Error);
-    };
-    signal?.addEventListener('abort', abort, { once: true });
-  });
 }

@@ -1,16 +1,12 @@
 /** Checks of the options that programs pass to the library. JavaScript has no compiler that finds a wrong name. */
 import { closestName } from '../base/closest-name.js';
-import { MeteError } from '../base/errors.js';
+import { invalid } from '../base/errors.js';
 
 /** Names of other libraries, and of other parts of mete. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ['attempts', 'retries'], ['maxRetries', 'retries'], ['memory', 'memMb'], ['memoryMb', 'memMb'], ['mem', 'memMb'],
-  ['env', 'environment'], ['abortSignal', 'signal'], ['maxQueue', 'maxWaiting'], ['retryDelay', 'backoff'],
+  ['abortSignal', 'signal'], ['maxQueue', 'maxWaiting'], ['retryDelay', 'backoff'],
 ]);
-
-export function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
 
 /** Throws MeteError INVALID_ARGUMENT unless `options` is an object that sets only these names. */
 export function checkNames(options: object, names: readonly string[]): void {

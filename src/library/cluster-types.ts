@@ -17,6 +17,9 @@ export interface ConnectOptions {
   /** The host and port at which agents reach this process; default: the route to the master, and any free port. */
   readonly advertisedHost?: string;
   readonly port?: number;
+  /** Packages that are not bundled with functions, but loaded on the agents. Those with native code always are. */
+  readonly external?: readonly string[];
+  /** Without it, warnings are those of the process. */
   readonly onLog?: LogListener;
 }
 
@@ -28,13 +31,19 @@ export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIE
   readonly memMb?: number;
   /** Milliseconds, or text such as `2m`; then the call fails with TIMED_OUT. Default: no timeout. */
   readonly timeout?: number | string;
+  /** The same as `env`. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 export interface CallOptions extends TaskOptions {
   /** Aborting it cancels the call, which rejects with the reason. */
   readonly signal?: AbortSignal;
-  /** How often to run a function again that threw; default 0. Calls that are lost with an agent are always retried. */
+  /** How often to run a function again that threw or crashed; default 0. Lost calls are always run again. */
   readonly retries?: number;
+  /** The pause before the first retry, as `timeout`; it doubles with each one, up to a minute. Default: none. */
+  readonly backoff?: number | string;
+  /** Receives what the function writes, as with `console.log`. Default: the streams of this process. */
+  readonly onOutput?: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void | Promise<void>;
   /** Receives the numbers that the function passes to `context.progress`, at most twice a second. */
   readonly onProgress?: (done: number) => void;
 }
@@ -46,11 +55,9 @@ export interface MapOptions extends CallOptions {
   readonly ordered?: boolean;
 }
 
-export interface ExecOptions extends Omit<CallOptions, 'retries' | 'onProgress'> {
+export interface ExecOptions extends Omit<CallOptions, 'retries' | 'backoff' | 'onProgress'> {
   /** Files to copy into the working directory of the command. */
   readonly files?: readonly string[];
-  /** The same as `env`. */
-  readonly environment?: Readonly<Record<string, string>>;
   /** The image of its container, as in `docker pull`. */
   readonly image?: string;
   /** Receives the output as it is written; `stdout` and `stderr` of the result are then empty. */

@@ -9,10 +9,10 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import { counted } from '../base/counted.js';
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import { fromMilli, toMilli } from '../resources/amount.js';
 import { milliEntries } from '../resources/quantities.js';
-import { checkNames, invalid } from './check-options.js';
+import { checkNames } from './check-options.js';
 import { type Amounts, GateTenant, TenantOrder, type Waiting } from './gate-tenant.js';
 import { onAbort } from './on-abort.js';
 

@@ -1,5 +1,7 @@
 /** What V8 knows about a function. Within the process, the inspector protocol calls back at once. */
-import { type Runtime, Session } from 'node:inspector';
+import { type Debugger, type Runtime, Session } from 'node:inspector';
+import { isAbsolute } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { runInThisContext } from 'node:vm';
 
 export type AnyFunction = (...given: never[]) => unknown;
@@ -31,12 +33,14 @@ const HIDING = `function () {
 
 type Internals = (name: string) => Runtime.RemoteObject | undefined;
 
+let realGlobal: Record<string, unknown> | undefined;
+
 /** Null in a build of Node without the inspector. */
 function inspect<T>(code: AnyFunction, use: (session: Session, internal: Internals) => T): T | null {
-  const session = new Session();
   // In a sandbox, as that of Jest, `globalThis` is not the object that the inspector sees.
-  const scope = runInThisContext('globalThis') as Record<string, unknown>;
+  const scope = (realGlobal ??= runInThisContext('globalThis') as Record<string, unknown>);
   let internals: readonly Runtime.InternalPropertyDescriptor[] = [];
+  const session = new Session();
   try {
     session.connect();
     scope[HANDED_OVER] = code;
@@ -56,10 +60,23 @@ function inspect<T>(code: AnyFunction, use: (session: Session, internal: Interna
   }
 }
 
-/** The same for all functions that one expression of the program creates; much faster than `placeOf`. */
+/** The sites that were found since the program last awaited something, by the text of their function. */
+const recentSites = new Map<string, string | null>();
+
+/**
+ * The same for all functions that one expression of the program creates; much faster than `placeOf`. It still takes
+ * longer than a call, so functions that a loop creates are recognised by their text, unless they load modules.
+ */
 export function siteOf(code: AnyFunction): string | null {
+  const text = Function.prototype.toString.call(code);
+  const recent = recentSites.get(text);
+  if (recent !== undefined) return recent;
   const at = inspect(code, (_session, internal) => internal('[[FunctionLocation]]')?.value as Location | undefined);
-  return at == null ? null : `${at.scriptId}:${at.lineNumber}:${at.columnNumber}`;
+  const site = at == null ? null : `${at.scriptId}:${at.lineNumber}:${at.columnNumber}`;
+  if (/import|require|__(dir|file)name/.test(text)) return site;
+  if (recentSites.size === 0) queueMicrotask(() => recentSites.clear());
+  recentSites.set(text, site);
+  return site;
 }
 
 export function placeOf(code: AnyFunction): Place | null {
@@ -92,4 +109,36 @@ function startOf(text: string, source: string, at: Location): Pick<Place, 'line'
   if (start < 0) return { line: at.lineNumber, column: at.columnNumber };
   const above = source.slice(0, start).split('\n');
   return { line: above.length - 1, column: above.at(-1)!.length };
+}
+
+/** A module as this process has compiled it. */
+export interface Script {
+  readonly url: string;
+  readonly file: string;
+  readonly isModule: boolean;
+  readonly source: string;
+}
+
+export function fileOf(url: string): string | null {
+  const path = url.split('?')[0]!;
+  return path.startsWith('file:') ? fileURLToPath(path) : isAbsolute(path) ? path : null;
+}
+
+/** The loaded scripts of some files, oldest first. */
+export function scriptsOf(isWanted: (file: string) => boolean): Script[] {
+  const read = (session: Session): Script[] => {
+    const parsed: Debugger.ScriptParsedEventDataType[] = [];
+    session.on('Debugger.scriptParsed', ({ params }) => parsed.push(params));
+    session.post('Debugger.enable');
+    const scripts: Script[] = [];
+    for (const { url, scriptId, isModule = false } of parsed.sort((a, b) => Number(a.scriptId) - Number(b.scriptId))) {
+      const file = fileOf(url);
+      if (file === null || !isWanted(file)) continue;
+      session.post('Debugger.getScriptSource', { scriptId }, (_missing, found) => {
+        scripts.push({ url, file, isModule, source: found?.scriptSource ?? '' });
+      });
+    }
+    return scripts;
+  };
+  return inspect(scriptsOf, read) ?? [];
 }

@@ -1,11 +1,17 @@
 /** Finds or starts the cluster of a client. */
-import { MeteError } from '../base/errors.js';
+import { invalid } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { MASTERS } from '../daemon/settings/cluster-types.js';
 import { Tls } from '../platform/tls/tls.js';
+import { checkNames } from './check-options.js';
 import { ClusterClient, type ClusterPlace } from './cluster.js';
 import type { Cluster, ConnectOptions } from './cluster-types.js';
 import { openAgent, openMaster } from './open-services.js';
+
+const OPTIONS = [
+  'local', 'role', 'tls', 'credential', 'connectTimeoutMs', 'advertisedHost', 'port', 'external', 'onLog',
+];
+const PACKAGE_NAME = /^(@[\w.-]+\/)?\w[\w.-]*$/;
 
 /** A master and an agent in this process. */
 async function startLocal(): Promise<ClusterPlace> {
@@ -35,9 +41,13 @@ function placeOf(master: string | undefined, { tls, credential }: ConnectOptions
 }
 
 export async function openCluster(master: string | undefined, options: ConnectOptions): Promise<Cluster> {
+  checkNames(options, OPTIONS);
+  const { external = [] } = options;
+  if (!Array.isArray(external) || !external.every((name) => typeof name === 'string' && PACKAGE_NAME.test(name))) {
+    throw invalid('external', external, 'it is not a list of package names', "write ['sharp']");
+  }
   if (options.local === true && master !== undefined) {
-    const reason = 'it is given together with { local: true }';
-    throw new MeteError('INVALID_ARGUMENT', { field: 'master', value: master, reason, hint: 'leave one of them out' });
+    throw invalid('master', master, 'it is given together with { local: true }', 'leave one of them out');
   }
   const place = options.local === true ? await startLocal() : placeOf(master, options);
   return new ClusterClient(place, options).open();

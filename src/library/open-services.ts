@@ -20,6 +20,7 @@ import type {
 const LOOPBACK = '127.0.0.1';
 /** Agents of a program are few, so they need no random delay before they register. */
 const BACKOFF_MS = 20;
+const NO_RECOVERY_MS = 1000;
 
 /** Writes to the log of the settings, if one is wanted, and to the listener. */
 function loggerOf(
@@ -90,7 +91,9 @@ function programOfPackage(): { readonly execPath: string; readonly args: readonl
 export async function openAgent(options: StartAgentOptions): Promise<AgentService> {
   const { onLog: _onLog, ...given } = options;
   const defaults = { ip: LOOPBACK, port: 0, registrationBackoffFactorMs: BACKOFF_MS };
-  const config = readSettings(AGENT_SETTINGS, given, defaults);
+  // No agent returns to a temporary directory, so the tasks end with this process, however it ends.
+  const recovery = given.workDir === undefined ? { recoveryTimeoutMs: NO_RECOVERY_MS } : {};
+  const config = readSettings(AGENT_SETTINGS, given, { ...defaults, ...recovery });
   const self = programOfPackage();
   const workDir = resolve(config.workDir ?? mkdtempSync(join(tmpdir(), 'mete-agent-')));
   const logger = loggerOf('agent', options, config);

@@ -1,29 +1,7 @@
-/**
- * A function of a program as a job: what `cluster.run` sends to agents. An error that the function throws is a result,
- * so that the caller gets it with its type and fields.
- */
-
-/** A thrown error. Its other own fields, such as `code`, are in `fields`. */
-export interface ThrownError {
-  readonly name: string;
-  readonly message: string;
-  readonly stack: string;
-  readonly fields: Readonly<Record<string, unknown>>;
-  readonly cause?: ThrownValue;
-}
-
-export type ThrownValue = { readonly error: ThrownError } | { readonly value: unknown };
-
-export type RemoteResult = { readonly value: unknown } | { readonly thrown: ThrownValue };
-
-/** The results of the first calls of a batch, and how long they took. */
-export interface RemoteBatch {
-  readonly results: readonly RemoteResult[];
-  readonly ms: number;
-}
-
-/** No further call of a batch starts after this time. */
-export const BATCH_MS = 50;
+/** One call of a function, from its encoded argument to its encoded outcome: in a worker, and in a test cluster. */
+import type { MeteError } from '../base/errors.js';
+import { type Failure, Frame, STREAMS } from './lease-wire.js';
+import { decodeValue, encodeValue } from './values.js';
 
 /** What a function can do besides computing its result. */
 export interface RemoteContext {
@@ -33,48 +11,63 @@ export interface RemoteContext {
   readonly cancelled: boolean;
 }
 
-type RemoteFunction = (argument: unknown, context: RemoteContext) => unknown;
+export type RemoteFunction = (argument: unknown, context: RemoteContext) => unknown;
 
-const STANDARD: ReadonlySet<string> = new Set(['name', 'message', 'stack', 'cause']);
-const MAX_CAUSES = 5;
-
-function plain(value: unknown): boolean {
-  return value === null || ['string', 'number', 'boolean', 'bigint', 'undefined'].includes(typeof value);
-}
-
-function describe(thrown: unknown, depth = 0): ThrownValue {
-  if (!(thrown instanceof Error)) return { value: thrown };
-  const { name, message, stack = '', cause } = thrown;
-  // Other fields may refer to what cannot be sent, such as sockets.
-  const fields = Object.entries(thrown).filter(([key, value]) => !STANDARD.has(key) && plain(value));
-  const error = { name, message, stack, fields: Object.fromEntries(fields) };
-  if (cause === undefined || depth === MAX_CAUSES) return { error };
-  return { error: { ...error, cause: describe(cause, depth + 1) } };
-}
+/** The type and the body of the frame that answers a call. */
+export type Outcome = readonly [type: number, body: Buffer];
 
 /** The name of the tasks of a function. */
 export function nameOfFunction({ name }: { readonly name: string }): string {
   return /^[\w.-]{1,60}$/.test(name) ? name : 'function';
 }
 
-/** The default export of a bundle. Its piece is a batch of arguments, of which it runs at least one. */
-export function remoteFunction(call: RemoteFunction): {
-  readonly run: (piece: readonly unknown[], context: RemoteContext) => Promise<RemoteBatch>;
-} {
-  return {
-    async run(piece, context) {
-      const startMs = performance.now();
-      const results: RemoteResult[] = [];
-      for (const argument of piece) {
-        try {
-          results.push({ value: await call(argument, context) });
-        } catch (thrown) {
-          results.push({ thrown: describe(thrown) });
-          break;
-        }
-        if (context.cancelled || performance.now() - startMs >= BATCH_MS) break;
-      }
-      return { results, ms: performance.now() - startMs };
-    },
+function encoded(type: number, value: unknown): Outcome {
+  try {
+    return [type, encodeValue(value, type === Frame.RESULT ? 'result' : 'thrown value')];
+  } catch (error) {
+    const { field, value: shown, reason } = error as MeteError;
+    const failure: Failure = { code: 'UNSENDABLE_RESULT', reason: `${field} is ${String(shown)}: ${reason}` };
+    return [Frame.FAILED, encodeValue(failure, 'error')];
+  }
+}
+
+/** Never rejects. It does not keep the encoded argument while the function waits. */
+export function outcomeOfCall(call: RemoteFunction, argument: Uint8Array, context: RemoteContext): Promise<Outcome> {
+  let returned: unknown;
+  try {
+    returned = call(decodeValue(argument), context);
+  } catch (thrown) {
+    return Promise.resolve(encoded(Frame.THROWN, thrown));
+  }
+  return Promise.resolve(returned).then(
+    (value) => encoded(Frame.RESULT, value),
+    (thrown: unknown) => encoded(Frame.THROWN, thrown),
+  );
+}
+
+/**
+ * Passes what is written to the standard streams to `onWrite`, with the index of the stream. It returns whether to
+ * write the bytes, too. The result ends the tap.
+ */
+export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): () => void {
+  let isOver = false;
+  const undo = STREAMS.map((name, index) => {
+    const stream = process[name];
+    const write = Reflect.get(stream, 'write') as (...given: unknown[]) => boolean;
+    const tap = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
+      const encoding = typeof rest[0] === 'string' ? (rest[0] as BufferEncoding) : 'utf8';
+      const bytes = typeof chunk === 'string' ? Buffer.from(chunk, encoding) : Buffer.from(chunk);
+      if (isOver || onWrite(index, bytes)) return write.call(stream, chunk, ...rest);
+      const done = rest.at(-1);
+      if (typeof done === 'function') process.nextTick(done);
+      return true;
+    };
+    stream.write = tap;
+    // Other code may have replaced the tap in turn.
+    return (): unknown => stream.write === tap && (stream.write = write);
+  });
+  return () => {
+    isOver = true;
+    for (const each of undo) each();
   };
 }

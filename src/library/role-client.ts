@@ -1,296 +1,345 @@
-/** Runs function calls as tasks of one framework, in one role. Its executors stay warm until it is closed. */
+/**
+ * Runs the calls of one role: it launches leases on offers, gives them batches, and runs a call again if its lease ends
+ * under it. Progress: a call that waits has a lease that will take it, or is part of the stated demand.
+ */
 import { randomBytes } from 'node:crypto';
-import { userInfo } from 'node:os';
-import { MeteError } from '../base/errors.js';
-import { nameSalt } from '../base/mix32.js';
-import { OWN_CAPABILITIES } from '../framework/driver/core/calls.js';
-import { thrownText } from '../framework/modules/shell/stack-mapper.js';
-import { type Scheduler, SchedulerDriver } from '../framework/driver/shell/scheduler-driver.js';
-import type { SchedulerDriverOptions } from '../framework/driver/shell/scheduler-options.js';
+import { backoffMs } from '../base/backoff.js';
+import type { LogFunction } from '../base/core.js';
+import type { MeteError } from '../base/errors.js';
 import { outcomeOf } from '../framework/task/core/outcome.js';
-import { executorOf, executorTaskOf } from '../framework/task/core/task-info.js';
-import { mayRunOn, requestOf, type Share, shareOf, type TaskTemplate } from '../framework/task/core/template.js';
-import { asTaskProgress, type JobTask } from '../modules/job-task.js';
-import { pack, unpack } from '../protocol/codec/pack.js';
+import { executorTaskOf } from '../framework/task/core/task-info.js';
+import { mayRunOn, type Share, shareOf } from '../framework/task/core/template.js';
+import { asTaskProgress } from '../modules/job-task.js';
+import { unpack } from '../protocol/codec/pack.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
-import type { ExecutorInfo, Reason, TaskInfo, TaskStatus } from '../protocol/messages/task.js';
+import type { TaskInfo, TaskStatus } from '../protocol/messages/task.js';
 import type { AgentId, TaskId } from '../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../resources/message-form.js';
-import { parseResources } from '../resources/parse-text.js';
-import type { RemoteCall } from './cluster-types.js';
-
-/** A call that waits for an offer, or runs. */
-export interface Call {
-  readonly name: string;
-  readonly code: RemoteCall<never, unknown>;
-  readonly template: TaskTemplate;
-  /** The task without the URL for its result. */
-  readonly task: Omit<JobTask, 'resultUrl'>;
-  readonly done: (result: unknown) => void;
-  readonly failed: (error: MeteError) => void;
-  readonly progress: (done: number) => void;
-  /** Tasks that were lost before. */
-  losses: number;
-}
+import type { Call } from './call.js';
+import { fateOf } from './call-fate.js';
+import { type CallQueue, CallQueues, noteCost } from './call-queues.js';
+import { Alarm, type Clock } from './clock.js';
+import { Lease, type LeaseOwner } from './lease.js';
+import { type Failure, Frame } from './lease-wire.js';
+import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
+import { closed, type Connection, RoleFramework } from './role-framework.js';
+import { decodeValue } from './values.js';
 
 /** What differs between a real cluster and a test cluster. */
 export interface RoleHost {
-  readonly connection: Pick<SchedulerDriverOptions, 'masters' | 'tls' | 'credential'>;
-  /** Called when a task is launched; returns where it uploads a large result. */
-  resultUrl(call: Call, taskId: string): string;
-  /** The result of a finished task; `data` is that of its status. */
-  takeResult(call: Call, taskId: string, data: Uint8Array): Promise<unknown>;
+  readonly connection: Connection;
+  readonly clock: Clock;
+  /** Whether each call needs a lease of its own. */
+  readonly hasSingleCalls: boolean;
+  /** Attaches a link to a lease that is about to be launched. */
+  open(lease: Lease, memMb: number, taskId: string): void;
   /** Awaits something that depends on the cluster. */
-  wait<T>(promise: Promise<T>): Promise<T>;
+  wait<T>(promise: Promise<T>, call?: Call): Promise<T>;
 }
 
-/** The waiting calls with equal templates, oldest first. */
-interface Queue {
-  readonly template: TaskTemplate;
-  readonly executor: ExecutorInfo;
-  readonly calls: Set<Call>;
+interface Launched {
+  readonly taskId: TaskId;
+  readonly queue: CallQueue;
+  readonly executor: Executor;
 }
 
-const EXECUTOR_MEM_MB = 32;
-const MAX_LOSSES = 10;
-/** Shorter calls have no TASK_RUNNING: it would be four of the twelve messages between a call and its result. */
-const RUNNING_AFTER_MS = 100;
-/** Different needs in a stated demand; the others are stated with the next offers. */
-const MAX_REQUESTS = 100;
+const LIMITS = { ageMs: 250, idleMs: 50, executorIdleMs: 5000 };
+/** When a call of this client has waited so long for a lease, its idle executors make room. */
+const CRAMPED_MS = 1000;
+/** The demand follows the queues with this delay, so that a flood of calls is no flood of messages. */
+const REVIEW_MS = 10;
+const SLOW_REVIEW_MS = 500;
+/** After a lease has failed to start on an agent, its offers are declined for this time; the time doubles. */
+const AVOID_MS = 500;
+const MAX_AVOID_MS = 60_000;
+const MAX_FAILED_LAUNCHES = 4;
+const MAX_BACKOFF_MS = 60_000;
 /** What remains of an offer is free for the next call at once. */
 const NO_FILTER = { refuseSeconds: 0 };
 
-const ERRORS: Partial<Record<Reason, 'LIMIT_EXCEEDED' | 'TIMED_OUT'>> = {
-  REASON_CONTAINER_LIMITATION_MEMORY: 'LIMIT_EXCEEDED',
-  REASON_MAX_COMPLETION_TIME_REACHED: 'TIMED_OUT',
-};
-
-const EXECUTOR_NEEDS = parseResources(`mem:${EXECUTOR_MEM_MB}`);
-
-function needOf({ template }: Call): string {
-  return JSON.stringify(template);
-}
-
-export class RoleClient {
-  private readonly driver: SchedulerDriver;
-  /** No queue is empty. One that was served goes to the end, so that queues take turns. */
-  private readonly waiting = new Map<string, Queue>();
-  private readonly running = new Map<string, Call>();
+export class RoleClient implements LeaseOwner {
+  readonly clock: Clock;
+  private readonly framework: RoleFramework;
+  private readonly queues = new CallQueues();
+  private readonly leases = new Map<Lease, Launched>();
+  private readonly byTask = new Map<string, Lease>();
+  /** Calls that wait for a retry. */
+  private readonly delayed = new Set<Call>();
+  private readonly executors: RoleExecutors;
+  private readonly avoided = new Map<AgentId, { readonly failures: number; readonly untilMs: number }>();
+  /** Queues with new calls, which are fed together at the end of this turn. */
+  private readonly fresh = new Set<CallQueue>();
+  private readonly alarm: Alarm;
   private readonly prefix = randomBytes(4).toString('hex');
-  private readonly warned = new Set<string>();
   private count = 0;
-  private isAsking = false;
   private refusal: MeteError | null = null;
-  private readonly whenRegistered: (() => void)[] = [];
 
+  /** `cramped` is called while a call waits long for a lease. */
   constructor(
     role: string,
     private readonly host: RoleHost,
-    log: Scheduler['log'],
+    log: LogFunction | undefined,
+    private readonly cramped: () => void,
   ) {
-    const { connection } = host;
-    const principal = connection.credential?.principal;
-    this.driver = new SchedulerDriver(
-      {
-        registered: () => this.whenRegistered.splice(0).forEach((done) => done()),
-        resourceOffers: (_driver, offers) => this.useOffers(offers),
-        statusUpdate: (_driver, status) => this.updated(status),
-        frameworkMessage: (_driver, _executorId, _agentId, data) => this.progressed(data),
-        demandUnmet: (_driver, requests) => {
-          for (const { message } of requests) this.warn(`no agent can run a call, so it waits: it ${message}`, log);
-        },
-        error: (_driver, reason) => {
-          const hint = 'check role and credentials';
-          this.fail(new MeteError('FORBIDDEN', { field: 'master', value: role, reason, hint }));
-        },
-        log: log ?? (() => undefined),
-      },
-      {
-        ...connection,
-        demand: [],
-        frameworkInfo: {
-          user: userInfo().username,
-          name: `${process.title} ${process.pid}`,
-          roles: [role],
-          capabilities: OWN_CAPABILITIES,
-          ...(principal === undefined ? {} : { principal }),
-        },
-      },
-    );
-  }
-
-  /** Resolves when the master has accepted the framework. */
-  async start(): Promise<void> {
-    const registered = new Promise<void>((done) => this.whenRegistered.push(done));
-    await this.driver.start();
-    const ended = this.driver.join().then(() => {
-      throw this.refusal ?? closed();
+    this.clock = host.clock;
+    this.alarm = new Alarm(this.clock, () => this.review());
+    this.executors = new RoleExecutors(({ info: { executorId }, agentId }) => {
+      this.framework.driver.call({ type: 'SHUTDOWN', executorId, agentId });
     });
-    await this.host.wait(Promise.race([registered, ended]));
-    ended.catch((error: unknown) => {
-      this.fail(error instanceof MeteError ? error : closed(error));
-    });
+    this.framework = new RoleFramework(role, host.connection, {
+      resourceOffers: (_driver, offers) => this.useOffers(offers),
+      statusUpdate: (_driver, status) => this.updated(status),
+      frameworkMessage: (_driver, _executorId, _agentId, data) => this.progressed(data),
+      removed: (message) => {
+        for (const { taskId } of [...this.leases.values()]) this.updated({ taskId, state: 'TASK_LOST', message });
+        this.review();
+      },
+      failed: (error) => this.fail(error),
+    }, log);
   }
 
-  /** Queues a call. The result cancels it; a running task is killed. */
-  add(call: Call): () => void {
-    if (this.refusal !== null) throw this.refusal;
-    this.enqueue(call);
-    return () => {
-      const queue = this.waiting.get(needOf(call));
-      if (queue?.calls.delete(call) === true) {
-        if (queue.calls.size === 0) this.waiting.delete(needOf(call));
-        return;
-      }
-      for (const [taskId, other] of this.running) {
-        if (other !== call) continue;
-        this.running.delete(taskId);
-        this.driver.killTask(taskId as TaskId);
-      }
-    };
-  }
-
-  private enqueue(call: Call): void {
-    const { template } = call;
-    const key = needOf(call);
-    const own = JSON.stringify([template.user, template.env, template.secrets]);
-    const name = own === '[null,null,null]' ? 'functions' : `functions-${nameSalt(own)}`;
-    const executor = executorOf(template, name, EXECUTOR_MEM_MB);
-    const queue = this.waiting.get(key) ?? { template, executor, calls: new Set<Call>() };
-    queue.calls.add(call);
-    this.waiting.set(key, queue);
-    this.ask();
-  }
-
-  /** Without a listener, the process gets each warning once. */
-  private warn(text: string, log: Scheduler['log']): void {
-    if (log !== undefined) log('warn', text);
-    else if (!this.warned.has(text)) process.emitWarning(text, 'MeteWarning');
-    this.warned.add(text);
-  }
-
-  get runningCalls(): number {
-    return this.running.size;
+  start(): Promise<void> {
+    return this.host.wait(this.framework.start());
   }
 
   async close(): Promise<void> {
     this.fail(closed());
-    this.driver.stop();
-    await this.host.wait(this.driver.join()).catch(() => undefined);
+    await this.host.wait(this.framework.stop()).catch(() => undefined);
   }
 
   private fail(error: MeteError): void {
     this.refusal ??= error;
-    const calls = [...[...this.waiting.values()].flatMap((queue) => [...queue.calls]), ...this.running.values()];
-    this.waiting.clear();
-    this.running.clear();
-    for (const call of calls) call.failed(this.refusal);
+    this.alarm.clear();
+    for (const lease of this.leases.keys()) lease.abandon(this.refusal);
+    for (const call of this.delayed) call.settle(false, this.refusal);
+    for (const queue of this.queues.values()) queue.rejectAll(() => error);
   }
 
-  /** States the demand of all waiting calls, once for those of one turn of the event loop. */
-  private ask(): void {
-    if (this.isAsking) return;
-    this.isAsking = true;
-    queueMicrotask(() => {
-      this.isAsking = false;
-      // The first task of an agent also needs room for the executor.
-      const demand = [...this.waiting.values()].slice(0, MAX_REQUESTS).map(({ template, calls }) => {
-        return { ...requestOf(template, EXECUTOR_NEEDS)!, count: calls.size };
+  get leaseCount(): number {
+    return this.leases.size;
+  }
+
+  limits(): typeof LIMITS {
+    return LIMITS;
+  }
+
+  add(call: Call): void {
+    if (this.refusal !== null) call.settle(false, this.refusal);
+    else this.feedSoon(this.queues.push(call, this.clock.now()));
+  }
+
+  giveBack(calls: readonly Call[]): void {
+    for (const call of calls.toReversed()) {
+      if (this.refusal !== null) call.settle(false, this.refusal);
+      if (!call.isSettled) this.feedSoon(this.queues.unshift(call, this.clock.now()));
+    }
+  }
+
+  private feedSoon(queue: CallQueue): void {
+    if (this.fresh.size === 0) {
+      process.nextTick(() => {
+        const queues = [...this.fresh];
+        this.fresh.clear();
+        for (const each of queues) this.feed(each);
+        if (queues.some(({ size, leases }) => size > 0 && leases.size === 0)) this.review();
       });
-      if (this.refusal === null && demand.length > 0) this.driver.reviveOffers({ demand });
-    });
-  }
-
-  private useOffers(offers: readonly OfferMessage[]): void {
-    for (const offer of offers) {
-      const tasks = this.tasksFor(offer);
-      if (tasks.length > 0) this.driver.launchTasks([offer.id], tasks, NO_FILTER);
-      else this.driver.declineOffer(offer.id, NO_FILTER);
     }
-    if (this.waiting.size > 0) this.ask();
+    this.fresh.add(queue);
   }
 
-  private tasksFor(offer: OfferMessage): TaskInfo[] {
-    let left = resourcesFromMessages(offer.resources);
-    const executors = new Set(offer.executorIds);
-    const tasks: TaskInfo[] = [];
-    for (const [key, queue] of [...this.waiting]) {
-      const { template, executor, calls } = queue;
-      const isNew = !executors.has(executor.executorId);
-      if (!mayRunOn(template, offer) || (isNew && !left.contains(EXECUTOR_NEEDS))) continue;
-      let rest = isNew ? left.minus(EXECUTOR_NEEDS) : left;
-      const before = tasks.length;
-      for (const call of calls) {
-        const share = shareOf(template, rest);
-        if (share === null) break;
-        rest = rest.minus(share.resources);
-        calls.delete(call);
-        tasks.push(this.taskOf(call, executor, offer.agentId, share));
+  ready(lease: Lease): void {
+    const { queue, executor } = this.leases.get(lease)!;
+    queue.failedLaunches = 0;
+    this.avoided.delete(executor.agentId);
+    queue.idle.push(lease);
+    this.feed(queue);
+  }
+
+  /** Gives the waiting calls of a queue to its idle leases. */
+  private feed(queue: CallQueue): void {
+    const nowMs = this.clock.now();
+    const isSingle = this.host.hasSingleCalls || queue.isIsolated || queue.template.duration !== undefined;
+    while (queue.size > 0 && queue.idle.length > 0) {
+      const lease = queue.idle.pop()!;
+      if (!lease.isIdle) continue;
+      if (this.queues.isHeld(queue)) {
+        lease.release();
+        continue;
       }
-      if (tasks.length === before) continue;
-      left = rest;
-      executors.add(executor.executorId);
-      this.waiting.delete(key);
-      if (calls.size > 0) this.waiting.set(key, queue);
+      const batch = queue.take(isSingle);
+      queue.servedMs = nowMs;
+      lease.run(batch, isSingle || batch[0]!.spec.onProgress !== undefined);
     }
-    return tasks;
+    if (queue.size > 0 || this.framework.hasDemand) this.alarm.set(nowMs + REVIEW_MS);
   }
 
-  private taskOf(call: Call, executor: ExecutorInfo, agentId: AgentId, share: Share): TaskInfo {
-    const taskId = `${call.name}-${this.prefix}-${++this.count}` as TaskId;
-    this.running.set(taskId, call);
-    const resultUrl = this.host.resultUrl(call, taskId);
-    const data = pack({ ...call.task, resultUrl, runningAfterMs: RUNNING_AFTER_MS } satisfies JobTask);
-    // The executor times each call by the limits in its data.
-    const { timeout: _timeout, ...template } = call.template;
-    return executorTaskOf(template, { name: call.name, taskId, agentId, share }, executor, data);
+  answered(call: Call, type: number, body: Buffer, runMs: number): void {
+    noteCost(call, runMs, call.argument.length + body.length);
+    this.queues.noteAnswer(runMs);
+    if (call.isSettled) return;
+    let value: unknown;
+    try {
+      value = decodeValue(body, call.spec.code.mapStack);
+    } catch (error) {
+      return call.settle(false, call.errorOf('UNSENDABLE_RESULT', `this Node cannot read it: ${String(error)}`));
+    }
+    if (type === Frame.RESULT) return call.settle(true, value);
+    if (type === Frame.THROWN) return this.retry(call, value);
+    const { code, reason, cause } = value as Failure;
+    if (code === 'CRASHED') this.retry(call, call.errorOf(code, reason, cause));
+    else call.settle(false, call.errorOf(code, reason, cause));
+  }
+
+  private retry(call: Call, error: unknown): void {
+    const { retries, backoffMs: firstMs } = call.spec;
+    if (call.failures++ >= retries) return call.settle(false, error);
+    if (firstMs === 0) return this.add(call);
+    const cancel = this.clock.after(backoffMs(call.failures - 1, firstMs, Math.max(firstMs, MAX_BACKOFF_MS)), () => {
+      this.delayed.delete(call);
+      this.add(call);
+    });
+    this.delayed.add(call);
+    call.withdraw = () => {
+      this.delayed.delete(call);
+      cancel();
+    };
+  }
+
+  lateError(body: Buffer): void {
+    this.framework.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
+  }
+
+  kill(lease: Lease, gracePeriodMs?: number): void {
+    const { taskId, executor: { agentId } } = this.leases.get(lease)!;
+    const policy = gracePeriodMs === undefined ? {} : { killPolicy: { gracePeriodMs } };
+    this.framework.driver.call({ type: 'KILL', taskId, agentId, ...policy });
+  }
+
+  private updated(status: TaskStatus): void {
+    const lease = this.byTask.get(status.taskId);
+    const outcome = outcomeOf(status);
+    // It may come back with its agent.
+    if (outcome === 'unreachable' || (lease === undefined && status.state === 'TASK_RUNNING')) {
+      this.framework.driver.killTask(status.taskId, status.agentId);
+    }
+    lease?.updated(status, outcome !== 'running');
   }
 
   private progressed(data: Uint8Array): void {
     try {
       const progress = asTaskProgress(unpack(data));
-      if (progress !== null) this.running.get(progress.taskId)?.progress(progress.doneUnits);
+      if (progress !== null) this.byTask.get(progress.taskId)?.head?.spec.onProgress?.(progress.doneUnits);
     } catch {
       // Progress is best effort.
     }
   }
 
-  /** The server keeps an uploaded result, so the status may be acknowledged before it is read. */
-  private updated(status: TaskStatus): void {
-    const { taskId, state, message = state, reason, data } = status;
-    const call = this.running.get(taskId);
+  ended(lease: Lease, status: TaskStatus, head: Call | undefined): void {
+    const { taskId, queue, executor } = this.leases.get(lease)!;
     const outcome = outcomeOf(status);
-    if (call === undefined || outcome === 'running') return;
-    this.running.delete(taskId);
-    if (outcome === 'finished') {
-      void this.deliver(call, taskId, data);
-      return;
+    this.leases.delete(lease);
+    this.byTask.delete(taskId);
+    queue.leases.delete(lease);
+    queue.idle.splice(0, Infinity, ...queue.idle.filter(({ isIdle }) => isIdle));
+    if (this.refusal !== null) return;
+    const isReusable = !queue.isIsolated && (status.source === 'SOURCE_EXECUTOR' || outcome === 'not-launched');
+    this.executors.release(executor, isReusable, this.clock.now());
+    if (head !== undefined) {
+      const fate = fateOf(head, status, lease.answers === 0);
+      head.isSuspect ||= fate === 'isolate';
+      if (typeof fate === 'string') this.giveBack([head]);
+      else if (fate.code === 'CRASHED') this.retry(head, fate);
+      else head.settle(false, fate);
+    } else if (!lease.hasConnected && (status.state === 'TASK_FAILED' || status.state === 'TASK_ERROR')) {
+      this.launchFailed(queue, executor.agentId, status);
     }
-    const code = reason === undefined ? undefined : ERRORS[reason];
-    if (outcome === 'evicted' || outcome === 'not-launched' || (outcome !== 'failed' && ++call.losses < MAX_LOSSES)) {
-      this.enqueue(call);
-      return;
-    }
-    const hint = code === undefined ? 'see the log of the executor' : 'allow more, or do less in one call';
-    call.failed(new MeteError(code ?? 'UNAVAILABLE', { field: 'call', value: call.name, reason: message, hint }));
+    if (queue.size > 0) this.feedSoon(queue);
+    this.alarm.set(this.clock.now() + REVIEW_MS);
   }
 
-  private async deliver(call: Call, taskId: TaskId, data: Uint8Array = new Uint8Array()): Promise<void> {
-    try {
-      call.done(await this.host.takeResult(call, taskId, data));
-    } catch (error) {
-      call.failed(error instanceof MeteError ? error : closed(error));
+  /** Other agents are tried first. If no lease starts anywhere, the waiting calls fail. */
+  private launchFailed(queue: CallQueue, agentId: AgentId, { state, message = state }: TaskStatus): void {
+    const nowMs = this.clock.now();
+    const { failures = 0, untilMs = 0 } = this.avoided.get(agentId) ?? {};
+    if (state === 'TASK_FAILED') {
+      if (nowMs < untilMs) return;
+      const avoidMs = backoffMs(failures, AVOID_MS, MAX_AVOID_MS);
+      this.avoided.set(agentId, { failures: failures + 1, untilMs: nowMs + avoidMs });
+      this.framework.warn(`calls cannot start on agent ${agentId}: ${message}`);
+      if ([...queue.leases].some(({ hasConnected }) => hasConnected)) return;
+      if (++queue.failedLaunches < MAX_FAILED_LAUNCHES) return;
     }
+    queue.rejectAll((call) => call.errorOf('UNAVAILABLE', `it cannot start: ${message}`));
+    this.avoided.delete(agentId);
   }
 
-  /** Whether the server accepts a result of this task. */
-  expects(taskId: string): boolean {
-    return this.running.has(taskId);
+  /** Shuts down the executors that have been idle for this time. */
+  retireExecutors(idleMs: number): void {
+    if (this.refusal === null) this.alarm.set(this.executors.retire(idleMs, this.clock.now()));
+  }
+
+  /** States the demand, and frees what waiting calls need. `isStale`: the master has used some of it for offers. */
+  private review(isStale = false): void {
+    if (this.refusal !== null) return;
+    const nowMs = this.clock.now();
+    const waiting = this.queues.review(nowMs);
+    for (const queue of waiting) this.feed(queue);
+    this.framework.state(waiting, nowMs, isStale);
+    const waitedMs = waiting.reduce((most, { leases, isUnmet, servedMs }) =>
+      (leases.size > 0 || isUnmet ? most : Math.max(most, nowMs - servedMs)), 0);
+    if (waitedMs >= REVIEW_MS) for (const lease of this.leases.keys()) if (lease.isIdle) lease.release();
+    if (waitedMs >= CRAMPED_MS) this.cramped();
+    // Feeding has asked for a review soon, but this is one.
+    this.alarm.clear();
+    if (waiting.length > 0) this.alarm.set(nowMs + (isStale ? REVIEW_MS : SLOW_REVIEW_MS));
+    this.retireExecutors(LIMITS.executorIdleMs);
+  }
+
+  private useOffers(offers: readonly OfferMessage[]): void {
+    const { driver } = this.framework;
+    const nowMs = this.clock.now();
+    const waiting = this.queues.review(nowMs);
+    let isStale = false;
+    for (const offer of offers) {
+      const avoidMs = (this.avoided.get(offer.agentId)?.untilMs ?? 0) - nowMs;
+      const tasks = avoidMs > 0 ? [] : this.tasksFor(offer, waiting, nowMs);
+      if (tasks.length > 0) driver.launchTasks([offer.id], tasks, NO_FILTER);
+      else driver.declineOffer(offer.id, { refuseSeconds: Math.max(0, avoidMs / 1000) });
+      // A new demand would remove the filter.
+      isStale ||= avoidMs <= 0;
+    }
+    this.review(isStale);
+  }
+
+  private tasksFor(offer: OfferMessage, waiting: readonly CallQueue[], nowMs: number): TaskInfo[] {
+    let left = resourcesFromMessages(offer.resources);
+    const tasks: TaskInfo[] = [];
+    for (const queue of waiting) {
+      const executorId = this.executors.find(queue, offer.agentId)?.info.executorId;
+      const isNew = executorId === undefined || offer.executorIds?.includes(executorId) !== true;
+      if (!mayRunOn(queue.template, offer) || (isNew && !left.contains(EXECUTOR_NEEDS))) continue;
+      let rest = isNew ? left.minus(EXECUTOR_NEEDS) : left;
+      for (let count = queue.wanted(nowMs); count > 0; count--) {
+        const share = shareOf(queue.template, rest);
+        if (share === null) break;
+        left = rest = rest.minus(share.resources);
+        tasks.push(this.launch(queue, offer.agentId, share));
+      }
+    }
+    return tasks;
+  }
+
+  private launch(queue: CallQueue, agentId: AgentId, share: Share): TaskInfo {
+    const { template } = queue;
+    const { name } = queue.first!.spec;
+    const taskId = `${name}-${this.prefix}-${++this.count}` as TaskId;
+    const lease = new Lease(this);
+    const executor = this.executors.acquire(queue, agentId);
+    this.leases.set(lease, { taskId, queue, executor });
+    this.byTask.set(taskId, lease);
+    queue.leases.add(lease);
+    queue.isUnmet = false;
+    this.host.open(lease, template.resources!['mem']!, taskId);
+    return executorTaskOf(template, { name, taskId, agentId, share }, executor.info, lease.data);
   }
 }
-
-export function closed(cause?: unknown): MeteError {
-  const reason = cause === undefined ? 'the connection was closed' : thrownText(cause);
-  return new MeteError('UNAVAILABLE', { field: 'cluster', value: 'closed', reason, hint: 'connect again', cause });
-}
-

@@ -12,28 +12,33 @@ const NOT_OPTIONS: readonly string[] = [...COMMAND_FIELDS, 'timeout'];
 /** The options that are fields of a task as they are. */
 export const TASK_OPTIONS: readonly string[] = Object.keys(TASK_FIELDS).filter((name) => !NOT_OPTIONS.includes(name));
 
+/** The options of `run`, `map` and `exec`. */
+export const COMMON_OPTIONS = [...TASK_OPTIONS, 'cpus', 'memMb', 'timeout', 'environment', 'signal', 'onOutput'];
+export const EXEC_OPTIONS = [...COMMON_OPTIONS, 'files', 'image'];
+
 function positive(field: string, value: number): number {
   if (typeof value === 'number' && value > 0 && Number.isFinite(value)) return value;
   throw invalid(field, value, 'it is not a positive number', `give ${field}, such as 1`);
 }
 
 /** 0: none. */
-export function timeoutMsOf({ timeout = 0 }: TaskOptions): number {
-  const ms = typeof timeout === 'number' ? timeout : parseDuration(timeout);
+export function durationMsOf(field: string, value: number | string = 0): number {
+  const ms = typeof value === 'number' ? value : parseDuration(value);
   if (ms !== null && ms >= 0 && Number.isFinite(ms)) return Math.ceil(ms);
-  throw invalid('timeout', timeout, 'it is not a duration', "give milliseconds, or text such as '2m'");
+  throw invalid(field, value, 'it is not a duration', "give milliseconds, or text such as '2m'");
 }
 
 /** `role`: that of the connection. Throws MeteError INVALID_ARGUMENT. */
 export function templateOf(options: TaskOptions, role = '*'): TaskTemplate {
   const given = Object.entries(options).filter(([name, value]) => value !== undefined && TASK_OPTIONS.includes(name));
-  const { resources } = options;
+  const { resources, environment, env } = options;
   const { cpus = resources?.['cpus'] ?? DEFAULT_RESOURCES.cpus, memMb = resources?.['mem'] ?? DEFAULT_RESOURCES.mem } =
     options;
   const amounts = { ...resources, cpus: positive('cpus', cpus), mem: positive('memMb', memMb) };
-  const template = { role, ...Object.fromEntries(given), resources: amounts };
+  const variables = environment === undefined ? {} : { env: { ...environment, ...env } };
+  const template = { role, ...Object.fromEntries(given), ...variables, resources: amounts };
   const found = shapeFault(nodeOf(taskSpec), template) ?? taskFault(template);
   if (found !== null) throw new MeteError('INVALID_ARGUMENT', found);
-  const timeoutMs = timeoutMsOf(options);
+  const timeoutMs = durationMsOf('timeout', options.timeout);
   return timeoutMs === 0 ? template : { ...template, timeout: printDuration(timeoutMs) };
 }

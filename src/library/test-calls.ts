@@ -1,15 +1,22 @@
 /**
- * The client of a test cluster. Calls are scheduled as in production, as tasks in virtual time. When a task finishes,
- * its function runs in this process.
+ * The client of a test cluster. Calls are scheduled by the code of production, in virtual time. Each has a lease of its
+ * own; when that task finishes, the function runs in this process.
  */
-import { invalid, MeteError } from '../base/errors.js';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { invalid } from '../base/errors.js';
+import { startTimer } from '../base/long-timer.js';
 import type { VirtualMasters } from '../framework/driver/shell/virtual-masters.js';
-import { pack, unpack } from '../protocol/codec/pack.js';
-import { sendable } from '../protocol/codec/sendable.js';
+import type { TaskStatus } from '../protocol/messages/task.js';
+import type { Call, CallCode } from './call.js';
 import { CallClient, type CallHost } from './call-client.js';
+import { checkNames } from './check-options.js';
+import type { Clock } from './clock.js';
 import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from './cluster-types.js';
-import { nameOfFunction, remoteFunction } from './remote-function.js';
-import type { Call } from './role-client.js';
+import { siteOf } from './function-place.js';
+import type { Lease, LeaseLink } from './lease.js';
+import { Frame } from './lease-wire.js';
+import { outcomeOfCall, type RemoteFunction, tapOutput } from './remote-function.js';
+import { EXEC_OPTIONS } from './task-options.js';
 
 export interface TestConnectOptions extends Pick<ConnectOptions, 'role' | 'onLog'> {
   /** Stands for the commands of `exec`. Default of what it leaves out: no output, exit code 0. */
@@ -19,62 +26,152 @@ export interface TestConnectOptions extends Pick<ConnectOptions, 'role' | 'onLog
 }
 
 /** What the client needs of its cluster. */
-export interface VirtualTime {
+export interface VirtualTime extends Clock {
   readonly masters: VirtualMasters;
-  /** Lets time pass until the promise settles. */
-  wait<T>(promise: Promise<T>): Promise<T>;
-  /** No time passes until the promise settles. */
-  hold<T>(promise: Promise<T>): Promise<T>;
-  /** Ends a task after this time; `onTimeout` is called if it would run longer. */
-  limit(taskId: string, timeoutMs: number, onTimeout: () => void): void;
+  /** Lets time pass until the promise settles, but not while `key` is in `hold`. */
+  wait<T>(promise: Promise<T>, key?: object): Promise<T>;
+  /** Virtual time waits for something that takes real time, at most `realMs` of it. */
+  hold(promise: Promise<void>, key: object, realMs: number): void;
+  /** Whether the test has set how long a task runs. It answers once. */
+  hasDuration(taskId: string): boolean;
 }
 
-/** A value as it arrives in another process. */
-const sent = (value: unknown, name: string): unknown => unpack(pack(sendable(value, name)));
+/** A function that takes longer may be waiting for another call. */
+const HOLD_MS = 1000;
+const NO_BYTES = Buffer.alloc(0);
+const origin = new AsyncLocalStorage<Call>();
 
-function hostIn(time: VirtualTime): CallHost {
-  const overdue = new Set<string>();
-  const execute = async ({ name, code, task, progress }: Call, taskId: string): Promise<unknown> => {
-    if (overdue.delete(taskId)) {
-      const reason = `it took over ${task.limits.timeoutMs} ms`;
-      throw new MeteError('TIMED_OUT', { field: 'call', value: name, reason, hint: 'allow more time' });
+/** Sets variables of this process. The result undoes this. */
+function setVariables(variables: Readonly<Record<string, string>>): () => void {
+  const before = Object.keys(variables).map((name) => [name, process.env[name]] as const);
+  Object.assign(process.env, variables);
+  return () => {
+    for (const [name, value] of before) {
+      if (value === undefined) delete process.env[name];
+      else process.env[name] = value;
     }
-    const { run } = remoteFunction(code as Parameters<typeof remoteFunction>[0]);
-    return sent(await run(unpack(pack(task.piece)) as unknown[], { progress, cancelled: false }), 'result');
+  };
+}
+
+/** Stands for the worker of a lease. */
+class TestLink implements LeaseLink {
+  readonly data = NO_BYTES;
+  private call: Call | undefined;
+  private onClosed = (): void => undefined;
+
+  constructor(
+    private readonly lease: Lease,
+    private readonly time: VirtualTime,
+  ) {}
+
+  send([call]: readonly Call[]): void {
+    this.call = call;
+  }
+
+  updated({ state, taskId }: TaskStatus, hasEnded: boolean): void {
+    const { call, lease, time } = this;
+    // The default duration of a task does not count toward the timeout: in production a quick function meets it.
+    if (time.hasDuration(taskId) && !hasEnded) lease.received(Frame.STARTED, 0, NO_BYTES);
+    if (state === 'TASK_FINISHED' && call?.isSettled === false) time.hold(this.execute(call), call, HOLD_MS);
+    else if (hasEnded) this.close();
+  }
+
+  private async execute(call: Call): Promise<void> {
+    const { lease } = this;
+    const { timeoutMs, onProgress, onOutput, shape } = call.spec;
+    const context = {
+      progress: (done: number) => onProgress?.(done),
+      get cancelled() {
+        return call.isSettled;
+      },
+    };
+    const closed = new Promise<void>((done) => (this.onClosed = done));
+    const timer = timeoutMs === 0 ? undefined : startTimer(() => lease.timeOut(), timeoutMs);
+    const undo = [setVariables(shape.template.env ?? {})];
+    if (onOutput !== undefined) {
+      undo.push(tapOutput((index, bytes) => {
+        const isOwn = origin.getStore() === call;
+        if (isOwn) origin.exit(() => lease.received(Frame.OUTPUT, index, bytes));
+        return !isOwn;
+      }));
+    }
+    lease.received(Frame.STARTED, 0, NO_BYTES);
+    call.withdraw = () => this.close();
+    const startMs = performance.now();
+    const ended = origin.run(call, outcomeOfCall, call.spec.function, call.argument, context);
+    const outcome = await Promise.race([ended, closed]);
+    clearTimeout(timer);
+    for (const each of undo) each();
+    if (outcome === undefined) return;
+    // The timer cannot interrupt a function that computes.
+    if (timeoutMs > 0 && performance.now() - startMs > timeoutMs) lease.timeOut();
+    else lease.received(outcome[0], 0, outcome[1]);
+  }
+
+  close(): void {
+    this.onClosed();
+    this.lease.closed();
+  }
+}
+
+function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: RemoteFunction) => boolean): CallHost {
+  const code: CallCode = { code: NO_BYTES, sha256: '', packages: {}, isExport: false, cost: 1, mapStack: String };
+  const checks = new Map<unknown, Promise<void>>();
+  /** Tests of earlier releases may rely on variables around a function, so this is no error. */
+  const check = async (call: RemoteFunction): Promise<void> => {
+    const { sourceOf } = await import('./function-code.js');
+    await sourceOf(call).catch(({ message }: Error) => {
+      const text = `a real cluster would refuse this call: ${message}`;
+      if (onLog === undefined) process.emitWarning(text, 'MeteWarning');
+      else onLog('warn', text);
+    });
   };
   return {
     connection: { masters: time.masters },
-    hasBatches: false,
-    codeOf: (call) => {
-      const job = { name: nameOfFunction(call), sha256: '', bytes: 0, url: '' };
-      return Promise.resolve({ job, mapStack: (stack) => stack });
+    clock: time,
+    hasSingleCalls: true,
+    async codeOf(call) {
+      const site = siteOf(call) ?? call;
+      if (!checks.has(site) && !isOwn(call)) {
+        checks.set(site, check(call));
+        time.hold(checks.get(site)!, call, Infinity);
+      }
+      await checks.get(site);
+      return code;
     },
-    resultUrl: ({ task: { limits } }, taskId) => {
-      if (limits.timeoutMs > 0) time.limit(taskId, limits.timeoutMs, () => overdue.add(taskId));
-      return '';
+    open(lease) {
+      lease.attach(new TestLink(lease, time));
+      lease.received(Frame.HELLO, 0, NO_BYTES);
     },
-    takeResult: (call, taskId) => time.hold(execute(call, taskId)),
-    wait: (promise) => time.wait(promise),
+    wait: (promise, call) => time.wait(promise, call).catch((error: unknown) => {
+      call?.settle(false, error);
+      throw error;
+    }),
   };
 }
 
 export async function connectInTest(time: VirtualTime, options: TestConnectOptions): Promise<Cluster> {
-  const calls = new CallClient(hostIn(time), options);
+  checkNames(options, ['role', 'onLog', 'exec', 'within']);
+  const standIns = new WeakSet<RemoteFunction>();
+  const calls = new CallClient(hostIn(time, options, (call) => standIns.has(call)), options);
   await calls.open();
   return {
     run: calls.run.bind(calls),
     map: calls.map.bind(calls),
     close: () => calls.close(),
     async exec(command, given = {}) {
+      checkNames(given, EXEC_OPTIONS);
       const { exec: standIn } = options;
       if (standIn === undefined) {
         throw invalid('command', command, 'a test cluster runs no commands', 'give connect the option exec');
       }
+      const { files: _files, image: _image, onOutput, ...rest } = given;
       const exec = (): ExecResult => ({ stdout: '', stderr: '', exitCode: 0, ...standIn(command, given) });
-      const result = await calls.run(exec, null, given);
-      if (given.onOutput === undefined) return result;
+      standIns.add(exec);
+      const result = await calls.run(exec, null, rest);
+      if (onOutput === undefined) return result;
       for (const stream of ['stdout', 'stderr'] as const) {
-        if (result[stream] !== '') await given.onOutput(stream, Buffer.from(result[stream]));
+        if (result[stream] !== '') await onOutput(stream, Buffer.from(result[stream]));
       }
       return { ...result, stdout: '', stderr: '' };
     },

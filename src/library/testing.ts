@@ -2,8 +2,8 @@
  * `mete/testing`: a cluster in virtual time for unit tests of frameworks. Master and agents are the production cores;
  * executors, tasks and the network are models. An hour of the cluster takes milliseconds, and every run is the same.
  */
-import { parseDuration } from '../base/duration.js';
 import { MeteError } from '../base/errors.js';
+import { startTimer } from '../base/long-timer.js';
 import { chooseEngine } from '../allocator/native/create-engine.js';
 import type { SchedulerEffect, SchedulerInput } from '../framework/driver/core/events.js';
 import { reduceScheduler } from '../framework/driver/core/reduce-scheduler.js';
@@ -17,6 +17,7 @@ import { type Process, startProcess } from '../sim/cluster/process.js';
 import { type Ending, planLabels } from '../sim/cluster/task-behavior.js';
 import { createWorld, type World } from '../sim/cluster/world.js';
 import type { Cluster } from './cluster-types.js';
+import { durationMsOf } from './task-options.js';
 import { connectInTest, type TestConnectOptions, type VirtualTime } from './test-calls.js';
 
 export type { TestConnectOptions };
@@ -48,18 +49,12 @@ export interface Later {
 interface Awaiting {
   readonly untilMs: number;
   readonly fail: (error: unknown) => void;
+  readonly key: object | undefined;
 }
 
 const LATENCY_MS = 1;
 const PARTITION_TIMEOUT_MS = 5000;
 const DEFAULT_LIMIT = '1h';
-
-function millisecondsOf(field: string, value: TestDuration): number {
-  const ms = typeof value === 'number' ? value : parseDuration(value);
-  if (ms !== null && ms >= 0 && Number.isFinite(ms)) return ms;
-  const detail = { field, value, reason: 'it is not a duration', hint: "give milliseconds, or text such as '3s'" };
-  throw new MeteError('INVALID_ARGUMENT', detail);
-}
 
 export class TestCluster {
   /** The option `masters` of a `SchedulerDriver`. */
@@ -73,12 +68,15 @@ export class TestCluster {
   private defect: unknown = null;
   /** Calls of `run` and `until` that have not returned. */
   private advancing = 0;
-  /** Functions of clients that are being executed; virtual time waits for them. */
-  private readonly executing = new Set<Promise<unknown>>();
+  /** Virtual time waits for these. */
+  private readonly holds = new Set<Promise<unknown>>();
+  /** The calls whose functions are being executed. No virtual time makes them end. */
+  private readonly executing = new Set<object | undefined>();
   /** What clients wait for, oldest first. */
   private readonly awaited = new Set<Awaiting>();
   private isServing = false;
-  private readonly timeouts = new Map<string, { readonly ms: number; readonly onTimeout: () => void }>();
+  /** The tasks of calls whose duration the test has set, until they run. */
+  private readonly timed = new Set<string>();
 
   constructor(private readonly options: TestClusterOptions) {
     const { agents = 1, resources = 'cpus:4;mem:4096' } = options;
@@ -109,7 +107,7 @@ export class TestCluster {
 
   /** Lets virtual time pass. Async callbacks of frameworks are awaited as far as they need no real time. */
   async run(duration: TestDuration): Promise<void> {
-    const untilMs = this.world.nowMs + millisecondsOf('duration', duration);
+    const untilMs = this.world.nowMs + durationMsOf('duration', duration);
     await this.advance(untilMs, () => false);
     this.world.runUntil(untilMs);
   }
@@ -117,7 +115,7 @@ export class TestCluster {
   /** Lets time pass until the condition holds. Rejects with TIMED_OUT after `within` of virtual time, default 1h. */
   async until(condition: () => boolean, options: { readonly within?: TestDuration } = {}): Promise<void> {
     const { within = DEFAULT_LIMIT } = options;
-    if (await this.advance(this.world.nowMs + millisecondsOf('within', within), condition)) return;
+    if (await this.advance(this.world.nowMs + durationMsOf('within', within), condition)) return;
     const detail = { field: 'condition', value: String(condition), hint: 'allow more time, or look for the fault' };
     throw new MeteError('TIMED_OUT', { ...detail, reason: `it did not hold within ${within}` });
   }
@@ -127,29 +125,56 @@ export class TestCluster {
    * task finishes. Time passes by itself while a call waits, unless `run` or `until` is in progress.
    */
   connect(options: TestConnectOptions = {}): Promise<Cluster> {
-    const withinMs = millisecondsOf('within', options.within ?? DEFAULT_LIMIT);
+    const withinMs = durationMsOf('within', options.within ?? DEFAULT_LIMIT);
     const time: VirtualTime = {
       masters: this.masters,
-      wait: <T>(promise: Promise<T>) => new Promise<T>((done, fail) => {
-        const entry = { untilMs: this.world.nowMs + withinMs, fail };
+      now: () => this.world.nowMs,
+      after: (ms, act) => {
+        let isCancelled = false;
+        this.at(Math.max(0, ms), () => {
+          this.hasNotified ||= !isCancelled;
+          if (!isCancelled) act();
+        });
+        return () => (isCancelled = true);
+      },
+      wait: <T>(promise: Promise<T>, key?: object) => new Promise<T>((done, fail) => {
+        const entry = { untilMs: this.world.nowMs + withinMs, fail, key };
         this.awaited.add(entry);
         promise.finally(() => this.awaited.delete(entry)).then(done, fail);
         if (!this.isServing) void this.serve();
       }),
-      hold: (promise) => {
-        this.executing.add(promise);
-        return promise.finally(() => this.executing.delete(promise));
-      },
-      limit: (taskId, ms, onTimeout) => void this.timeouts.set(taskId, { ms, onTimeout }),
+      hold: (promise, key, realMs) => this.hold(promise, key, realMs),
+      hasDuration: (taskId) => this.timed.delete(taskId),
     };
     return connectInTest(time, options);
+  }
+
+  private hold(promise: Promise<void>, key: object, realMs: number): void {
+    const held = new Promise<void>((done) => {
+      const timer = startTimer(done, realMs);
+      void promise.then(() => {
+        clearTimeout(timer);
+        this.executing.delete(key);
+        done();
+        if (!this.isServing) void this.serve();
+      });
+    });
+    this.executing.add(key);
+    this.holds.add(held);
+    void held.then(() => this.holds.delete(held));
+  }
+
+  /** The oldest wait that virtual time can end. */
+  private firstAwaited(): Awaiting | undefined {
+    for (const entry of this.awaited) if (!this.executing.has(entry.key)) return entry;
+    return undefined;
   }
 
   /** Lets time pass while clients wait. */
   private async serve(): Promise<void> {
     this.isServing = true;
-    await pause();
-    for (let [first] = this.awaited; first !== undefined; [first] = this.awaited) {
+    await this.settle();
+    for (let first = this.firstAwaited(); first !== undefined; first = this.firstAwaited()) {
       if (this.advancing > 0) await pause();
       else if (this.defect !== null || this.world.nextMs() > first.untilMs) {
         const hint = 'add agents, or give connect a longer `within`';
@@ -194,7 +219,7 @@ export class TestCluster {
   }
 
   private at(after: TestDuration, act: () => void): void {
-    this.world.schedule(this.world.nowMs + millisecondsOf('after', after), act);
+    this.world.schedule(this.world.nowMs + durationMsOf('after', after), act);
   }
 
   /** Returns whether the condition holds. */
@@ -225,8 +250,8 @@ export class TestCluster {
   /** Waits for what callbacks have begun. */
   private async settle(): Promise<void> {
     await pause();
-    while (this.executing.size > 0) {
-      await Promise.allSettled(this.executing);
+    while (this.holds.size > 0) {
+      await Promise.all(this.holds);
       await pause();
     }
   }
@@ -278,14 +303,9 @@ export class TestCluster {
   private planned(effect: SchedulerEffect): SchedulerEffect {
     if (effect.type !== 'Send' || effect.message.type !== 'ACCEPT') return effect;
     const plan = (task: TaskInfo): TaskInfo => {
-      const { runs = 1000, end = 'finish' } = this.options.task?.(task) ?? {};
-      let behavior = { forMs: millisecondsOf('runs', runs), end };
-      const timeout = this.timeouts.get(task.taskId);
-      this.timeouts.delete(task.taskId);
-      if (timeout !== undefined && (end === 'stay' || behavior.forMs > timeout.ms)) {
-        timeout.onTimeout();
-        behavior = { forMs: timeout.ms, end: 'finish' };
-      }
+      const { runs, end = 'finish' } = this.options.task?.(task) ?? {};
+      const behavior = { forMs: durationMsOf('runs', runs ?? 1000), end };
+      if (task.data?.length === 0 && (runs !== undefined || end === 'stay')) this.timed.add(task.taskId);
       // The model reads the first label of a name, and the task may have its own.
       return { ...task, labels: [...planLabels({ ...behavior, kill: 'obey' }), ...(task.labels ?? [])] };
     };

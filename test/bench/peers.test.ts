@@ -7,8 +7,9 @@ import { PROBLEMS } from '../../bench/problems.js';
 
 test('--peers selects the problems that have peers', () => {
   const request = readOptions(['--peers'], PROBLEMS);
-  assert.deepEqual('peersOf' in request && request.peersOf.map(({ name }) => name), ['command-tasks']);
-  assert.deepEqual(readOptions(['codec', '--peers'], PROBLEMS), { wrong: '--peers: only command-tasks has peers' });
+  assert.deepEqual('peersOf' in request && request.peersOf.map(({ name }) => name).sort(), ['calls', 'command-tasks']);
+  const wrong = '--peers: only calls and command-tasks have peers';
+  assert.deepEqual(readOptions(['codec', '--peers'], PROBLEMS), { wrong });
 });
 
 test('one failed command fails the run, with its error message', async () => {

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { connect } from '../../src/library/connect.js';
 import type { Cluster } from '../../src/library/cluster-types.js';
+import { callsSuite } from './calls-suite.js';
 import { double, fail, failsOnce, fill, pid, square, triple, wait } from './functions.js';
 
 let cluster: Cluster;
@@ -39,7 +40,7 @@ test('errors are those that the function threw, with file and line', async () =>
     cluster.run((text: string) => {
       throw new RangeError(text);
     }, 'inline'),
-    (error) => error instanceof RangeError && /\n {4}at test\/library\/connect\.test\.ts:40$/.test(error.stack ?? ''),
+    (error) => error instanceof RangeError && /\n {4}at test\/library\/connect\.test\.ts:41$/.test(error.stack ?? ''),
   );
 });
 
@@ -55,30 +56,11 @@ test('a function that uses variables around it is refused at once, with their na
   await assert.rejects(cluster.run(square, (() => 1) as never), /argument/);
 });
 
-test('a call can be cancelled, and reports its progress', async () => {
-  const stop = new AbortController();
-  const reported = new Promise<number>((done) => {
-    const call = cluster.run(wait, null, { signal: stop.signal, onProgress: done });
-    void assert.rejects(call, /not wanted/);
-  });
-  assert.equal(await reported, 7);
-  stop.abort(new Error('not wanted'));
-  await assert.rejects(cluster.run(square, 1, { signal: stop.signal }), /not wanted/);
-  assert.equal(await cluster.run(square, 3), 9);
-});
-
 test('limits of time and memory, and invalid options', async () => {
   await assert.rejects(cluster.run(wait, null, { timeout: '50ms' }), { code: 'TIMED_OUT' });
   await assert.rejects(cluster.run(fill, 300, { memMb: 50 }), { code: 'LIMIT_EXCEEDED' });
   await assert.rejects(cluster.run(square, 1, { timeout: 'soon' }), /timeout "soon"/);
   await assert.rejects(cluster.run(square, 1, { cpus: 0 }), /cpus 0/);
-});
-
-test('map yields the results in the order of the items', async () => {
-  const squares: number[] = [];
-  for await (const result of cluster.map(square, [3, 1, 2], { role: 'acme', cpus: 0.1 })) squares.push(result);
-  assert.deepEqual(squares, [9, 1, 4]);
-  await assert.rejects(cluster.map(fail, ['a', 'b']).next(), /no a/);
 });
 
 test('map runs many short calls, and retries the one that throws', async () => {
@@ -137,6 +119,8 @@ test('a call that fits on no agent is a warning of the process', async () => {
   stop.abort();
   await call;
 });
+
+callsSuite('real', () => cluster);
 
 test('close cancels a running command', async () => {
   const other = await connect({ local: true });

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { testCluster } from '../../src/library/testing.js';
-import { fail, square } from './functions.js';
+import fc from '../property.js';
+import { callsSuite } from './calls-suite.js';
+import { fail, pid, square } from './functions.js';
 
 test('calls wait for resources in virtual time, which passes by itself', async () => {
   const cluster = await testCluster({ agents: 2, resources: 'cpus:2;mem:1024', task: () => ({ runs: '1m' }) });
@@ -59,4 +61,86 @@ test('the test stands in for commands', async () => {
   await assert.rejects((await cluster.connect()).exec('true'), /give connect the option exec/);
   const client = await cluster.connect({ exec: (command) => ({ stdout: `ran ${String(command)}` }) });
   assert.deepEqual(await client.exec('ffmpeg'), { stdout: 'ran ffmpeg', stderr: '', exitCode: 0 });
+});
+
+const shared = await (await testCluster()).connect();
+callsSuite('virtual', () => shared);
+
+test('a function that a real cluster would refuse is a warning', async () => {
+  const warnings: string[] = [];
+  const client = await (await testCluster()).connect({ onLog: (_level, text) => warnings.push(text) });
+  assert.equal(await client.run(() => warnings.length), 1);
+  assert.match(warnings.join(), /a real cluster would refuse.*the variable warnings/);
+});
+
+test('a large call is overtaken by small ones, but not for ever', async () => {
+  let count = 0;
+  const cluster = await testCluster({ task: () => ({ runs: 130 + 37 * (count++ % 7) }) });
+  const client = await cluster.connect();
+  let [done, isOver] = [0, false];
+  const load = Array.from({ length: 8 }, async () => {
+    for (; !isOver && done < 1000; done++) await client.run(square, 1);
+  });
+  await cluster.until(() => done > 10);
+  await client.run(square, 1, { cpus: 4 });
+  assert.ok(done < 140, `${done}`);
+  isOver = true;
+  await Promise.all(load);
+});
+
+test('a call that never gets resources does not block the others', async () => {
+  const task = ({ name }: { name: string }): { runs: string } => ({ runs: name === 'fail' ? '1d' : '200ms' });
+  const cluster = await testCluster({ task });
+  const [other, client] = [await cluster.connect({ within: '2d' }), await cluster.connect()];
+  const stop = new AbortController();
+  const blocker = assert.rejects(other.run(fail, '', { signal: stop.signal }), { name: 'AbortError' });
+  await client.run(square, 1);
+  const large = assert.rejects(client.run(square, 1, { cpus: 4, signal: stop.signal }), { name: 'AbortError' });
+  const startMs = cluster.nowMs;
+  for (let i = 0; i < 300; i++) await client.run(square, i);
+  assert.ok(cluster.nowMs - startMs < 300 * 250);
+  stop.abort();
+  await Promise.all([blocker, large]);
+});
+
+test('idle executors make room, also those of other clients', async () => {
+  const cluster = await testCluster({ resources: 'cpus:2;mem:256' });
+  const client = await cluster.connect({ within: '10s' });
+  for (const role of ['a', 'b', 'c', 'd', 'e', 'a']) assert.equal(await client.run(square, 2, { role }), 4);
+  assert.equal(await (await cluster.connect({ within: '10s' })).run(square, 2, { memMb: 224 }), 4);
+});
+
+test('retries back off; a call that crashes its executor fails alone', async () => {
+  const cluster = await testCluster({
+    task: ({ name }) => (name === 'pid' ? { runs: '1s', end: 'crash' } : { runs: name === 'fail' ? 0 : '5s' }),
+  });
+  const client = await cluster.connect();
+  const startMs = cluster.nowMs;
+  await assert.rejects(client.run(fail, 'a', { retries: 3, backoff: '10s' }), /no a/);
+  assert.equal(Math.floor((cluster.nowMs - startMs) / 1000), 10 + 20 + 40);
+  const innocent = client.run(square, 3);
+  await assert.rejects(client.run(pid), { code: 'CRASHED' });
+  assert.equal(await innocent, 9);
+});
+
+test('every call settles with its own result, whatever agents are lost and calls cancelled', async () => {
+  const call = fc.record({ cpus: fc.constantFrom(0.5, 1, 2), role: fc.constantFrom('a', 'b'), abortMs: fc.nat(9000) });
+  const losses = fc.array(fc.record({ agent: fc.nat(1), ms: fc.nat(8000) }), { maxLength: 1 });
+  await fc.assert(fc.asyncProperty(fc.array(call, { maxLength: 30, size: 'max' }), losses, async (calls, lost) => {
+    const cluster = await testCluster({ agents: 2, resources: 'cpus:2;mem:400' });
+    const client = await cluster.connect({ onLog: () => undefined });
+    for (const { agent, ms } of lost) cluster.loseAgent(agent, { after: ms });
+    const stops = calls.map(() => new AbortController());
+    const results = calls.map(({ cpus, role }, i) =>
+      client.run(square, i, { cpus, role, signal: stops[i]!.signal }).catch(({ name }: Error) => name));
+    for (let ms = 0; ms < 5000; ms += 500) {
+      calls.forEach(({ abortMs }, i) => abortMs < ms && stops[i]!.abort());
+      await cluster.run(500);
+    }
+    for (const [i, result] of (await Promise.all(results)).entries()) {
+      assert.ok(result === i * i || (result === 'AbortError' && stops[i]!.signal.aborted), `${result}`);
+    }
+    // Nothing is left: a call that needs a whole agent runs.
+    assert.equal(await (await cluster.connect()).run(square, 2, { cpus: 2, memMb: 368 }), 4);
+  }), { numRuns: 15 });
 });

@@ -89,14 +89,14 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('daemon', 7),
   moduleAt('clients/cli', 8, { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' }),
   moduleAt('clients/ui', 8, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
-  moduleAt('library', 8, { esbuild: 'function-code' }),
+  moduleAt('library', 8, { esbuild: 'function-' }),
   moduleAt('bin', 9, {}, { otherFolders: ['bench/'] }),
   moduleAt('index.ts', 9),
 ];
 
 /** Folders beside src/ with the parts of the project and packages that they may import. Tests may import anything. */
 export const OTHER_FOLDERS: readonly { path: string; mayImport: readonly string[]; packages: readonly string[] }[] = [
-  { path: 'bench/', mayImport: ['bench/', 'src/'], packages: ['tinybench', 'msgpackr', 'typebox/compile'] },
+  { path: 'bench/', mayImport: ['bench/', 'src/'], packages: ['tinybench', 'piscina', 'msgpackr', 'typebox/compile'] },
   { path: 'scripts/', mayImport: ['scripts/'], packages: ['typescript', 'esbuild'] },
 ];
 

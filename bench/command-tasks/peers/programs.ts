@@ -83,7 +83,7 @@ export class PythonCluster {
     return new PythonCluster(await next(), child.stdin, next);
   }
 
-  async run(commands: number): Promise<number> {
+  async run(commands: number | string): Promise<number> {
     this.input.write(`${commands}\n`);
     return Number(await this.next());
   }

@@ -34,7 +34,8 @@ run_all(1)
 `;
 
 /** Ray requests the metadata of cloud machines, even without usage statistics, unless this file names a provider. */
-function writeProvider(): void {
+export function keepRayLocal(): void {
+  process.env.RAY_USAGE_STATS_ENABLED = '0';
   writeFileSync(join(homedir(), 'ray_bootstrap_config.yaml'), 'provider:\n  type: local\n');
 }
 
@@ -46,8 +47,7 @@ export const ray: Peer = {
     return VERSION;
   },
   start: async (directory, workDirectory) => {
-    writeProvider();
-    process.env.RAY_USAGE_STATS_ENABLED = '0';
+    keepRayLocal();
     const python = pythonIn(directory);
     const cluster = await PythonCluster.start(python, ['-c', CLUSTER, workDirectory, `${availableParallelism()}`]);
     return {

@@ -20,12 +20,14 @@ export interface Marks {
   readonly variable: string;
   /** Leaders of their sessions. */
   readonly sessions: ReadonlySet<number>;
+  /** Further members. */
+  readonly pids?: readonly number[];
 }
 
 /** Collects sessions and marked processes, then their descendants and the members of their sessions. */
 function membersIn({ processes, wasStartedWith }: ProcessTable, marks: Marks): ProcessEntry[] {
   const sessions = new Set(marks.sessions);
-  const pids = new Set<number>();
+  const pids = new Set(marks.pids);
   for (const entry of processes) {
     if (entry.pid === process.pid) continue;
     if (sessions.has(entry.session) || wasStartedWith(entry.pid, marks.variable)) pids.add(entry.pid);

@@ -94,8 +94,13 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   server.on('upgrade', (message: IncomingMessage, socket: Socket, head: Buffer) => {
     pipelines.upgraded(socket);
     if (hasManyHeaders(message)) return endBroken(socket, true, TOO_LONG);
-    if (message.headers.upgrade?.toLowerCase() !== 'websocket') return ignoreUpgrade(server, message, socket, head);
-    accept(message, socket, head, () => sockets.release(socket));
+    const protocol = message.headers.upgrade?.toLowerCase();
+    if (protocol === 'websocket') return accept(message, socket, head, () => sockets.release(socket));
+    const take = options.onUpgrade?.(message.url ?? '');
+    if (take === undefined) return ignoreUpgrade(server, message, socket, head);
+    sockets.release(socket);
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: ${protocol}\r\n\r\n`);
+    take(socket);
   });
   await bound(server, host, port);
   server.on('error', onFault); // accepting a connection failed: too many open files

@@ -6,6 +6,7 @@
  * are never called inside `send` or `close`, always in a later tick, and never after `closed`. Do not change a frame
  * after `send`: it may still be buffered. A listener in a worker thread must be closed before the thread is terminated.
  */
+import type { Socket } from 'node:net';
 import { MeteError } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
 import { hostPort } from '../../base/host-port.js';
@@ -100,6 +101,11 @@ export interface ListenOptions {
   readonly admission?: LinkAdmission | undefined;
   /** Absent: every request gets 404. */
   readonly onExchange?: ExchangeHandler;
+  /**
+   * Called for an HTTP upgrade to another protocol than WebSocket. It returns a function to accept the upgrade: this
+   * gets the socket, and must close it. Not with the memory transport.
+   */
+  readonly onUpgrade?: (path: string) => ((socket: Socket) => void) | undefined;
   readonly limits?: Partial<TransportLimits>;
   /** The limit of HTTP connections was reached, for the first time since it was not. */
   readonly onFull?: () => void;

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { getPriority, setPriority } from 'node:os';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort, threadId, workerData } from 'node:worker_threads';
 import { MeteError } from '../../../base/errors.js';
 import { createHttpClient, type HttpClient } from '../../../platform/http/client.js';
 import type { AnyJob, RunContext } from '../../../modules/job.js';
@@ -15,6 +15,7 @@ import { pack, unpack } from '../../../protocol/codec/pack.js';
 import { sendable } from '../../../protocol/codec/sendable.js';
 import { offerCollector } from './heap-probe.js';
 import { retrying } from '../retry.js';
+import { markThread } from './thread-processes.js';
 import { openInputs, type Inputs } from './worker-inputs.js';
 import {
   cellsOf, type WorkerMessage, type WorkerSetup, type WorkOutcome, type WorkRequest,
@@ -44,6 +45,7 @@ const STACK_LINES = 5;
 
 /** Piscina's own workers get a pair as `workerData`; this file gets what was passed to the pool. */
 const cells = cellsOf((workerData as WorkerSetup).shared);
+cells.kernelId[0] = markThread(threadId);
 
 function post(message: WorkerMessage): void {
   parentPort?.postMessage(message);

@@ -12,6 +12,7 @@ import { Piscina } from 'piscina';
 import type { HttpClient } from '../../../platform/http/client.js';
 import { threadOptions } from './closed-directory.js';
 import { createRemoteReads } from './remote-reads.js';
+import { endThread } from './thread-processes.js';
 import {
   cellsOf, SHARED_BYTES, type WorkerMessage, type WorkerSetup, type WorkOutcome, type WorkRequest,
 } from './worker-protocol.js';
@@ -38,7 +39,7 @@ export interface Slot {
   cancel(): void;
   /** Units completed by the running task. */
   doneUnits(): number;
-  /** Terminates the thread. A running request ends as 'died'. */
+  /** Terminates the thread and the processes that it started. A running request ends as 'died'. */
   destroy(): Promise<void>;
 }
 
@@ -62,6 +63,8 @@ export function createSlot(heapMb: number, http: HttpClient, onDeath: (slot: Slo
     maxThreads: 1,
     idleTimeout: Infinity,
     recordTiming: false,
+    // Otherwise the event loop of an idle thread stands still.
+    atomics: 'disabled',
     workerData: { shared } satisfies WorkerSetup,
     ...threadOptions(),
     resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: YOUNG_MB },
@@ -71,12 +74,13 @@ export function createSlot(heapMb: number, http: HttpClient, onDeath: (slot: Slo
   let destroyed: Promise<void> | null = null;
   const threadId = pool.threads[0]!.threadId;
 
+  const end = (): Promise<void> => endThread(threadId, cells.kernelId[0]!, () => pool.destroy());
   const die = (): void => {
     if (dead) return;
     dead = true;
     reads.stopAll();
     if (destroyed !== null) return;
-    destroyed = pool.destroy();
+    destroyed = end();
     onDeath(slot);
   };
   pool.on('message', (message: WorkerMessage) => reads.take(message));
@@ -107,7 +111,7 @@ export function createSlot(heapMb: number, http: HttpClient, onDeath: (slot: Slo
     cancel: () => void Atomics.store(cells.cancelled, 0, 1),
     doneUnits: () => cells.doneUnits[0]!,
     destroy: () => {
-      destroyed ??= pool.destroy();
+      destroyed ??= end();
       die();
       return destroyed;
     },

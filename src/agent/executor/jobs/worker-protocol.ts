@@ -21,16 +21,18 @@ export interface WorkerSetup {
   readonly shared: SharedArrayBuffer;
 }
 
-/** Size of a worker's shared memory: the cancellation flag and the completed units. */
+/** Size of a worker's shared memory: the cancellation flag, the kernel's id of the thread, and the completed units. */
 export const SHARED_BYTES = 16;
 
 export interface SharedCells {
   readonly cancelled: Int32Array;
+  readonly kernelId: Int32Array;
   readonly doneUnits: Float64Array;
 }
 
 export function cellsOf(shared: SharedArrayBuffer): SharedCells {
-  return { cancelled: new Int32Array(shared, 0, 1), doneUnits: new Float64Array(shared, 8, 1) };
+  const [cancelled, kernelId] = [new Int32Array(shared, 0, 1), new Int32Array(shared, 4, 1)];
+  return { cancelled, kernelId, doneUnits: new Float64Array(shared, 8, 1) };
 }
 
 /** Messages of a worker about remote inputs. */

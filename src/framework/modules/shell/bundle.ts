@@ -4,18 +4,17 @@
  * executors load it for `run`. The import `mete` is replaced by the small part that jobs need (src/modules/job-api.ts),
  * so that agents do not download the whole package.
  */
-import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { extname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type BuildFailure, type Message, type Plugin, type StdinOptions } from 'esbuild';
 import { MeteError } from '../../../base/errors.js';
-import { decodeText } from '../../../base/text-decoder.js';
 import { modulePath } from '../../../base/package-folder.js';
 import type { AnyJob } from '../../../modules/job.js';
 import { jobOf } from '../../../modules/job-module.js';
+import { importRules, OWN_PLACE, type Packages, SOURCE_FILES } from './bundle-plugins.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 
 export interface JobBundle {
@@ -69,7 +68,7 @@ export function jobPath(job: string): string {
 /** Bundles a job, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
 export async function bundleJob(job: string, directory: string): Promise<JobBundle> {
   const path = jobPath(job);
-  const { code, map, sources } = await bundleModule(path);
+  const { code, map, sources } = await bundleModule(path, !Object.hasOwn(BUILT_IN, job));
   checkSize(job, code);
   const sha256 = createHash('sha256').update(code).digest('hex');
   const file = join(directory, `${sha256}.mjs`);
@@ -86,24 +85,36 @@ function checkSize(job: string, code: Uint8Array): void {
 
 type Bundled = Pick<JobBundle, 'code' | 'map' | 'sources'>;
 
-function bundleModule(path: string): Promise<Bundled> {
+function bundleModule(path: string, keepNames: boolean): Promise<Bundled> {
   // The job is the default export or the module itself. Executors always find it in the default export.
   const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
-  return bundleSource(path, { contents, resolveDir: process.cwd(), loader: 'js' });
+  const stdin = { contents, resolveDir: process.cwd(), loader: 'js' } as const;
+  return bundleSource(path, stdin, { keepNames, plugins: [OWN_IMPORTS, importRules(null)] });
 }
 
-/** Bundles a module that exists as text only. `name` is its name in errors. Throws MeteError INVALID_ARGUMENT. */
+/**
+ * Bundles a module that exists as text only. `name` is its name in errors. The packages that are left out are added to
+ * `packages`. Throws MeteError INVALID_ARGUMENT.
+ */
 export async function bundleText(
   name: string,
   source: StdinOptions,
-): Promise<Pick<JobBundle, 'code' | 'sha256' | 'mapStack'>> {
-  const { code, map } = await bundleSource(name, source);
+  packages: Packages,
+): Promise<Pick<JobBundle, 'code' | 'sha256' | 'sources' | 'mapStack'>> {
+  const plugins = [importRules(packages)];
+  const { code, map, sources } = await bundleSource(name, source, { keepNames: true, plugins });
   checkSize(name, code);
   const sha256 = createHash('sha256').update(code).digest('hex');
-  return { code, sha256, mapStack: createStackMapper(`${sha256}.mjs`, map, process.cwd()) };
+  return { code, sha256, sources, mapStack: createStackMapper(`${sha256}.mjs`, map, process.cwd()) };
 }
 
-async function bundleSource(path: string, stdin: StdinOptions): Promise<Bundled> {
+interface Bundling {
+  /** Classes and functions keep their `name`. That slows down code which creates many functions. */
+  readonly keepNames: boolean;
+  readonly plugins: readonly Plugin[];
+}
+
+async function bundleSource(path: string, stdin: StdinOptions, { keepNames, plugins }: Bundling): Promise<Bundled> {
   try {
     const { outputFiles, metafile } = await build({
       stdin,
@@ -119,7 +130,9 @@ async function bundleSource(path: string, stdin: StdinOptions): Promise<Bundled>
       metafile: true,
       logLevel: 'silent',
       legalComments: 'none',
-      plugins: [OWN_IMPORTS, OTHER_ENCODINGS],
+      keepNames,
+      define: OWN_PLACE,
+      plugins: [...plugins, SOURCE_FILES],
       banner: { js: REQUIRE_FOR_CJS },
     });
     const [map, code] = outputFiles;
@@ -153,18 +166,6 @@ const OWN_IMPORTS: Plugin = {
   name: 'mete',
   setup(set) {
     set.onResolve({ filter: /^mete(\/jobs)?$/ }, () => ({ path: modulePath(JOB_API) }));
-  },
-};
-
-/** esbuild reads files as UTF-8 and replaces invalid bytes, so files in other encodings are decoded here. */
-const OTHER_ENCODINGS: Plugin = {
-  name: 'encodings',
-  setup(set) {
-    set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
-      const bytes = await readFile(path);
-      if (isUtf8(bytes) && !bytes.includes(0)) return null;
-      return { contents: decodeText(bytes, { field: 'job', value: path }), loader: 'default' };
-    });
   },
 };
 

@@ -12,12 +12,12 @@ import { selfSignedCertificate } from '../../../platform/tls/certificates.js';
 import { pinOf } from '../../../platform/tls/pinned.js';
 import { identityInMemory } from '../../../platform/tls/tls.js';
 import { chooseTransport, type TransportChoice } from '../../../platform/transport/choose-transport.js';
-import { hostPort, type Transport } from '../../../platform/transport/transport.js';
+import { hostPort, type ListenOptions, type Transport } from '../../../platform/transport/transport.js';
 import { listenHostFor, localAddressTowards } from '../../driver/shell/addresses.js';
 import type { TaskTemplate } from '../core/template.js';
 
 /** Where a client listens for agents. */
-export interface ServerPlace {
+export interface ServerPlace extends Pick<ListenOptions, 'onUpgrade'> {
   readonly transport: Transport;
   /** Listen address; port 0 selects a free port. */
   readonly host: string;
@@ -100,6 +100,7 @@ export async function startFileServer(
   const listener = await place.transport.listen({
     host: place.host,
     port: place.port,
+    ...(place.onUpgrade && { onUpgrade: place.onUpgrade }),
     ...(maxBodyBytes === undefined ? {} : { limits: { maxBodyBytes } }),
     ...(certificate === null ? {} : { tls: identityInMemory(certificate) }),
     onExchange: (exchange) => {

@@ -1,0 +1,44 @@
+/** A program that measures one pool, in namespaces of its own. */
+import type { Sample } from './peers.js';
+import { CPUS, PEERS, type Pool } from './pools.js';
+
+const FLOOD = 5000;
+/** A measurement is repeated while it has taken less, so that fast pools are measured with compiled code. */
+const WARM_MS = 1000;
+/** The useful time of one step in the search for the shortest efficient call, for each processor. */
+const STEP_MS = 300;
+
+/** The last of some runs of `measure`, which returns a time that `calls` multiplies to its duration. */
+async function warm(calls: number, measure: () => Promise<number>): Promise<number> {
+  let ms = await measure();
+  for (let spentMs = calls * ms; spentMs < WARM_MS; spentMs += calls * ms) ms = await measure();
+  return ms;
+}
+
+/** The shortest call that uses half of the processors' time (METG of Task Bench), between 4 µs and 256 ms. */
+async function shortestEfficient(pool: Pool, perSecond: number): Promise<number> {
+  let [low, high] = [2 ** -8, 2 ** 8];
+  for (let step = 0; step < 6; step++) {
+    const busyMs = Math.sqrt(low * high);
+    const calls = CPUS * Math.ceil(Math.min(STEP_MS / busyMs, perSecond / CPUS / 2));
+    if ((calls * busyMs) / CPUS / (await pool.atOnce(calls, busyMs)) >= 1 / 2) high = busyMs;
+    else low = busyMs;
+  }
+  return high;
+}
+
+async function measure(pool: Pool): Promise<Sample> {
+  await pool.atOnce(10 * CPUS, 10);
+  const callMs = await warm(200, () => pool.inTurn(200, 0));
+  const perSecond = (1000 * FLOOD) / (await warm(1, () => pool.atOnce(FLOOD, 0)));
+  const largeMs = await pool.inTurn(15, 5_000_000);
+  const efficientMs = await shortestEfficient(pool, perSecond);
+  return { callMs, perSecond, largeMs, efficientMs, otherMs: (await pool.otherRole?.()) ?? null };
+}
+
+const [name = '', directory = '', workDirectory = ''] = process.argv.slice(2);
+// Some peers leave files there.
+process.env.HOME = workDirectory;
+process.env.TMPDIR = workDirectory;
+const answer = await PEERS[name]!.start(directory, workDirectory).then(measure).catch(String);
+process.send!(answer, () => process.exit(0));

@@ -1,0 +1,155 @@
+/** The trouble of a call stays its own, and ordinary code runs: with real executors. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { readProcess } from '../../src/containers/processes/proc.js';
+import type { Cluster } from '../../src/library/cluster-types.js';
+import { connect } from '../../src/library/connect.js';
+import { startAgent, startMaster } from '../../src/library/services.js';
+
+type Module = Readonly<Record<string, (argument?: unknown) => unknown>>;
+
+const directory = mkdtempSync(join(tmpdir(), 'mete-calls-'));
+const warnings: string[] = [];
+const parts: { close(): Promise<void> }[] = [];
+let cluster: Cluster;
+
+before(async () => {
+  const master = await startMaster({ port: 0 });
+  const { url } = master;
+  const agent = await startAgent({ master: url, resources: 'cpus:2;mem:2048' });
+  cluster = await connect(url, { external: ['elsewhere'], onLog: (_level, text) => warnings.push(text) });
+  parts.push(cluster, agent, master);
+});
+after(async () => {
+  for (const part of parts) await part.close();
+  rmSync(directory, { recursive: true });
+});
+
+/** Writes files, and imports the first. */
+async function load(files: Readonly<Record<string, string>>): Promise<Module> {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  return (await import(pathToFileURL(join(directory, Object.keys(files)[0]!)).href)) as Module;
+}
+
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await delay(20);
+}
+
+test('a flood runs each call once, and a call that blocks its thread does not hold back its batch', async () => {
+  const [log, flag] = [join(directory, 'log'), join(directory, 'flag')];
+  const work = async ([i, ...paths]: [number, string, string]): Promise<number> => {
+    const fs = await import('node:fs');
+    fs.appendFileSync(paths[0], `${i}\n`);
+    while (i === 1500 && !fs.existsSync(paths[1])) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    return i;
+  };
+  const numbers = [...Array(3000).keys()];
+  const calls = numbers.map((i) => cluster.run(work, [i, log, flag]));
+  await Promise.all(calls.filter((_, i) => i !== 1500));
+  writeFileSync(flag, '');
+  assert.deepEqual(await Promise.all(calls), numbers);
+  assert.deepEqual(readFileSync(log, 'utf8').trim().split('\n').map(Number).sort((a, b) => a - b), numbers);
+});
+
+test('another role gets resources during an endless flood', async () => {
+  let isOver = false;
+  const flood = Array.from({ length: 50 }, async () => {
+    while (!isOver) await cluster.run(() => 0);
+  });
+  await cluster.run(() => 0);
+  assert.equal(await cluster.run((value: number) => value, 5, { role: 'other' }), 5);
+  isOver = true;
+  await Promise.all(flood);
+});
+
+test('a call that ends its thread or its executor fails with CRASHED; its neighbour succeeds', async () => {
+  await assert.rejects(cluster.run(() => process.exit(3)), { code: 'CRASHED', message: /process.exit\(3\)/ });
+  const throwsLater = (): Promise<void> => new Promise(() => setTimeout(() => JSON.parse('{')));
+  await assert.rejects(cluster.run(throwsLater), { code: 'CRASHED', message: /uncaught exception: SyntaxError/ });
+  const neighbour = cluster.run(() => new Promise((done) => setTimeout(done, 1000, 'fine')));
+  await assert.rejects(cluster.run(() => process.kill(process.pid, 'SIGKILL')), { code: 'CRASHED' });
+  assert.equal(await neighbour, 'fine');
+});
+
+test('an exception after the end of a call is a warning, and the next call goes on', async () => {
+  const work = async (isFirst: boolean): Promise<string> => {
+    if (isFirst) setTimeout(() => JSON.parse('{'), 30);
+    else await new Promise((done) => setTimeout(done, 200));
+    return 'fine';
+  };
+  // A lease may end between the calls; the exception then only ends the thread.
+  while (!warnings.some((text) => /left an uncaught exception.*SyntaxError/.test(text))) {
+    for (const isFirst of [true, false]) assert.equal(await cluster.run(work, isFirst), 'fine');
+  }
+});
+
+test('the processes of a cancelled call end, also one that blocks its thread', async () => {
+  const [path, stop] = [join(directory, 'pid'), new AbortController()];
+  const convert = async (file: string): Promise<void> => {
+    (await import('node:child_process')).execSync(`echo $$ > ${file}.new; mv ${file}.new ${file}; exec sleep 600`, {
+      env: { PATH: process.env['PATH'] },
+    });
+  };
+  const call = assert.rejects(cluster.run(convert, path, { signal: stop.signal, killTimeout: '10ms' }), /abort/);
+  await until(() => existsSync(path));
+  stop.abort();
+  await call;
+  await until(() => (readProcess(Number(readFileSync(path, 'utf8')))?.state ?? 'Z') === 'Z');
+});
+
+test('calls fail with the reason if no executor starts', async () => {
+  await assert.rejects(cluster.run(() => 1, null, { user: 'no-such-user' }), /UNAVAILABLE.*no-such-user/);
+});
+
+test('wrapped functions, CommonJS, class names, optional and native packages', async () => {
+  const { wrapped, bound, places } = await load({
+    'work.mjs': `import { wrap } from './wrap.mjs'; import old from './old.cjs'; import pixels from 'pixels';
+      class Item { static of() { return new Item(); } }
+      export const wrapped = wrap((n) => [n, Item.of().constructor.name, pixels.place]);
+      export const bound = ((a, b) => a * b).bind(null, 7);
+      export const places = () => [old.place, import.meta.url];`,
+    'wrap.mjs': 'export const wrap = (f) => (given) => f(given);',
+    'old.cjs': "#!/usr/bin/env node\nexports.place = __dirname; exports.driver = () => require('missing-driver');",
+    'node_modules/pixels/package.json': '{ "optionalDependencies": { "pixels-linux-x64": "1" } }',
+    'node_modules/pixels/index.js': "exports.place = require(['.', 'binary.js'].join('/'));",
+    'node_modules/pixels/binary.js': 'module.exports = "native";',
+  });
+  assert.deepEqual(await cluster.run(wrapped!, 1), [1, 'Item', 'native']);
+  assert.equal(await cluster.run(bound!, 1), 7);
+  assert.deepEqual(await cluster.run(places!), places!());
+});
+
+test('an external package is loaded where the agent has it; else the import fails', async () => {
+  await load({ 'global/elsewhere/index.js': 'exports.answer = 42;', 'global/elsewhere/package.json': '{}' });
+  const { ask } = await load({ 'ask.mjs': "export const ask = async () => (await import('elsewhere')).answer;" });
+  assert.equal(await cluster.run(ask!, null, { env: { NODE_PATH: join(directory, 'global') } }), 42);
+  const { picky } = await load({ 'picky.mjs': 'if (process.env.MESOS_SANDBOX) null.a; export const picky = () => 1;' });
+  await assert.rejects(cluster.run(picky!), { code: 'IMPORT_FAILED', message: /TypeError/ });
+});
+
+test('this, and source that changed on disk, are refused', async () => {
+  const prices = { rate: 3, of(n: number) { return n * this.rate; }, arrow() { return () => this?.rate; } };
+  for (const call of [Reflect.get(prices, 'of'), prices.arrow()]) {
+    await assert.rejects(cluster.run(call, 1), /uses this/);
+  }
+  assert.equal(await cluster.run(() => new (class { a = 1; b(): number { return this.a; } })().b()), 1);
+  const { price } = await load({ 'price.mjs': 'export const price = (cents) => cents / 100;' });
+  writeFileSync(join(directory, 'price.mjs'), 'export const price = (euros) => euros;');
+  await assert.rejects(cluster.run(price!, 250), /price.mjs has changed since this process loaded it/);
+});
+
+test('exec: files with one name, a command that cannot start, a listener that throws', async () => {
+  await load({ 'a/in.mjs': '', 'b/in.mjs': '' });
+  const files = ['a/in.mjs', 'b/in.mjs'].map((name) => join(directory, name));
+  await assert.rejects(cluster.exec('true', { files }), /another file named in.mjs/);
+  await assert.rejects(cluster.exec('true', { user: 'no-such-user' }), /UNAVAILABLE.*no-such-user/);
+  await assert.rejects(cluster.exec('echo; sleep 600', { onOutput: () => assert.fail('full') }), /full/);
+});
