@@ -1,5 +1,5 @@
 /**
- * Writes docs/reference/protocol.md, and the fields of jobs in docs/run/services.md; with --check it only reports
+ * Writes docs/reference/protocol.md, and the fields of jobs in docs/reference/jobs.md; with --check it only reports
  * whether the files are up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ function withJobFields(page: string): string {
 
 const PAGES = {
   'docs/reference/protocol.md': protocolDocument,
-  'docs/run/services.md': withJobFields,
+  'docs/reference/jobs.md': withJobFields,
 } as const;
 
 for (const [path, write] of Object.entries(PAGES)) {

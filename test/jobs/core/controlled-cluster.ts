@@ -6,6 +6,7 @@ import { summarizeJob, viewJob, viewService } from '../../../src/jobs/core/view.
 import type { JobNotification, JobSummary, JobView } from '../../../src/protocol/job-responses.js';
 import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import type { Message } from '../../../src/protocol/messages/messages.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { Cluster, type ClusterOptions } from '../../../src/sim/cluster/cluster.js';
 import type { JobAnswer } from '../../../src/sim/cluster/job-controller.js';
@@ -26,6 +27,8 @@ export class ControlledCluster {
   /** The requests that the webhook has got, and how it responds. */
   readonly notified: JobNotification[] = [];
   response: WebhookResult = { outcome: 'delivered' };
+  /** The names of the tasks that executors have got, in order. */
+  readonly launched: string[] = [];
   private readonly answers = new Map<number, JobAnswer>();
 
   constructor(agents = 2, attributes: readonly string[] = [], master: ClusterOptions['master'] = {}) {
@@ -42,10 +45,13 @@ export class ControlledCluster {
         this.notified.push(JSON.parse(body) as JobNotification);
         return this.response;
       },
+      observe: (_owner, { message }: { readonly type: string; readonly message?: Message }) => {
+        if (message?.type === 'LAUNCH') this.launched.push(message.task.name);
+      },
       defect: (name, error) => assert.fail(`${name}: ${String(error)}`),
     });
     for (let n = 1; n <= agents; n++) {
-      this.cluster.addAgent(`a${n}`, 'cpus:8;mem:4096;ports:[31000-31009]', attributes[n - 1] ?? '');
+      this.cluster.addAgent(`a${n}`, 'cpus:8;mem:4096;disk:1000;ports:[31000-31009]', attributes[n - 1] ?? '');
     }
     this.advance(1000);
   }
@@ -71,6 +77,18 @@ export class ControlledCluster {
   apply(spec: JobSpec): void {
     const answer = this.call({ type: 'APPLY', spec: checkJob(spec) });
     assert.equal(answer.status, 200, answer.message);
+  }
+
+  /** Applies a file and expects success. Returns what has happened, such as `web create`. */
+  applyAll(specs: readonly JobSpec[]): string[] {
+    const answer = this.call({ type: 'APPLY_ALL', specs: specs.map(checkJob) });
+    assert.equal(answer.status, 200, answer.message);
+    return answer.applied.map(({ name, action }) => `${name} ${action}`);
+  }
+
+  /** The jobs whose instances have started, in order. */
+  started(): string[] {
+    return this.launched.map((name) => name.replace(/\.\d+$/, ''));
   }
 
   /** Restarts the master after it was down for a time. */

@@ -24,6 +24,11 @@ const operations = fc.oneof<fc.Arbitrary<JobOperation>[]>(
     const instances = added.map((index): StoredInstance => ({ index, state: 'LAUNCHED', revision: 1 }));
     return { type: 'SET_INSTANCES', name, instances, removed };
   }),
+  fc.tuple(names, fc.array(fc.nat(12)), fc.array(fc.nat(12))).map(([name, revisions, removed]) => {
+    const { spec } = jobOf(name, 1);
+    const added = revisions.map((revision) => ({ revision, spec, healthy: true, replacedMs: 1e12 }));
+    return { type: 'SET_VERSIONS', name, added, removed };
+  }),
   names.map((name) => ({ type: 'SET_JOB_FRAMEWORK', principal: name, frameworkId: `F-${name}` as FrameworkId })),
 );
 
@@ -65,6 +70,7 @@ test('former releases reject a registry with jobs, and read one whose jobs were 
   };
   assert.equal(formOf([[]]), 1);
   assert.equal(formOf([[{ type: 'SET_JOB', job: jobOf('web', 1) }]]), 3);
+  assert.equal(formOf([[{ type: 'SET_JOB', job: { ...jobOf('web', 1), inputs: {} } }]]), 4);
 });
 
 test('an instance without its job is reported', () => {

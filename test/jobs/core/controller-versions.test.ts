@@ -1,0 +1,137 @@
+/** The job controller on a simulated cluster: versions, failures that it reports, arrays, and a wrong clock. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
+
+const WEB: JobSpec = { name: 'web', command: 'v1', restart: 'always', notify: { url: 'http://hooks.invalid/' } };
+const CRASHES = { labels: ends('fail', 100) };
+
+function deploy(on: ControlledCluster, more: Partial<JobSpec>, ms = 30_000): void {
+  on.applyAll([{ ...WEB, ...more }]);
+  on.advance(ms);
+}
+
+test('a service never returns to a version that was never healthy', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, CRASHES);
+  deploy(on, { ...CRASHES, command: 'v2' }, 60_000);
+  assert.deepEqual([on.view().spec.command, on.view().previous], ['v2', null]);
+  assert.match(on.call({ type: 'ROLLBACK', name: 'web' }).message, /no previous version that was healthy/);
+});
+
+test('the healthy version outlives twelve failed ones and a failover, and each failure is reported', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, {});
+  for (let n = 2; n < 14; n++) deploy(on, { ...CRASHES, command: `v${n}` }, 0);
+  on.failOver();
+  on.advance(60_000);
+  assert.deepEqual([on.view().spec.command, on.view().versions!.length], ['v1', 11]);
+  assert.match(on.job().change_failure!, /^revision 13 was rolled back/);
+  deploy(on, {});
+  assert.equal(on.job().change_failure, null, 'the file of the running version is applied');
+});
+
+test('a rollback goes to the last healthy version, or to the one that is named', () => {
+  const on = new ControlledCluster(1);
+  for (const command of ['v1', 'v2', 'v3']) deploy(on, { command });
+  deploy(on, { ...CRASHES, command: 'v4' });
+  const rollBack = (more: { revision?: number } = {}): unknown => {
+    assert.equal(on.call({ type: 'ROLLBACK', name: 'web', ...more }).status, 200);
+    on.advance(30_000);
+    return on.infos().map(({ command }) => command?.value).join();
+  };
+  assert.deepEqual([rollBack(), rollBack({ revision: 1 }), on.job().change_failure], ['v2', 'v1', null]);
+});
+
+test('a version that was applied to a stopped service is on trial when that is resumed', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, {});
+  on.call({ type: 'STOP', name: 'web' });
+  on.advance(5000);
+  deploy(on, { ...CRASHES, command: 'v2' });
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(30_000);
+  assert.deepEqual([on.view().spec.command, on.job().healthy], ['v1', 1]);
+});
+
+test('a restart without room is given up at its deadline', () => {
+  const on = new ControlledCluster(2);
+  deploy(on, { count: 2, maxPerAgent: 1, update: { progressDeadline: '1mins' } });
+  const before = on.tasks();
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(61_000);
+  assert.deepEqual([on.job().state, on.tasks()], ['RUNNING', before]);
+  assert.match(on.job().change_failure!, /^the restart was given up: no progress for 1mins: instance 2 waits/);
+});
+
+test('after scaling down, a healthy instance serves until the remaining one is healthy', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, { count: 6 });
+  const [first] = on.infos().filter(({ name }) => name === 'web.0');
+  on.cluster.operate({ type: 'KILL_TASK', frameworkId: on.view().framework_id as never, taskId: first!.taskId });
+  on.advance(500);
+  on.call({ type: 'SCALE', name: 'web', count: 1 });
+  on.failOver();
+  on.advance(100);
+  for (let ms = 0; ms < 20_000; ms += 100) {
+    assert.equal(on.listed().length > 0, true, `at ${ms} ms`);
+    on.advance(100);
+  }
+  assert.deepEqual([on.job().state, [...on.tasks().keys()]], ['RUNNING', ['web.0']]);
+});
+
+test('a slow crash loop and a service that cannot be placed are reported', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, { labels: ends('fail', 60_000) }, 200_000);
+  assert.deepEqual([on.job().state, on.view().instances[0]!.failures], ['RUNNING', 3]);
+  assert.match(on.job().message, /^instance 0 kept failing/);
+  deploy(on, { name: 'big', resources: { cpus: 64 } }, 31_000);
+  const texts = on.notified.map(({ text }) => text.replace(/: TASK.*/, ''));
+  assert.deepEqual(texts, [
+    'job web: failing: instance 0 kept failing',
+    'job big: failing: instance 0 waits for resources',
+  ]);
+});
+
+test('an array keeps to its parallelism, in the order of its indices, also across a failover', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ name: 'sweep', command: 'x', count: 9, parallelism: 2, labels: ends('finish', 1000) });
+  for (let ms = 0; ms < 15_000; ms += 50) {
+    if (ms === 2500) on.failOver();
+    assert.ok(on.tasks().size <= 2);
+    on.advance(50);
+  }
+  assert.equal(on.job('sweep').succeeded, 9);
+  assert.deepEqual(on.launched.map((name) => name.slice(6)).join(''), '012345678');
+});
+
+test('cancelled indices end for good until a retry, and an ended instance shows its last task', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ name: 'sweep', command: 'x', count: 4, parallelism: 2, retries: 3, labels: ends('finish', 5000) });
+  on.advance(1000);
+  const [task] = on.tasks().get('sweep.0')!;
+  on.call({ type: 'CANCEL', name: 'sweep', first: 1, last: 2 });
+  on.advance(15_000);
+  on.failOver();
+  on.advance(3000);
+  const { state, instances } = on.view('sweep');
+  const states = instances.map((one) => `${one.index} ${one.state}`);
+  assert.deepEqual([state, states], ['FAILED', ['1 CANCELLED', '2 CANCELLED', '0 SUCCEEDED', '3 SUCCEEDED']]);
+  const { task_id: id, agent_id: agent, started, ended } = instances[2]!;
+  assert.deepEqual([id, agent !== null, Math.round(ended! - started!)], [task, true, 5]);
+  on.call({ type: 'RETRY', name: 'sweep' });
+  on.advance(10_000);
+  assert.equal(on.job('sweep').state, 'SUCCEEDED');
+});
+
+test('a schedule continues after a clock that was a year ahead', () => {
+  const on = new ControlledCluster(1);
+  on.apply({ name: 'backup', command: 'x', schedule: '@hourly', labels: ends('finish', 100) });
+  const { next_run: next } = on.job('backup');
+  for (const offsetMs of [365 * 86_400_000, 0]) {
+    on.cluster.jobs!.push({ type: 'ClockSet', at: on.world.nowMs, offsetMs });
+    on.advance(2000);
+  }
+  assert.equal(on.job('backup').next_run, next);
+});
