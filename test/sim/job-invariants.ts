@@ -1,21 +1,32 @@
 /** The guarantees of docs/run/services.md, checked during a play against what really runs and what the registry has. */
 import { countOf, maxUnavailableOf, shutdownDelayMsOf } from '../../src/jobs/core/policies.js';
+import { type JobCall, namesOf } from '../../src/jobs/core/events.js';
 import type { ControllerState } from '../../src/jobs/core/state.js';
 import { isTerminal, type TaskInfo } from '../../src/protocol/messages/task.js';
 import type { AgentId, TaskId } from '../../src/protocol/schema/schema.js';
-import type { StoredJob, StoredNotification } from '../../src/protocol/stored/jobs.js';
+import type { JobEntry, StoredJob, StoredNotification } from '../../src/protocol/stored/jobs.js';
 import type { Cluster } from '../../src/sim/cluster/cluster.js';
 import { healthOf } from '../../src/sim/cluster/task-behavior.js';
 import type { World } from '../../src/sim/cluster/world.js';
+import { PARALLELISM } from './job-choices.js';
 
 /** Schedules of plays are due every minute. */
 const PERIOD_MS = 60_000;
 
 /** How often the plays reached what the checks are about. */
-export type Coverage = Record<'tasks' | 'runs' | 'omitted' | 'delays' | 'moves' | 'rollbacks' | 'notified', number>;
+const COVERED = [
+  'tasks', 'runs', 'omitted', 'delays', 'moves', 'rollbacks', 'notified', 'followers', 'files', 'rejected',
+] as const;
+export type Coverage = Record<(typeof COVERED)[number], number>;
+
+/** The tasks that made the result of a job. */
+function resultIn(entry: JobEntry | undefined): string {
+  const tasks = [...(entry?.instances.values() ?? [])].map(({ ended }) => ended?.taskId);
+  return JSON.stringify([entry?.job.version, entry?.job.runs?.find(({ startedMs }) => startedMs), tasks]);
+}
 
 export class JobInvariants {
-  readonly coverage: Coverage = { tasks: 0, runs: 0, omitted: 0, delays: 0, moves: 0, rollbacks: 0, notified: 0 };
+  readonly coverage = Object.fromEntries(COVERED.map((name) => [name, 0])) as Coverage;
   /** No task was lost, and no user asked for a repetition: each index of a run starts at most once. */
   isOnce = true;
   private readonly launched = new Map<TaskId, TaskInfo>();
@@ -26,6 +37,13 @@ export class JobInvariants {
   private registryNumber = 0;
   private readonly stored = new Map<string, StoredJob>();
   private readonly notifications = new Map<string, { isDelivered: boolean }>();
+  /** By follower, the results with which it last started; a user's call for it permits a repetition. */
+  private readonly usedResults = new Map<string, string>();
+  /** The descriptions that had a listed instance, by their labels, which are random. */
+  private readonly healthyLabels = new Set<string>();
+  /** The versions of all jobs after the last event, and the file of that event. */
+  private versions = '';
+  private lastFile: JobCall | null = null;
 
   constructor(
     private readonly world: World,
@@ -58,6 +76,8 @@ export class JobInvariants {
     const tasks = this.running().get(name) ?? [];
     const isExcused = !/^(db|cron)\./.test(name) && tasks.some(({ agentId }) => this.wasUnreachable(agentId));
     if (tasks.length > 1 && !isExcused) this.fail(`${name} runs as ${tasks.map((one) => one.taskId).join()}`);
+    const parallel = [...this.running().keys()].filter((other) => other.startsWith('cron.')).length;
+    if (parallel > PARALLELISM) this.fail(`${parallel} instances of cron run`);
     if (!name.startsWith('sweep.') && task.maxCompletionTimeMs !== undefined) this.fail(`${taskId} has a time limit`);
     const time = command?.environment?.variables?.find((variable) => variable.name === 'METE_SCHEDULED')?.value;
     if (time === undefined) return;
@@ -66,14 +86,43 @@ export class JobInvariants {
     this.runs.set(`${name} ${time}`, taskId);
   }
 
-  /** After an event of the leader's controller. `isCall`: a user may have asked for fewer instances. */
-  controllerChanged(state: ControllerState, isCall: boolean): void {
+  /** A file that is rejected, or applied a second time, changes nothing. */
+  private checkFile(state: ControllerState, call: JobCall | null, isRejected: boolean): void {
+    const before = this.versions;
+    this.versions = [...state.jobs].map(([name, { stored }]) => `${name} ${stored.version}`).sort().join();
+    if (call?.type === 'APPLY_ALL' && (isRejected || call === this.lastFile)) {
+      this.coverage[isRejected ? 'rejected' : 'files']++;
+      if (this.versions !== before) this.fail(`a file has changed ${before} to ${this.versions}`);
+    }
+    this.lastFile = isRejected ? null : call;
+  }
+
+  /** A follower starts when no predecessor runs, and never twice on the same results. */
+  private checkFollower(before: StoredJob | undefined, job: StoredJob): void {
+    const waits = (one?: StoredJob): boolean => one?.held === true || one?.pending !== undefined;
+    if (!waits(before) || waits(job) || job.version !== before?.version) return;
+    this.coverage.followers++;
+    const { name, after = {} } = job.spec;
+    const others = Object.keys(after).map((other) => this.cluster.masters.disk.view.jobs.jobs.get(other));
+    const states = others.flatMap((entry) => [...(entry?.instances.values() ?? [])].map(({ state }) => state));
+    if (states.includes('LAUNCHED')) this.fail(`${name} starts while a predecessor runs`);
+    const results = others.map(resultIn).join();
+    if (this.usedResults.get(name) === results) this.fail(`${name} starts twice on ${results}`);
+    this.usedResults.set(name, results);
+  }
+
+  /** After an event of the leader's controller. With a call, a user may have asked for fewer instances. */
+  controllerChanged(state: ControllerState, call: JobCall | null, isRejected: boolean): void {
+    const isCall = call !== null;
+    this.checkFile(state, call, isRejected);
+    for (const name of call === null ? [] : namesOf(call)) this.usedResults.delete(name);
     const listed = new Set<TaskId>();
     for (const [taskId, { isHealthy, phase, job, isMoving }] of state.byTask) {
       const { spec } = job.stored;
       if (isHealthy) {
         listed.add(taskId);
         const task = this.launched.get(taskId);
+        this.healthyLabels.add(task?.labels?.find(({ key }) => key === 'for')?.value ?? '');
         const isSick = task === undefined || (task.healthCheck !== undefined && healthOf(task) === 'never');
         if (isSick) this.fail(`${taskId} is listed, but was never healthy`);
       } else if (this.listed.has(taskId)) {
@@ -110,13 +159,24 @@ export class JobInvariants {
     const { disk } = this.cluster.masters;
     if (disk.number === this.registryNumber) return;
     this.registryNumber = disk.number;
+    for (const [name, { notifications = [] }] of this.stored) {
+      if (disk.view.jobs.jobs.has(name)) continue;
+      // A deleted job drops its notifications.
+      for (const { id } of notifications) this.notifications.set(id, { isDelivered: true });
+      this.stored.delete(name);
+    }
     for (const [name, { job }] of disk.view.jobs.jobs) {
       const before = this.stored.get(name);
       this.stored.set(name, job);
       for (const { id } of job.notifications ?? []) {
         if (!this.notifications.has(id)) this.notifications.set(id, { isDelivered: false });
       }
-      if (job.message !== before?.message && job.message?.includes('rolled back') === true) this.coverage.rollbacks++;
+      if (job.message !== before?.message && job.message?.includes('rolled back') === true) {
+        this.coverage.rollbacks++;
+        const isHealthy = job.spec.restart !== 'always' || this.healthyLabels.has(job.spec.labels?.['for'] ?? '');
+        if (!isHealthy) this.fail(`${name} has returned to a version that was never healthy`);
+      }
+      this.checkFollower(before, job);
       if (before?.createdMs === job.createdMs) this.checkRuns(before, job);
     }
   }

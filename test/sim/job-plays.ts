@@ -5,22 +5,15 @@
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { obstacleFor } from '../../src/jobs/core/after.js';
-import { checkJob } from '../../src/jobs/core/check-job.js';
-import type { JobCall } from '../../src/jobs/core/events.js';
+import { type JobCall, namesOf } from '../../src/jobs/core/events.js';
 import { countOf, isService } from '../../src/jobs/core/policies.js';
 import { isBetweenRuns, isOver, type Job } from '../../src/jobs/core/state.js';
-import type { JobSpec } from '../../src/protocol/messages/job.js';
 import type { Message } from '../../src/protocol/messages/messages.js';
 import { Cluster } from '../../src/sim/cluster/cluster.js';
 import { Network } from '../../src/sim/cluster/network.js';
-import { HEALTHS, planLabels } from '../../src/sim/cluster/task-behavior.js';
 import { createWorld, type World } from '../../src/sim/cluster/world.js';
+import { NAMES, randomCall, randomFile, randomSpec } from './job-choices.js';
 import { type Coverage, JobInvariants } from './job-invariants.js';
-
-const NAMES = ['web', 'sweep', 'db', 'report', 'cron'] as const;
-type Name = (typeof NAMES)[number];
-
-const LONG = { duration: '1hrs', priority: 1 } as const;
 
 /** Faults that lose no task. */
 const MILD_FAULTS = ['master', 'master', 'freeze-master', 'break'] as const;
@@ -44,64 +37,6 @@ export interface JobPlayOptions {
   readonly log?: (line: string) => void;
 }
 
-function serviceFields(random: Random): Partial<JobSpec> {
-  const update = random.pick([{}, {}, { maxSurge: 0 }, { maxSurge: 3, maxUnavailable: 1 }]);
-  return {
-    restart: 'always',
-    ports: ['http'],
-    ...(random.chance(0.2) ? { maxPerAgent: 6 } : {}),
-    update: { ...update, progressDeadline: random.pick(['30s', '3m']) },
-    ...(random.chance(0.6) ? { health: { type: 'tcp', gracePeriod: '10s' } } : {}),
-  };
-}
-
-function fieldsOf(name: Name, random: Random): Partial<JobSpec> {
-  const restart = random.pick([{}, { restart: 'on-failure' }] as const);
-  const condition = random.pick(['succeeded', 'failed', 'ended'] as const);
-  switch (name) {
-    case 'web':
-      return serviceFields(random);
-    case 'db':
-      return { ...serviceFields(random), unreachable: 'wait' };
-    case 'sweep':
-      return { ...random.pick([restart, { retries: 1 }]), unreachable: 'replace', ...random.pick([{}, LONG]) };
-    case 'report':
-      return { ...restart, after: { [random.pick(['sweep', 'cron'])]: condition } };
-    case 'cron': {
-      const concurrencyPolicy = random.pick(['forbid', 'replace'] as const);
-      return { schedule: '* * * * *', concurrencyPolicy, ...(random.chance(0.5) ? { startingDeadline: '5s' } : {}) };
-    }
-  }
-}
-
-function randomSpec(random: Random, name: Name): JobSpec {
-  const fields = fieldsOf(name, random);
-  const ofService = random.pick(['stay', 'stay', 'stay', 'stay', 'fail', 'finish', 'crash'] as const);
-  const ofOther = fields.restart === undefined ? random.pick(['finish', 'fail'] as const) : 'finish';
-  const plan = {
-    forMs: random.whole(100, name === 'cron' ? 90_000 : 30_000),
-    end: fields.restart === 'always' ? ofService : ofOther,
-    kill: random.pick(['obey', 'slow'] as const),
-  } as const;
-  const labels = Object.fromEntries(planLabels(plan).map(({ key, value = '' }) => [key, value]));
-  const health = fields.health === undefined ? 'good' : random.pick(['good', 'good', ...HEALTHS]);
-  return checkJob({
-    name,
-    command: 'x',
-    count: random.whole(1, 6),
-    resources: { cpus: 0.25, mem: 16 },
-    labels: { ...labels, health },
-    notify: { url: 'http://hooks.invalid/' },
-    ...fields,
-  });
-}
-
-function randomCall(random: Random, name: Name): JobCall {
-  const type = random.pick(['CREATE', 'APPLY', 'APPLY', 'SCALE', 'STOP', 'RESTART', 'RETRY', 'ROLLBACK'] as const);
-  if (type === 'CREATE' || type === 'APPLY') return { type, spec: randomSpec(random, name) };
-  return type === 'SCALE' ? { type, name, count: random.whole(0, 7) } : { type, name };
-}
-
 /** A service whose instances stay healthy. */
 function isSteady({ stored: { spec: { labels = {} } } }: Job): boolean {
   return labels['end'] === 'stay' && ['good', 'flaps'].includes(labels['health']!);
@@ -119,6 +54,8 @@ function isServing({ stored, instances }: Job, tasks: readonly string[]): boolea
 interface Observed {
   readonly type: string;
   readonly message?: Message;
+  readonly call?: JobCall;
+  readonly status?: number;
 }
 
 class Play {
@@ -204,6 +141,11 @@ class Play {
       this.later(random.whole(100, 10_000), () => this.call({ type: 'APPLY', spec: randomSpec(random, name) }));
     }
     for (let n = random.whole(0, 10); n > 0; n--) sometime(() => this.call(randomCall(random, random.pick(names))));
+    // The second of two equal files must change nothing.
+    for (let n = random.whole(0, 3); n > 0; n--) {
+      const file = randomFile(random, names);
+      sometime(() => [file, file].forEach((call) => this.call(call)));
+    }
     for (let n = random.whole(0, 10); n > 0; n--) sometime(() => this.injectFault(random.pick(faults)));
     // Failovers around the start of a run.
     const dueInMs = 60_000 - (world.startMs % 60_000);
@@ -218,14 +160,15 @@ class Play {
     if (event.message?.type === 'LAUNCH') invariants.taskLaunched(event.message.task);
     if (owner !== jobs?.name) return;
     if (event.type === 'Started') invariants.leaderStarted(jobs.state);
-    invariants.controllerChanged(jobs.state, event.type === 'JobCalled');
+    invariants.controllerChanged(jobs.state, event.call ?? null, effects.some(({ status = 200 }) => status !== 200));
     for (const { message } of effects) {
       if (message?.type === 'KILL') invariants.killSent(message.taskId, message.agentId);
     }
   }
 
   private call(call: JobCall): void {
-    const changesCount = call.type === 'SCALE' || (call.type === 'APPLY' && this.cluster.jobs?.state.jobs.has('cron'));
+    const changesCount =
+      call.type === 'SCALE' || (call.type.startsWith('APPLY') && this.cluster.jobs?.state.jobs.has('cron'));
     if (call.type === 'RETRY' || changesCount === true) this.invariants.isOnce = false;
     const request = this.cluster.callJobs(call);
     this.options.log?.(`${this.at()} call ${request} ${JSON.stringify(call)}`);
@@ -235,10 +178,12 @@ class Play {
   /** What was answered must be in the registry. */
   private answered(request: number, status: number): void {
     const call = this.calls.get(request);
-    if (call === undefined || status !== 200 || call.type === 'APPLY_ALL') return;
-    const name = 'spec' in call ? call.spec.name : call.name;
-    const entry = this.cluster.masters.disk.view.jobs.jobs.get(name);
-    if (entry === undefined) this.fail(`${call.type} of ${name} was answered, but the registry does not have it`);
+    if (call === undefined || status !== 200) return;
+    const { jobs } = this.cluster.masters.disk.view.jobs;
+    const isRemoved = (name: string): boolean =>
+      [...this.calls.values()].some((other) => other.type === 'REMOVE' && other.name === name);
+    const missing = namesOf(call).find((name) => !jobs.has(name) && !isRemoved(name));
+    if (missing !== undefined) this.fail(`${call.type} of ${missing} was answered, but the registry does not have it`);
   }
 
   private injectFault(fault: (typeof FAULTS)[number]): void {
@@ -338,7 +283,9 @@ class Play {
       const own = [...running].filter(([task]) => task.startsWith(`${name}.`));
       for (const [task] of own) running.delete(task);
       const tasks = own.flatMap(([, all]) => all.map(({ taskId }) => taskId));
-      const isSettled = isService(job.stored.spec) && job.stored.stopped !== true
+      const isDue = job.stored.pending !== undefined && obstacleFor(jobs.state, job) === null;
+      if (isDue) left.push(`${name} is not updated`);
+      const isSettled = isService(job.stored.spec) && job.stored.stopped !== true && !job.isHeld
         ? !isSteady(job) || (!jobs.state.updating.has(job) && isServing(job, tasks))
         : this.hasEnded(job, tasks);
       if (!isSettled) left.push(`${name}: ${job.healthy} healthy, ${JSON.stringify(job.counts)}, runs ${tasks.join()}`);
@@ -356,7 +303,7 @@ class Play {
     const cron = state.jobs.get('cron')?.stored;
     if (spec.after?.['cron'] !== undefined && cron?.dueMs !== undefined) return job.counts.running === tasks.length;
     const isRecent = runs.some(({ startedMs = 0 }) => startedMs > state.nowMs - 120_000);
-    const isRunning = isRecent && job.counts.running === tasks.length && job.counts.running === countOf(spec);
+    const isRunning = isRecent && job.counts.running === tasks.length && job.counts.running > 0;
     return dueMs !== undefined && dueMs > state.nowMs && (isBetweenRuns(job) ? tasks.length === 0 : isRunning);
   }
 

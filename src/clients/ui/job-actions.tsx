@@ -1,11 +1,12 @@
-/** The changes that users can make to jobs: run, start, scale, restart, retry, roll back, stop. */
+/** The changes that users can make to jobs: run, start, scale, restart, retry, roll back, stop, delete. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { hasEnded } from '../columns/jobs.js';
-import type { JobSummary } from '../../protocol/job-responses.js';
+import type { JobSummary, JobView } from '../../protocol/job-responses.js';
 import { ConfirmButton } from './confirm.jsx';
 import { count } from './format.js';
 import { requestChange } from './http-client.js';
+import { link } from './route.js';
 
 /** The description in the fields of the dialog. */
 function specIn(fields: FormData): object {
@@ -89,8 +90,17 @@ function restartOf(job: JobSummary): readonly [name: string, effect: string] | n
   return service && state !== 'STOPPING' ? ['Restart', 'Its instances are replaced step by step.'] : null;
 }
 
+export function RollBack({ name, revision }: { readonly name: string; readonly revision: number }): JSX.Element {
+  const run = (): Promise<void> => requestChange(`jobs/${encodeURIComponent(name)}/rollback?revision=${revision}`, {});
+  return (
+    <ConfirmButton name="Restore" question={`Roll back job ${name} to revision ${revision}?`} run={run}>
+      <p>It returns to this description, and keeps its number of instances.</p>
+    </ConfirmButton>
+  );
+}
+
 interface Props {
-  readonly job: JobSummary;
+  readonly job: JobView;
   /** Whether it has a previous version. */
   readonly hasPrevious: boolean;
 }
@@ -101,6 +111,10 @@ export function JobActions({ job, hasPrevious }: Props): JSX.Element {
     requestChange(`jobs/${encodeURIComponent(name)}/${verb}`, body);
   const [restart, effect] = restartOf(job) ?? [];
   const isActive = !hasEnded(job) && state !== 'STOPPING';
+  const remove = async (): Promise<void> => {
+    await send('delete');
+    location.hash = link(['jobs']);
+  };
   return (
     <>
       <ConfirmButton
@@ -122,12 +136,17 @@ export function JobActions({ job, hasPrevious }: Props): JSX.Element {
       )}
       {hasPrevious && isActive ? (
         <ConfirmButton name="Roll back" question={`Roll back job ${name}?`} run={() => send('rollback')}>
-          <p>It returns to its previous version.</p>
+          <p>It returns to its {job.service ? 'last healthy' : 'previous'} version.</p>
         </ConfirmButton>
       ) : null}
       {isActive ? (
         <ConfirmButton name="Stop" question={`Stop job ${name}?`} run={() => send('stop')}>
           <p>All its instances are ended{schedule === null ? '' : ', and its schedule is suspended'}.</p>
+        </ConfirmButton>
+      ) : null}
+      {hasEnded(job) && (job.volumes ?? []).length === 0 ? (
+        <ConfirmButton name="Delete" question={`Delete job ${name}?`} run={remove}>
+          <p>It is removed with its versions. The history keeps its tasks.</p>
         </ConfirmButton>
       ) : null}
     </>

@@ -1,13 +1,13 @@
 /** Page of all jobs that the master looks after; page of a job with its instances and runs. */
 import type { JSX } from 'preact';
 import { inOrder, specFacts } from '../columns/jobs.js';
-import type { InstanceView, JobSummary, JobView, RunView } from '../../protocol/job-responses.js';
+import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
 import { FactList, Id, Page, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
 import { ErrorNotice } from './error-notice.jsx';
 import { count, duration, exact } from './format.js';
 import { requestJson } from './http-client.js';
-import { JobActions, NewJob } from './job-actions.jsx';
+import { JobActions, NewJob, RollBack } from './job-actions.jsx';
 import { usePoll } from './poll.js';
 import { link } from './route.js';
 import { type Column, Table } from './table.jsx';
@@ -16,6 +16,7 @@ import { WhyPanel } from './why.jsx';
 /** States of jobs, instances and runs by their color; the others are on their way, or need attention. */
 const TONES: Readonly<Record<string, string>> = {
   RUNNING: 'busy', SUCCEEDED: 'good', FAILED: 'bad', BACKOFF: 'bad', MISSED: 'bad', STOPPED: '', SCHEDULED: '',
+  CANCELLED: '',
 };
 
 function State({ of: state }: { readonly of: string }): JSX.Element {
@@ -85,7 +86,9 @@ export function JobsPage(): JSX.Element {
   );
 }
 
-function instanceColumns({ name, service, spec, framework_id: frameworkId }: JobView): Column<InstanceView>[] {
+function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
+  const { name, service, spec, framework_id: frameworkId } = job;
+  const secondsOf = ({ started, ended }: InstanceView): number => Math.max(0, (ended ?? now) - (started ?? Infinity));
   const health: Column<InstanceView> = { title: 'Healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') };
   return [
     { title: 'Instance', value: ({ index }) => index, show: ({ index }) => `${name}.${index}` },
@@ -105,6 +108,18 @@ function instanceColumns({ name, service, spec, framework_id: frameworkId }: Job
       title: 'Agent',
       value: ({ agent_id: agent }) => agent ?? '',
       show: ({ agent_id: agent }) => (agent === null ? '' : <a href={link(['agents', agent])}><Id of={agent} /></a>),
+    },
+    {
+      title: 'Started',
+      value: ({ started }) => started ?? 0,
+      show: ({ started = null }) => (started === null ? '' : <Time at={started} />),
+      isMinor: true,
+    },
+    {
+      title: 'Duration',
+      value: secondsOf,
+      show: (instance) => ((instance.started ?? null) === null ? '' : duration(secondsOf(instance))),
+      isMinor: true,
     },
     { title: 'Failures', value: ({ failures }) => failures, isNumber: true, isMinor: true },
     {
@@ -142,7 +157,29 @@ function Runs({ runs }: { readonly runs: readonly RunView[] }): JSX.Element {
   );
 }
 
+function Versions({ job: { name, versions = [] } }: { readonly job: JobView }): JSX.Element | null {
+  const columns: readonly Column<VersionView>[] = [
+    { title: 'Revision', value: ({ revision }) => revision },
+    { title: 'Was healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') },
+    {
+      title: 'Replaced',
+      value: ({ replaced }) => replaced ?? Infinity,
+      show: ({ replaced }) => (replaced === null ? 'current' : <Time at={replaced} />),
+    },
+    { title: 'Differs in', value: ({ fields }) => fields.join(', '), isMinor: true },
+    {
+      title: 'Action',
+      value: () => '',
+      show: ({ revision, replaced }) => (replaced === null ? '' : <RollBack name={name} revision={revision} />),
+    },
+  ];
+  if (versions.length < 2) return null;
+  const keyOf = ({ revision }: VersionView): string => String(revision);
+  return <Table name="versions" title="Versions" rows={versions} columns={columns} keyOf={keyOf} empty="None." />;
+}
+
 function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
+  const { now } = usePageContext();
   const { name, state, message, next_run: next, framework_id: framework, instances } = job;
   const waitsForOffers = framework !== null && instances.some((instance) => instance.state === 'WAITING');
   return (
@@ -177,11 +214,12 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
         title="Instances"
         rows={instances}
         everSeen={job.instances_total}
-        columns={instanceColumns(job)}
+        columns={instanceColumns(job, now)}
         keyOf={({ index }) => String(index)}
         details={(instance) => (instance.state === 'SUCCEEDED' ? null : messageOf(instance))}
         empty="None."
       />
+      <Versions job={job} />
     </>
   );
 }

@@ -19,7 +19,7 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
   });
   after(() => browser?.close());
 
-  test('runs a service, scales it and stops it', async (t) => {
+  test('runs a service, scales it and stops it; restores a version and deletes a job', async (t) => {
     const { port } = await master(t, { webuiDir: join(ROOT, 'dist/ui') });
     const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
     const { page, complaints } = await visit(browser, `http://127.0.0.1:${port}/#/jobs`);
@@ -63,6 +63,20 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     await confirm('Run now');
     assert.equal((await agent.next('RUN_TASK')).task.name, 'backup.0');
     await page.getByRole('cell', { name: 'a user' }).waitFor();
+
+    const post = (path: string, body: object): Promise<Response> => fetch(`http://127.0.0.1:${port}/jobs/${path}`, {
+      method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body),
+    });
+    for (const command of ['first', 'second']) await post('yearly', { name: 'yearly', command, schedule: '@yearly' });
+    await page.goto(`http://127.0.0.1:${port}/#/jobs/yearly`);
+    await page.getByRole('button', { name: 'Restore…' }).click();
+    await confirm('Restore');
+    await page.getByText('first', { exact: true }).waitFor();
+    await post('yearly/stop', {});
+    await page.getByRole('button', { name: 'Delete…' }).click();
+    await confirm('Delete');
+    await page.getByRole('link', { name: 'backup' }).waitFor();
+    assert.equal((await fetch(`http://127.0.0.1:${port}/jobs/yearly`)).status, 404);
     assert.deepEqual(complaints, []);
   });
 

@@ -108,13 +108,14 @@ test('a file with one fault changes nothing, and its dry run gives the same answ
   const on = new ControlledCluster(1);
   on.applyAll([{ name: 'busy', command: 'x' }]);
   on.advance(1000);
-  for (const [faulty, wanted] of [
+  const cases: [JobSpec[], RegExp][] = [
     [[{ name: 'busy', command: 'y' }], /job busy is running/],
     [[nightly('a', { timezone: 'Europe/Bonn' })], /job a: timezone/],
-    [[step('a', { after: { constructor: 'ended' } })], /there is no other job constructor/],
+    [[step('a', { after: { ['constructor' as string]: 'ended' } })], /there is no other job constructor/],
     [[step('a', { after: { b: 'ended' } }), step('b', { after: { a: 'ended' } })], /wait for each other/],
     [[step('good')], /two jobs are called good/],
-  ] as const) {
+  ];
+  for (const [faulty, wanted] of cases) {
     for (const dryRun of [true, false]) {
       assert.match(on.call({ type: 'APPLY_ALL', specs: [step('good'), ...faulty], dryRun }).message, wanted);
     }
