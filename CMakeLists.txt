@@ -4,7 +4,7 @@
 #   -DMETE_FUZZ=ON (clang only)            one libFuzzer program per file of native/fuzz
 # together with -DMETE_SANITIZE=address,undefined and -DMETE_WERROR=ON where wanted.
 # Floating point is strict everywhere: the engine must agree with its TypeScript twin bit for bit.
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 3.19)
 project(mete_engine LANGUAGES CXX)
 
 include(CheckCXXSourceCompiles)

@@ -8,7 +8,6 @@ import { openCgroups } from '../../src/containers/cgroups/cgroups.js';
 import { CniNetworks } from '../../src/containers/cni/networks.js';
 import { readSpec, writeSpec } from '../../src/containers/oci/bundle.js';
 import { DEFAULT_CAPABILITIES } from '../../src/containers/oci/capabilities.js';
-import { Gpus } from '../../src/containers/oci/gpus.js';
 import { OciContainers } from '../../src/containers/oci/oci-containerizer.js';
 import { findRuntime } from '../../src/containers/oci/runtime.js';
 import { withProcess } from '../../src/containers/oci/spec.js';
@@ -35,7 +34,6 @@ async function openContainers(folder: string): Promise<[OciContainers, () => Pro
       configDirectory: null, pluginsDirectory: folder, directory: join(folder, 'networks'), warn: () => undefined,
     }),
     runtime,
-    gpus: new Gpus([]),
     runtimeDirectory: join(folder, 'state'),
     workDir: folder,
     directory: join(folder, 'containers'),

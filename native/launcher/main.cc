@@ -1,7 +1,7 @@
 /**
  * mete_launcher DIRECTORY [IDLE_MS]: starts the commands of an agent and outlives it. Prints `ready` when it listens.
  * Exits when no command runs and no client has connected for the idle time. With --terminal it runs one program
- * (terminal.h), with --range the indices of an array (range.h).
+ * (terminal.h), with --range the indices of an array (range.h). --deny-devices changes a cgroup (device_filter.h).
  */
 #include <dirent.h>
 #include <fcntl.h>
@@ -14,6 +14,7 @@
 #include <cstring>
 #include <vector>
 
+#include "launcher/device_filter.h"
 #include "launcher/launcher.h"
 #include "launcher/range.h"
 #include "launcher/terminal.h"
@@ -69,6 +70,9 @@ int main(int count, char** arguments) {
   }
   if (count > 1 && strcmp(arguments[1], mete::launcher::RANGE_OPTION) == 0) {
     return mete::launcher::runRange(count, arguments);
+  }
+  if (count > 1 && strcmp(arguments[1], mete::launcher::DENY_DEVICES_OPTION) == 0) {
+    return mete::launcher::denyDevices(count, arguments);
   }
   if (count != 2 && count != 3) {
     fputs("usage: mete_launcher DIRECTORY [IDLE_MS]\n", stderr);

@@ -12,7 +12,6 @@ import type { Controller } from '../containers/cgroups/cgroup-mounts.js';
 import type { CgroupsOptions } from '../containers/cgroups/cgroups.js';
 import { printHostPort } from './settings/cluster-types.js';
 import { type MasterWatch, watchAddress, watchElection } from '../platform/ha/master-watch.js';
-import { readCdiDevices } from '../containers/oci/cdi.js';
 import { accountIn, canSwitchUser, findUser } from '../containers/launch/users.js';
 import { rejectValue } from './settings/setting.js';
 import { TASK_UIDS } from './settings/task-users.js';
@@ -29,6 +28,7 @@ import {
 import { clientLimit } from '../platform/transport/client-limit.js';
 import { agentAccess, secretDirOf, transportToMaster } from './access-options.js';
 import { openContainerizers } from './containerizers.js';
+import { openDevices } from './devices.js';
 import { hostnameOf } from './hostname.js';
 import { openAgentImages } from './image-store.js';
 import { Opened } from './opened.js';
@@ -205,7 +205,7 @@ async function startIn(
     isolation: isolationOf(config, config.isolation),
     imageIsolation: isolationOf(config, isolatorsOfImages(config)),
     containerizers,
-    gpus: images === null ? 0 : readCdiDevices(config.gpuKind).length,
+    devices: await openDevices(config, environment, log),
     sandboxLimits: sandboxLimitsOf(config),
     portLimits: portLimitsOf(config),
     access: { ...agentAccess(config, warn, usesCertificates(tls)), audit },

@@ -4,8 +4,6 @@ import type { AgentConfiguration } from './settings/agent-settings.js';
 import type { Containerizer } from '../containers/containerizer.js';
 import { CniNetworks } from '../containers/cni/networks.js';
 import { createMesosContainerizer } from '../containers/mesos-containerizer.js';
-import { readCdiDevices } from '../containers/oci/cdi.js';
-import { Gpus } from '../containers/oci/gpus.js';
 import { OciContainers } from '../containers/oci/oci-containerizer.js';
 import { findRuntime, type OciRuntime } from '../containers/oci/runtime.js';
 import { MeteError } from '../base/errors.js';
@@ -82,7 +80,6 @@ async function openMesos(
     images,
     networks,
     runtime: runtime.program,
-    gpus: new Gpus(readCdiDevices(config.gpuKind)),
     runtimeDirectory: join(dirname(runtimeDir), 'containers', basename(runtimeDir)),
     workDir,
     directory: join(workDir, 'provisioner', 'containers'),

@@ -50,6 +50,11 @@ export function ownEnvironment(environment: Environment): Record<string, string 
   return Object.fromEntries(Object.entries(withoutTls(environment)).filter(([name]) => !foreign.test(name)));
 }
 
+/** The first agent has the GPUs of the machine, so that no two agents assign the same one. */
+function withGpusOnce(resources: string, n: number): string {
+  return n === 1 || /(^|;)\s*gpus[:(]/.test(resources) ? resources : `${resources};gpus:0`;
+}
+
 /** Starts the master, then the agents. If one fails, or the signal is aborted, all are stopped. */
 export async function startLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { self, signal } = options;
@@ -82,7 +87,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
       const where = ['--ip', ip, '--port', '0', '--master', address, '--work-dir', join(workDir, `agent-${n}`)];
       // A few agents on the same machine need no registration backoff.
       const prompt = ['--registration-backoff-factor', '20ms'];
-      const resources = ['--resources', options.resourcesOf(n - 1), ...logFlags(`agent-${n}`)];
+      const resources = ['--resources', withGpusOnce(options.resourcesOf(n - 1), n), ...logFlags(`agent-${n}`)];
       const args = ['agent', '--end-tasks', ...where, ...prompt, ...resources, ...options.agentFlags];
       children.push(startChild(`agent-${n}`, args, workDir, self, environment));
     }

@@ -150,6 +150,19 @@ export interface DomainJson {
   readonly fault_domain?: Readonly<Record<'region' | 'zone', { readonly name: string }>>;
 }
 
+export interface DeviceJson {
+  /** The resource that counts it, such as `gpus`. */
+  readonly resource: string;
+  readonly id: string;
+  readonly model: string;
+  readonly memory_mb?: number;
+  readonly state: 'free' | 'used' | 'lost';
+  /** The task or executor that has it, if the caller may view that. */
+  readonly framework_id?: string;
+  readonly task_id?: string;
+  readonly executor_id?: string;
+}
+
 export interface AgentJson extends AwaitedAgentJson {
   /** `slave(1)@IP:PORT` */
   readonly pid: string;
@@ -157,6 +170,8 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly version: string;
   /** The release of mete; absent for other agents and older releases. */
   readonly release?: string;
+  /** Absent if it has none. */
+  readonly devices?: readonly DeviceJson[];
   readonly capabilities: readonly string[];
   readonly active: boolean;
   readonly connected: boolean;

@@ -64,7 +64,7 @@ export const MODULES: readonly SourceModule[] = [
     pure: false,
     importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'bin'],
   }),
-  moduleAt('containers', 4, {}, IMPURE),
+  moduleAt('containers', 4, { yaml: 'yaml-text' }, IMPURE),
   moduleAt('jobs/core', 5, {}, { pure: true }),
   moduleAt('allocator/native/create-engine.ts', 5),
   moduleAt('platform/runner', 5, { msgpackr: 'journal' }),

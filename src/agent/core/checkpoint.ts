@@ -84,6 +84,10 @@ export function forgetFramework(framework: Framework, effects: Effects): void {
   framework.stored = false;
 }
 
+function devicesField({ deviceIds = [] }: Task | Executor): { deviceIds?: string[] } {
+  return deviceIds.length === 0 ? {} : { deviceIds: [...deviceIds] };
+}
+
 export function checkpointExecutor(executor: Executor, effects: Effects): void {
   const { path, framework, info, directory, user, generated, everSentTask } = executor;
   if (path === null) return;
@@ -95,6 +99,7 @@ export function checkpointExecutor(executor: Executor, effects: Effects): void {
     generated,
     sentTask: everSentTask,
     ...(user === null ? {} : { user }),
+    ...devicesField(executor),
   };
   checkpoint(effects, `${path}executor.info`, record);
 }
@@ -120,7 +125,8 @@ function withoutData(info: TaskInfo): TaskInfo {
 export function checkpointTask(task: Task, effects: Effects): void {
   const { path } = task.executor;
   if (path === null) return;
-  checkpoint(effects, `${taskPath(path, task.id)}task.info`, { type: 'TASK', taskInfo: withoutData(task.info) });
+  const record: CheckpointOf<'TASK'> = { type: 'TASK', taskInfo: withoutData(task.info), ...devicesField(task) };
+  checkpoint(effects, `${taskPath(path, task.id)}task.info`, record);
 }
 
 /** Checkpoints the newest update of a stream. */

@@ -3,6 +3,7 @@
  */
 import { hostPort } from '../../base/host-port.js';
 import type { AgentCapability, AgentInfo } from '../../protocol/messages/framework.js';
+import type { Device } from '../../resources/devices.js';
 import type { Resources } from '../../resources/resources.js';
 
 /** Permitted changes of resources and attributes after a restart. */
@@ -46,6 +47,10 @@ export interface AgentConfig {
   readonly taskUsersBy?: TaskUsersBy | null;
   /** Whether containers have cgroups, which must be resized when tasks start or end. */
   readonly isolates?: boolean;
+  /** Those of the machine; `resources` counts the ones that are not withheld. */
+  readonly devices?: readonly Device[];
+  /** Whether cgroups deny containers without an image the devices of others. */
+  readonly deniesDevices?: boolean;
   /** Passed on to executors. */
   readonly httpCommandExecutor?: boolean;
   /** Whether new command tasks share one executor process, which the first release cannot recover. */
@@ -90,6 +95,8 @@ export const AGENT_DEFAULTS = {
   defaultTaskUser: null,
   taskUsersBy: null,
   isolates: false,
+  devices: [],
+  deniesDevices: false,
   httpCommandExecutor: false,
   sharedCommandExecutor: true,
   executorRegistrationTimeoutMs: 60_000,

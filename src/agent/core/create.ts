@@ -60,6 +60,7 @@ function newAgent(config: AgentConfig, recoveryErrors: number): AgentState {
     completedFrameworks: new Map(),
     containers: new Map(),
     links: new Map(),
+    devices: { all: resolved.devices, holders: new Map(), waiting: new Set(), isReported: false },
     streams: makeStreams(resolved.statusUpdateRetryMinMs, resolved.statusUpdateRetryMaxMs),
     operations: new Map(),
     operationsTimerMs: null,

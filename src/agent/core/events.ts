@@ -18,6 +18,7 @@ import type {
   ExecutorCall,
   ExecutorEvent,
 } from '../../protocol/messages/messages.js';
+import type { Device } from '../../resources/devices.js';
 import type { ContainerId, ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { ExecutorInfo, Reason, TaskInfo } from '../../protocol/messages/task.js';
 
@@ -61,6 +62,15 @@ export type AgentEvent =
       readonly reason: Reason;
       readonly message: string;
     }
+  /** The result of a check of the devices: the others work. */
+  | { readonly type: 'DevicesChecked'; readonly at: number; readonly lostIds: readonly string[] }
+  /** A standalone container has these devices now. */
+  | {
+      readonly type: 'StandaloneDevices';
+      readonly at: number;
+      readonly containerId: string;
+      readonly ids: readonly string[];
+    }
   /**
    * An operator shuts the agent down. With `unregister` it also unregisters from the master for good; with
    * `keepExecutors` the executors of checkpointing frameworks keep running and wait for it.
@@ -98,6 +108,8 @@ export interface LaunchExecutor {
   readonly user: string | null;
   /** The command task of a generated executor. */
   readonly task: TaskInfo | null;
+  /** Those of the executor and its first tasks; absent: none. */
+  readonly devices?: readonly Device[];
   /** Whether its first tasks are a group with images or volumes: then it starts containers, with the agent's help. */
   readonly startsContainers?: boolean;
   /** Whether some of them have images. */
@@ -113,6 +125,8 @@ export type AgentEffect =
   | Checkpoint
   /** The tasks of the executor changed. `shrinks`: one ended. Only sent if containers are isolated. */
   | { readonly type: 'ResizeExecutor'; readonly containerId: ContainerId; readonly shrinks?: true }
+  /** The devices of a running executor's tasks changed. Performed before tasks are sent. */
+  | { readonly type: 'ConfineDevices'; readonly containerId: ContainerId }
   /** The executor got tasks with persistent volumes. Performed before they are sent. */
   | {
       readonly type: 'LinkVolumes';

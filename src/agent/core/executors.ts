@@ -62,7 +62,7 @@ export function subscribe(
     shutdownExecutor(state, executor, effects);
     return;
   }
-  deliver(executor, effects);
+  deliver(state, executor, effects);
   for (const task of executor.launched.values()) if (task.kill !== null) sendKill(task, effects);
 }
 
@@ -95,15 +95,18 @@ function dropUndelivered(
 }
 
 /** Delivers queued tasks to an executor. Without a connection they wait for the next subscription. */
-export function deliver(executor: Executor, effects: Effects): void {
+export function deliver(state: AgentState, executor: Executor, effects: Effects): void {
   if (executor.state !== 'RUNNING' || executor.link === null || executor.queued.size === 0) return;
+  const lacksDevices = ({ deviceIds }: Task): boolean => deviceIds === undefined && state.devices.all.length > 0;
   for (const task of executor.queued.values()) {
-    if (task.group !== null) continue;
+    if (task.group !== null || lacksDevices(task)) continue;
     sendToExecutor(executor, { type: 'LAUNCH', task: task.info }, effects);
     markDelivered(task, effects);
   }
   for (const group of executor.queuedGroups) {
-    sendToExecutor(executor, { type: 'LAUNCH_GROUP', taskGroup: group.message }, effects);
+    if (group.tasks.some(lacksDevices)) continue;
+    const taskGroup = { tasks: group.tasks.map(({ info }) => info) };
+    sendToExecutor(executor, { type: 'LAUNCH_GROUP', taskGroup }, effects);
     for (const task of group.tasks) if (task.stage === 'QUEUED') markDelivered(task, effects);
   }
 }

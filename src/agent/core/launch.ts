@@ -9,6 +9,7 @@ import type { AgentId, ContainerId, ExecutorId, FrameworkId } from '../../protoc
 import type { ExecutorInfo, TaskInfo } from '../../protocol/messages/task.js';
 import { checkpointExecutor, checkpointFramework, runPath } from './checkpoint.js';
 import { PROGRAM } from './command-executor.js';
+import { devicesOfContainer, executorDeviceVariables } from './device-state.js';
 import { makeUuid, uuidText } from './random.js';
 import { durationText } from './durations.js';
 import type { Effects, LaunchExecutor } from './events.js';
@@ -76,10 +77,22 @@ export function launchExecutor(
   state.containers.set(containerId, executor);
   if (executor.path !== null && !framework.stored) checkpointFramework(framework, effects);
   checkpointExecutor(executor, effects);
+  // Otherwise it is started when it has its devices (devices.ts).
+  if (state.devices.all.length === 0) startExecutor(state, executor, tasks, effects);
+  return executor;
+}
+
+export function startExecutor(
+  state: AgentState,
+  executor: Executor,
+  tasks: readonly TaskInfo[],
+  effects: Effects,
+): void {
+  const { framework, id, containerId } = executor;
   log(effects, 'info', 'launching an executor', { frameworkId: framework.id, executorId: id, containerId });
   effects.push(describeLaunch(state, executor, tasks));
-  addExecutorDeadline(state, executor, 'REGISTRATION', state.nowMs + config.executorRegistrationTimeoutMs, effects);
-  return executor;
+  const dueMs = state.nowMs + state.config.executorRegistrationTimeoutMs;
+  addExecutorDeadline(state, executor, 'REGISTRATION', dueMs, effects);
 }
 
 /** How an executor is started for its first tasks. */
@@ -97,6 +110,7 @@ export function describeLaunch(state: AgentState, executor: Executor, tasks: rea
     environment: executorEnvironment(state, framework.info, executor),
     user,
     task: generated ? (tasks[0] ?? null) : null,
+    ...(state.devices.all.length === 0 ? {} : { devices: devicesOfContainer(state.devices, executor) }),
     ...containersOf(info, tasks),
   };
 }
@@ -123,8 +137,8 @@ function withProgram(info: ExecutorInfo): ExecutorInfo {
 }
 
 /**
- * The environment of an executor. Variables of its own command override all others. Variables of a command task are for
- * the command, not for its generated executor.
+ * The environment of an executor. Variables of its own command override all others, except those for devices. Variables
+ * of a command task are for the command, not for its generated executor.
  */
 function executorEnvironment(
   state: AgentState,
@@ -156,5 +170,5 @@ function executorEnvironment(
   const own = executor.generated ? [] : (info.command?.environment?.variables ?? []);
   // The driver adds secrets.
   for (const { name, value, secret } of own) if (secret === undefined) environment[name] = value ?? '';
-  return environment;
+  return Object.assign(environment, executorDeviceVariables(state, executor));
 }

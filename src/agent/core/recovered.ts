@@ -19,6 +19,7 @@ export interface RecoveredTask {
   readonly firstUpdate: number;
   /** Number of acknowledged `updates`. */
   readonly acknowledged: number;
+  readonly deviceIds?: readonly string[];
 }
 
 export interface RecoveredExecutor {
@@ -28,6 +29,7 @@ export interface RecoveredExecutor {
   readonly user: string | null;
   readonly generated: boolean;
   readonly sentTask: boolean;
+  readonly deviceIds?: readonly string[];
   /** Null if the agent crashed before it recorded the process. */
   readonly forked: { readonly pid: number; readonly startTicks: number } | null;
   readonly tasks: readonly RecoveredTask[];
@@ -57,7 +59,7 @@ export interface RecoveredAgent {
 export type CheckpointEntry = readonly [key: string, record: CheckpointRecord];
 
 interface TaskDraft {
-  info: TaskInfo | null;
+  record: CheckpointOf<'TASK'> | null;
   readonly updates: Map<number, StatusUpdate>;
   readonly acks: Set<number>;
 }
@@ -172,9 +174,9 @@ function sortTask(
   record: CheckpointRecord,
 ): boolean {
   let task = run.tasks.get(taskId);
-  if (task === undefined) run.tasks.set(taskId, (task = { info: null, updates: new Map(), acks: new Set() }));
+  if (task === undefined) run.tasks.set(taskId, (task = { record: null, updates: new Map(), acks: new Set() }));
   const n = Number(number);
-  if (what === 'task.info' && record.type === 'TASK' && record.taskInfo.taskId === taskId) task.info = record.taskInfo;
+  if (what === 'task.info' && record.type === 'TASK' && record.taskInfo.taskId === taskId) task.record = record;
   else if (what === 'updates' && record.type === 'UPDATE' && Number.isInteger(n)) task.updates.set(n, record.update);
   else if (what === 'acks' && record.type === 'ACKNOWLEDGEMENT' && Number.isInteger(n)) task.acks.add(n);
   else return false;
@@ -214,17 +216,22 @@ function executorOf(
     if (recovered === null) draft.errors.push(`runs/${containerId}/tasks/${taskId}: incomplete records`);
     else tasks.push(recovered);
   }
-  return { containerId, info, directory, user, generated, sentTask, forked, tasks };
+  return { containerId, info, directory, user, generated, sentTask, forked, tasks, ...devicesIn(executor) };
+}
+
+function devicesIn({ deviceIds }: CheckpointOf<'EXECUTOR' | 'TASK'>): Pick<RecoveredTask, 'deviceIds'> {
+  return deviceIds === undefined ? {} : { deviceIds };
 }
 
 /** Validates that updates are numbered without gaps and acknowledged in order; null if not. */
-function taskOf({ info, updates, acks }: TaskDraft): RecoveredTask | null {
-  if (info === null) return null;
+function taskOf({ record, updates, acks }: TaskDraft): RecoveredTask | null {
+  if (record === null) return null;
   const numbers = [...updates.keys()].sort((a, b) => a - b);
   const first = numbers[0] ?? 0;
   const inOrder = numbers.every((n, i) => n === first + i);
   const acknowledged = numbers.findIndex((n) => !acks.has(n));
   const count = acknowledged < 0 ? numbers.length : acknowledged;
   if (!inOrder || acks.size !== count) return null;
-  return { info, updates: numbers.map((n) => updates.get(n)!), firstUpdate: first, acknowledged: count };
+  const ordered = numbers.map((n) => updates.get(n)!);
+  return { info: record.taskInfo, updates: ordered, firstUpdate: first, acknowledged: count, ...devicesIn(record) };
 }

@@ -7,6 +7,7 @@
  */
 import { runPath, taskPath } from './checkpoint.js';
 import { restoreResources } from './checkpointed-resources.js';
+import { hold } from './device-state.js';
 import { drain } from './drain.js';
 import { durationText } from './durations.js';
 import type { Effects } from './events.js';
@@ -85,6 +86,7 @@ function restoreExecutor(state: AgentState, framework: Framework, recovered: Rec
   framework.executors.set(executor.id, executor);
   state.containers.set(containerId, executor);
   state.recovering.add(containerId);
+  if (state.devices.all.length > 0) hold(state.devices, executor, recovered.deviceIds ?? []);
   for (const task of recovered.tasks) restoreTask(state, executor, task);
 }
 
@@ -108,6 +110,7 @@ function restoreTask(state: AgentState, executor: Executor, recovered: Recovered
   for (const { status } of updates) noteStatus(task, status);
   (ended ? executor.terminated : executor.launched).set(task.id, task);
   executor.framework.tasks.set(task.id, task);
+  if (!ended && state.devices.all.length > 0) hold(state.devices, task, recovered.deviceIds ?? []);
   if (updates.length === 0) return;
   restoreStream(state.streams, {
     frameworkId: executor.framework.id,

@@ -2,6 +2,7 @@
 import type { LinkId } from '../../base/core.js';
 import type { AgentEvent as AgentMessage, ExecutorCall } from '../../protocol/messages/messages.js';
 import { listCompletedTasks } from './completed-tasks.js';
+import { devicesChecked, settleDevices, standaloneHolds } from './devices.js';
 import { drain } from './drain.js';
 import type { AgentEvent, Effects } from './events.js';
 import {
@@ -40,6 +41,11 @@ const TIMER_HANDLERS: Readonly<Record<string, TimerHandler>> = {
 export function reduceAgent(state: AgentState, event: AgentEvent, effects: Effects): void {
   if (state.exited) return;
   if (event.at > state.nowMs) state.nowMs = event.at;
+  handle(state, event, effects);
+  if (state.devices.all.length > 0 && !state.exited) settleDevices(state, effects);
+}
+
+function handle(state: AgentState, event: AgentEvent, effects: Effects): void {
   switch (event.type) {
     case 'MessageReceived':
       return messageReceived(state, event.link, event.message, effects);
@@ -66,6 +72,10 @@ export function reduceAgent(state: AgentState, event: AgentEvent, effects: Effec
       return executorExited(state, event, effects);
     case 'ExecutorLimited':
       return executorLimited(state, event, effects);
+    case 'DevicesChecked':
+      return devicesChecked(state, event.lostIds, effects);
+    case 'StandaloneDevices':
+      return standaloneHolds(state.devices, event);
     case 'ShutdownRequested':
       return shutdownRequested(state, event, effects);
     default:

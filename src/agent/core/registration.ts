@@ -218,6 +218,7 @@ export function reregistered(state: AgentState, message: MessageOf<'AGENT_REREGI
     return;
   }
   if (state.phase === 'DISCONNECTED') run(state, message, effects);
+  state.devices.isReported = false;
   for (const { frameworkId, tasks } of message.reconciliations ?? []) {
     const framework = state.frameworks.get(frameworkId);
     for (const { taskId } of tasks) {

@@ -196,7 +196,7 @@ function place(state: AgentState, launch: Launch, effects: Effects): void {
     known ?? launchExecutor(state, framework, executorInfo, tasks, generated, defaultUser, effects);
   const queued = tasks.map((info) => enqueue(executor, info, state.nowMs));
   if (group !== null) {
-    const together: TaskGroup = { message: group, tasks: queued };
+    const together: TaskGroup = { tasks: queued };
     for (const task of queued) task.group = together;
     executor.queuedGroups.add(together);
   }
@@ -204,7 +204,8 @@ function place(state: AgentState, launch: Launch, effects: Effects): void {
     linkVolumes(known, tasks, effects);
     if (state.config.isolates) effects.push({ type: 'ResizeExecutor', containerId: known.containerId });
   }
-  deliver(executor, effects);
+  if (state.devices.all.length > 0) state.devices.waiting.add(executor);
+  else deliver(state, executor, effects);
 }
 
 /** A new executor finds the volumes of its first tasks; those of later ones are added. */

@@ -22,6 +22,7 @@ import type {
 import type { Resources } from '../../resources/resources.js';
 import type { ResolvedConfig } from './config.js';
 import type { Deadlines } from './deadlines.js';
+import type { DeviceState } from './device-state.js';
 import type { RandomState } from './random.js';
 import type { UpdateStreams } from './status-updates.js';
 
@@ -33,7 +34,6 @@ export type TaskGroupMessage = MessageOf<'RUN_TASK_GROUP'>['taskGroup'];
 
 /** Tasks that are launched together or not at all. */
 export interface TaskGroup {
-  readonly message: TaskGroupMessage;
   readonly tasks: readonly Task[];
 }
 
@@ -57,6 +57,8 @@ export interface Task {
   kill: { readonly policy: KillPolicy | undefined } | null;
   /** Set if the master preempts the task: the message for its terminal status. */
   preemption?: string;
+  /** Its devices; absent: not assigned yet, or the agent has none. */
+  deviceIds?: readonly string[];
 }
 
 /** Why an executor is terminating, if the agent knows more than the driver. */
@@ -89,6 +91,8 @@ export interface Executor {
   containerStatus: ContainerStatus;
   pendingTermination: Termination | null;
   everSentTask: boolean;
+  /** The devices among its own resources. On an agent with devices it is started when these are assigned. */
+  deviceIds?: readonly string[];
   readonly queued: Map<TaskId, Task>;
   readonly queuedGroups: Set<TaskGroup>;
   readonly launched: Map<TaskId, Task>;
@@ -169,6 +173,7 @@ export interface AgentState {
   readonly completedFrameworks: Map<FrameworkId, Framework>;
   readonly containers: Map<ContainerId, Executor>;
   readonly links: Map<LinkId, Executor>;
+  readonly devices: DeviceState;
   readonly streams: UpdateStreams;
   /** Operations with an unacknowledged status, by UUID. */
   readonly operations: Map<string, PendingOperation>;

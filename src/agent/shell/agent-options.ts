@@ -8,6 +8,7 @@ import type { Containerizer } from '../../containers/containerizer.js';
 import type { MasterWatch } from '../../platform/ha/master-watch.js';
 import type { AgentConfig } from '../core/config.js';
 import type { AgentPlace } from './agent-info.js';
+import type { AgentDevices } from './devices.js';
 import type { Recover } from './recover-containers.js';
 import type { NamedResources } from './resources.js';
 import type { PruneImages } from './v1/operator-reads.js';
@@ -19,7 +20,8 @@ import type { Program } from './work-dir.js';
 
 /** Settings that the agent computes itself. */
 type OwnConfig =
-  | 'agentInfo' | 'resources' | 'workDir' | 'seed' | 'endpoint' | 'startMs' | 'recover' | 'isolates';
+  | 'agentInfo' | 'resources' | 'workDir' | 'seed' | 'endpoint' | 'startMs' | 'recover' | 'isolates' | 'devices'
+  | 'deniesDevices';
 
 export interface AgentOptions extends AgentPlace {
   /** 0 selects a free port. */
@@ -52,8 +54,8 @@ export interface AgentOptions extends AgentPlace {
   readonly imageIsolation?: CgroupsOptions | undefined;
   readonly sandboxLimits?: SandboxLimits | undefined;
   readonly portLimits?: PortLimits | undefined;
-  /** GPUs that containers with images can use; offered unless `resources` names gpus. */
-  readonly gpus?: number | undefined;
+  /** They determine the amounts of their resources; absent: none. */
+  readonly devices?: AgentDevices | undefined;
   /** In order of preference; absent: only `mesos`, without images. */
   readonly containerizers?: readonly Containerizer[];
   /**

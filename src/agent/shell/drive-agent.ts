@@ -30,6 +30,7 @@ import type { AgentState } from '../core/state.js';
 import type { CheckpointFiles } from './checkpoint-files.js';
 import type { ClusterAcls } from './cluster-acls.js';
 import type { CommandHosts } from './command-hosts.js';
+import { type AgentDevices, watchDevices } from './devices.js';
 import { createExecutorAuthentication, type ExecutorAuthentication } from './executor-authentication.js';
 import { createLaunchAudit, type LaunchAudit } from './launch-audit.js';
 import { createExecutors, type Executors, type Leftovers } from './executors.js';
@@ -62,6 +63,7 @@ export interface AgentDriverOptions {
   readonly sandboxLimits?: SandboxLimits | undefined;
   /** Absent: tasks may listen on any port. */
   readonly portLimits?: PortLimits | undefined;
+  readonly devices?: AgentDevices | undefined;
   readonly containerizers?: readonly Containerizer[] | undefined;
   /** Run the executors of command tasks. */
   readonly hosts: CommandHosts;
@@ -95,6 +97,8 @@ export interface AgentDriver {
   detected(master: string | null): void;
   /** The first call: reports the executors of a former run, if any. */
   recover(leftovers: Leftovers): void;
+  /** Sets the devices of a standalone container. */
+  readonly holdDevices: (containerId: string, ids: readonly string[]) => void;
   shutDown(how: StopMode): void;
   readonly executors: Executors;
   counters(): Readonly<Record<string, number>>;
@@ -164,6 +168,11 @@ function checked(
   };
 }
 
+/** Whether an effect prepares a running executor for tasks that are sent to it in the same turn. */
+function precedesSends({ type }: Turn['rest'][number]): boolean {
+  return type === 'LinkVolumes' || type === 'ConfineDevices';
+}
+
 /** Performs the effects of a turn after its checkpoint is written. */
 function createTurnGate(
   { store, onStep, onStoreFailure, onDefect }: AgentDriverOptions,
@@ -174,13 +183,13 @@ function createTurnGate(
     writesOf: ({ rest }) => rest.filter((effect) => effect.type === 'Checkpoint'),
     commit: (writes) => store.commit(writes),
     perform: ({ sends, rest }) => {
-      for (const effect of rest) if (effect.type === 'LinkVolumes') performOne(effect);
+      for (const effect of rest) if (precedesSends(effect)) performOne(effect);
       for (const { link, messages } of sends) {
         onStep?.(`send ${messages[0]?.type ?? ''}`);
         send(link, messages);
       }
       for (const effect of rest) {
-        if (effect.type === 'Checkpoint' || effect.type === 'LinkVolumes') continue;
+        if (effect.type === 'Checkpoint' || precedesSends(effect)) continue;
         onStep?.(effect.type);
         performOne(effect);
       }
@@ -310,6 +319,7 @@ function watchOf(options: AgentDriverOptions, runner: RunnerAccess, executors: E
   const ends = [
     watchSandboxes(sandboxLimits, common),
     watchPorts(portLimits, { ...common, members: () => executors.members() }),
+    watchDevices(options.devices?.check, common),
   ];
   return () => ends.forEach((end) => end());
 }
@@ -328,6 +338,7 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
     else if (effect.type === 'ConnectMaster') void connect(effect.address);
     else if (effect.type === 'LaunchExecutor') launch(effect);
     else if (effect.type === 'ResizeExecutor') resize(effect);
+    else if (effect.type === 'ConfineDevices') isolation?.confine(effect.containerId);
     else if (effect.type === 'DestroyExecutor') executors.destroy(effect.containerId);
     else if (effect.type === 'LinkVolumes' || effect.type === 'RemoveVolumes') changeVolumes(options, effect);
     else if (effect.type === 'Exit') options.onExit(effect);
@@ -375,6 +386,8 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
       runner.push({ type: 'RecoveryBegan', at: runner.now() });
       report(leftovers, options, executors, (event) => void runner.push({ ...event, at: runner.now() }));
     },
+    holdDevices: (containerId, ids) =>
+      void runner.push({ type: 'StandaloneDevices', at: runner.now(), containerId, ids }),
     shutDown: (how) => {
       const mode = { unregister: how === 'unregister', keepExecutors: how === 'leave' };
       runner.push({ type: 'ShutdownRequested', at: runner.now(), ...mode });

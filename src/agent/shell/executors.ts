@@ -60,6 +60,8 @@ export interface Executors {
   adoptHosted(containerId: ContainerId): void;
   /** Changes the limits of containers that do not have a control group of the agent. */
   resize(containerId: ContainerId, limits: () => ResourceLimits): void;
+  /** The cgroup of a running container, if it has one. */
+  groupOf(containerId: ContainerId): ContainerGroup | undefined;
   destroy(containerId: ContainerId): void;
   /** Kills all containers except those of `keep`; resolves when they are gone. */
   destroyAll(keep?: ReadonlySet<ContainerId>): Promise<void>;
@@ -203,7 +205,7 @@ async function start(
   };
   const { group } = child;
   const resolveSecret = secrets.resolverOf(effect.frameworkInfo);
-  const about = { containerId, container, command: info, resources };
+  const about = { containerId, container, command: info, resources, devices: effect.devices };
   const request = { ...about, group, directory, user, signal, resolveSecret, secretFiles };
   return containerizer.start(child, request);
 }
@@ -381,6 +383,7 @@ export function createExecutors(options: ExecutorsOptions): Executors {
       if (container !== null) enter(containerId, container, (entry) => awaitExit(container, entry, containerId));
     },
     resize: (containerId, limits) => entries.get(containerId)?.container?.resize?.(limits()),
+    groupOf: (containerId) => entries.get(containerId)?.container?.group,
     destroy: (containerId) => {
       const entry = entries.get(containerId);
       if (entry !== undefined) destroy(entry);

@@ -14,6 +14,7 @@ import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-vo
 import { createSandbox, makeParents } from '../../containers/sandbox/sandbox.js';
 import { canSwitchUser, type User, userToRunAs } from '../../containers/launch/users.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
+import { devicesOfTask } from '../core/device-state.js';
 import type { LaunchExecutor } from '../core/events.js';
 import { describeLaunch } from '../core/launch.js';
 import type { AgentState, Executor } from '../core/state.js';
@@ -131,7 +132,7 @@ export class HostedExecutors {
       if ((executorInfo.command?.uris ?? []).length > 0) await fetch(effect, user, signal);
       const { command = {}, resources = [] } = effect.task ?? {};
       const resolveSecret = secrets.resolverOf(effect.frameworkInfo);
-      const about = { containerId, container, command, resources };
+      const about = { containerId, container, command, resources, devices: effect.devices };
       const request = { ...about, group, directory, user, signal, resolveSecret, secretFiles };
       const setup = await containerizer.prepare(request);
       if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
@@ -203,7 +204,10 @@ export class HostedExecutors {
     await this.releaseNested(nestedId);
     try {
       const secretFiles = secrets.createFilesOf({ ...request, resolve: resolveSecret });
-      const setup = await containerizer.prepare({ ...request, secretFiles, group: nestedGroup, signal: exitSignal });
+      const held = executor?.launched.get(task.taskId);
+      const devices = held && devicesOfTask(state.devices, held);
+      const own = { secretFiles, devices, group: nestedGroup, signal: exitSignal };
+      const setup = await containerizer.prepare({ ...request, ...own });
       if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
       return setup;
     } catch (error) {

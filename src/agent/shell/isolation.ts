@@ -12,7 +12,11 @@ import {
   openCgroups,
 } from '../../containers/cgroups/cgroups.js';
 import { describeExcess, type ResourceLimits } from '../../containers/cgroups/cgroup-files.js';
+import { type DeviceAccess, deviceAccess } from '../../containers/cgroups/device-filter.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
+import { hasImage } from '../../protocol/container-images.js';
+import { devicesOfContainer } from '../core/device-state.js';
+import type { AgentDevices } from './devices.js';
 import type { AgentEffect, AgentEvent } from '../core/events.js';
 import { type AgentState, isIdleWithoutCpus } from '../core/state.js';
 import { executorResources } from '../core/views.js';
@@ -24,6 +28,8 @@ export interface Isolation {
   takeOver(containerId: ContainerId): ContainerGroup | undefined;
   /** Updates the limits of an executor whose tasks have changed. */
   resize(containerId: ContainerId): void;
+  /** Updates the devices that an executor whose tasks have changed may open. */
+  confine(containerId: ContainerId): void;
   /** Reports a container that exceeded its memory limit, before any other event of it. */
   checkMemoryLimit(containerId: ContainerId): void;
   /** Removes an exited container. */
@@ -53,6 +59,13 @@ function limitsOf(state: AgentState, containerId: ContainerId): ResourceLimits {
   if (executor === undefined) return { cpus: 0, memoryBytes: 0 };
   const held = executorResources(executor);
   return { cpus: held.get('cpus') / 1000, memoryBytes: Math.floor((held.get('mem') / 1000) * MIB) };
+}
+
+/** Undefined: the agent filters nothing. The OCI runtime does so for a container with an image. */
+function accessOf({ containers, config, devices }: AgentState, containerId: ContainerId): DeviceAccess | undefined {
+  const executor = containers.get(containerId);
+  if (executor === undefined || !config.deniesDevices || hasImage(executor.info.container)) return undefined;
+  return deviceAccess(devices.all, devicesOfContainer(devices, executor));
 }
 
 interface Resizable {
@@ -125,7 +138,9 @@ export function createIsolation({ cgroups, state, push, now, warn }: IsolationOp
 
   return {
     enter(containerId, isPlain) {
-      const group = cgroups.create(containerId, limitsOf(state, containerId), isPlain);
+      const hasNested = state.containers.get(containerId)?.info.type === 'DEFAULT';
+      const kind = { isPlain, hasNested, devices: accessOf(state, containerId) };
+      const group = cgroups.create(containerId, limitsOf(state, containerId), kind);
       groups.set(containerId, group);
       return group;
     },
@@ -143,6 +158,14 @@ export function createIsolation({ cgroups, state, push, now, warn }: IsolationOp
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') warn('failed to resize a container', error as Error);
       }
     },
+    confine(containerId) {
+      const access = accessOf(state, containerId);
+      try {
+        if (access !== undefined) groups.get(containerId)?.filterDevices(access);
+      } catch (error) {
+        warn('failed to change the devices of a container', error as Error);
+      }
+    },
     checkMemoryLimit: (containerId) => checkMemoryLimit(containerId),
     leave: (containerId) => void groups.delete(containerId),
     stop: () => clearInterval(timer),
@@ -154,6 +177,7 @@ interface CgroupsRequest {
   readonly isolation?: CgroupsOptions | undefined;
   /** For those with images. */
   readonly imageIsolation?: CgroupsOptions | undefined;
+  readonly devices?: AgentDevices | undefined;
   readonly log: LogFunction;
 }
 
@@ -164,13 +188,28 @@ function commonOptions(isolation: CgroupsOptions | undefined, ofImages: CgroupsO
 }
 
 /**
- * Each agent of a machine has its own cgroup directory, with the name of its runtime directory. Throws MeteError:
+ * Each agent of a machine has its own cgroup directory, with the name of its runtime directory. Rejects with MeteError:
  * INVALID_ARGUMENT for a wrong setting, NOT_AVAILABLE if the machine does not support `isolation`.
  */
-export function openAgentCgroups(
-  { isolation, imageIsolation, log }: CgroupsRequest,
-  runtimeDir: string,
-): Cgroups | null {
+export async function openAgentCgroups(request: CgroupsRequest, runtimeDir: string): Promise<Cgroups | null> {
+  const { isolation, devices, log } = request;
+  const plain = openFor(request, runtimeDir);
+  const access = deviceAccess(devices?.all ?? [], []);
+  if (isolation === undefined || access.denied.length === 0) return plain;
+  try {
+    const controllers = [...isolation.controllers, 'devices' as const];
+    const filtering = openFor({ ...request, isolation: { ...isolation, controllers } }, runtimeDir);
+    // Filters need more privileges than limits do.
+    const kind = { isPlain: true, devices: access };
+    await filtering?.create(`probe-${process.pid}`, { cpus: 1, memoryBytes: 0 }, kind).close();
+    return filtering;
+  } catch (error) {
+    log('warn', 'cannot deny tasks the devices of others', { error: (error as Error).message });
+    return plain;
+  }
+}
+
+function openFor({ isolation, imageIsolation, log }: CgroupsRequest, runtimeDir: string): Cgroups | null {
   const open = (options: CgroupsOptions): Cgroups =>
     openCgroups({ ...options, directory: join(options.directory, basename(runtimeDir)) });
   if (imageIsolation !== undefined) {

@@ -2,10 +2,14 @@
 import { join } from 'node:path';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import type { Cgroups } from '../../containers/cgroups/cgroups.js';
+import { setupOf } from '../../containers/containerizer.js';
+import { isOciSetup } from '../../containers/oci/setup.js';
 import type { AgentConfig } from '../core/config.js';
 import { createAgent } from '../core/create.js';
+import { adoptDevices } from '../core/devices.js';
 import type { AgentState } from '../core/state.js';
 import type { CommandHosts } from './command-hosts.js';
+import { withFormerDevices } from './devices.js';
 import type { Leftovers } from './executors.js';
 import {
   containersOf, findLeftovers, forgetRun, type FormerRun, recoverableId, withoutRun,
@@ -15,7 +19,8 @@ import type { AgentOptions } from './agent-options.js';
 /** Adds the former agent id to the configuration, if the agent may keep it. */
 function withFormerId(config: AgentConfig, former: FormerRun, options: AgentOptions): AgentConfig {
   const { agentInfo, reconfigurationPolicy = 'equal' } = config;
-  const info = { ...agentInfo, resources: resourcesToMessages(config.resources) };
+  const now = { ...agentInfo, resources: resourcesToMessages(config.resources) };
+  const info = withFormerDevices(now, former.recovered.agentInfo ?? now, config.devices ?? []);
   // An agent with --port 0 gets another port at each start, so a changed port does not make it another agent.
   const takesAnyPort = options.port === 0 && options.advertise?.port === undefined;
   const id =
@@ -53,6 +58,10 @@ export async function recoverAgent(
   options: AgentOptions,
 ): Promise<{ state: AgentState; leftovers: Leftovers }> {
   const state = await recoverState(config, former, options);
+  adoptDevices(state, (containerId) => {
+    const setup = setupOf(options.containerizers ?? [], containerId);
+    return setup !== null && isOciSetup(setup) ? setup.gpus : [];
+  });
   const leftovers = await findLeftovers(state, former, join(config.workDir, 'slaves'), hosts, options.containerizers);
   const keep = containersOf(leftovers);
   await cgroups?.sweep(keep);

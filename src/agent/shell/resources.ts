@@ -15,8 +15,6 @@ export interface Machine {
   readonly memoryBytes: number | null;
   /** Size of the file system of the work directory. */
   readonly diskBytes: number | null;
-  /** GPUs that containers can use. */
-  readonly gpus?: number | undefined;
 }
 
 /** Resources with the names of all given kinds, including those given as zero. */
@@ -40,11 +38,10 @@ function usableMb(bytes: number, fromBytes: number, spareBytes: number): number 
 
 /** The default values by kind, as text. */
 export function detectedResources(machine: Machine): Readonly<Record<string, string>> {
-  const { cpus, memoryBytes, diskBytes: bytes, gpus = 0 } = machine;
+  const { cpus, memoryBytes, diskBytes: bytes } = machine;
   const memory = memoryBytes === null ? DEFAULT_MEMORY_BYTES / MIB : usableMb(memoryBytes, 2 * GIB, GIB);
   const disk = bytes === null ? DEFAULT_DISK_BYTES / MIB : usableMb(bytes, 10 * GIB, 5 * GIB);
-  const usual = { cpus: String(cpus ?? DEFAULT_CPUS), mem: String(memory), disk: String(disk), ports: DEFAULT_PORTS };
-  return gpus === 0 ? usual : { ...usual, gpus: String(gpus) };
+  return { cpus: String(cpus ?? DEFAULT_CPUS), mem: String(memory), disk: String(disk), ports: DEFAULT_PORTS };
 }
 
 /**

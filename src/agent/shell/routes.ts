@@ -106,7 +106,10 @@ function contextOf(options: RouteOptions): AgentReadContext {
     access,
     workDir,
     pruneImages,
-    sessions: new Sessions((containerId) => setupOf(containerizers, containerId)),
+    sessions: new Sessions(({ containerId }, parentId) => ({
+      setup: setupOf(containerizers, parentId),
+      entrances: (driver.executors.groupOf(containerId) ?? standalone.groupOf(containerId))?.entrances ?? [],
+    })),
     standalone,
     driver,
     nowMs,

@@ -25,6 +25,7 @@ import { describeAgent, listensEverywhere } from './agent-info.js';
 import { type AgentHandlers, openListener } from './agent-listener.js';
 import { ClusterAcls } from './cluster-acls.js';
 import { CommandHosts } from './command-hosts.js';
+import { modelAttributes, withDevices } from './devices.js';
 import { containersOf, forgetRun, type FormerRun, openFormerRun, readBootId } from './recover-containers.js';
 import { completeResources, readMachine } from './resources.js';
 import { openAccess } from './operator-access.js';
@@ -75,19 +76,21 @@ function watchOf(master: string | MasterWatch): MasterWatch {
 function resourcesOf(options: AgentOptions, workDir: string): Resources {
   const given = options.resources ?? Resources.EMPTY;
   const cpuset = options.imageIsolation?.cpuset ?? options.isolation?.cpuset;
-  const machine = { ...readMachine(workDir, cpuset), gpus: options.gpus };
-  if (given instanceof Resources) return completeResources(given, new Set(), machine);
-  return completeResources(given.value, given.names, machine);
+  const { value, names } = given instanceof Resources ? { value: given, names: new Set<string>() } : given;
+  return withDevices(completeResources(value, names, readMachine(workDir, cpuset)), options.devices?.all ?? []);
 }
 
 function configOf(options: AgentOptions, port: number, workDir: string, startMs: number): AgentConfig {
-  const { info, ip, advertisedIp } = describeAgent(options, port);
+  const devices = options.devices?.all ?? [];
+  const attributes = [...(options.attributes ?? []), ...modelAttributes(devices)];
+  const { info, ip, advertisedIp } = describeAgent({ ...options, attributes }, port);
   const { switchUser = canSwitchUser() } = options.core;
   return {
     ...options.core,
     release: options.version,
     agentInfo: info,
     resources: resourcesOf(options, workDir),
+    devices,
     workDir,
     seed: randomInt(2 ** 32),
     // Executors run on this machine, so they use the bound port.
@@ -122,7 +125,7 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
     const { strict = true, bootId = readBootId(), log, onStep } = options;
     const damage = (error: string): void => log('error', 'skipping a corrupted part of the checkpoint', { error });
     const onRecordFailure = (error: Error): void => log('warn', 'failed to record a process', { error: error.message });
-    const cgroups = openAgentCgroups(options, runtimeDir);
+    const cgroups = await openAgentCgroups(options, runtimeDir);
     const kept = { strict, bootId, runtimeDir, damage, onRecordFailure, onStep };
     const former = await openFormerRun(workDir.metaDirectory, kept);
     const hosts = await openHosts(workDir, bootId, options);
@@ -157,7 +160,7 @@ interface Held {
 function driverSettings({ limits, ...options }: AgentOptions): Pick<
   AgentDriverOptions,
   | 'transport' | 'tokenKey' | 'audit' | 'limits' | 'isolatesOnlyImages' | 'sandboxLimits' | 'portLimits' | 'onStep'
-  | 'onDefect'
+  | 'onDefect' | 'devices'
 > {
   return {
     transport: options.transportToMaster ?? options.transport,
@@ -167,6 +170,7 @@ function driverSettings({ limits, ...options }: AgentOptions): Pick<
     isolatesOnlyImages: options.isolation === undefined,
     sandboxLimits: options.sandboxLimits,
     portLimits: options.portLimits,
+    devices: options.devices,
     onStep: options.onStep,
     onDefect: options.onDefect,
   };
@@ -181,7 +185,8 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   const onFault = (error: unknown): void => log('error', 'request handler failed', { error: stackText(error) });
   const listener = await openListener(options, former, handlers, onFault);
   const clock = createRealClock();
-  const config = configOf(options, listener.port, workDir.path, clock.nowMs());
+  const deniesDevices = cgroups?.filtersDevices ?? false;
+  const config = { ...configOf(options, listener.port, workDir.path, clock.nowMs()), deniesDevices };
   const recovered = recoverAgent(config, former, cgroups, hosts, options);
   const { state, leftovers } = await recovered.catch(async (error: unknown) => {
     await listener.close('the agent failed to start');
@@ -213,7 +218,8 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   void lock.lost.then((error) => exit(endWithoutStore(state, error)));
   const nowMs = (): number => clock.nowMs();
   const gc = startGc(options, workDir, state, log);
-  const standalone = new StandaloneContainers({ workDir: workDir.path, containerizers, cgroups, secrets });
+  const devices = { devices: state.devices, holdDevices: driver.holdDevices };
+  const standalone = new StandaloneContainers({ workDir: workDir.path, containerizers, cgroups, secrets, ...devices });
   const where = { workDir: workDir.path, logFile, gc, containerizers, standalone, pruneImages: options.pruneImages };
   handlers.routes = createRoutes({ state, driver, hosts, nowMs, version, ...where, access, level, onFault });
   driver.recover(leftovers);

@@ -1,6 +1,6 @@
 /** The columns of agents, and which of them `mete agents` and the web UI show. */
 import { hostPort } from '../../base/host-port.js';
-import type { AgentJson } from '../../protocol/master-responses.js';
+import type { AgentJson, DeviceJson } from '../../protocol/master-responses.js';
 import { amountOf, resourceText, type SharedColumn } from './column.js';
 
 /** `europe / a` */
@@ -14,6 +14,31 @@ function useOf(kind: string, title: string): SharedColumn<AgentJson> {
   const value = ({ used_resources: used }: AgentJson): number => amountOf(used, kind);
   return { title, heading: kind.toUpperCase(), value, use: { kind, total } };
 }
+
+/** The task or executor that has a device; '' for none, or one that the user may not view. */
+function holderOf({ task_id: task, executor_id: executor }: DeviceJson): string {
+  return task ?? executor ?? '';
+}
+
+/** `4 NVIDIA A100, 1 lost; used by train.0 train.1` */
+function devicesText({ devices = [] }: AgentJson): string {
+  const counts = new Map<string, number>();
+  for (const { model, resource } of devices) counts.set(model || resource, (counts.get(model || resource) ?? 0) + 1);
+  const lost = devices.filter(({ state }) => state === 'lost').length;
+  if (lost > 0) counts.set('lost', lost);
+  const holders = [...new Set(devices.map(holderOf))].filter((id) => id !== '');
+  const text = [...counts].map(([name, count]) => `${count} ${name}`).join(', ');
+  return holders.length === 0 ? text : `${text}; used by ${holders.join(' ')}`;
+}
+
+export const DEVICE_COLUMNS = {
+  resource: { title: 'Resource', value: ({ resource }) => resource },
+  id: { title: 'Device', value: ({ id }) => id },
+  model: { title: 'Model', value: ({ model }) => model },
+  memory: { title: 'Memory', value: ({ memory_mb: mb }) => mb ?? '', format: 'mem' },
+  state: { title: 'State', value: ({ state }) => state },
+  holder: { title: 'Task', value: holderOf },
+} as const satisfies Readonly<Record<string, SharedColumn<DeviceJson>>>;
 
 const COLUMNS = {
   id: { title: 'ID', value: ({ id }) => id, format: 'id' },
@@ -33,6 +58,7 @@ const COLUMNS = {
     title: 'Attributes',
     value: ({ attributes }) => Object.entries(attributes).map(([name, value]) => `${name}:${value}`).join(' '),
   },
+  devices: { title: 'Devices', value: devicesText },
   release: { title: 'Release', value: ({ release = '' }) => release },
   registered: { title: 'Registered', value: ({ registered_time: at }) => at, format: 'time' },
 } satisfies Readonly<Record<string, SharedColumn<AgentJson>>>;
@@ -44,10 +70,12 @@ export const AGENT_COLUMNS: Readonly<Record<AgentColumn, SharedColumn<AgentJson>
 /** Scripts rely on the order: new columns come last. */
 export const AGENT_LISTS = {
   script: ['id', 'host', 'activity', 'total', 'used', 'offered', 'release'],
-  /** Without GPUs if no agent has any, and without the release if all have the same. */
-  terminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk'],
-  wideTerminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'offered'],
-  web: ['host', 'state', 'cpus', 'mem', 'disk', 'gpus', 'domain', 'attributes', 'release', 'registered', 'id'],
+  /** Without GPUs and devices if no agent has any, and without the release if all have the same. */
+  terminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'devices'],
+  wideTerminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'devices', 'offered'],
+  web: [
+    'host', 'state', 'cpus', 'mem', 'disk', 'gpus', 'devices', 'domain', 'attributes', 'release', 'registered', 'id',
+  ],
 } as const satisfies Readonly<Record<string, readonly AgentColumn[]>>;
 
 export function agentState({ active, connected, deactivated, drain_info: drain }: AgentJson): string {

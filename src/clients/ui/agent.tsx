@@ -1,10 +1,10 @@
 /** Page of an agent, and page of a framework on an agent. Frameworks and executors are read from the agent. */
 import type { AgentExecutorJson, AgentFrameworkJson, AgentStateJson } from '../../protocol/agent-responses.js';
-import type { AgentJson } from '../../protocol/master-responses.js';
+import type { AgentJson, DeviceJson } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { AgentActions } from './actions.jsx';
 import { AgentErrorNotice, useAgent } from './agent-client.jsx';
-import { AGENT_COLUMNS, agentState } from '../columns/agents.js';
+import { AGENT_COLUMNS, agentState, DEVICE_COLUMNS } from '../columns/agents.js';
 import { toneOf } from './agent-status.js';
 import { usePageContext } from './context.js';
 import { executorPath } from './executor-ids.js';
@@ -98,6 +98,21 @@ const RESERVED: readonly Column<Reservation>[] = [
   { title: 'Resources', value: ({ resources }) => amounts(resources) },
 ];
 
+function holderLink(device: DeviceJson): JSX.Element | string {
+  const { framework_id: framework, task_id: task } = device;
+  if (framework === undefined || task === undefined) return DEVICE_COLUMNS.holder.value(device);
+  return <a href={link(['frameworks', framework, 'tasks', task])}>{task}</a>;
+}
+
+const DEVICES: readonly Column<DeviceJson>[] = [
+  DEVICE_COLUMNS.id,
+  DEVICE_COLUMNS.resource,
+  DEVICE_COLUMNS.model,
+  { ...DEVICE_COLUMNS.memory, show: ({ memory_mb: mb = 0 }) => (mb === 0 ? '' : amount(mb, 'mem')), isNumber: true },
+  DEVICE_COLUMNS.state,
+  { ...DEVICE_COLUMNS.holder, show: holderLink },
+];
+
 function factsOf(agent: AgentJson): readonly Fact[] {
   return [
     { name: 'State', value: <Status tone={toneOf(agent)}>{agentState(agent)}</Status> },
@@ -128,6 +143,9 @@ function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: 
       <FactList of={factsOf(agent)} />
       <AgentActions agent={agent} />
       <ResourceBars of={bars} />
+      {agent.devices === undefined || agent.devices.length === 0 ? null : (
+        <Table name="devices" title="Devices" rows={agent.devices} columns={DEVICES} keyOf={({ id }) => id} empty="" />
+      )}
       {roles.length === 0 ? null : (
         <Table name="reserved" title="Reservations" rows={roles} columns={RESERVED} keyOf={keyOf} empty="" />
       )}

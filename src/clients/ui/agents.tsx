@@ -20,10 +20,12 @@ const COLUMNS = webColumns(AGENT_COLUMNS, AGENT_LISTS.web, {
   state: { show: (agent) => <Status tone={toneOf(agent)}>{agentState(agent)}</Status> },
 });
 
-/** All columns, with GPUs if there are any. */
+/** All columns, with GPUs and devices if there are any. */
 function columnsFor(agents: readonly AgentJson[]): readonly Column<AgentJson>[] {
   const hasGpus = agents.some(({ resources }) => amountOf(resources, 'gpus') > 0);
-  return hasGpus ? COLUMNS : COLUMNS.filter(({ title }) => title !== AGENT_COLUMNS.gpus.title);
+  const hasDevices = agents.some(({ devices = [] }) => devices.length > 0);
+  const hidden = [...(hasGpus ? [] : [AGENT_COLUMNS.gpus]), ...(hasDevices ? [] : [AGENT_COLUMNS.devices])];
+  return COLUMNS.filter(({ title }) => !hidden.some((column) => column.title === title));
 }
 
 const AWAITED: readonly Column<AwaitedAgentJson>[] = [

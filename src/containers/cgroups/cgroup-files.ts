@@ -87,9 +87,8 @@ export function writesFor(
   rules: GroupRules,
 ): Write[] {
   if (controller === 'cpu') return cpuWrites(version, limits, rules);
-  // Containers inherit it from the cgroup of the agent.
-  if (controller === 'cpuset') return [];
-  return memoryWrites(version, limits, beforeBytes, rules);
+  // Containers inherit their cpuset from the cgroup of the agent, and devices are no amounts.
+  return controller === 'memory' ? memoryWrites(version, limits, beforeBytes, rules) : [];
 }
 
 /** Files with memory statistics: OOM kills, the limit, and the peak usage (in v2 only since Linux 5.19). */

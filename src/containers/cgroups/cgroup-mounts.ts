@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseMounts } from '../processes/mounts.js';
 
-export type Controller = 'cpu' | 'memory' | 'cpuset';
+export type Controller = 'cpu' | 'memory' | 'cpuset' | 'devices';
 
 export interface Place {
   readonly version: 1 | 2;
@@ -27,6 +27,8 @@ export function findController(controller: Controller, mountInfo: string): Place
   const mounts = parseMounts(mountInfo);
   const own = mounts.find(({ type, options }) => type === 'cgroup' && options.includes(controller));
   if (own !== undefined) return { version: 1, path: own.path };
-  const common = mounts.find(({ type, path }) => type === 'cgroup2' && controllersOf(path).includes(controller));
+  // In v2 every cgroup can filter devices.
+  const has = (path: string): boolean => controller === 'devices' || controllersOf(path).includes(controller);
+  const common = mounts.find(({ type, path }) => type === 'cgroup2' && has(path));
   return common === undefined ? null : { version: 2, path: common.path };
 }

@@ -17,6 +17,8 @@ import { type Controller, findController, type Place } from './cgroup-mounts.js'
 import { signal } from '../processes/members.js';
 import { SET_USER } from '../launch/child.js';
 import { confine, type Cpuset, inheritCpuset } from './cpuset.js';
+import { delegatedDirectory, prepareUnified } from './delegation.js';
+import { type DeviceAccess, filterDevices } from './device-filter.js';
 import { parseMounts, readMountInfo } from '../processes/mounts.js';
 
 export interface CgroupsOptions extends GroupRules {
@@ -37,6 +39,8 @@ export interface ContainerGroup {
   /** The cgroup below the mount point of each controller, starting with a slash. */
   readonly path: string;
   resize(limits: ResourceLimits): void;
+  /** Has no effect without the controller `devices`. Throws if the kernel refuses. */
+  filterDevices(access: DeviceAccess): void;
   /**
    * Not null once the OOM killer killed a process of the container because of its memory limit; also after `close`.
    * `isThorough`: also in nested cgroups, which takes longer.
@@ -48,9 +52,20 @@ export interface ContainerGroup {
   close(): Promise<void>;
 }
 
+export interface GroupKind {
+  /** The container has no image, and starts none. */
+  readonly isPlain?: boolean;
+  /** OCI runtimes create cgroups below it. */
+  readonly hasNested?: boolean;
+  /** Absent: all devices are allowed. */
+  readonly devices?: DeviceAccess | undefined;
+}
+
 export interface Cgroups {
-  /** Throws MeteError NOT_AVAILABLE if the kernel refuses. `isPlain`: the container has no image. */
-  create(containerId: string, limits: ResourceLimits, isPlain?: boolean): ContainerGroup;
+  /** Whether containers without an image have the controller `devices`. */
+  readonly filtersDevices: boolean;
+  /** Throws MeteError NOT_AVAILABLE if the kernel refuses. */
+  create(containerId: string, limits: ResourceLimits, kind?: GroupKind): ContainerGroup;
   /** The cgroup of a container launched by a former run; null if it has none. */
   find(containerId: string): ContainerGroup | null;
   /** Kills and removes all cgroups except those of `keep`. */
@@ -69,17 +84,13 @@ function refused(value: string, reason: string, cause?: unknown): MeteError {
   return new MeteError('NOT_AVAILABLE', { field: 'isolation', value, reason, hint, cause });
 }
 
-/** In v2 a controller must be enabled in `cgroup.subtree_control` of each parent directory. */
-function prepareTree(tree: Tree, directory: string): void {
-  const controllers = tree.controllers.map((name) => `+${name}`).join(' ');
-  let path = tree.path;
-  for (const name of directory.split('/')) {
-    if (tree.version === 2) writeFileSync(join(path, 'cgroup.subtree_control'), controllers);
-    path = join(path, name);
-    mkdirSync(path, { recursive: true });
-  }
-  if (tree.version === 2) writeFileSync(join(path, 'cgroup.subtree_control'), controllers);
+function prepareTree({ version, path, root, controllers }: Tree, directory: string): void {
+  if (version === 1) mkdirSync(root, { recursive: true });
+  else prepareUnified(path, directory, controllers.filter((name) => name !== 'devices'));
 }
+
+/** In v2 the cgroup of a container with nested ones has no processes itself: they are in this child. */
+const LEAF = 'leaf';
 
 /** Sets the CPUs and memory nodes of the agent's containers. */
 function prepareCpuset({ version, path, root, controllers }: Tree, { directory, cpuset = {} }: CgroupsOptions): void {
@@ -186,7 +197,10 @@ function groupOf(
     return found;
   };
   return {
-    entrances: trees.map((tree) => join(pathIn(tree), 'cgroup.procs')),
+    get entrances() {
+      const leafIn = (tree: Tree): string => (tree.version === 2 && existsSync(join(pathIn(tree), LEAF)) ? LEAF : '');
+      return trees.map((tree) => join(pathIn(tree), leafIn(tree), 'cgroup.procs'));
+    },
     path: join('/', rules.directory, containerId),
     resize(limits) {
       for (const tree of trees) {
@@ -197,6 +211,10 @@ function groupOf(
         }
       }
       limitBytes = Math.max(limitBytes ?? 0, limits.memoryBytes);
+    },
+    filterDevices(access) {
+      const tree = trees.find(({ controllers }) => controllers.includes('devices'));
+      if (tree !== undefined) filterDevices(pathIn(tree), tree.version, access);
     },
     excess,
     hasOomKill: async () => {
@@ -211,7 +229,10 @@ function groupOf(
 }
 
 /** Creates the directories of the agent. Throws MeteError NOT_AVAILABLE if containers cannot be isolated. */
-export function openCgroups(options: CgroupsOptions): Cgroups {
+export function openCgroups(given: CgroupsOptions): Cgroups {
+  const place = findController(given.controllers[0] ?? 'cpu', given.mountInfo ?? readMountInfo());
+  const directory = place?.version === 2 ? delegatedDirectory(place.path, given.directory) : given.directory;
+  const options = { ...given, directory };
   const named = options.controllers.map((name) => `cgroups/${name}`).join(',');
   let trees: Tree[];
   try {
@@ -230,15 +251,18 @@ export function openCgroups(options: CgroupsOptions): Cgroups {
     groupOf(own, others, containerId, isNew, options);
   const plainTrees = treesWith(trees, options.plainControllers ?? options.controllers);
   return {
-    create(containerId, limits, isPlain = false) {
+    filtersDevices: plainTrees.some(({ controllers }) => controllers.includes('devices')),
+    create(containerId, limits, { isPlain = false, hasNested = false, devices } = {}) {
       const own = isPlain ? plainTrees : trees;
       const made = group(containerId, own, true);
       try {
         for (const { root, version, controllers } of own) {
           mkdirSync(join(root, containerId));
           if (version === 1 && controllers.includes('cpuset')) inheritCpuset(join(root, containerId));
+          if (version === 2 && hasNested) mkdirSync(join(root, containerId, LEAF));
         }
         made.resize(limits);
+        if (devices !== undefined) made.filterDevices(devices);
         return made;
       } catch (cause) {
         void made.close();

@@ -33,6 +33,13 @@ function groupsFrom(path: string, mount: Mount): string[] {
   return found;
 }
 
+/** The directory of this process's cgroup in v2; null if that is not mounted. */
+export function ownUnifiedCgroup(): string | null {
+  const path = /^0::(.*)$/m.exec(readText('/proc/self/cgroup'))?.[1];
+  const mount = parseMounts(readMountInfo()).find(({ type }) => type === 'cgroup2');
+  return path === undefined || mount === undefined ? null : groupsFrom(path, mount)[0]!;
+}
+
 /** `quota period` in microseconds; `max` and -1 mean no limit. */
 function cpusOf(quota: string | undefined, period: string | undefined): number | null {
   const cpus = Number(quota) / Number(period);

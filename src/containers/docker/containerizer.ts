@@ -152,7 +152,7 @@ class DockerContainerizer implements Containerizer {
     const labels = { [WORK_DIR_LABEL]: workDir, [ID_LABEL]: containerId };
     const persistent = openVolumes(workDir, resources, directory);
     const about = { container, command, resources, directory, secretFiles, persistent, environment, labels };
-    const body = describeContainer(about, this.options);
+    const body = describeContainer({ ...about, devices: request.devices }, this.options);
     prepareSandboxVolumes(container, directory, persistent, user);
     // The user of the image may be any. On the machine others cannot enter the directory of the files.
     for (const file of secretFiles?.values() ?? []) chmodSync(file, 0o444);

@@ -28,6 +28,8 @@ export interface HostConfig {
   CapAdd?: string[];
   CapDrop?: string[];
   Devices?: { PathOnHost: string; PathInContainer: string; CgroupPermissions: string }[];
+  /** Since version 1.40 of the API. */
+  DeviceRequests?: { Driver: string; DeviceIDs: string[]; Capabilities: string[][] }[];
   Dns?: string[];
   DnsOptions?: string[];
   DnsSearch?: string[];

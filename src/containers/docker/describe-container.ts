@@ -9,6 +9,7 @@ import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volu
 import { checkHostPorts } from '../port-mappings.js';
 import type { CommandInfo, Resource } from '../../protocol/messages/common.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
+import type { Device } from '../../resources/devices.js';
 import type { BindMount, CreateBody, HostConfig } from './create-body.js';
 import { applyParameter } from './parameters.js';
 
@@ -30,6 +31,7 @@ export interface DockerRequest {
   readonly container: ContainerInfo;
   readonly command: CommandInfo;
   readonly resources: readonly Resource[];
+  readonly devices?: readonly Device[] | undefined;
   /** The sandbox on the agent. */
   readonly directory: string;
   /** The files of volumes with secrets, by the path in the container. */
@@ -133,6 +135,18 @@ function commandOf({ shell = true, value, arguments: args = [] }: CommandInfo): 
   return Cmd.length === 0 ? {} : { Cmd };
 }
 
+/** As `docker run --gpus` and `--device`. */
+function devicesOf(devices: readonly Device[]): Partial<HostConfig> {
+  const DeviceRequests = [...new Set(devices.flatMap(({ dockerDriver }) => dockerDriver ?? []))].map((Driver) => {
+    const DeviceIDs = devices.filter(({ dockerDriver }) => dockerDriver === Driver).map(({ id }) => id);
+    return { Driver, DeviceIDs, Capabilities: [['gpu']] };
+  });
+  const plain = devices.filter(({ dockerDriver }) => dockerDriver === undefined);
+  const paths = new Set(plain.flatMap(({ nodes, driverNodes = [] }) => [...driverNodes, ...nodes]));
+  const Devices = [...paths].map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rwm' }));
+  return { ...(Devices.length === 0 ? {} : { Devices }), ...(DeviceRequests.length === 0 ? {} : { DeviceRequests }) };
+}
+
 /** A task may use some of the operator's CPUs. */
 function checkCpus({ HostConfig: { CpusetCpus = '' } }: CreateBody, { cpuset }: DockerRules): void {
   const allowed = cpuset?.cpus;
@@ -166,6 +180,7 @@ export function describeContainer(request: DockerRequest, rules: DockerRules): C
       PortBindings: {},
       ...(docker.privileged === true ? { Privileged: true } : {}),
       ...limitsOf(resources, rules),
+      ...devicesOf(request.devices ?? []),
       ...(rules.cpuset?.cpus === undefined ? {} : { CpusetCpus: rules.cpuset.cpus }),
       ...(rules.cpuset?.mems === undefined ? {} : { CpusetMems: rules.cpuset.mems }),
     },

@@ -1,11 +1,12 @@
 /**
- * Devices of the Container Device Interface (CDI): makers of GPUs and other devices describe in files what a container
- * needs to use one. Source: the CDI specification 0.8; only its JSON form is read.
+ * Devices of the Container Device Interface (CDI): makers of GPUs and other devices describe in files, in YAML or JSON,
+ * what a container needs to use one. Source: the CDI specification 1.1; its network devices and Intel RDT are ignored.
  */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import { decodeText } from '../../base/text-decoder.js';
+import type { Device } from '../../resources/devices.js';
+import { numbersOf, readDataFile } from '../devices/machine-files.js';
 import type { DeviceRule, Hook, Mount, OciDevice, OciSpec } from './spec.js';
 
 interface DeviceNode {
@@ -18,6 +19,7 @@ interface DeviceNode {
 }
 
 interface Edits {
+  readonly additionalGids?: readonly number[];
   readonly env?: readonly string[];
   readonly deviceNodes?: readonly DeviceNode[];
   readonly mounts?: readonly { hostPath: string; containerPath: string; options?: readonly string[] }[];
@@ -33,6 +35,8 @@ interface CdiFile {
 /** A device by its full name, such as `nvidia.com/gpu=0`. */
 export interface CdiDevice {
   readonly name: string;
+  /** All its names, without the kind. */
+  readonly aliases: readonly string[];
   /** What all devices of the file need, then what this one needs. */
   readonly edits: readonly Edits[];
 }
@@ -41,26 +45,35 @@ export const CDI_DIRECTORIES = ['/etc/cdi', '/var/run/cdi'];
 
 function filesIn(directory: string): string[] {
   try {
-    return readdirSync(directory).filter((name) => name.endsWith('.json')).sort().map((name) => join(directory, name));
+    const names = readdirSync(directory).filter((name) => /\.(json|yaml)$/.test(name));
+    return names.sort().map((name) => join(directory, name));
   } catch {
     return [];
   }
 }
 
-function readCdiFile(path: string): CdiFile {
+/** Null, after a call of `invalid`, for an invalid file: those of other devices still count. */
+async function readCdiFile(path: string, invalid: (error: MeteError) => void): Promise<CdiFile | null> {
   try {
-    const file = JSON.parse(decodeText(readFileSync(path), { field: 'CDI file', value: path })) as CdiFile | null;
-    if (typeof file?.kind === 'string') return file;
-    throw new Error('it has no kind');
+    const file = (await readDataFile(path, 'CDI file')) as CdiFile | null;
+    if (typeof file?.kind !== 'string') throw new Error('it has no kind');
+    // Each of these throws for a list that is none.
+    for (const { containerEdits = {} } of [file, ...(file.devices ?? [])]) nodePathsOf(containerEdits);
+    return file;
   } catch (cause) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'CDI file',
-      value: path,
-      reason: (cause as Error).message,
-      hint: 'create it again, or remove it',
-      cause,
-    });
+    const [reason, hint] = [(cause as Error).message, 'create it again, or remove it'];
+    invalid(new MeteError('INVALID_ARGUMENT', { field: 'CDI file', value: path, reason, hint, cause }));
+    return null;
   }
+}
+
+function nodePathsOf({ deviceNodes = [] }: Edits): string[] {
+  return deviceNodes.map(({ path, hostPath = path }) => hostPath);
+}
+
+/** The files in /dev that only this device needs. */
+export function hostNodesOf({ edits }: CdiDevice): string[] {
+  return nodePathsOf(edits.at(-1) ?? {});
 }
 
 /** Identifies a device among those of a file: NVIDIA's tool lists each GPU by its index and again by its UUID. */
@@ -70,31 +83,51 @@ function identityOf(name: string | number, edits: Edits): string {
 
 /**
  * The devices of a kind, such as `nvidia.com/gpu`, each by its first name. Names for several devices (`all`) are left
- * out. Throws MeteError INVALID_ARGUMENT for an invalid file.
+ * out. Later directories take precedence.
  */
-export function readCdiDevices(kind: string, directories: readonly string[] = CDI_DIRECTORIES): CdiDevice[] {
+export async function readCdiDevices(
+  kind: string,
+  directories: readonly string[],
+  invalid: (error: MeteError) => void,
+): Promise<CdiDevice[]> {
   const devices = new Map<string, CdiDevice>();
   for (const path of directories.flatMap(filesIn)) {
-    const file = readCdiFile(path);
-    if (file.kind !== kind) continue;
-    const known = new Set<string>();
-    for (const { name, containerEdits = {} } of file.devices ?? []) {
-      const identity = identityOf(name, containerEdits);
-      if (name === 'all' || known.has(identity)) continue;
-      known.add(identity);
-      devices.set(`${kind}=${name}`, { name: `${kind}=${name}`, edits: [file.containerEdits ?? {}, containerEdits] });
+    const file = await readCdiFile(path, invalid);
+    if (file?.kind !== kind) continue;
+    const known = new Map<string, string[]>();
+    for (const { name: own, containerEdits = {} } of file.devices ?? []) {
+      if (own === 'all') continue;
+      const [identity, name] = [identityOf(own, containerEdits), `${kind}=${own}`];
+      const aliases = known.get(identity) ?? [];
+      const edits = [file.containerEdits ?? {}, containerEdits];
+      if (aliases.length === 0) devices.set(name, { name, aliases, edits });
+      aliases.push(String(own));
+      known.set(identity, aliases);
     }
   }
   return [...devices.values()];
 }
 
-/** A device with its numbers, which files may leave out. Linux has 12 bits for major, and 20 for minor numbers. */
+/**
+ * What a container needs for a device of the agent. The files are read again, since they change with the driver.
+ * Without a description the container gets only the nodes. Rejects if the description is gone.
+ */
+export async function describeDevice({ id, cdiName, nodes, driverNodes = [] }: Device): Promise<CdiDevice> {
+  const editsFor = (paths: readonly string[]): Edits => ({ deviceNodes: paths.map((path) => ({ path })) });
+  if (cdiName === undefined) return { name: id, aliases: [], edits: [editsFor(driverNodes), editsFor(nodes)] };
+  const [kind = '', own = ''] = cdiName.split('=');
+  const all = await readCdiDevices(kind, CDI_DIRECTORIES, () => undefined);
+  const found = all.find(({ aliases }) => aliases.includes(id)) ?? all.find(({ aliases }) => aliases.includes(own));
+  if (found === undefined) throw new Error(`No valid file in ${CDI_DIRECTORIES.join(' or ')} describes ${cdiName}`);
+  return found;
+}
+
+/** A device with its numbers, which files may leave out. */
 function deviceOf({ path, hostPath = path, type, major, minor }: DeviceNode): OciDevice {
-  const kind = type === 'b' ? 'b' : 'c';
-  if (major !== undefined && minor !== undefined) return { path, type: kind, major, minor };
-  const { rdev } = statSync(hostPath);
-  const numbers = { major: (rdev >> 8) & 0xfff, minor: (rdev & 0xff) | ((rdev >> 12) & 0xfff00) };
-  return { path, type: kind, ...numbers, fileMode: 0o666 };
+  if (major !== undefined && minor !== undefined) return { path, type: type === 'b' ? 'b' : 'c', major, minor };
+  const numbers = numbersOf(hostPath);
+  if (numbers === null) throw new Error(`The device ${hostPath} does not exist`);
+  return { path, ...numbers, fileMode: 0o666 };
 }
 
 function mountsOf({ mounts = [] }: Edits): Mount[] {
@@ -124,14 +157,18 @@ export function variablesFor(devices: readonly CdiDevice[]): string[] {
 export function withDevices(spec: OciSpec, devices: readonly CdiDevice[]): OciSpec {
   if (devices.length === 0) return spec;
   const edits = editsOf(devices);
-  const nodes = edits.flatMap(({ deviceNodes = [] }) => deviceNodes);
+  const nodes = [...new Map(edits.flatMap(({ deviceNodes = [] }) => deviceNodes).map((n) => [n.path, n])).values()];
   const found = nodes.map(deviceOf);
   const rules = found.map(({ type, major, minor }, i): DeviceRule => {
     return { allow: true, type, major, minor, access: nodes[i]!.permissions ?? 'rwm' };
   });
   const { resources } = spec.linux;
+  const { user } = spec.process;
+  // The specification says to ignore the group 0.
+  const gids = edits.flatMap(({ additionalGids = [] }) => additionalGids).filter((gid) => gid !== 0);
   return {
     ...spec,
+    process: { ...spec.process, user: { ...user, additionalGids: [...new Set([...user.additionalGids, ...gids])] } },
     mounts: [...spec.mounts, ...edits.flatMap(mountsOf)],
     hooks: hooksOf(edits),
     linux: { ...spec.linux, devices: found, resources: { ...resources, devices: [...resources.devices, ...rules] } },

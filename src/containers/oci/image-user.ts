@@ -5,11 +5,18 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { MeteError } from '../../base/errors.js';
 import { ImageFiles } from '../images/layers/image-files.js';
+import type { User } from '../launch/users.js';
 
 export interface ContainerUser {
   readonly uid: number;
   readonly gid: number;
   readonly additionalGids: readonly number[];
+}
+
+/** A user of the agent's machine in a container; null is root. */
+export function containerUserOf(user: User | null): ContainerUser {
+  const { uid = 0, gid = 0, groups = [] } = user ?? {};
+  return { uid, gid, additionalGids: [...new Set([gid, ...groups])] };
 }
 
 const MAX_BYTES = 1 << 20;
@@ -41,7 +48,10 @@ function idOf(text: string | undefined): number | null {
   return text !== undefined && /^\d{1,10}$/.test(text) && Number(text) <= MAX_ID ? Number(text) : null;
 }
 
-/** `user` has the form `user[:group]`, with names or numbers. Throws MeteError INVALID_ARGUMENT. */
+/**
+ * `user` has the form `user[:group]`, with names or numbers. The primary group is also a supplementary one, or a
+ * set-group-ID program could drop it (CVE-2022-36109). Throws MeteError INVALID_ARGUMENT.
+ */
 export function findImageUser(user: string, layers: readonly string[]): ContainerUser {
   const [name = '', group] = user.split(':', 2);
   const wantedUid = idOf(name);
@@ -54,12 +64,13 @@ export function findImageUser(user: string, layers: readonly string[]): Containe
   if (group !== undefined) {
     const gid = idOf(group) ?? idOf(groups.find(([known]) => known === group)?.[2]);
     if (gid === null) throw invalidUser(user, `/etc/group of the image has no group ${group}`);
-    return { uid, gid, additionalGids: [] };
+    return { uid, gid, additionalGids: [gid] };
   }
   const member = account?.[0];
-  const additionalGids = groups.flatMap(([, , gid, members]) => {
-    const id = idOf(gid);
+  const additionalGids = groups.flatMap(([, , number, members]) => {
+    const id = idOf(number);
     return id !== null && member !== undefined && members?.split(',').includes(member) === true ? [id] : [];
   });
-  return { uid, gid: idOf(account?.[3]) ?? 0, additionalGids };
+  const gid = idOf(account?.[3]) ?? 0;
+  return { uid, gid, additionalGids: [...new Set([gid, ...additionalGids])] };
 }

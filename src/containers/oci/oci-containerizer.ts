@@ -16,11 +16,10 @@ import { checkHostPorts } from '../port-mappings.js';
 import type { User } from '../launch/users.js';
 import { bundlesIn, createBundle, IMAGE_VOLUMES, readSetup, removeBundle, writeSetup, writeSpec } from './bundle.js';
 import { ALL_CAPABILITIES, capabilitiesOf, type CapabilityLimits } from './capabilities.js';
-import { type CdiDevice, variablesFor, withDevices } from './cdi.js';
-import { type Gpus, gpusIn } from './gpus.js';
+import { type CdiDevice, describeDevice, variablesFor, withDevices } from './cdi.js';
 import { imageEnvironment } from './image-command.js';
 import { healthCheckOf } from './image-health-check.js';
-import { type ContainerUser, findImageUser } from './image-user.js';
+import { type ContainerUser, containerUserOf, findImageUser } from './image-user.js';
 import { readMachineFacts } from './machine.js';
 import type { Networks } from './network.js';
 import type { ImageVolume } from './overlay.js';
@@ -42,7 +41,6 @@ export interface OciOptions {
   readonly workDir: string;
   /** Has a folder for each container. */
   readonly directory: string;
-  readonly gpus: Gpus;
   /** Where containers see their sandbox. */
   readonly sandboxDirectory: string;
   /** The parent of the cgroups of containers without limits, below the mount point of each controller. */
@@ -55,16 +53,14 @@ export interface OciOptions {
 
 type Image = NonNullable<ContainerInfo['mesos']>['image'];
 
-const ROOT: ContainerUser = { uid: 0, gid: 0, additionalGids: [] };
-
 /** Root may become the user of the image. Other users stay what they are: the image's author is not authorized. */
 function isRoot(user: User | null): boolean {
   return user === null || user.uid === 0;
 }
 
 function userIn(image: PreparedImage, user: User | null, isNamed: boolean): ContainerUser {
-  if (user !== null && !isRoot(user)) return { uid: user.uid, gid: user.gid, additionalGids: user.groups };
-  if (isNamed || image.config.user === '') return ROOT;
+  if (user !== null && !isRoot(user)) return containerUserOf(user);
+  if (isNamed || image.config.user === '') return containerUserOf(null);
   return findImageUser(image.config.user, image.layers);
 }
 
@@ -147,6 +143,7 @@ export class OciContainers {
     checkHostPorts((container.networkInfos ?? []).flatMap(({ portMappings = [] }) => portMappings), request.resources);
     const prepared = await this.pull(request, container.mesos?.image);
     const { imageVolumes, directories } = await this.prepareImageVolumes(request, container.volumes ?? []);
+    const devices = await Promise.all((request.devices ?? []).map(describeDevice));
     const network = await networks.attach(containerId, container);
     await this.turns.next();
     signal.throwIfAborted();
@@ -165,7 +162,6 @@ export class OciContainers {
     });
     const oci = this.containerOf(containerId);
     const overlay = createBundle(oci.bundle, prepared.layers);
-    const devices = this.options.gpus.take(containerId, gpusIn(request.resources));
     const cgroupsPath = request.group?.path ?? join('/', this.options.cgroupsDirectory, containerId);
     const spec = specOf({
       ...this.limitsOf(container),
@@ -234,7 +230,6 @@ export class OciContainers {
     // Devices may have hooks, which only the runtime runs.
     const isPlain = hasEnded && setup?.gpus.length === 0;
     if (setup !== null && !(isPlain && (await forgetContainer(oci, setup.cgroupsPath)))) await deleteContainer(oci);
-    this.options.gpus.release(containerId);
     const ignore = (): void => undefined;
     // After a crash of the agent, `sweep` finds the container by its folder and its images.
     await networks.detach(containerId).catch(ignore);
@@ -248,10 +243,7 @@ export class OciContainers {
     const suffix = this.holderOf('');
     const holders = (await this.options.images.holders().catch(() => [])).filter((name) => name.endsWith(suffix));
     const own = holders.map((name) => name.slice(0, -suffix.length));
-    for (const id of new Set([...bundlesIn(this.options.directory), ...own])) {
-      this.known.add(id);
-      this.options.gpus.restore(id, this.setupOf(id)?.gpus ?? []);
-    }
+    for (const id of new Set([...bundlesIn(this.options.directory), ...own])) this.known.add(id);
     await Promise.all([...this.known].filter((id) => !keep.has(ownerOf(id))).map((id) => this.free(id)));
   }
 

@@ -27,7 +27,7 @@ export interface OciSetup extends ContainerSetup {
   readonly realTimeStopSignal?: number | undefined;
   /** HEALTHCHECK of the image, for tasks without a health check; absent: none. */
   readonly healthCheck?: ImageHealthCheck | undefined;
-  /** Names of its GPUs. */
+  /** Names of its devices. */
   readonly gpus: readonly string[];
   /** Its networks; empty: that of the agent. */
   readonly networkInfos: NetworkInfos;

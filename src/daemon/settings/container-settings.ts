@@ -35,6 +35,16 @@ const CAPABILITY_NAMES: ValueType<readonly Capability[]> = {
   },
 };
 
+const VARIABLE_NAME: ValueType<string> = {
+  ...TEXT,
+  form: '<name>',
+  read(value, source) {
+    const name = TEXT.read(value, source);
+    if (/^[A-Za-z_]\w*$/.test(name)) return name;
+    return rejectValue(source, value, 'it is not the name of a variable', 'use a name such as HIP_VISIBLE_DEVICES');
+  },
+};
+
 function capabilityNames(value: unknown): string[] | null {
   try {
     const given = (typeof value === 'string' ? JSON.parse(value) : value) as { capabilities?: unknown } | null;
@@ -61,12 +71,18 @@ export const CONTAINER_SETTINGS = {
     PATH,
     'name or path of the OCI runtime for containers of type MESOS with an image; default: runc or crun, if installed',
   ),
-  gpuKind: setting(
-    TEXT,
-    'nvidia.com/gpu',
-    'kind of CDI devices to offer as gpus, for containers with an image; read from /etc/cdi/*.json and ' +
-      '/var/run/cdi/*.json',
+  devices: setting(
+    { ...TEXT, form: '<auto|none|file>' },
+    'auto',
+    'GPUs to assign to tasks: auto finds those of NVIDIA and AMD; a file in YAML or JSON lists devices of any kind',
   ),
+  deviceCheckIntervalMs: setting(duration({ min: 1 }), MINUTE, 'interval between checks for lost devices'),
+  gpuKind: setting(TEXT, 'nvidia.com/gpu', 'kind of CDI devices to offer as gpus; read from /etc/cdi and /var/run/cdi'),
+  gpuVariable: optional(
+    VARIABLE_NAME,
+    'variable that tells tasks their GPUs; default: CUDA_VISIBLE_DEVICES for NVIDIA, ROCR_VISIBLE_DEVICES for AMD',
+  ),
+  gpuUuids: setting(FLAG, false, 'tell tasks the UUIDs of their GPUs instead of numbers'),
   effectiveCapabilities: setting(
     CAPABILITY_NAMES,
     DEFAULT_CAPABILITIES,

@@ -9,6 +9,7 @@ import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocat
 import type { OfferRows, PlannedOffer } from '../../allocator/model.js';
 import type { Authorizer } from '../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
+import type { DeviceReport } from '../../protocol/messages/agent.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';
 import type { AgentInfo, FrameworkInfo, OfferConstraintsMessage } from '../../protocol/messages/framework.js';
 import type { Maintenance } from '../../protocol/messages/maintenance.js';
@@ -84,6 +85,8 @@ export interface Agent {
   version: string;
   /** Its release of mete; undefined for other agents and older releases. */
   release: string | undefined;
+  /** As it has reported them since its latest registration. */
+  devices?: readonly DeviceReport[] | undefined;
   capabilities: ReadonlySet<string>;
   /** Total resources, including dynamic reservations and persistent volumes. */
   total: Resources;

@@ -55,6 +55,21 @@ export const reportedTask = object(
 );
 export type ReportedTask = Type.Static<typeof reportedTask>;
 
+export const deviceReport = object(
+  {
+    resource: text('The resource that counts it, such as gpus.'),
+    id: text('Unique on the agent; its UUID if it has one.'),
+    model: text('Empty if unknown.'),
+    memoryMb: optional(integer('Its memory.')),
+    isLost: flag('It has failed, and is not offered.'),
+    frameworkId: optional(frameworkId),
+    taskId: optional(taskId),
+    executorId: optional(executorId),
+  },
+  'A device of an agent, with the task or executor that has it.',
+);
+export type DeviceReport = Type.Static<typeof deviceReport>;
+
 /** Agent to master. */
 export const AGENT_CALLS = {
   REGISTER_AGENT: message('REGISTER_AGENT', 'A new agent registers.', {
@@ -86,10 +101,11 @@ export const AGENT_CALLS = {
     agentKey,
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
-  UPDATE_AGENT: message('UPDATE_AGENT', 'The total resources of the agent have changed.', {
+  UPDATE_AGENT: message('UPDATE_AGENT', 'The total resources or the devices of the agent have changed.', {
     agentId,
     totalResources: optional(resourceList),
     oversubscribedResources: optional(resourceList),
+    devices: since(4, optional(list(deviceReport, 'All its devices; absent: unchanged.'))),
     resourceVersion,
   }),
   STATUS_UPDATE: message('STATUS_UPDATE', 'A task status update for the framework.', { update: statusUpdate }),

@@ -4,7 +4,7 @@
  * what it means, and check-task.ts beside it which values are valid.
  */
 import type { Type } from 'typebox';
-import { flag, integer, list, map, number, object, oneOf, optional, text } from '../schema/schema.js';
+import { flag, integer, list, map, number, object, oneOf, optional, since, text } from '../schema/schema.js';
 
 export const HEALTH_CHECK_TYPES = ['http', 'tcp', 'command'] as const;
 
@@ -42,6 +42,7 @@ export const TASK_FIELDS = {
   resources: optional(
     map(number('Amount.'), 'Resources of a task by name; default: 1 for `cpus`, 128 (MB) for `mem`.'),
   ),
+  gpuModel: since(4, optional(text('With `gpus`: words of the model, such as `a100`, or `a100 80gb|h100`.'))),
   ports: optional(
     list(text('Name.'), 'Names of ports. Each task gets a port of its agent for `http` in `PORT_HTTP`.'),
   ),

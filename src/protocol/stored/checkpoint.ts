@@ -15,7 +15,7 @@ import { agentInfo, frameworkInfo } from '../messages/framework.js';
 import { drainConfig } from '../messages/operator-shapes.js';
 import { findFault } from '../schema/refusal.js';
 import { message } from '../messages/scheduler.js';
-import { bytes, flag, frameworkId, integer, number, optional, since, text } from '../schema/schema.js';
+import { bytes, flag, frameworkId, integer, list, number, optional, since, text } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { versionFinder } from './stored-version.js';
 import { executorInfo, statusUpdate, taskInfo } from '../messages/task.js';
@@ -27,6 +27,8 @@ export const CHECKPOINT_FORM = PROTOCOL_VERSION + 1;
 
 /** Since this format version the records of runs have their own file. */
 export const RUN_LOG_FORM = 2;
+
+const deviceIds = since(4, optional(list(text('Id.'), 'The devices that it has.')));
 
 /** The records, with the name of the corresponding file of Mesos. */
 export const CHECKPOINTS = {
@@ -52,12 +54,13 @@ export const CHECKPOINTS = {
     user: optional(text('User that it runs as, if not that of the agent.')),
     generated: flag('Command executor: created by the agent for one command.'),
     sentTask: flag('A task was sent to it.'),
+    deviceIds,
   }),
   PROCESS: message('PROCESS', 'Process of an executor (forked.pid); stored apart from the other records.', {
     pid: integer('Process id.'),
     startTicks: number('Start time; process ids are reused.'),
   }),
-  TASK: message('TASK', 'A task sent to its executor, without data (task.info).', { taskInfo }),
+  TASK: message('TASK', 'A task sent to its executor, without data (task.info).', { taskInfo, deviceIds }),
   UPDATE: message('UPDATE', 'An unacknowledged status update (task.updates).', { update: statusUpdate }),
   ACKNOWLEDGEMENT: message('ACKNOWLEDGEMENT', 'The framework has acknowledged a status update (task.updates).', {
     uuid: bytes('Of the status.'),

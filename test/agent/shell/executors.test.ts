@@ -139,6 +139,7 @@ test('a container gets a control group if it has an image, unless its containeri
     },
     takeOver: () => undefined,
     resize: () => undefined,
+    confine: () => undefined,
     checkMemoryLimit: () => undefined,
     leave: () => undefined,
     stop: () => undefined,

@@ -155,6 +155,7 @@ test('[C89] pulls through the proxy of the environment', SKIP, async (t) => {
   });
   proxy.on('connect', ({ url, headers }, socket: Socket) => {
     seen.push(`CONNECT ${url} ${headers['proxy-authorization']}`);
+    if (url === 'plain.test:5000') return void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
     const [, port] = registry.host.split(':');
     const there = connect(Number(port), '127.0.0.1', () => {
       socket.write('HTTP/1.1 200 OK\r\n\r\n');
@@ -168,10 +169,12 @@ test('[C89] pulls through the proxy of the environment', SKIP, async (t) => {
     proxy.closeAllConnections();
     proxy.close();
   });
-  const store = await openStore(t, { insecureRegistries: ['registry.test:5000'] });
+  const store = await openStore(t, { insecureRegistries: ['registry.test:5000', 'plain.test:5000'] });
   assert.equal((await prepare(store, 'registry.test:5000/app:1')).digest, IMAGE.digest);
   assert.equal(seen[0], `CONNECT registry.test:5000 Basic ${btoa('user:pass')}`);
   assert.equal(seen[1], 'GET http://registry.test:5000/v2/app/manifests/1');
+  // Many proxies open tunnels only to port 443.
+  assert.equal((await prepare(store, 'plain.test:5000/app:1')).digest, IMAGE.digest);
 });
 
 test('[C89] does not send credentials to where a blob is redirected', SKIP, async (t) => {

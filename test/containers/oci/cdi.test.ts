@@ -5,9 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { readCdiDevices, variablesFor, withDevices } from '../../../src/containers/oci/cdi.js';
-import { Gpus } from '../../../src/containers/oci/gpus.js';
 import type { OciSpec } from '../../../src/containers/oci/spec.js';
-import { detectedResources } from '../../../src/agent/shell/resources.js';
 
 const ground = mkdtempSync(join(tmpdir(), 'mete-cdi-'));
 after(() => rmSync(ground, { recursive: true, force: true }));
@@ -37,6 +35,7 @@ const FILE = {
   kind: 'example.com/gpu',
   devices: [device('0'), device('1'), device('all')],
   containerEdits: {
+    additionalGids: [0, 44],
     mounts: [{ hostPath: '/usr/lib/driver.so', containerPath: '/usr/lib/driver.so' }],
     hooks: [{ hookName: 'createContainer', path: '/bin/true', args: ['true'] }],
   },
@@ -44,45 +43,42 @@ const FILE = {
 mkdirSync(join(ground, 'cdi'));
 writeFileSync(join(ground, 'cdi/gpus.json'), JSON.stringify(FILE));
 
-test('an invalid description of devices is an error that names the file', () => {
+const read = (...directories: string[]): ReturnType<typeof readCdiDevices> =>
+  readCdiDevices('example.com/gpu', directories, assert.ifError);
+
+test('an invalid description of devices is reported with its file, and the other files count', async () => {
   const directory = join(ground, 'invalid');
   mkdirSync(directory);
-  for (const text of ['{', 'null', '{}']) {
+  for (const text of ['{', 'null', '{}', '{"kind":"example.com/gpu","devices":7}']) {
     writeFileSync(join(directory, 'x.json'), text);
-    const error = { code: 'INVALID_ARGUMENT', message: /x\.json/ };
-    assert.throws(() => readCdiDevices('example.com/gpu', [directory]), error);
+    const errors: string[] = [];
+    const directories = [directory, join(ground, 'cdi')];
+    const found = await readCdiDevices('example.com/gpu', directories, ({ message }) => errors.push(message));
+    assert.match(errors.join(), /^INVALID_ARGUMENT.*x\.json/);
+    assert.equal(found.length, 2);
   }
 });
 
-test('[C88] a container gets certain GPUs with the files that they need, and no other container has them', () => {
-  const devices = readCdiDevices('example.com/gpu', [join(ground, 'cdi'), join(ground, 'none')]);
+test('[C88] a container gets certain GPUs with the files and groups that they need', async () => {
+  const devices = await read(join(ground, 'cdi'), join(ground, 'none'));
   assert.deepEqual(devices.map(({ name }) => name), ['example.com/gpu=0', 'example.com/gpu=1']);
-  const gpus = new Gpus(devices);
-  const taken = gpus.take('one', 1);
-  const { linux, mounts, hooks } = withDevices(WITHOUT_DEVICES, taken);
+  const taken = devices.slice(0, 1);
+  const { linux, mounts, hooks, process } = withDevices(WITHOUT_DEVICES, taken);
   // /dev/null is 1:3.
   assert.deepEqual(linux.devices, [{ path: '/dev/gpu0', type: 'c', major: 1, minor: 3, fileMode: 0o666 }]);
   assert.deepEqual(linux.resources.devices, [{ allow: true, type: 'c', major: 1, minor: 3, access: 'rwm' }]);
   assert.deepEqual(mounts.map(({ destination }) => destination), ['/usr/lib/driver.so']);
   assert.deepEqual(hooks?.['createContainer'], [{ path: '/bin/true', args: ['true'] }]);
+  assert.deepEqual(process.user.additionalGids, [44]);
   assert.deepEqual(variablesFor(taken), ['GPU_0=1']);
-  assert.deepEqual(gpus.take('two', 1).map(({ name }) => name), ['example.com/gpu=1']);
-  assert.throws(() => gpus.take('three', 1), /needs 1 GPUs, but 0 are free/);
-  gpus.release('one');
-  assert.equal(gpus.take('three', 1)[0]?.name, 'example.com/gpu=0');
 });
 
-test('[C88] a GPU with several names is one device', () => {
+test('[C88] a GPU with several names is one device', async () => {
   const directory = join(ground, 'names');
   mkdirSync(directory);
   const devices = ['0', '1'].flatMap((name) => [device(name), { ...device(name), name: `GPU-${name}` }]);
   writeFileSync(join(directory, 'nvidia.json'), JSON.stringify({ ...FILE, devices: [...devices, device('all')] }));
-  const found = readCdiDevices('example.com/gpu', [directory]);
+  const found = await read(directory);
   assert.deepEqual(found.map(({ name }) => name), ['example.com/gpu=0', 'example.com/gpu=1']);
-});
-
-test('[C19] an agent offers the GPUs that it has', () => {
-  const machine = { cpus: 1, memoryBytes: null, diskBytes: null };
-  assert.equal(detectedResources({ ...machine, gpus: 2 })['gpus'], '2');
-  assert.equal('gpus' in detectedResources(machine), false);
+  assert.deepEqual(found[1]?.aliases, ['1', 'GPU-1']);
 });

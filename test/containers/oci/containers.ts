@@ -4,7 +4,6 @@ import { after } from 'node:test';
 import { openCgroups } from '../../../src/containers/cgroups/cgroups.js';
 import { CniNetworks } from '../../../src/containers/cni/networks.js';
 import { DEFAULT_CAPABILITIES } from '../../../src/containers/oci/capabilities.js';
-import { Gpus } from '../../../src/containers/oci/gpus.js';
 import { OciContainers, type OciOptions } from '../../../src/containers/oci/oci-containerizer.js';
 import type { ImageStore } from '../../../src/containers/images/images.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
@@ -29,7 +28,6 @@ export function openContainers(ground: string, images: ImageStore, more: Partial
       warn: () => undefined,
     }),
     runtime: '/usr/sbin/runc',
-    gpus: new Gpus([]),
     runtimeDirectory: join(ground, 'state'),
     workDir: ground,
     directory: join(ground, 'containers'),

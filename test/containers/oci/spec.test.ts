@@ -133,9 +133,9 @@ test('users of an image come from its own files, also through links', () => {
   mkdirSync(join(layer, 'etc'), { recursive: true });
   writeFileSync(join(layer, 'etc/passwd'), 'root:x:0:0::/:/bin/sh\nweb:x:33:34::/:/bin/sh\n');
   writeFileSync(join(layer, 'etc/group'), 'logs:x:77:a,web\n');
-  assert.deepEqual(findImageUser('web', [layer]), { uid: 33, gid: 34, additionalGids: [77] });
-  assert.deepEqual(findImageUser('web:logs', [layer]), { uid: 33, gid: 77, additionalGids: [] });
-  assert.deepEqual(findImageUser('5:6', [layer]), { uid: 5, gid: 6, additionalGids: [] });
+  assert.deepEqual(findImageUser('web', [layer]), { uid: 33, gid: 34, additionalGids: [34, 77] });
+  assert.deepEqual(findImageUser('web:logs', [layer]), { uid: 33, gid: 77, additionalGids: [77] });
+  assert.deepEqual(findImageUser('5:6', [layer]), { uid: 5, gid: 6, additionalGids: [6] });
   assert.throws(() => findImageUser('none', [layer]), /has no user none/);
   const hostile = join(ground, 'hostile');
   mkdirSync(join(hostile, 'etc'), { recursive: true });

@@ -45,7 +45,7 @@ test('without the setting nothing is preempted, and tasks get no labels', () => 
 test('the explanation of one request leaves out what the others need and preempt', () => {
   const { cluster, world } = contended();
   const huge = { resources: { cpus: 64 } };
-  const placed = { resources: { mem: 64, cpus: 1 }, ...requiring({ hostname: 'elsewhere' }) };
+  const placed = { resources: { mem: 64, cpus: 1 }, ...requiring({ constraints: { hostname: 'elsewhere' } }) };
   const urgent = { ...URGENT, priority: 20 };
   cluster.tenant('jobs').want(urgent, huge, placed);
   const explain = (message: DemandRequestMessage): ExplanationJson => {

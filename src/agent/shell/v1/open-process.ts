@@ -12,7 +12,7 @@ import type { ContainerSetup } from '../../../containers/containerizer.js';
 import { TASK_VARIABLE } from '../../../containers/processes/members.js';
 import { environmentOf, parseVariables, readProcessTable, realUserOf } from '../../../containers/processes/proc.js';
 import { readSpec } from '../../../containers/oci/bundle.js';
-import type { ContainerUser } from '../../../containers/oci/image-user.js';
+import { type ContainerUser, containerUserOf } from '../../../containers/oci/image-user.js';
 import { execCall, lastError, withErrorCode } from '../../../containers/oci/runtime.js';
 import { isOciSetup, type OciSetup } from '../../../containers/oci/setup.js';
 import { type OciSpec, withProcess } from '../../../containers/oci/spec.js';
@@ -96,7 +96,8 @@ function childOf(executor: ParentContainer, launch: OperatorLaunch): Child {
   const ofTask = nestedId === null ? null : variablesOfTask(executor, task, nestedId);
   const variables = ofTask ?? environmentOf(executor.pid!);
   // A generated executor does not have the variables of its command.
-  const own = executor.generated ? (executor.info.command?.environment?.variables ?? []) : [];
+  const [{ info: given } = executor] = executor.launched.values();
+  const own = executor.generated ? (given.command?.environment?.variables ?? []) : [];
   for (const { name, value, secret } of own) if (secret === undefined) variables.set(name, value ?? '');
   const user = info.user ?? task?.info.command?.user ?? executor.user ?? undefined;
   return {
@@ -110,9 +111,7 @@ function childOf(executor: ParentContainer, launch: OperatorLaunch): Child {
 
 /** The user that a command names, else that of the container. */
 function userIn({ process }: OciSpec, name: string | undefined): ContainerUser {
-  if (name === undefined) return process.user;
-  const user = userToRunAs(name, canSwitchUser());
-  return { uid: user?.uid ?? 0, gid: user?.gid ?? 0, additionalGids: user?.groups ?? [] };
+  return name === undefined ? process.user : containerUserOf(userToRunAs(name, canSwitchUser()));
 }
 
 async function openInOci({ oci }: OciSetup, launch: OperatorLaunch, size: WindowSize | null): Promise<AttachedProcess> {
@@ -141,15 +140,22 @@ async function openInOci({ oci }: OciSetup, launch: OperatorLaunch, size: Window
   }
 }
 
-/** Rejects with MeteError. `setup`: that of the parent container; null: it has no image. */
+export interface ParentPlace {
+  /** How the parent container was created; null: it has no image. */
+  readonly setup: ContainerSetup | null;
+  /** The `cgroup.procs` files of the executor, whose limits hold for the command. */
+  readonly entrances: readonly string[];
+}
+
+/** Rejects with MeteError. */
 export async function openProcess(
   executor: ParentContainer,
   launch: OperatorLaunch,
-  setup: ContainerSetup | null,
+  { setup, entrances }: ParentPlace,
 ): Promise<AttachedProcess> {
   const size = terminalOf(launch);
   if (setup !== null && isOciSetup(setup)) return openInOci(setup, launch, size);
   const inEngine = setup === null ? null : openInEngine(setup, launch.command ?? {}, size);
   if (inEngine !== null) return inEngine;
-  return attachChild(childOf(executor, launch), `${SESSION_VARIABLE}=${markOf(launch)}`, size);
+  return attachChild({ ...childOf(executor, launch), entrances }, `${SESSION_VARIABLE}=${markOf(launch)}`, size);
 }

@@ -6,13 +6,12 @@
 import type { Readable } from 'node:stream';
 import { MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
-import type { ContainerSetup } from '../../../containers/containerizer.js';
 import { openRecordStream, type RecordStream } from '../../../platform/http/record-stream.js';
 import { respondText } from '../../../platform/http/responses.js';
 import type { AgentOperatorCallBody, ProcessIo } from '../../../protocol/messages/agent-operator.js';
 import type { AttachedProcess } from '../../../containers/launch/attached-process.js';
 import { type Reader, recordOutput } from './container-output.js';
-import { openProcess, type OperatorLaunch, type ParentContainer } from './open-process.js';
+import { openProcess, type OperatorLaunch, type ParentContainer, type ParentPlace } from './open-process.js';
 
 export type ContainerName = OperatorLaunch['containerId'];
 type Input = AgentOperatorCallBody<'ATTACH_CONTAINER_INPUT'>;
@@ -103,8 +102,8 @@ function respondFailure(exchange: Exchange, error: unknown): void {
 export class Sessions {
   private readonly known = new Map<string, Session | null>();
 
-  /** `setupOf`: how the container of an executor or task was created; null: without an image. */
-  constructor(private readonly setupOf: (containerId: string) => ContainerSetup | null) {}
+  /** `parentId` is the container of the executor, or that of a task in its group. */
+  constructor(private readonly placeOf: (executor: ParentContainer, parentId: string) => ParentPlace) {}
 
   /** Runs the command and streams its output. The response ends with it. */
   async launch(exchange: Exchange, executor: ParentContainer, body: OperatorLaunch, form: SessionForm): Promise<void> {
@@ -149,7 +148,7 @@ export class Sessions {
   }
 
   private open(executor: ParentContainer, body: OperatorLaunch): Promise<AttachedProcess> {
-    return openProcess(executor, body, this.setupOf(body.containerId.parent?.value ?? executor.containerId));
+    return openProcess(executor, body, this.placeOf(executor, body.containerId.parent?.value ?? executor.containerId));
   }
 
   /** Forgets the oldest session that has ended, if there are many. */

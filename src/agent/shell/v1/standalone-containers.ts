@@ -19,7 +19,9 @@ import type { ResolveSecret } from '../../../containers/sandbox/secrets.js';
 import { canSwitchUser, currentUser, userToRunAs } from '../../../containers/launch/users.js';
 import type { AgentContainer, AgentOperatorCallBody } from '../../../protocol/messages/agent-operator.js';
 import type { Resource } from '../../../protocol/messages/common.js';
+import { deviceVariables } from '../../../resources/devices.js';
 import type { ContainerId, ExecutorId } from '../../../protocol/schema/schema.js';
+import { type DeviceState, pickDevices } from '../../core/device-state.js';
 import type { ParentContainer } from './open-process.js';
 
 export type StandaloneLaunch = AgentOperatorCallBody<'LAUNCH_CONTAINER'>;
@@ -29,6 +31,9 @@ export interface StandaloneOptions {
   readonly containerizers: readonly Containerizer[];
   /** Null: resources are not enforced. */
   readonly cgroups: Cgroups | null;
+  readonly devices: DeviceState;
+  /** Tells the core which devices a container has. */
+  readonly holdDevices: (containerId: string, ids: readonly string[]) => void;
   readonly secrets: { readonly resolve: ResolveSecret; readonly files: SecretFiles };
 }
 
@@ -105,7 +110,10 @@ export class StandaloneContainers {
     const createFiles = (): ReadonlyMap<string, string> => files.create(options, container, resolveSecret);
     const isPlain = !hasImage(container);
     const usual = isPlain ? loginVariables(user) : {};
-    const environment = { ...usual, ...own, ...variablesOf(command, resolveSecret) };
+    const devices = pickDevices(this.options.devices, resources);
+    this.options.holdDevices(id, devices.map((device) => device.id));
+    const ofDevices = deviceVariables(this.options.devices.all, devices, isPlain ? 'all' : 'own');
+    const environment = { ...usual, ...own, ...variablesOf(command, resolveSecret), ...ofDevices };
     const secretFiles = isPlain ? undefined : createFiles();
     const limits = { cpus: amountOf(resources, 'cpus'), memoryBytes: amountOf(resources, 'mem') * MIB };
     const group = resources.length === 0 ? undefined : cgroups?.create(id, limits);
@@ -114,7 +122,8 @@ export class StandaloneContainers {
       return Promise.resolve();
     };
     const request = { containerId: id, container, command, resources, directory, user, resolveSecret, secretFiles };
-    return containerizer.start({ ...options, group, environment, prepareSandbox }, { ...request, group, signal });
+    const child = { ...options, group, environment, prepareSandbox };
+    return containerizer.start(child, { ...request, devices, group, signal });
   }
 
   private sandboxOf(id: string): string {
@@ -124,6 +133,11 @@ export class StandaloneContainers {
   private async release(id: string, containerizer: Containerizer): Promise<void> {
     this.options.secrets.files.remove(id);
     await containerizer.release(id);
+    this.options.holdDevices(id, []);
+  }
+
+  groupOf(id: string): Container['group'] {
+    return this.entries.get(id)?.container.group;
   }
 
   wait(id: string): Promise<number> | undefined {

@@ -1,6 +1,6 @@
 /** `mete agents`: registered agents, then those that are awaited after a failover, and unreachable ones. */
 import { hostPort } from '../../../base/host-port.js';
-import { AGENT_COLUMNS, AGENT_LISTS, type AgentColumn } from '../../columns/agents.js';
+import { AGENT_COLUMNS, AGENT_LISTS, type AgentColumn, DEVICE_COLUMNS } from '../../columns/agents.js';
 import type { AgentJson, AgentListJson, UnreachableAgentJson } from '../../../protocol/master-responses.js';
 import { ageText } from '../object-text.js';
 import { cellOf, headingOf } from './columns.js';
@@ -30,9 +30,22 @@ function rowsOf(agents: readonly AgentJson[], keys: readonly AgentColumn[]): str
   return agents.map((agent) => keys.map((key) => cellOf(AGENT_COLUMNS[key], agent, false)));
 }
 
+/** The columns that scripts get only in clusters with devices. */
+export function deviceKeys({ slaves }: AgentListJson): AgentColumn[] {
+  return slaves.some(({ devices = [] }) => devices.length > 0) ? ['devices'] : [];
+}
+
 /** For scripts: all resources, with complete ids. */
 export function agentRows(lists: AgentListJson): string[][] {
-  return [...rowsOf(lists.slaves, AGENT_LISTS.script), ...absentRows(lists)];
+  return [...rowsOf(lists.slaves, [...AGENT_LISTS.script, ...deviceKeys(lists)]), ...absentRows(lists)];
+}
+
+/** `mete agents --devices`: a row for each device. */
+export function deviceTable({ slaves }: AgentListJson): Rows {
+  const columns = Object.values(DEVICE_COLUMNS);
+  const rows = slaves.flatMap((agent) =>
+    (agent.devices ?? []).map((device) => [hostOf(agent), ...columns.map((column) => cellOf(column, device, false))]));
+  return { columns: ['HOST', ...columns.map((column) => headingOf(column))], rows };
 }
 
 /** For terminals: a column for each amount, so that 80 columns suffice. During an upgrade it shows the releases. */
@@ -41,6 +54,7 @@ export function agentTable(lists: AgentListJson, terminalColumns: number): Rows 
   const isShown = (key: AgentColumn): boolean => {
     const { use } = AGENT_COLUMNS[key];
     if (use !== undefined) return agents.some((agent) => use.total(agent) > 0);
+    if (key === 'devices') return deviceKeys(lists).length > 0;
     return key !== 'release' || new Set(agents.map(({ release }) => release)).size > 1;
   };
   const keys = AGENT_LISTS[terminalColumns >= WIDE_COLUMNS ? 'wideTerminal' : 'terminal'].filter(isShown);

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { ERRORS, MeteError } from '../../../base/errors.js';
-import type { TaskListJson } from '../../../protocol/master-responses.js';
+import type { AgentListJson, TaskListJson } from '../../../protocol/master-responses.js';
 import { type ClientFlags, clientOf, withClientFlags } from '../client-flags.js';
 import { cancellable } from '../interrupts.js';
 import { createLiveDisplay } from '../live-display.js';
@@ -12,6 +12,7 @@ import { shortId } from '../object-text.js';
 import { withOutput } from '../output-format.js';
 import { printTable } from '../table.js';
 import { searchTasks } from '../tasks/task-table.js';
+import { deviceTable } from './agent-list.js';
 import { BATCH, printAllTasks } from './all-tasks.js';
 import { type View, VIEWS } from './tables.js';
 import {
@@ -22,6 +23,7 @@ import {
 interface ViewFlags extends ClientFlags, TaskFilters {
   readonly json?: boolean;
   readonly watch?: boolean;
+  readonly devices?: boolean;
 }
 
 type Response = Readonly<Record<string, unknown>>;
@@ -44,6 +46,7 @@ export function addViewCommands(program: Command, context: CommandContext): void
           ? cancellable(({ signal }) => watch(view, flags, context, signal))
           : show(view, flags, context));
     if (view.name === 'tasks') addTaskFilters(command, context);
+    if (view.name === 'agents') command.option('--devices', 'list each GPU or other device, and the task that has it');
   }
 }
 
@@ -89,6 +92,10 @@ async function outputOf(view: View, request: MasterClient, flags: ViewFlags, con
     return { text, notes: missingTexts(list, list.tasks.length) };
   }
   const response = await responseOf(view, request, flags);
+  if (flags.devices === true && flags.json !== true) {
+    const { columns, rows } = deviceTable(response as unknown as AgentListJson);
+    return { text: printTable(columns, rows, context.terminal), notes: [] };
+  }
   const shown = view.name === 'tasks' ? (response['tasks'] as readonly unknown[]).length : 0;
   // Apache Mesos does not count them.
   const total = shown === DEFAULT_LIMIT ? await countTasks(request).catch(() => 0) : 0;

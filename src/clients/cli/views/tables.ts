@@ -8,7 +8,7 @@ import { OFFER_COLUMNS, OFFER_LISTS } from '../../columns/offers.js';
 import { ROLE_COLUMNS, ROLE_LISTS, type RoleRow } from '../../columns/roles.js';
 import { TASK_COLUMNS, TASK_LISTS } from '../../columns/tasks.js';
 import type { AgentListJson, OfferJson, TaskJson } from '../../../protocol/master-responses.js';
-import { agentRows, agentTable, type Rows } from './agent-list.js';
+import { agentRows, agentTable, deviceKeys, type Rows } from './agent-list.js';
 import { headingOf, scriptTable } from './columns.js';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -70,6 +70,8 @@ export const VIEWS: readonly View[] = [
     summary: 'list agents with their resources',
     path: '/slaves',
     columns: AGENT_LISTS.script.map((key) => headingOf(AGENT_COLUMNS[key])),
+    moreColumns: (response) =>
+      deviceKeys(response as unknown as AgentListJson).map((key) => headingOf(AGENT_COLUMNS[key])),
     rows: (response) => agentRows(response as unknown as AgentListJson),
     forTerminal: (response, columns) => agentTable(response as unknown as AgentListJson, columns),
   },

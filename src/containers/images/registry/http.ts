@@ -5,7 +5,7 @@
 import { Agent as HttpAgent, type IncomingMessage, request as httpRequest } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { MeteError } from '../../../base/errors.js';
-import { routeTo } from '../../../platform/tls/proxy.js';
+import { proxyFor, routeTo } from '../../../platform/tls/proxy.js';
 
 export interface RegistryRequest {
   readonly url: URL;
@@ -72,17 +72,8 @@ class Client implements RegistryHttp {
   readonly baseUrl = async (host: string, signal: AbortSignal): Promise<URL> => {
     const known = this.urls.get(host);
     if (known !== undefined) return known;
-    let url = new URL(`https://${host}/`);
-    if (this.mayBePlain(url)) {
-      try {
-        const response = await this.exchange({ url: new URL('v2/', url), headers: {}, signal });
-        response.resume();
-      } catch (error) {
-        signal.throwIfAborted();
-        if (!isPlainServer(error)) throw error;
-        url = new URL(`http://${host}/`);
-      }
-    }
+    const secure = new URL(`https://${host}/`);
+    const url = this.mayBePlain(secure) ? await this.probe(secure, new URL(`http://${host}/`), signal) : secure;
     this.urls.set(host, url);
     return url;
   };
@@ -116,6 +107,23 @@ class Client implements RegistryHttp {
     this.http.destroy();
     this.https.destroy();
   };
+
+  /** Which of its two addresses a registry has. HTTPS comes first. */
+  private async probe(secure: URL, plain: URL, signal: AbortSignal): Promise<URL> {
+    const statusAt = async (base: URL): Promise<number | undefined> =>
+      (await this.exchange({ url: new URL('v2/', base), headers: {}, signal })).resume().statusCode;
+    try {
+      await statusAt(secure);
+      return secure;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (isPlainServer(error)) return plain;
+      // HTTPS may take another route than HTTP, or the proxy may refuse the tunnel. Then only a response tells.
+      const status = proxyFor(plain) === null ? undefined : await statusAt(plain).catch(() => undefined);
+      if (status === 200 || status === 401) return plain;
+      throw error;
+    }
+  }
 
   private mayBePlain({ host }: URL): boolean {
     return LOOPBACK.test(host) || this.insecureHosts.has(host);

@@ -6,6 +6,7 @@ import { type ErrorDetail, MeteError } from '../../../base/errors.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { findFault } from '../../../protocol/schema/refusal.js';
 import type { Node } from '../../../protocol/schema/shape.js';
+import { modelPattern } from '../../../resources/devices.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { checkFiles } from './check-files.js';
 import { portVariable } from './task-info.js';
@@ -23,6 +24,7 @@ const CHECKS: readonly ((template: TaskTemplate) => ErrorDetail | null)[] = [
   checkDurations,
   checkNumbers,
   checkAmounts,
+  checkGpus,
   checkPorts,
   checkHealth,
   checkFiles,
@@ -139,6 +141,21 @@ function checkRequested({ resources = {}, ports = [] }: TaskSpec, needs: Quantit
   const names = needs.size + Math.sign(ports.length);
   if (names === 0) return fault('resources', resources, 'all amounts are 0', 'give what a task needs');
   return names > MAX_NAMES ? fault('resources', names, `it has more than ${MAX_NAMES} names`, 'name fewer') : null;
+}
+
+function checkGpus(template: TaskTemplate): ErrorDetail | null {
+  const { gpuModel } = template;
+  const gpus = needsOf(template).amount('gpus');
+  if (!Number.isInteger(gpus)) return fault('resources.gpus', gpus, 'GPUs are not divided', 'give a whole number');
+  if (gpuModel === undefined) return null;
+  if (gpus === 0) return fault('gpuModel', gpuModel, 'the task has no GPUs', 'give it `gpus`, too');
+  try {
+    modelPattern(gpuModel);
+    return null;
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    return fault('gpuModel', gpuModel, error.reason, error.hint);
+  }
 }
 
 function checkPorts({ ports = [] }: TaskSpec): ErrorDetail | null {

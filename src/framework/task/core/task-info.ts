@@ -6,6 +6,7 @@ import { PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.
 import type { JobFile } from '../../../protocol/messages/task-spec.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
+import { GPU_MODEL } from './attributes.js';
 import { cached, msOf, type Share, type TaskTemplate, timeLimitMsOf } from './template.js';
 
 type Variables = NonNullable<NonNullable<CommandInfo['environment']>['variables']>;
@@ -64,11 +65,12 @@ function containerOf(name: string, networkInfos: NetworkInfos = []): ContainerIn
   return { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name } } }, ...networks };
 }
 
-function labelsOf({ priority = 0, preemptible, minRuntime, labels }: TaskTemplate): Record<string, string> {
+function labelsOf({ priority = 0, preemptible, minRuntime, gpuModel, labels }: TaskTemplate): Record<string, string> {
   return {
     ...(priority === 0 ? {} : { [PREEMPTION_LABELS.priority]: String(priority) }),
     ...(preemptible === false ? { [PREEMPTION_LABELS.preemptible]: 'false' } : {}),
     ...(minRuntime === undefined ? {} : { [PREEMPTION_LABELS.minRuntime]: String(msOf(minRuntime) / 1000) }),
+    ...(gpuModel === undefined ? {} : { [GPU_MODEL]: gpuModel }),
     ...labels,
   };
 }

@@ -72,22 +72,22 @@ export const needsOf = cached(({ exactResources, resources }: TaskTemplate): Res
  * request would contain what the task needs: volumes, revocable resources, or nothing.
  */
 export function requestOf(template: TaskTemplate, besides?: Resources): DemandRequestMessage | null {
-  const { ports = [], constraints, priority = 0, duration } = template;
+  const { ports = [], priority = 0, duration } = template;
   const needs = besides === undefined ? needsOf(template) : needsOf(template).plus(besides);
   if ((needs.isEmpty && ports.length === 0) || !needs.lots.every(isPlain)) return null;
   const resources = { ...quantitiesToRecord(amountsFor(needs)) };
   if (ports.length > 0) resources['ports'] = (resources['ports'] ?? 0) + ports.length;
   return {
     resources,
-    ...requiring(constraints),
+    ...requiring(template),
     ...(priority === 0 ? {} : { priority }),
     ...(duration === undefined ? {} : { durationMs: msOf(duration) }),
   };
 }
 
 /** Whether the task may run on the agent of an offer. */
-export function mayRunOn({ constraints }: TaskTemplate, offer: OfferMessage): boolean {
-  return hasAttributes(offer, constraints);
+export function mayRunOn(template: TaskTemplate, offer: OfferMessage): boolean {
+  return hasAttributes(offer, template);
 }
 
 /** The first free ports of an offer; null if there are fewer. */

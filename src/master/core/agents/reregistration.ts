@@ -254,6 +254,7 @@ function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   indexAddress(state, agent);
   agent.version = call.version;
   agent.release = call.release;
+  agent.devices = undefined;
   agent.capabilities = new Set(call.capabilities ?? []);
   agent.resourceVersion = call.resourceVersion;
   agent.defaultUsers = call.defaultUsers ?? [];

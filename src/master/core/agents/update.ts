@@ -22,6 +22,7 @@ export function updateAgent(
     return;
   }
   if (call.resourceVersion !== undefined) agent.resourceVersion = call.resourceVersion;
+  agent.devices = call.devices ?? agent.devices;
   try {
     const nonRevocable = call.totalResources === undefined ? agent.total.nonRevocable() : withCheckpointed(agent, call);
     const revocable =

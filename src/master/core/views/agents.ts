@@ -13,6 +13,7 @@ import type { Resources } from '../../../resources/resources.js';
 import { pidOf } from './describe.js';
 import type { Agent, MasterState } from '../state.js';
 import { offeredOf, usedOnAgent } from '../usage.js';
+import { viewDevices } from './devices.js';
 import { type Pieces, printViews } from './print.js';
 import type { Visibility } from './visibility.js';
 import { fullResources, seconds } from './json.js';
@@ -64,6 +65,7 @@ export function viewAgent(state: MasterState, agent: Agent, visibility: Visibili
     deactivated: state.deactivatedAgents.has(agent.id),
     version: agent.version,
     ...(agent.release === undefined ? {} : { release: agent.release }),
+    ...(agent.devices === undefined ? {} : { devices: viewDevices(state, agent, visibility) }),
     capabilities: [...agent.capabilities],
     ...(draining === undefined ? {} : { drain_info: toV1Json(drainInfo, draining.info) as { state?: string } }),
     ...(draining?.startedMs == null ? {} : { estimated_drain_start_time_seconds: seconds(draining.startedMs) }),

@@ -1,0 +1,123 @@
+/**
+ * Finds the devices of a machine, and decides which of them an agent offers.
+ *
+ * To add a kind of devices, such as `fpgas`: write a function that finds them, and add a line to KINDS. Assignment,
+ * variables, cgroups, containers and views work for every kind.
+ */
+import type { Device } from '../../resources/devices.js';
+import { CDI_DIRECTORIES, type CdiDevice, hostNodesOf, readCdiDevices } from '../oci/cdi.js';
+import { findAmdGpus } from './amd.js';
+import { MAX_DEVICES, readDeviceFile } from './device-file.js';
+import type { Environment, MachineFiles } from './machine-files.js';
+import { CUDA_VARIABLE, findNvidiaGpus } from './nvidia.js';
+
+interface DeviceKind {
+  readonly resource: string;
+  /** Of its devices in the Container Device Interface. */
+  readonly cdiKind: string;
+  readonly find: (machine: MachineFiles) => Device[] | Promise<Device[]>;
+}
+
+const NVIDIA_CDI_KIND = 'nvidia.com/gpu';
+
+/** For each resource the first line that finds devices counts: beside NVIDIA's cards, AMD's GPU is that of the CPU. */
+const KINDS: readonly DeviceKind[] = [
+  { resource: 'gpus', cdiKind: NVIDIA_CDI_KIND, find: findNvidiaGpus },
+  { resource: 'gpus', cdiKind: 'amd.com/gpu', find: findAmdGpus },
+];
+
+export interface DeviceSettings {
+  /** `auto`, `none`, or the path of a file. */
+  readonly devices: string;
+  /** The kind of CDI devices that are `gpus`. */
+  readonly gpuKind: string;
+  /** Replaces the variable of the vendor. */
+  readonly gpuVariable?: string | undefined;
+  readonly gpuUuids: boolean;
+}
+
+function withCdiName(device: Device, described: readonly CdiDevice[]): Device {
+  const { uuid, nodes } = device;
+  const found = described.find(({ aliases }) => uuid !== undefined && aliases.includes(uuid)) ??
+    described.find((one) => nodes.length > 0 && nodes.every((node) => hostNodesOf(one).includes(node)));
+  return { ...device, cdiName: device.cdiName ?? found?.name };
+}
+
+/** A GPU that only the Container Device Interface knows. */
+function gpuOf(described: CdiDevice, index: number, machine: MachineFiles): Device {
+  const { name, aliases } = described;
+  const uuid = aliases.find((alias) => /^(GPU|MIG)-/.test(alias));
+  const all = hostNodesOf(described);
+  const nodes = all.filter((node) => machine.has(node));
+  const variable = name.startsWith(`${NVIDIA_CDI_KIND}=`) ? CUDA_VARIABLE : undefined;
+  return { resource: 'gpus', id: uuid ?? name, uuid, model: '', index, variable, nodes, cdiName: name };
+}
+
+async function findOnMachine(
+  machine: MachineFiles,
+  { gpuKind }: DeviceSettings,
+  described: (kind: string) => Promise<CdiDevice[]>,
+): Promise<Device[]> {
+  const ofOperator = (await described(gpuKind)).map((one, index) => gpuOf(one, index, machine));
+  const devices = KINDS.some(({ cdiKind }) => cdiKind === gpuKind) ? [] : [...ofOperator];
+  for (const { resource, cdiKind, find } of KINDS) {
+    if (devices.some((device) => device.resource === resource)) continue;
+    const found = await find(machine);
+    const known = found.length === 0 ? [] : await described(cdiKind);
+    devices.push(...found.map((one) => withCdiName(one, known)));
+    if (found.length === 0 && cdiKind === gpuKind) devices.push(...ofOperator);
+  }
+  return devices;
+}
+
+/** An agent that is itself told its devices, as in a job of Slurm, offers only these. */
+function isNamedIn(environment: Environment, { variable = '', index, uuid }: Device): boolean {
+  const names = environment[variable]?.split(',').map((name) => name.trim());
+  return names?.some((name) => name === String(index) || (/^(GPU|MIG)-./.test(name) && uuid?.startsWith(name))) ?? true;
+}
+
+/** The devices of the machine. Rejects with MeteError INVALID_ARGUMENT for an invalid file of the operator. */
+export async function findDevices(
+  machine: MachineFiles,
+  settings: DeviceSettings,
+  warn: (text: string) => void,
+): Promise<Device[]> {
+  const { devices: source, gpuVariable, gpuUuids, gpuKind } = settings;
+  if (source === 'none') return [];
+  const described = (kind: string): Promise<CdiDevice[]> =>
+    readCdiDevices(kind, CDI_DIRECTORIES.map((path) => machine.path(path)), (error) => warn(error.message));
+  const isStated = source !== 'auto';
+  const found = await (isStated ? readDeviceFile(source, machine) : findOnMachine(machine, settings, described));
+  const ofGpus = isStated ? await described(gpuKind) : [];
+  return found.map((one) => {
+    const device = { ...withCdiName(one, ofGpus), isWithheld: !isNamedIn(machine.environment, one) };
+    if (device.resource !== 'gpus') return device;
+    const index = gpuUuids && device.uuid !== undefined ? undefined : device.index;
+    return { ...device, index, variable: gpuVariable ?? device.variable };
+  });
+}
+
+/**
+ * Fits devices to the amounts that the operator states: of more devices the first working ones are offered. GPUs that
+ * are stated but not found at all are taken for those of CUDA, numbered from 0.
+ */
+export function fitDevices(
+  found: readonly Device[],
+  stated: ReadonlyMap<string, number>,
+  { devices: source, gpuVariable = CUDA_VARIABLE }: Pick<DeviceSettings, 'devices' | 'gpuVariable'>,
+): Device[] {
+  const gpus = Math.floor(stated.get('gpus') ?? 0);
+  // More are not the devices of one machine, but a count.
+  const isAssumed = source === 'auto' && gpus <= MAX_DEVICES && !found.some(({ resource }) => resource === 'gpus');
+  const assumed = Array.from({ length: isAssumed ? gpus : 0 }, (_, index): Device =>
+    ({ resource: 'gpus', id: `gpus-${index}`, model: '', index, variable: gpuVariable, nodes: [] }));
+  const left = new Map(stated);
+  const offered = new Set<Device>();
+  for (const device of found.toSorted((a, b) => Number(a.isLost ?? false) - Number(b.isLost ?? false))) {
+    const amount = left.get(device.resource) ?? Infinity;
+    if (device.isWithheld === true || amount < 1) continue;
+    left.set(device.resource, amount - 1);
+    offered.add(device);
+  }
+  return [...found.map((device) => ({ ...device, isWithheld: !offered.has(device) })), ...assumed];
+}

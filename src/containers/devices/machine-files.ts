@@ -1,0 +1,88 @@
+/** Reads what a machine says about its devices. Tests give it a made-up root directory and PATH. */
+import { execFile } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeText } from '../../base/text-decoder.js';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** A driver that hangs must not stop the agent. */
+const TOOL_TIMEOUT_MS = 30_000;
+const MAX_TOOL_BYTES = 64 * 2 ** 20;
+
+export class MachineFiles {
+  constructor(
+    readonly environment: Environment,
+    private readonly root = '/',
+  ) {}
+
+  path(path: string): string {
+    return join(this.root, path);
+  }
+
+  has(path: string): boolean {
+    return existsSync(this.path(path));
+  }
+
+  /** '' if the file cannot be read. */
+  text(path: string): string {
+    try {
+      return readFileSync(this.path(path), 'utf8');
+    } catch {
+      return '';
+    }
+  }
+
+  /** Sorted; empty if the directory cannot be read. */
+  names(directory: string): string[] {
+    try {
+      return readdirSync(this.path(directory)).sort();
+    } catch {
+      return [];
+    }
+  }
+
+  /**
+   * The output of a program, also if it fails: tools fail for one device and report the others. '' if it is missing.
+   */
+  output(program: string, ...args: string[]): Promise<string> {
+    if (!(this.environment['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, program)))) {
+      return Promise.resolve('');
+    }
+    return new Promise((resolve) => {
+      const options = { env: this.environment, maxBuffer: MAX_TOOL_BYTES };
+      const child = execFile(program, args, options, (_error, stdout, stderr) => {
+        clearTimeout(timer);
+        resolve(`${stdout}\n${stderr}`);
+      });
+      // A process that waits for a failed device may not even end with SIGKILL.
+      const timer = setTimeout(() => {
+        child.kill('SIGKILL');
+        resolve('');
+      }, TOOL_TIMEOUT_MS);
+    });
+  }
+}
+
+/** Parses a file in JSON, or else in YAML. */
+export async function readDataFile(path: string, field: string): Promise<unknown> {
+  const text = decodeText(readFileSync(path), { field, value: path });
+  if (path.endsWith('.json')) return JSON.parse(text) as unknown;
+  const { parseYaml } = await import('./yaml-text.js');
+  return parseYaml(text);
+}
+
+export interface NodeNumbers {
+  readonly type: 'b' | 'c';
+  readonly major: number;
+  readonly minor: number;
+}
+
+/** The numbers of a file in /dev; null if it is none. Linux has 12 bits for major, and 20 for minor numbers. */
+export function numbersOf(path: string): NodeNumbers | null {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats === undefined || !(stats.isCharacterDevice() || stats.isBlockDevice())) return null;
+  const { rdev } = stats;
+  const type = stats.isBlockDevice() ? 'b' : 'c';
+  return { type, major: (rdev >> 8) & 0xfff, minor: (rdev & 0xff) | ((rdev >>> 12) & 0xfff00) };
+}

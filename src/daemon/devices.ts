@@ -1,0 +1,32 @@
+/** Finds the devices of an agent from its configuration. */
+import type { AgentDevices } from '../agent/shell/devices.js';
+import { findDevices, fitDevices } from '../containers/devices/find-devices.js';
+import { type Environment, MachineFiles } from '../containers/devices/machine-files.js';
+import type { Logger } from '../platform/telemetry/logger.js';
+import type { AgentConfiguration } from './settings/agent-settings.js';
+
+/** Rejects with MeteError INVALID_ARGUMENT for an invalid file of devices. */
+export async function openDevices(
+  config: AgentConfiguration,
+  environment: Environment,
+  log: Logger['log'],
+): Promise<AgentDevices> {
+  const machine = new MachineFiles(environment);
+  const found = await findDevices(machine, config, (text) => log('warn', text));
+  const { resources } = config;
+  const stated = new Map([...(resources?.names ?? [])].map((name) => [name, (resources?.value.get(name) ?? 0) / 1000]));
+  const all = fitDevices(found, stated, config);
+  const offered = all.filter(({ isWithheld }) => isWithheld !== true);
+  for (const { resource, id, model, isLost = false } of offered) {
+    log(isLost ? 'warn' : 'info', isLost ? 'a device is lost' : 'offering a device', { resource, id, model });
+  }
+  for (const name of new Set(all.map(({ resource }) => resource))) {
+    const count = offered.filter(({ resource }) => resource === name).length;
+    if (count < (stated.get(name) ?? 0)) log('warn', `--resources has more ${name} than the ${count} found`);
+  }
+  const findLost = async (): Promise<string[]> => {
+    const now = await findDevices(machine, config, () => undefined);
+    return found.map(({ id }) => id).filter((id) => !now.some((one) => one.id === id && one.isLost !== true));
+  };
+  return { all, check: found.length === 0 ? undefined : { findLost, intervalMs: config.deviceCheckIntervalMs } };
+}
