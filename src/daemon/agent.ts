@@ -19,6 +19,7 @@ import { agentExposure, loopbackWarning } from './settings/warnings.js';
 import { domainOf } from '../protocol/messages/common.js';
 import { MESOS_VERSION } from '../protocol/mesos-version.js';
 import { standardNameFor } from '../resources/usual-names.js';
+import { checkAgentPlatform } from '../platform/system/system.js';
 import { openAuditLog } from '../platform/telemetry/audit-log.js';
 import type { Logger } from '../platform/telemetry/logger.js';
 import { tlsOfServer } from './settings/tls-settings.js';
@@ -165,6 +166,7 @@ export interface AgentPlace extends Host {
 
 /** Tasks of other users can read its files only if the umask of the process allows it. */
 export function startAgentProcess(config: AgentConfiguration, place: AgentPlace): Promise<Service> {
+  checkAgentPlatform();
   const opened = new Opened();
   return opened.orClose(() => startIn(opened, config, place));
 }

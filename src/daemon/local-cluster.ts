@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MeteError } from '../base/errors.js';
+import { checkAgentPlatform } from '../platform/system/system.js';
 import type { Host } from './host.js';
 import { withoutTls } from './settings/tls-settings.js';
 import { lastLine, logPath, type ChildService, waitUntilReady, startChild, stopChild } from './child-process.js';
@@ -59,6 +60,7 @@ function withGpusOnce(resources: string, n: number): string {
 export async function startLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { self, signal } = options;
   signal?.throwIfAborted();
+  if (options.agents > 0) checkAgentPlatform();
   const workDir = options.workDir ?? mkdtempSync(join(tmpdir(), 'mete-'));
   mkdirSync(workDir, { recursive: true });
   const children: ChildService[] = [];

@@ -45,6 +45,7 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('base/package-folder.ts', 1, {}, IMPURE),
   // Above pure modules, so that only shells use it.
   moduleAt('base/long-timer.ts', 4, {}, IMPURE),
+  moduleAt('platform/system', 1, {}, IMPURE),
   moduleAt('protocol', 1, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
   moduleAt('master/authorizer', 1),
   moduleAt('sim/report', 1),

@@ -1,9 +1,11 @@
 /** The connection of an agent to one of its command hosts. */
 import { connect } from 'node:net';
 import type { Link, LinkHandlers } from '../../base/link.js';
-import type { HostedProcess, MessageFromHost, MessageToHost } from '../executor/protocol/messages.js';
+import {
+  HOST_SOCKET, type HostedProcess, type MessageFromHost, type MessageToHost,
+} from '../executor/protocol/messages.js';
 import { SharedSocket } from '../executor/protocol/shared-socket.js';
-import { HOST_SOCKET, socketPath } from '../executor/protocol/socket-path.js';
+import { socketPath } from '../../platform/system/system.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 
 export interface HostConnection {
@@ -22,7 +24,7 @@ export interface HostConnection {
 export function connectHost(directory: string): Promise<HostConnection> {
   return new Promise((resolve, reject) => {
     const { path, release } = socketPath(directory, HOST_SOCKET);
-    const socket = connect(path);
+    const socket = connect(path, release);
     let handle: (message: MessageFromHost) => void = () => undefined;
     let close!: (reason: string) => void;
     const closed = new Promise<string>((done) => (close = done));

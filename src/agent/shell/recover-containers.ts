@@ -2,7 +2,7 @@
  * Opens the checkpoint and finds the executor processes of a former run. It decides what to recover, kills orphaned
  * containers, and rejects a corrupted checkpoint. Facts: `recover` of Mesos' agent and of its containerizer.
  */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { hostPort } from '../../base/host-port.js';
@@ -46,15 +46,6 @@ export interface FormerRunOptions {
   readonly onRecordFailure: (error: Error) => void;
   /** Called before each step of a commit, for crash tests. */
   readonly onStep?: ((step: string) => void) | undefined;
-}
-
-/** The boot id of the machine; '' if the system has none. */
-export function readBootId(): string {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
 }
 
 const UNKNOWN_CONTAINER = 'Abnormal executor termination: unknown container';

@@ -31,8 +31,9 @@ export function deviceAccess(all: readonly Device[], own: readonly Device[]): De
 /** Replaces the former access. Devices that are open stay usable. Throws if the kernel refuses. */
 export function filterDevices(cgroup: string, version: Place['version'], { denied, allowed }: DeviceAccess): void {
   if (version === 1) {
-    for (const number of denied) writeFileSync(join(cgroup, 'devices.deny'), `${number} rwm`);
-    for (const number of allowed) writeFileSync(join(cgroup, 'devices.allow'), `${number} rwm`);
+    // Creating nodes stays allowed: runc allows that in nested containers, which cannot have more than their parent.
+    for (const number of denied) writeFileSync(join(cgroup, 'devices.deny'), `${number} rw`);
+    for (const number of allowed) writeFileSync(join(cgroup, 'devices.allow'), `${number} rw`);
     return;
   }
   const launcher = findLauncher();

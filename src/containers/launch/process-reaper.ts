@@ -50,6 +50,8 @@ export class ProcessReaper {
     for (const [marks, resolve] of this.waiting) {
       const members = findMembers(marks, table);
       if (members.length === 0) {
+        // Where processes cannot be listed, their groups may still have members.
+        if (table.processes.length === 0) this.kill(marks);
         this.waiting.delete(marks);
         this.doomed.delete(marks);
         resolve();

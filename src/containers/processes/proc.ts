@@ -1,81 +1,8 @@
-/**
- * Reads processes from /proc: parents, sessions, times, memory. Without /proc (not Linux) the lists are empty, and
- * callers fall back to process groups.
- */
-import { Buffer } from 'node:buffer';
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+/** The environments and users of processes, from /proc. Without it (not Linux) they are unknown. */
+import { readFileSync } from 'node:fs';
+import { listProcesses, type ProcessEntry, readProcess } from '../../platform/system/processes.js';
 
-/** Clock ticks per second in /proc/<pid>/stat. Linux reports 100 to user space whatever the kernel uses. */
-const TICKS_PER_SECOND = 100;
-
-/** A process. `pid` and `startTicks` identify it uniquely, since pids are reused. */
-export interface ProcessEntry {
-  readonly pid: number;
-  readonly parent: number;
-  readonly group: number;
-  readonly session: number;
-  /** One letter; Z is a zombie, X is dead. */
-  readonly state: string;
-  readonly startTicks: number;
-  readonly userSeconds: number;
-  readonly systemSeconds: number;
-  readonly rssPages: number;
-}
-
-/** Larger than any line of /proc/<pid>/stat. Shared, since thousands of files are read at once. */
-const LINE = Buffer.allocUnsafe(2048);
-
-function readLine(path: string): string | null {
-  let file: number;
-  try {
-    file = openSync(path, 'r');
-  } catch {
-    return null;
-  }
-  try {
-    return LINE.toString('latin1', 0, readSync(file, LINE, 0, LINE.length, 0));
-  } catch {
-    return null;
-  } finally {
-    closeSync(file);
-  }
-}
-
-/** Parses /proc/<pid>/stat. The name in parentheses can contain any character. Null if the process has exited. */
-export function readProcess(pid: number): ProcessEntry | null {
-  const text = readLine(`/proc/${pid}/stat`);
-  if (text === null) return null;
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  const number = (index: number): number => Number(fields[index]);
-  return {
-    pid,
-    state: fields[0] ?? 'X',
-    parent: number(1),
-    group: number(2),
-    session: number(3),
-    userSeconds: number(11) / TICKS_PER_SECOND,
-    systemSeconds: number(12) / TICKS_PER_SECOND,
-    startTicks: number(19),
-    rssPages: number(21),
-  };
-}
-
-/** All visible processes except zombies and dead ones. */
-export function listProcesses(): ProcessEntry[] {
-  let names: string[];
-  try {
-    names = readdirSync('/proc');
-  } catch {
-    return [];
-  }
-  const found: ProcessEntry[] = [];
-  for (const name of names) {
-    if (!/^\d+$/.test(name)) continue;
-    const entry = readProcess(Number(name));
-    if (entry !== null && entry.state !== 'Z' && entry.state !== 'X') found.push(entry);
-  }
-  return found;
-}
+export { listProcesses, type ProcessEntry, readProcess };
 
 /** Variables in the form `NAME=value`; others are ignored. */
 export function parseVariables(lines: readonly string[]): Map<string, string> {

@@ -2,17 +2,13 @@
  * Detects the exit of processes that are not children of this one by polling, a few at a time, so that thousands cost
  * little. A process is identified by pid and start time, since pids are reused.
  */
-import { readProcess } from './proc.js';
+import { isAlive } from '../../platform/system/processes.js';
+
+export { isAlive };
 
 /** Poll interval, and processes checked per poll. */
 const POLL_MS = 100;
 const BATCH_SIZE = 100;
-
-/** Whether this process still runs and its pid was not reused. */
-export function isAlive(pid: number, startTicks: number): boolean {
-  const entry = readProcess(pid);
-  return entry !== null && entry.startTicks === startTicks && entry.state !== 'Z' && entry.state !== 'X';
-}
 
 interface Watched {
   readonly pid: number;

@@ -1,4 +1,4 @@
-/** Resource usage of a container's running processes, summed from /proc, for metrics. */
+/** Resource usage of a container's running processes, for metrics. */
 import { CONTAINER_VARIABLE, type Marks } from './members.js';
 import { type ProcessEntry, readProcessTable } from './proc.js';
 
@@ -23,7 +23,7 @@ function usageOf(members: readonly ProcessEntry[]): Usage {
   };
 }
 
-/** The usage of many containers, from one snapshot. Zeros without /proc. */
+/** The usage of many containers, from one snapshot. Zeros if processes cannot be listed. */
 export function readUsages<K>(containers: ReadonlyMap<K, Marks>, table = readProcessTable()): Map<K, Usage> {
   return new Map([...readMembers(containers, table)].map(([key, entries]) => [key, usageOf(entries)]));
 }

@@ -7,6 +7,7 @@ import { type FileHandle, lstat, open, readdir, readlink, realpath } from 'node:
 import { join, sep } from 'node:path';
 import { nameOf, pathOf, REPLACEMENT, shownAs } from '../../base/file-names.js';
 import type { FileInfo } from '../../protocol/messages/operator-shapes.js';
+import { pathOfOpenFile } from '../system/system.js';
 
 /** Maximum bytes per read: sixteen pages, as in Mesos. */
 const MAX_READ_BYTES = 16 * 4096;
@@ -64,9 +65,10 @@ export function cleanPath(path: string): string {
   return `/${path.split('/').filter((part) => part !== '' && part !== '.').join('/')}`;
 }
 
-/** The path of an open file in /proc. */
-function openedAs(file: FileHandle): string {
-  return `/proc/self/fd/${file.fd}`;
+/** An open file, and a path that leads to it. */
+interface Entered {
+  readonly file: FileHandle;
+  readonly real: string;
 }
 
 export function createFiles(roots: Roots): VirtualFiles {
@@ -81,16 +83,17 @@ export function createFiles(roots: Roots): VirtualFiles {
     return isWithin(found, places) ? { found, places } : outside();
   };
   /** Checks the location after opening, because a task could replace the path by a symlink after `resolve`. */
-  const enter = async (path: string): Promise<FileHandle> => {
+  const enter = async (path: string): Promise<Entered> => {
     const { found, places } = await resolve(path);
     const file = await open(pathOf(found), FLAGS).catch(() => notFound());
-    const place = await readlink(openedAs(file), 'buffer').then(nameOf, () => found);
-    if (isWithin(place, places)) return file;
+    const real = pathOfOpenFile(file.fd, found);
+    const place = await readlink(pathOf(real), 'buffer').then(nameOf, () => found);
+    if (isWithin(place, places)) return { file, real };
     await file.close();
     return outside();
   };
   const enterFile = async (path: string, verb: 'read' | 'download'): Promise<{ file: FileHandle; size: number }> => {
-    const file = await enter(path);
+    const { file } = await enter(path);
     const stat = await file.stat();
     if (stat.isFile()) return { file, size: stat.size };
     await file.close();
@@ -126,12 +129,11 @@ export function createFiles(roots: Roots): VirtualFiles {
 
 /** Describes the files of an open directory, and closes it. */
 async function* partsOf(
-  directory: FileHandle,
+  { file: directory, real }: Entered,
   path: string,
   places: readonly string[],
 ): AsyncGenerator<readonly FileInfo[], undefined> {
   try {
-    const real = openedAs(directory);
     const names = await namesIn(real).catch(() => [] as string[]);
     names.sort();
     for (let at = 0; at < names.length; at += BATCH) {

@@ -4,28 +4,13 @@
  * first two.
  */
 import { linkSync, readFileSync, readlinkSync, renameSync, rmSync } from 'node:fs';
+import { isAlive, readProcess } from '../system/processes.js';
+import { readBootId } from '../system/system.js';
 
 /** Owner of a pid file: a running process, a terminated one, or one that is not visible from here. */
 export type LockOwner =
   | { readonly state: 'alive' | 'ended'; readonly pid: number }
   | { readonly state: 'unseen'; readonly pid: number; readonly isSameKernel: boolean };
-
-interface Started {
-  /** Start time of the process in clock ticks. */
-  readonly ticks: number;
-  readonly isZombie: boolean;
-}
-
-/** Null if the process does not exist, or without /proc. */
-function startOf(pid: number): Started | null {
-  try {
-    const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    return { ticks: Number(fields[19]), isZombie: fields[0] === 'Z' };
-  } catch {
-    return null;
-  }
-}
 
 /** `-` if the system does not provide the value. */
 function readOrDash(read: () => string): string {
@@ -41,12 +26,12 @@ function ownNamespace(): string {
 }
 
 function ownBoot(): string {
-  return readOrDash(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'));
+  return readOrDash(readBootId);
 }
 
 /** The content of the pid file of this process. */
 export function pidFileText(): string {
-  return `${process.pid} ${startOf(process.pid)?.ticks ?? 0} ${ownNamespace()} ${ownBoot()}\n`;
+  return `${process.pid} ${readProcess(process.pid)?.startTicks ?? 0} ${ownNamespace()} ${ownBoot()}\n`;
 }
 
 /** An invalid pid file counts as that of a terminated process. */
@@ -54,23 +39,12 @@ export function lockOwnerOf(mark: string): LockOwner {
   const [first, second, namespace = ownNamespace(), boot = ownBoot()] = mark.trim().split(' ');
   const [pid, ticks] = [Number(first), Number(second)];
   if (!Number.isInteger(pid) || pid < 1 || Number.isNaN(ticks)) return { state: 'ended', pid: 0 };
-  const isSameKernel = boot === ownBoot();
+  // Former releases knew no boot id on macOS.
+  const isSameKernel = boot === ownBoot() || (boot === '-' && namespace === ownNamespace());
   if (!isSameKernel || namespace !== ownNamespace()) {
     return { state: 'unseen', pid, isSameKernel: isSameKernel && boot !== '-' };
   }
   return { state: isAlive(pid, ticks) ? 'alive' : 'ended', pid };
-}
-
-function isAlive(pid: number, ticks: number): boolean {
-  const start = startOf(pid);
-  if (start !== null) return start.ticks === ticks && !start.isZombie;
-  if (ticks !== 0) return false;
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
 }
 
 /** Null if the file does not exist. */

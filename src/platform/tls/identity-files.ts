@@ -2,6 +2,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { MeteError } from '../../base/errors.js';
+import { hasFileModes } from '../system/system.js';
 import { decodeText } from '../../base/text-decoder.js';
 import type { Certificate } from './certificates.js';
 
@@ -56,7 +57,8 @@ const OTHERS = 0o007;
 /** Warns if other users can read a file with a secret. */
 export function warnIfOpen(path: string, source: string, warn: Warn): void {
   const mode = statSync(path, { throwIfNoEntry: false })?.mode ?? 0;
-  if ((mode & OTHERS) !== 0) warn(`${path} (${source}) is accessible to others: run chmod o-rwx ${path}`);
+  const isOpen = hasFileModes() && (mode & OTHERS) !== 0;
+  if (isOpen) warn(`${path} (${source}) is accessible to others: run chmod o-rwx ${path}`);
 }
 
 /** Null without files. Throws MeteError INVALID_ARGUMENT. */

@@ -10,13 +10,13 @@
  * a close. In a worker thread the listener must be closed before the thread is terminated, otherwise the process
  * aborts.
  */
-import type * as UwsModule from 'uWebSockets.js';
 import type { HttpResponse, TemplatedApp, WebSocket } from 'uWebSockets.js';
 import { announcedVersion, PROTOCOL_VERSION } from '../../protocol/versions.js';
 import { NO_PAGES } from './exchange-text.js';
 import { openHttpListener } from './http-listener.js';
 import { LinkEnd, ownCopy, type Wire } from './link-end.js';
 import { LinkTimeouts } from './link-timeouts.js';
+import { loadUwsLibrary, type Uws } from './load-uws.js';
 import {
   checkAddress, closeOnce, limitsWith, LINK_PATH, type Listener, type ListenOptions, PROOF_HEADER, TICKET_HEADER,
   type Transport, type TransportLimits, type TransportLoad, VERSION_HEADER,
@@ -25,7 +25,6 @@ import { addressText } from './uws-text.js';
 import { connect } from './ws-connect.js';
 import { FRAME_SLACK_BYTES } from './ws-wire.js';
 
-type Uws = typeof UwsModule;
 type NativeSocket = WebSocket<LinkData>;
 type ListenSocket = Parameters<Uws['us_socket_local_port']>[0];
 
@@ -51,17 +50,10 @@ const MAX_IDLE_S = 960;
 
 /** Loads the native module, or returns why it cannot be loaded. */
 export async function loadUws(): Promise<TransportLoad> {
-  try {
-    const uws = await import('uWebSockets.js');
-    const transport: Transport = {
-      name: 'uws',
-      listen: (options) => listen(uws, options),
-      connect,
-    };
-    return { transport };
-  } catch (error) {
-    return { reasons: [error instanceof Error ? error.message : String(error)] };
-  }
+  const found = await loadUwsLibrary();
+  if ('reasons' in found) return found;
+  const transport: Transport = { name: 'uws', listen: (options) => listen(found.uws, options), connect };
+  return { transport };
 }
 
 async function listen(uws: Uws, options: ListenOptions): Promise<Listener> {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { readBootId } from '../../../src/agent/shell/recover-containers.js';
+import { readBootId } from '../../../src/platform/system/system.js';
 import { completeResources, readMachine } from '../../../src/agent/shell/resources.js';
 import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';

@@ -6,9 +6,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import type { MessageFromHost, MessageToHost } from '../protocol/messages.js';
+import { HOST_SOCKET, type MessageFromHost, type MessageToHost } from '../protocol/messages.js';
 import { SharedSocket } from '../protocol/shared-socket.js';
-import { HOST_SOCKET, socketPath } from '../protocol/socket-path.js';
+import { socketPath } from '../../../platform/system/system.js';
 import { ownerOf } from '../../../containers/container-names.js';
 import { CHECK_SUFFIX, type Launcher } from '../../../containers/launch/launcher.js';
 import { openLauncher } from '../../../containers/launch/open-launcher.js';
@@ -197,14 +197,14 @@ function listen(server: Server, path: string): Promise<void> {
 export async function runCommandHost(directory: string, idleMs = IDLE_MS): Promise<number> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const launcher = await openLauncher({ directory: join(directory, 'launcher'), log });
-  const { path } = socketPath(directory, HOST_SOCKET);
+  const { path, release } = socketPath(directory, HOST_SOCKET);
   // The socket of a crashed host.
   rmSync(path, { force: true });
   let done!: () => void;
   const isDone = new Promise<void>((resolve) => (done = resolve));
   const host = new CommandHost(launcher, { directory, idleMs, done });
   const server = createServer(host.accept);
-  await listen(server, path);
+  await listen(server, path).finally(release);
   const ignoreSignals = onStopSignals(host.shutdown, SIGNAL_GRACE_MS);
   await isDone;
   ignoreSignals();

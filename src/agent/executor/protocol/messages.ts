@@ -9,6 +9,9 @@ import type { TaskInfo } from '../../../protocol/messages/task.js';
 /** Environment variable with the directory of a command host; it turns `mete executor` into one. */
 export const HOST_VARIABLE = 'METE_COMMAND_HOST';
 
+/** Name of the socket in the directory of a host. */
+export const HOST_SOCKET = 'socket';
+
 /** The container of one command, created by the agent. */
 export interface HostedContainer {
   readonly containerId: string;

@@ -1,6 +1,7 @@
 /** The output of nested containers, in `containers/ID` of the executor's sandbox. */
 import { appendFile, closeSync, constants, openSync, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathOfOpenFile } from '../../../platform/system/system.js';
 import { promisify } from 'node:util';
 import { closeOutput, createDirectory, openOutput } from '../../../containers/sandbox/sandbox.js';
 import { makeInSandbox } from '../../../containers/sandbox/sandbox-links.js';
@@ -37,11 +38,11 @@ export function recordOutput(sandbox: string, containerId: string): Reader {
  */
 export function removeOutput(sandbox: string, containerId: string): void {
   const flags = constants.O_DIRECTORY | constants.O_NOFOLLOW;
-  const opened: string[] = [];
+  const opened: number[] = [];
   const open = (path: string): string => {
-    const place = `/proc/self/fd/${openSync(path, flags)}`;
-    opened.push(place);
-    return place;
+    const descriptor = openSync(path, flags);
+    opened.push(descriptor);
+    return pathOfOpenFile(descriptor, path);
   };
   try {
     const parent = open(join(sandbox, PARENT));
@@ -51,6 +52,6 @@ export function removeOutput(sandbox: string, containerId: string): void {
   } catch {
     // It does not exist or has other files; it is removed with the sandbox.
   } finally {
-    for (const place of opened) closeSync(Number(place.slice(place.lastIndexOf('/') + 1)));
+    for (const descriptor of opened) closeSync(descriptor);
   }
 }

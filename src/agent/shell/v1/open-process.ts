@@ -20,6 +20,7 @@ import { openInEngine } from '../../../containers/launch/container-launcher.js';
 import { childSoftLimit } from '../../../containers/launch/open-files.js';
 import { canSwitchUser, userToRunAs } from '../../../containers/launch/users.js';
 import { exitCodeIn, waitStatus } from '../../../containers/launch/wait-status.js';
+import { hasProc } from '../../../platform/system/system.js';
 import type { AgentOperatorCallBody } from '../../../protocol/messages/agent-operator.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { Executor, Task } from '../../core/state.js';
@@ -94,7 +95,9 @@ function childOf(executor: ParentContainer, launch: OperatorLaunch): Child {
   const nestedId = parent !== undefined && isNested(parent.value) ? parent.value : null;
   const task = nestedId === null ? undefined : taskIn(executor, nestedId);
   const ofTask = nestedId === null ? null : variablesOfTask(executor, task, nestedId);
-  const variables = ofTask ?? environmentOf(executor.pid!);
+  // Without /proc the variables of a process are unknown.
+  const known = new Map([['PATH', process.env['PATH'] ?? ''], ['MESOS_SANDBOX', executor.directory]]);
+  const variables = ofTask ?? (hasProc() ? environmentOf(executor.pid!) : known);
   // A generated executor does not have the variables of its command.
   const [{ info: given } = executor] = executor.launched.values();
   const own = executor.generated ? (given.command?.environment?.variables ?? []) : [];

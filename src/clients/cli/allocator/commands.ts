@@ -2,6 +2,8 @@
 import type { Command } from 'commander';
 import { MeteError } from '../../../base/errors.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
+import { chooseTransport } from '../../../platform/transport/choose-transport.js';
+import { loadUwsLibrary } from '../../../platform/transport/load-uws.js';
 import { demonstrateCycle } from './demo-cycle.js';
 import { demonstrateDrf } from './demo-drf.js';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
@@ -56,9 +58,12 @@ export function addAllocatorCommands(program: Command, context: CommandContext, 
     });
   withSettings(program.command('version'), ENGINE_SETTINGS)
     .description('print the version')
-    .option('--verbose', 'also print the allocation engine, Node version and platform')
-    .action((flags: Flags & { verbose?: boolean }) => {
-      const engine = flags.verbose === true ? engineOfFlags(flags, context) : null;
-      context.out(describeVersion(engine));
+    .option('--verbose', 'also print the allocation engine, Node version, platform and transport')
+    .action(async (flags: Flags & { verbose?: boolean }) => {
+      if (flags.verbose !== true) return context.out(describeVersion(null));
+      const engine = engineOfFlags(flags, context);
+      const transport = await chooseTransport(undefined, context.environment);
+      const library = transport.transport.name === 'uws' ? await loadUwsLibrary() : { reasons: [] };
+      context.out(describeVersion({ engine, transport, origin: 'origin' in library ? library.origin : null }));
     });
 }

@@ -1,5 +1,6 @@
 /** `mete agent --explain-isolation`: what a task may do on this agent, from its settings and the machine. */
 import { readFileSync, statSync } from 'node:fs';
+import { hasProc } from '../../../platform/system/system.js';
 import type { AgentConfiguration } from '../../../daemon/settings/agent-settings.js';
 import { findController } from '../../../containers/cgroups/cgroup-mounts.js';
 import { readMountInfo } from '../../../containers/processes/mounts.js';
@@ -91,7 +92,8 @@ function limitFacts(config: AgentConfiguration): Fact[] {
 /** What a task may do with processes. RLIMIT_NPROC does not limit root: getrlimit(2). */
 function processText(isRoot: boolean): string {
   const own = isRoot ? 'can kill every process of this machine' : 'sees all, can kill those of its user';
-  const limit = /^Max processes\s+(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? 'unknown';
+  const limits = hasProc() ? readFileSync('/proc/self/limits', 'utf8') : '';
+  const limit = /^Max processes\s+(\S+)/m.exec(limits)?.[1] ?? 'unknown';
   return `${own}; maximum number per user${isRoot && limit !== 'unlimited' ? ', except root' : ''}: ${limit}`;
 }
 

@@ -4,6 +4,7 @@ import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { hasModel, modelKey, modelPattern } from '../../../resources/devices.js';
 
+export type AgentFacts = Pick<OfferMessage, 'hostname' | 'attributes'>;
 type Wishes = Pick<TaskSpec, 'constraints' | 'gpuModel'>;
 
 export const GPU_MODEL = modelKey('gpus');
@@ -21,7 +22,7 @@ export function requiring({ constraints = {}, gpuModel }: Wishes): Pick<DemandRe
 }
 
 /** Numbers are compared as text, because the master's constraints ignore them. */
-export function hasAttributes({ hostname, attributes = [] }: OfferMessage, wishes: Wishes): boolean {
+export function hasAttributes({ hostname, attributes = [] }: AgentFacts, wishes: Wishes): boolean {
   const { constraints = {}, gpuModel } = wishes;
   const models = (): string => attributes.find(({ name }) => name === GPU_MODEL)?.text ?? '';
   if (gpuModel !== undefined && !hasModel(models(), gpuModel)) return false;

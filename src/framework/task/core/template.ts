@@ -6,13 +6,12 @@ import { parseDuration } from '../../../base/duration.js';
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { NetworkInfos } from '../../../protocol/messages/container.js';
 import type { DemandRequestMessage } from '../../../protocol/messages/demand.js';
-import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { ranges } from '../../../resources/lot.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import { amountsFor, isPlain, takeForTask } from '../../../resources/task-resources.js';
-import { hasAttributes, requiring } from './attributes.js';
+import { type AgentFacts, hasAttributes, requiring } from './attributes.js';
 
 /** Immutable, since results are cached by template. REQUIRES: `taskFault` finds nothing in the fields of its spec. */
 export interface TaskTemplate extends TaskSpec {
@@ -86,7 +85,7 @@ export function requestOf(template: TaskTemplate, besides?: Resources): DemandRe
 }
 
 /** Whether the task may run on the agent of an offer. */
-export function mayRunOn(template: TaskTemplate, offer: OfferMessage): boolean {
+export function mayRunOn(template: TaskTemplate, offer: AgentFacts): boolean {
   return hasAttributes(offer, template);
 }
 

@@ -1,0 +1,43 @@
+/**
+ * `npm run test:portable [-- WORD…]`: runs the tests that depend on the platform as on macOS: without /proc, without
+ * the native launcher, and with a temporary directory of the length that it has there. Needs root on Linux, for a mount
+ * namespace.
+ */
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ensureDist } from './lib/dist.mjs';
+import { ensureModules } from './lib/modules.mjs';
+import { ensureAddon } from './lib/native.mjs';
+import { ROOT } from './lib/process.mjs';
+
+const TESTS = [
+  'platform/system/', 'platform/http/files', 'platform/http/virtual-files', 'platform/storage/process-lock',
+  'agent/shell/agent.test', 'agent/shell/restart', 'agent/shell/runtime-dir', 'agent/executor/host/', 'e2e/commands',
+  'e2e/first-session', 'e2e/agent-restart', 'library/connect',
+];
+/** As /var/folders/ab/0123456789abcdefghijklmnopqrst/T. */
+const TMPDIR_LENGTH = 48;
+/** What Node reads on Linux, for which it has system calls on macOS. */
+const FOR_NODE = ['self/stat', 'meminfo', 'cpuinfo', 'stat', 'loadavg', 'uptime'];
+
+await ensureModules();
+await ensureDist();
+ensureAddon();
+const ground = mkdtempSync('/tmp/mete-portable-');
+try {
+  const [proc, TMPDIR] = [join(ground, 'proc'), join(ground, 'T').padEnd(TMPDIR_LENGTH, 'T')];
+  mkdirSync(join(proc, 'self'), { recursive: true });
+  for (const name of FOR_NODE) writeFileSync(join(proc, name), readFileSync(join('/proc', name)));
+  mkdirSync(TMPDIR);
+  chmodSync(ground, 0o755);
+  chmodSync(TMPDIR, 0o1777);
+  const given = process.argv.slice(2);
+  const words = given.some((word) => !word.startsWith('-')) ? given : [...given, ...TESTS];
+  const hidden = ['--mount', 'sh', '-c', 'mount --bind "$0" /proc && exec "$@"', proc];
+  const env = { ...process.env, TMPDIR, METE_LAUNCHER: '/nonexistent' };
+  const command = [...hidden, process.execPath, 'scripts/test.mjs', ...words];
+  process.exitCode = spawnSync('unshare', command, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1;
+} finally {
+  rmSync(ground, { recursive: true, force: true });
+}

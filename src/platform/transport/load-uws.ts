@@ -1,0 +1,45 @@
+/** Loads uWebSockets.js: the package of its makers if the user has installed it, else the copy in mete. */
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import type * as UwsModule from 'uWebSockets.js';
+import { findPackageFolder } from '../../base/package-folder.js';
+
+export type Uws = typeof UwsModule;
+
+/** `origin` says which one it is. `reasons` say why none loads. */
+export type UwsLoad = { readonly uws: Uws; readonly origin: string } | { readonly reasons: readonly string[] };
+
+const NAME = 'uWebSockets.js';
+const INSTALL = 'npm install uNetworking/uWebSockets.js#v20.52.0';
+
+const firstLine = (error: unknown): string => String((error as Error).message).split('\n', 1)[0]!;
+
+/** Null if it is not installed. The copy in a checkout of mete is not found, since it cannot be required. */
+function loadInstalled(folder: string | null): UwsLoad | null {
+  if (folder === null) return null;
+  const load = createRequire(join(folder, 'package.json'));
+  let path: string;
+  try {
+    path = load.resolve(NAME);
+  } catch {
+    return null;
+  }
+  try {
+    const { version } = JSON.parse(readFileSync(join(dirname(path), 'package.json'), 'utf8')) as { version: string };
+    return { uws: load(path) as Uws, origin: `${NAME} ${version} in ${dirname(path)}` };
+  } catch (error) {
+    return { reasons: [`${dirname(path)} does not load: ${firstLine(error)}`] };
+  }
+}
+
+/** An installed package that does not load is not replaced by the copy, whose binaries are unverified. */
+export async function loadUwsLibrary(folder = findPackageFolder()): Promise<UwsLoad> {
+  const installed = loadInstalled(folder);
+  if (installed !== null) return installed;
+  try {
+    return { uws: await import('uWebSockets.js'), origin: `the copy of ${NAME} in mete` };
+  } catch (error) {
+    return { reasons: [`the copy in mete does not load: ${firstLine(error)}`, `to install the original: ${INSTALL}`] };
+  }
+}
