@@ -83,7 +83,7 @@ export const IMAGE_SETTINGS = {
   ...IMAGE_STORE_SETTINGS,
   imageGcConfig: optional(
     IMAGE_GC,
-    'when to remove unused images (docs/run/containers.md); default: only on request',
+    'when to remove unused images (docs/run/images.md); default: only on request',
     'image_gc_config',
   ),
 };
