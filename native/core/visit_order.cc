@@ -15,6 +15,8 @@ constexpr uint32_t DIGIT_VALUES = 1U << DIGIT_BITS;
 constexpr int DIGITS = 3;
 /** Up to this number all agents are sorted at once; of more agents, about half this number. */
 constexpr size_t FEW_AGENTS = 64;
+/** `AgentBar.GPU` of opcodes.ts. */
+constexpr int GPU_BAR = 1;
 constexpr double KEYS = 4294967296.0;
 
 }  // namespace
@@ -23,13 +25,15 @@ void VisitOrder::start(const std::vector<int32_t>& candidates, const std::vector
                        const std::vector<Agent>& agents, uint32_t salt) {
   sorted_.clear();
   rest_.clear();
+  last_.clear();
   at_ = 0;
   const size_t count = candidates.size() + others.size();
   const double limit = count <= FEW_AGENTS ? KEYS : FEW_AGENTS / 2 * KEYS / static_cast<double>(count);
   for (const std::vector<int32_t>* list : {&candidates, &others}) {
     for (const int32_t agent : *list) {
       const uint32_t key = mix32(agents[agent].ordinal ^ salt);
-      (key < limit ? sorted_ : rest_).push_back({key, agent});
+      const bool hasGpus = (agents[agent].bars & GPU_BAR) != 0;
+      (hasGpus ? last_ : key < limit ? sorted_ : rest_).push_back({key, agent});
     }
   }
   insertionSort();

@@ -1,7 +1,7 @@
 /**
- * The order in which a stage visits its candidates: ascending `mix32(ordinal ^ salt)`. Twin of
- * src/allocator/engine/visit-order.ts. Distinct ordinals have distinct keys, so a subset of the candidates has the same
- * order as in the whole. Candidates with equal ordinals keep their order.
+ * The order in which a stage visits its candidates: ascending `mix32(ordinal ^ salt)`, agents with GPUs after all
+ * others. Twin of src/allocator/engine/visit-order.ts. Distinct ordinals have distinct keys, so a subset of the
+ * candidates has the same order as in the whole. Candidates with equal ordinals keep their order.
  *
  * Most cycles end after a few agents, so the first ones are sorted at once, the rest only if it is needed.
  */
@@ -24,6 +24,7 @@ class VisitOrder {
   /** The next agent, or -1 after the last one. */
   int next() {
     if (at_ == sorted_.size()) {
+      if (rest_.empty()) rest_.swap(last_);
       if (rest_.empty()) return -1;
       sortRest();
     }
@@ -45,6 +46,8 @@ class VisitOrder {
   /** The current part in order, and all that comes after it. */
   std::vector<Entry> sorted_;
   std::vector<Entry> rest_;
+  /** The agents with GPUs, which follow the rest. */
+  std::vector<Entry> last_;
   size_t at_ = 0;
 };
 

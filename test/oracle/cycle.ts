@@ -200,8 +200,9 @@ export function allocationCycle(state: OracleState): { readonly offers: Offer[];
   return { offers: cycle.offers, isCutShort: cycle.grants >= state.settings.offersPerRun };
 }
 
-/** Offerable candidates in random order, which depends only on seed, run, stage and ordinal. */
+/** Offerable candidates in random order, which depends only on seed, run, stage and ordinal. GPUs come last. */
 function agentsToVisit(state: OracleState, salt: number): OracleAgent[] {
+  const isLast = (agent: OracleAgent): number => Number(state.settings.filterGpuResources && agent.hasGpus);
   return state
     .agentsInOrder()
     .filter((agent) => state.candidates.has(agent.id))
@@ -214,7 +215,7 @@ function agentsToVisit(state: OracleState, salt: number): OracleAgent[] {
       if (!listed) state.note('agent not whitelisted');
       return listed;
     })
-    .sort((a, b) => mix32(a.ordinal ^ salt) - mix32(b.ordinal ^ salt));
+    .sort((a, b) => isLast(a) - isLast(b) || mix32(a.ordinal ^ salt) - mix32(b.ordinal ^ salt));
 }
 
 /** The unmet guarantees of the role. */

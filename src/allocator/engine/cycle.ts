@@ -138,7 +138,7 @@ export class Cycle {
     const { agents, ledger } = this.tables;
     const { order, visit } = this;
     const salt = stageSalt(this.options.seed, run, stage);
-    order.start(this.candidates, this.closed, agents.ordinal, salt);
+    order.start(this.candidates, this.closed, agents, salt);
     visit.beginStage(run, stage, salt);
     let open = this.candidates.length;
     for (let agent = order.next(); agent >= 0; agent = order.next()) {
