@@ -45,6 +45,8 @@ function selectorOf(device: Device, position: number, view: DeviceView, isAnyLos
   return view === 'some' && uuid !== undefined ? uuid : String(position);
 }
 
+const ASSIGNED = 'METE_ASSIGNED_';
+
 /** The variables of a task with the devices `own` of `all`. Without devices they are empty, since unset means all. */
 export function deviceVariables(
   all: readonly Device[],
@@ -55,7 +57,7 @@ export function deviceVariables(
   const isAnyLost = all.some(({ isLost }) => isLost === true);
   for (const resource of new Set(all.map((device) => device.resource))) {
     const ids = own.filter((device) => device.resource === resource).map(({ id }) => id);
-    variables[`METE_ASSIGNED_${resource.toUpperCase().replace(/\W/g, '_')}`] = ids.join(',');
+    variables[ASSIGNED + resource.toUpperCase().replace(/\W/g, '_')] = ids.join(',');
   }
   for (const variable of new Set(all.flatMap((device) => device.variable ?? []))) {
     const listed = own.filter((device) => device.variable === variable);
@@ -63,6 +65,12 @@ export function deviceVariables(
   }
   for (const { environment } of own) Object.assign(variables, environment);
   return variables;
+}
+
+/** The `deviceVariables` with which an agent ends the labels of a task without a command. */
+export function deviceVariablesIn(labels: readonly { key: string; value?: string }[] = []): Record<string, string> {
+  const first = labels.findIndex(({ key }) => key.startsWith(ASSIGNED));
+  return Object.fromEntries(first < 0 ? [] : labels.slice(first).map(({ key, value = '' }) => [key, value]));
 }
 
 const MODEL_SUFFIX = '.model';

@@ -88,7 +88,7 @@ function refuse(state: AgentState, executor: Executor, needs: readonly Need[], u
   }
 }
 
-/** A command gets the variables. A task of a custom executor has no process of its own, so it gets them as labels. */
+/** A command gets the variables. A task of a custom executor has no process of its own, so they end its labels. */
 function withVariables(info: TaskInfo, variables: Readonly<Record<string, string>>): TaskInfo {
   const entries = Object.entries(variables);
   const { command, labels = [] } = info;
@@ -103,7 +103,6 @@ function withVariables(info: TaskInfo, variables: Readonly<Record<string, string
 
 function tellTask(state: AgentState, task: Task): void {
   const own = devicesOfTask(state.devices, task);
-  if (task.info.command === undefined && own.length === 0) return;
   task.info = withVariables(task.info, variablesIn(state, task.executor, task.info.container, own));
 }
 

@@ -5,7 +5,7 @@ import type { AgentConfig } from '../../../src/agent/core/config.js';
 import { adoptDevices } from '../../../src/agent/core/devices.js';
 import type { AgentEffect } from '../../../src/agent/core/events.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
-import type { Device } from '../../../src/resources/devices.js';
+import { type Device, deviceVariablesIn } from '../../../src/resources/devices.js';
 import { Resources } from '../../../src/resources/resources.js';
 import fc from '../../property.js';
 import { Checkpointed } from './checkpointed.js';
@@ -80,8 +80,8 @@ test('a custom executor is told the GPUs of its first tasks, and each task has i
   assert.equal(only(agent.take(), 'LaunchExecutor')[0]?.environment[VARIABLE], '0,1');
   agent.subscribe();
   agent.run(task('b', { resources: gpus(1) }));
-  const labels = sent(agent.take(), 'LAUNCH').map((launch) => launch.task.labels?.find(({ key }) => key === VARIABLE));
-  assert.deepEqual(labels.map((label) => label?.value), ['1', '2']);
+  const labels = sent(agent.take(), 'LAUNCH').map((launch) => deviceVariablesIn(launch.task.labels));
+  assert.deepEqual(labels.map((variables) => variables[VARIABLE]), ['1', '2']);
 });
 
 test('a task waits for the GPU of a removed framework until its process has exited', () => {

@@ -10,6 +10,7 @@ import type { HttpClient } from '../../../platform/http/client.js';
 import { checkJobTask, type JobTask } from '../../../modules/job-task.js';
 import { unpack } from '../../../protocol/codec/pack.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
+import { deviceVariablesIn } from '../../../resources/devices.js';
 import type { JobCodeCache } from './job-code.js';
 import { type Cause, createJobRun, type JobRun, MIB, MIN_HEAP_MB, reportOf } from './job-run.js';
 import { createMemoryWatch, type MemoryWatch } from './memory-watch.js';
@@ -141,7 +142,8 @@ class WorkerJobPool implements JobPool {
     if (runningAfterMs > 0) run.timers.push(startTimer(() => run.events.running(), runningAfterMs));
     else run.events.running();
     const { info, codePath } = run;
-    const end = await slot.run({ taskId: info.taskId, data: info.data!, codePath });
+    const variables = deviceVariablesIn(info.labels);
+    const end = await slot.run({ taskId: info.taskId, data: info.data!, codePath, variables });
     this.watch.remove(watched);
     if (slot.dead) this.slots.drop(slot);
     this.finish(run, reportOf(run, end));

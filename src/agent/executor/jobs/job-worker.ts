@@ -100,6 +100,8 @@ async function resultOf(task: JobTask, part: unknown, runMs: number): Promise<Ui
 /** The entry point called by the pool. */
 export default async function runWork(request: WorkRequest): Promise<WorkOutcome> {
   let inputs: Inputs | null = null;
+  // Each thread has its own `process.env`.
+  Object.assign(process.env, request.variables);
   try {
     const task = checkJobTask(unpack(request.data));
     const job = await jobAt(request.codePath);

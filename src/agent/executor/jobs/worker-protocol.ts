@@ -9,6 +9,8 @@ export interface WorkRequest {
   readonly taskId: string;
   readonly data: Uint8Array;
   readonly codePath: string;
+  /** The variables that name the devices of the task. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** The outcome of a task: the encoded result, or an error message. */
