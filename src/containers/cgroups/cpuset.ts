@@ -75,6 +75,17 @@ export function confine(path: string, version: Place['version'], { cpus, mems }:
       throw new MeteError('INVALID_ARGUMENT', { field, value: wanted, reason: `${parent} has ${available}`, hint });
     }
     if (version === 1) replaceBelow(path, file, wanted ?? available);
-    else write(path, file, wanted ?? '');
+    else if (wanted !== undefined) write(path, file, wanted);
+    else followParent(path, file, available);
   });
+}
+
+/** In v2 an empty list means that of the parent. But a cgroup with processes cannot go back to an empty one. */
+function followParent(path: string, file: string, available: string): void {
+  try {
+    write(path, file, '');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+    write(path, file, available);
+  }
 }

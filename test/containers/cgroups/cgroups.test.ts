@@ -98,7 +98,8 @@ describe('containers in cgroups', { skip: NO_CGROUPS, timeout: 60_000 }, () => {
   });
 
   test('nested cgroups are removed with their parent', async () => {
-    const making = 'for own in $(sed "s/.*://" /proc/self/cgroup | sort -u); do for tree in /sys/fs/cgroup/*; do ' +
+    const making = 'for own in $(sed "s/.*://" /proc/self/cgroup | sort -u); do ' +
+      'for tree in /sys/fs/cgroup /sys/fs/cgroup/*; do ' +
       '[ -d "$tree$own" ] && case "$own" in */making) mkdir -p "$tree$own/a/b" && echo "$tree$own";; esac; done; done';
     const made = await start('making', `${making}; true`, limits);
     assert.equal(await made.ended, 0);
