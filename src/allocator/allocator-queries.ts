@@ -12,6 +12,7 @@ import { type Precedence, precedenceOf } from './explain/precedence.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
 import { takeSnapshot } from './snapshot/snapshot.js';
+import { QueueCalls } from './queue/queue-calls.js';
 import type { AllocatorState } from './state.js';
 import { demandIn, type StatedDemand } from './demand/stated-demand.js';
 import { usageOfRoles } from './roles/usage.js';
@@ -43,9 +44,14 @@ export abstract class AllocatorQueries {
    * Why each agent is not offered to the framework in these roles (all if none is named), in lists of some hundred
    * agents, so that the caller can pause in between. Other frameworks count with the resources that they hold.
    */
-  explainWaiting(frameworkId: string, atMs: number, roles: readonly string[] = []): Generator<readonly WaitVerdict[]> {
+  explainWaiting(
+    frameworkId: string,
+    atMs: number,
+    roles: readonly string[] = [],
+    requestId?: string,
+  ): Generator<readonly WaitVerdict[]> {
     const framework = frameworkOf(this.state, frameworkId);
-    return explainWaiting(this.state, framework, frameworks.rolesOf(framework, roles), atMs);
+    return explainWaiting(this.state, framework, frameworks.rolesOf(framework, roles), atMs, requestId);
   }
 
   /** Why clients are not offered agents, estimated at a limited cost. Nulls are further places to pause. */
@@ -76,6 +82,11 @@ export abstract class AllocatorQueries {
   /** What a framework waits for in a role, and whether the agents can meet it. */
   demand(frameworkId: string, role: string): StatedDemand {
     return demandIn(this.state, frameworks.clientOf(this.state, frameworkId, role));
+  }
+
+  /** For the master's queue of jobs; not part of the library's interface. */
+  get queue(): QueueCalls {
+    return new QueueCalls(this.state);
   }
 
   /** Whether requests with a duration still wait after the last run. */

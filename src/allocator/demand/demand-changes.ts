@@ -1,17 +1,18 @@
 /** Changes of a client's demand: what it states, and offers that come back. */
 import type { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import type { AgentRecord } from '../agents/agent-record.js';
 import { releaseRequestRow } from '../filters/constraint-rows.js';
 import { countTasks, isPlanned, sendDemand } from './demand.js';
 import { refreshGang } from './gangs.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
 import { issueTickets } from '../planner/state/tickets.js';
+import { countOffer, dropQueue } from '../queue/changes.js';
 import type { AllocatorState } from '../state.js';
 
 /** Replaces the demand of a client; null: it states nothing. */
 export function replaceDemand(state: AllocatorState, client: Client, demand: readonly RequestRecord[] | null): void {
   const before = client.demand;
+  dropQueue(state, client);
   if (before === null && demand === null) return;
   issueTickets(state, client, demand ?? []);
   if (demand?.some(({ ticket }) => ticket !== undefined) === true) state.plan.clients.add(client);
@@ -30,18 +31,24 @@ function requestsFor(demand: readonly RequestRecord[], planned: PlannedOffer | u
 }
 
 /**
- * Resources of an offer came back unused: the tasks that fit into them are wanted again. `agent` is undefined if it is
- * gone. A planned offer is for one request.
+ * Resources of an offer came back unused: the tasks that fit into them are wanted again. The agent may be gone.
+ * A planned offer is for one request.
  */
 export function wantAgain(
   state: AllocatorState,
   client: Client,
-  agent: AgentRecord | undefined,
+  agentId: string,
   resources: Resources,
   planned: PlannedOffer | undefined,
 ): void {
   if (client.demand === null) return;
+  const agent = state.agents.get(agentId);
   const left = amountsFor(resources);
+  const queued = planned && state.plan.queues.byClient.get(client)?.bySerial.get(planned.serial);
+  if (queued !== undefined) {
+    countOffer(state, queued, agentId, -countTasks(queued, left, queued.offered.get(agentId) ?? 0));
+    return;
+  }
   let any = false;
   for (const request of requestsFor(client.demand, planned)) {
     const offered = request.count - request.wanted;

@@ -55,7 +55,7 @@ function exceeded(field: string, value: number, most: number, what: string, hint
   return new MeteError('LIMIT_EXCEEDED', { field, value, reason: `it has more than ${most} ${what}`, hint });
 }
 
-function checkRequest(field: string, value: unknown, compile: CompileConstraints): RequestRecord {
+export function checkRequest(field: string, value: unknown, compile: CompileConstraints): RequestRecord {
   checkObject(field, value);
   const unknown = Object.keys(value).find((name) => !FIELDS.includes(name));
   if (unknown !== undefined) {

@@ -8,6 +8,7 @@ import type { Encoding } from '../program/encoding.js';
 import type { Client, DemandState, RequestRecord } from '../model.js';
 import { updatePriority } from './priorities.js';
 import type { ProgramRequest } from '../program/program.js';
+import { isQueued, tierOf } from '../queue/records.js';
 import type { AllocatorState } from '../state.js';
 
 /** Stands for a resource that no agent has: no agent has so much of anything. */
@@ -84,8 +85,25 @@ export function dropDemand(state: AllocatorState, client: Client): void {
 }
 
 /** A request without internal fields. */
-export function stateOf({ excludes: _excludes, ticket: _ticket, ...state }: RequestRecord): DemandState {
+export function stateOf(record: RequestRecord): DemandState {
+  if (isQueued(record)) {
+    const { client: _client, queued: _queued, offered: _offered, charged: _charged, heldSinceMs: _, ...plain } = record;
+    return stateOf(plain);
+  }
+  const { excludes: _excludes, ticket: _ticket, ...state } = record;
   return state;
+}
+
+/** The request at a position of the demand, or with this serial number in a queue. */
+export function requestAt({ plan }: AllocatorState, client: Client, index: number): RequestRecord {
+  return plan.queues.byClient.get(client)?.bySerial.get(index) ?? client.demand![index]!;
+}
+
+/** The stated requests of a client, or those of its queue that have tasks, the highest priority first. */
+export function requestsOf({ plan }: AllocatorState, client: Client): readonly RequestRecord[] | null {
+  const queue = plan.queues.byClient.get(client);
+  if (queue === undefined) return client.demand;
+  return [...queue.byId.values()].filter(({ count }) => count > 0).sort((a, b) => tierOf(b) - tierOf(a));
 }
 
 /**

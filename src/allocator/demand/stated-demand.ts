@@ -7,7 +7,7 @@ import type { Quantities } from '../../resources/quantities.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { attributeValue } from '../filters/constraint-rows.js';
-import { countTasks, stateOf } from './demand.js';
+import { countTasks, requestsOf, stateOf } from './demand.js';
 import type { Client, DemandRequest, DemandState, RequestRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
@@ -52,11 +52,17 @@ interface Check {
 }
 
 export function demandIn(state: AllocatorState, client: Client): StatedDemand {
+  const requests = requestsOf(state, client);
   return {
-    requests: client.demand?.map(stateOf) ?? null,
+    requests: requests?.map(stateOf) ?? null,
     canRunOn: (agentId) => canRunAll(client, state.agents.get(agentId)),
-    compare: () => checkFeasibility(state, client),
+    compare: () => checkFeasibility(state, client.role.name, requests ?? []),
   };
+}
+
+/** Null if the idle cluster could meet the request. */
+export function compareRequest(state: AllocatorState, role: string, request: RequestRecord): UnmetRequest | null {
+  return checkFeasibility(state, role, [request]).unmet[0] ?? null;
 }
 
 function canRunAll({ role, demand }: Client, agent: AgentRecord | undefined): boolean {
@@ -68,17 +74,17 @@ function canRunAll({ role, demand }: Client, agent: AgentRecord | undefined): bo
   });
 }
 
-function checkFeasibility(state: AllocatorState, { role, demand }: Client): Feasibility {
+function checkFeasibility(state: AllocatorState, role: string, demand: readonly RequestRecord[]): Feasibility {
   const { agents } = state;
   const most = Math.ceil(MAX_COMPARISONS / Math.max(1, agents.size));
-  const checks = (demand ?? []).slice(0, most).map((request, index): Check => {
+  const checks = demand.slice(0, most).map((request, index): Check => {
     return { index, request, most: new Map(), rooms: new Map(), agents: 0, isMet: false };
   });
   let open = checks;
   let example: string | null = null;
   for (const agent of agents.values()) {
     if (open.length === 0) break;
-    const amounts = amountsFor(agent.total.allocatableTo(role.name));
+    const amounts = amountsFor(agent.total.allocatableTo(role));
     for (const check of open) if (compare(check, agent, amounts)) example = agent.id;
     if (open.some(({ isMet }) => isMet)) open = open.filter(({ isMet }) => !isMet);
   }

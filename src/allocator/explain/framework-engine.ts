@@ -33,6 +33,8 @@ export interface Waiting {
   readonly agents: readonly AgentRecord[];
   /** Filters that expire earlier have no effect. */
   readonly atMs: number;
+  /** Of a queue only this request is evaluated; absent: its first ones. */
+  readonly requestId?: string | undefined;
   /** Null without quotas. */
   readonly load: QuotaLoad | null;
 }
@@ -118,7 +120,8 @@ function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
 }
 
 /** The demand of each client, with rows of exclusions after those of the offer constraints. */
-function demandsFor({ encoding, program }: AllocatorState, { clients, agents }: Waiting): (ProgramRequest[] | null)[] {
+function demandsFor(copy: AllocatorState, { clients, agents, requestId }: Waiting): (ProgramRequest[] | null)[] {
+  const { encoding, program } = copy;
   let rows = clients.filter(isConstrained).length;
   const rowOf = ({ excludes }: RequestRecord): number => {
     if (excludes === null) return -1;
@@ -126,9 +129,25 @@ function demandsFor({ encoding, program }: AllocatorState, { clients, agents }: 
     return rows++;
   };
   return clients.map((client) => {
+    const queued = queuedOf(copy, client, requestId);
+    if (queued !== null) return queued.map((one) => encodeRequest(encoding, one, one.wanted, rowOf(one)));
     const open = openTasks(client, true, true);
     return client.demand?.map((request, i) => encodeRequest(encoding, request, open[i]!, rowOf(request))) ?? null;
   });
+}
+
+/** The number of requests that stand for a whole queue. */
+const SAMPLED_REQUESTS = 10;
+
+/** The requests of a client's queue that are evaluated; null if it has no queue. */
+export function queuedOf({ plan }: AllocatorState, client: Client, id: string | undefined): RequestRecord[] | null {
+  const queue = plan.queues.byClient.get(client);
+  if (queue === undefined) return null;
+  const named = id === undefined ? undefined : queue.byId.get(id);
+  if (named !== undefined && named.wanted > 0) return [named];
+  const first: RequestRecord[] = [];
+  for (const record of queue.byId.values()) if (record.wanted > 0 && first.push(record) === SAMPLED_REQUESTS) break;
+  return first;
 }
 
 /** Sends quotas with their consumption, and the free resources of the agents that are not evaluated. */

@@ -1,5 +1,6 @@
 /** What a framework waits for in a role, and where: for forecasts, which simulate the rest. */
-import type { DemandState, FrameworkRecord } from '../model.js';
+import { requestsOf } from '../demand/demand.js';
+import type { DemandState, FrameworkRecord, RequestRecord } from '../model.js';
 import { barsOf, isOfferable, lacksOf } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 
@@ -11,17 +12,23 @@ export interface WaitingClientView {
 }
 
 export function viewWaitingClient(state: AllocatorState, framework: FrameworkRecord, role: string): WaitingClientView {
-  const demand = framework.clients.get(role)?.demand ?? null;
+  const client = framework.clients.get(role);
+  let demand: readonly RequestRecord[] | null | undefined;
+  const requests = (): readonly RequestRecord[] | null => {
+    return (demand ??= client === undefined ? null : requestsOf(state, client));
+  };
   const lacks = lacksOf(framework, role);
   const { constraints } = framework;
   const isConstrained = constraints?.roles.includes(role) ?? false;
   return {
-    demand,
+    get demand() {
+      return requests();
+    },
     suits(agentId, request = -1) {
       const agent = state.agents.get(agentId);
       if (agent === undefined || !isOfferable(state, agent) || (barsOf(state, agent) & lacks) !== 0) return false;
       if (isConstrained && constraints!.isAgentExcluded(role, agent)) return false;
-      return demand?.[request]?.excludes?.(agent) !== true;
+      return request < 0 || requests()?.[request]?.excludes?.(agent) !== true;
     },
   };
 }

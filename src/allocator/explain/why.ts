@@ -10,7 +10,7 @@ import { isSelfOrAncestor, topLevelRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Reason, Verdict } from '../engine/explaining-visit.js';
 import { AgentBar } from '../engine/opcodes.js';
-import { quotaLoadOf, tryFramework, type Waiting } from './framework-engine.js';
+import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-engine.js';
 import { findPlaces } from '../demand/gang-places.js';
 import type { Client, FrameworkRecord } from '../model.js';
 import type { FilteredAgent, FilterRecord } from '../filters/offer-filters.js';
@@ -77,6 +77,7 @@ export function* explainWaiting(
   framework: FrameworkRecord,
   roles: readonly string[],
   atMs: number,
+  requestId?: string,
 ): Generator<readonly WaitVerdict[]> {
   const all = [...state.agents.values()];
   let load = yield* withPauses(quotaLoadOf(state), []);
@@ -85,7 +86,7 @@ export function* explainWaiting(
     const clients = roles.flatMap((role) => framework.clients.get(role) ?? []);
     if (clients.length === 0 || state.frameworks.get(framework.id) !== framework) return;
     const agents = all.slice(from, from + AGENTS_PER_STEP).filter((agent) => state.agents.get(agent.id) === agent);
-    yield verdictsOf(state, { clients, agents, atMs, load });
+    yield verdictsOf(state, { clients, agents, atMs, load, requestId });
   }
 }
 
@@ -101,7 +102,7 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const found = reasonsOf(state, { ...waiting, agents });
   const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
   const filters = filtersOf(state, waiting);
-  const partly = new Set(waiting.clients.filter((client) => hasPartOfGang(state, client)));
+  const partly = new Set(waiting.clients.filter((client) => hasPartOfGang(state, client, waiting.requestId)));
   const isHeld = heldForPlans(state, waiting.clients);
   return waiting.agents.map((agent) => {
     // Agents with free resources are not considered at all when no client waits for anything.
@@ -113,8 +114,9 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
 }
 
 /** Whether the client waits for a gang first, and it does not fit now. */
-function hasPartOfGang(state: AllocatorState, client: Client): boolean {
-  const request = client.gang?.request ?? client.demand?.find(({ wanted }) => wanted > 0);
+function hasPartOfGang(state: AllocatorState, client: Client, requestId: string | undefined): boolean {
+  const requests = queuedOf(state, client, requestId) ?? client.demand;
+  const request = client.gang?.request ?? requests?.find(({ wanted }) => wanted > 0);
   return request?.gang === true && findPlaces(state, client, request, false) === null;
 }
 

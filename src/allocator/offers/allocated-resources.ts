@@ -62,14 +62,14 @@ export function recoverResources(
   if (framework === undefined || resources.isEmpty) return;
   const client = framework.clients.get(role);
   if (agent === undefined) {
-    if (isUnused && client !== undefined) wantAgain(state, client, agent, resources, planned);
+    if (isUnused && client !== undefined) wantAgain(state, client, agentId, resources, planned);
     return;
   }
   if (client === undefined || !holds(agent, client, resources)) {
     throw notHeld(frameworkId, agentId, role, resources);
   }
   const subscribed = framework.roles.has(role);
-  if (isUnused) wantAgain(state, client, agent, resources, planned);
+  if (isUnused) wantAgain(state, client, agentId, resources, planned);
   if (planned !== undefined) removeEnd(state.plan, agent, client, resources, planned.endMs);
   release(state, client, agent, resources);
   const deadlineMs = subscribed ? filterDeadlineMs(state, filters) : 0;

@@ -6,12 +6,14 @@ import type { Quantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { amountsFor } from '../../resources/task-resources.js';
 import { attributeValue } from '../filters/constraint-rows.js';
-import { countTasks, sendDemand, stateOf } from '../demand/demand.js';
+import { countTasks, requestAt, sendDemand, stateOf } from '../demand/demand.js';
 import { refreshGang, stopGang } from '../demand/gangs.js';
 import { recountAvailable, trackUsed } from '../offers/holdings.js';
 import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js';
 import { addEnd } from '../planner/state/ends.js';
 import { plannedAmounts } from '../planner/state/pools.js';
+import { noteServed } from '../queue/changes.js';
+import { isQueued, type QueuedRecord } from '../queue/records.js';
 import type { Quota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
@@ -26,8 +28,10 @@ export interface ClientName {
 
 /** A request with wanted tasks. A gang wants all of them, whatever it has gathered. */
 export interface WaitingRequest extends DemandState {
-  /** Its position in the demand. */
+  /** Its position in the demand; in a queue its serial number. */
   readonly index: number;
+  /** Only in a queue. */
+  readonly sinceMs?: number;
 }
 
 /** The agents as one request sees them. */
@@ -39,6 +43,10 @@ export interface RequestView {
   available(agentId: string): Resources;
 }
 
+function waitingRequestOf(record: QueuedRecord): WaitingRequest {
+  return { ...stateOf(record), index: record.ticket.serial, sinceMs: record.ticket.sinceMs };
+}
+
 export class PreemptionCalls {
   constructor(private readonly state: AllocatorState) {}
 
@@ -46,12 +54,29 @@ export class PreemptionCalls {
   waiting({ frameworkId, role }: ClientName): WaitingRequest[] {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
     if (client?.role.frameworks.isActive(frameworkId) !== true) return [];
+    if (this.state.plan.queues.byClient.has(client)) return this.queued(client);
     return (client.demand ?? []).flatMap((request, index) => {
       if (request.wanted === 0) return [];
       // What a gang has gathered goes back before it gets room. A gang that was launched in part wants only the rest.
       const pieces = client.gang?.request === request ? [...client.gang.pieces.values()] : [];
       return [{ ...stateOf(request), index, wanted: pieces.reduce((sum, { tasks }) => sum + tasks, request.wanted) }];
     });
+  }
+
+  /** The request of a queue with this serial number; null if it does not wait, undefined if there is no queue. */
+  queuedRequest({ frameworkId, role }: ClientName, serial: number): WaitingRequest | null | undefined {
+    const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
+    const queue = client && this.state.plan.queues.byClient.get(client);
+    if (queue === undefined) return undefined;
+    const record = queue.bySerial.get(serial);
+    return record === undefined || record.wanted === 0 || !queue.isActive ? null : waitingRequestOf(record);
+  }
+
+  /** Without requests that no agent could run. */
+  private queued(client: Client): WaitingRequest[] {
+    const subqueues = this.state.plan.board?.subqueues.get(client.role)?.filter((one) => one.client === client) ?? [];
+    const records = subqueues.flatMap(({ entries }) => entries.map(({ record }) => record));
+    return records.filter(({ wanted }) => wanted > 0).map(waitingRequestOf);
   }
 
   /** Clients with another priority than 0: the next run offers them tasks with this priority. */
@@ -85,7 +110,8 @@ export class PreemptionCalls {
   view(name: ClientName, index: number): RequestView {
     const { state } = this;
     const client = this.clientOf(name);
-    const request = client.demand![index]!;
+    const request = requestAt(state, client, index);
+    const entry = state.plan.board?.queued.get(index);
     const waiting = viewWaitingClient(state, client.framework, name.role);
     const declined = new Set<number>();
     for (const { agent, resources } of state.filters.ofClient(client)) {
@@ -93,8 +119,15 @@ export class PreemptionCalls {
     }
     return {
       placeOf(agentId) {
-        if (!waiting.suits(agentId, index)) return null;
+        if (!waiting.suits(agentId)) return null;
         const agent = state.agents.get(agentId)!;
+        if (request.excludes?.(agent) === true) return null;
+        const { board } = state.plan;
+        if (entry?.record === request && board !== null && !state.plan.isOutdated) {
+          const place = board.places[agent.index]!;
+          const { excluded, spread } = entry.work;
+          if (excluded?.[place] === 1 || (spread?.running.get(place) ?? 0) >= (spread?.most ?? 1)) return null;
+        }
         if (declined.has(agent.index)) return null;
         return request.near === undefined ? '' : attributeValue(agent, request.near);
       },
@@ -109,7 +142,10 @@ export class PreemptionCalls {
 
   /** What the client would be offered; this allocator stays unchanged. */
   trial(name: ClientName, trial: Trial): TrialResult {
-    return runTrial(this.state, this.clientOf(name), trial);
+    const client = this.clientOf(name);
+    if (!this.state.plan.queues.byClient.has(client)) return runTrial(this.state, client, trial);
+    const demand = [requestAt(this.state, client, trial.request)];
+    return runTrial(this.state, { ...client, demand }, { ...trial, request: 0 });
   }
 
   /** What a gang has gathered on the agent and holds back. */
@@ -138,19 +174,20 @@ export class PreemptionCalls {
   grant(name: ClientName, index: number, result: TrialResult): Offer[] {
     const { state } = this;
     const client = this.clientOf(name);
-    const request = client.demand![index]!;
-    const { ticket, id, durationMs = 0 } = request;
+    const request = requestAt(state, client, index);
+    const { ticket, id, durationMs = Infinity } = request;
     const endMs = state.clockMs + durationMs;
     const named = id === undefined ? {} : { request: id };
     const planned = ticket && { serial: ticket.serial, durationMs, endMs, ...named };
-    const offers = result.offers.map(({ tasks: _, ...offer }): Offer => {
+    const offers = result.offers.map(({ tasks, ...offer }): Offer => {
+      if (isQueued(request)) noteServed(state, request, offer.agentId, Math.min(tasks, request.wanted));
       this.hold(name, offer.agentId, offer.resources);
       if (planned === undefined) return offer;
       const amounts = plannedAmounts(offer.resources);
       addEnd(state.plan, state.agents.get(offer.agentId)!, { client, endMs, isEstimate: false, amounts });
       return { ...offer, planned };
     });
-    request.wanted -= result.tasks;
+    if (!isQueued(request)) request.wanted -= result.tasks;
     refreshGang(state, client);
     sendDemand(state, client);
     triggerAll(state);
@@ -159,8 +196,9 @@ export class PreemptionCalls {
 
   /** The priority of the request for which the plan has made an offer; undefined if it is no longer stated. */
   plannedPriority({ frameworkId, role }: ClientName, { serial }: PlannedOffer): number | undefined {
-    const demand = this.state.frameworks.get(frameworkId)?.clients.get(role)?.demand;
-    const request = demand?.find(({ ticket }) => ticket?.serial === serial);
+    const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
+    const queued = client && this.state.plan.queues.byClient.get(client)?.bySerial.get(serial);
+    const request = queued ?? client?.demand?.find(({ ticket }) => ticket?.serial === serial);
     return request && (request.priority ?? 0);
   }
 

@@ -3,6 +3,7 @@
  */
 import type { Attribute } from '../../resources/attributes.js';
 import type { FaultDomain, InverseOfferResponse, Ticket, Unavailability } from '../model.js';
+import type { QueueFields } from '../queue/records.js';
 import type { RoleUsage } from '../roles/usage-table.js';
 
 export const FORMAT = 'mete-allocator';
@@ -99,7 +100,23 @@ export interface GangsSnapshot {
   };
 }
 
+export interface QueueSnapshot {
+  frameworkId: string;
+  role: string;
+  failing: [agentId: string, reason: string][];
+  servedMs: [user: string, atMs: number][];
+  requests: (RequestSnapshot & {
+    id: string;
+    ticket: Ticket;
+    queued: QueueFields;
+    offered: [agentId: string, tasks: number][];
+    heldSinceMs: number | null;
+  })[];
+}
+
 export interface PlanSnapshot {
+  /** Absent if no framework has a queue. */
+  queues?: QueueSnapshot[];
   nextSerial: number;
   plannedMs: number | null;
   isStale: boolean;

@@ -17,7 +17,7 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
   state.agents = list.agents;
   killUnknownTasks(state, list, effects);
   for (const job of state.jobs.values()) {
-    if (job.stored.volumes !== undefined) checkVolumes(state, job, list, effects);
+    if (job.stored.volumes !== undefined) checkVolumes(state, job, list);
     if (job.stored.spec.everyAgent !== true) continue;
     startIfDue(state, job, effects);
     continueUpdateSoon(state, job, effects);

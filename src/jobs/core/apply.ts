@@ -9,7 +9,6 @@ import { changedFields } from './changed-fields.js';
 import {
   conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission,
 } from './events.js';
-import { stateDemandSoon } from './launch.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { isService } from './policies.js';
 import { announceRun } from './runs.js';
@@ -20,7 +19,7 @@ import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
 /** Fields that running instances need not be replaced for. */
 const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'count', 'parallelism', 'unreachable', 'update', 'shutdownDelay', 'notify', 'retries',
+  'count', 'priority', 'parallelism', 'unreachable', 'update', 'shutdownDelay', 'notify', 'retries',
 ]);
 
 /**
@@ -177,7 +176,7 @@ function carryOut(state: ControllerState, plan: Plan, effects: ControllerEffects
   // The file describes the version that a failed update has returned to.
   else if (job.stored.changeFailed === true) amend(state, job, { changeFailed: undefined, message: undefined });
   if (hasCount && job.stored.scaled === true) amend(state, job, { scaled: undefined });
-  if (isStopped && job.stored.stopped !== true) stopJob(state, job, effects);
+  if (isStopped && job.stored.stopped !== true) stopJob(state, job);
   continueUpdateSoon(state, job, effects);
 }
 
@@ -195,7 +194,6 @@ export function redescribe(state: ControllerState, job: Job, spec: JobSpec, effe
   nextVersion(state, job, spec);
   changeSpec(state, job, spec);
   reschedule(state, job, effects);
-  stateDemandSoon(state, effects);
   // A follower that has ended runs no additional instances on a result that it has used.
   if (!isIdle(job)) startIfDue(state, job, effects);
   else state.ending.add(job);

@@ -6,7 +6,6 @@ import {
   type Change, conflict, type ControllerEffects, isDryRun, isSubmission, type JobCalled, namesOf, type Refusal,
 } from './events.js';
 import { stopTask } from './health.js';
-import { stateDemandSoon } from './launch.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
 import { countOf, isService } from './policies.js';
 import { announceRun } from './runs.js';
@@ -43,7 +42,7 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'SCALE':
       return scale(state, job, call.count, effects);
     case 'STOP':
-      if (job.stored.stopped !== true) stopJob(state, job, effects);
+      if (job.stored.stopped !== true) stopJob(state, job);
       return null;
     case 'CANCEL':
       return cancel(state, job, call.first, call.last);
@@ -121,7 +120,7 @@ function revert(state: ControllerState, job: Job, to: number | undefined, effect
 function restart(state: ControllerState, job: Job, effects: ControllerEffects): Refusal | null {
   const { spec, pending, revision, stopped } = job.stored;
   if (stopped === true && !isIdle(job)) return conflict(`job ${spec.name} is stopping; restart it when it has ended`);
-  if (stopped !== true && isBetweenRuns(job)) startRun(state, job, null, effects);
+  if (stopped !== true && isBetweenRuns(job)) startRun(state, job, null);
   else if (stopped !== true && isService(spec) && !job.isHeld) {
     changeSpec(state, job, spec, pending);
     amend(state, job, { revision: revision + 1 });
@@ -158,7 +157,6 @@ function retry(state: ControllerState, job: Job, effects: ControllerEffects): Re
     state.changedInstances.add(instance);
   }
   announceRun(state, job, 'retry');
-  matchCount(state, job, effects);
-  stateDemandSoon(state, effects);
+  matchCount(state, job);
   return null;
 }

@@ -5,6 +5,7 @@ import { addFollower, inputsFor, isRecurring, obstacleFor, predecessorsOf, remov
 import { changedFields } from './changed-fields.js';
 import type { ControllerEffects } from './events.js';
 import { needsOf } from './needs.js';
+import { newPlacement } from './placement.js';
 import { isService } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule } from './schedule.js';
@@ -29,8 +30,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     healthy: 0,
     isHeld: stored.held === true,
     surge: 0,
-    spreadRound: 0,
-    spreadUntilMs: null,
+    placement: newPlacement(),
     progressMs: state.nowMs,
     unplacedMs: null,
     endedMs: 0,
@@ -98,18 +98,18 @@ export function startIfDue(state: ControllerState, job: Job, effects: Controller
     nextVersion(state, job, pending);
     job.stored = { ...job.stored, changedMs: state.nowMs };
   }
-  matchCount(state, job, effects);
+  matchCount(state, job);
   const isNew = pending !== job.stored.pending || (job.stored.onTrial === true && !state.updating.has(job));
   if (isNew && !job.isHeld && isService(job.stored.spec)) startUpdate(state, job, effects);
 }
 
-export function stopJob(state: ControllerState, job: Job, effects: ControllerEffects): void {
+export function stopJob(state: ControllerState, job: Job): void {
   const { pending } = job.stored;
   if (pending !== undefined) nextVersion(state, job, pending);
   changeSpec(state, job, job.stored.spec);
   amend(state, job, { stopped: true, dueMs: undefined, onTrial: undefined });
   setHeld(state, job, false);
-  matchCount(state, job, effects);
+  matchCount(state, job);
 }
 
 export function removeJob(state: ControllerState, job: Job): void {

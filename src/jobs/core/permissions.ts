@@ -7,17 +7,15 @@ import { labelsOfUsers, usersInLabels } from '../../protocol/job-identity.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { rolesOf } from '../../framework/driver/core/scheduler-state.js';
 import type { ControllerEffects } from './events.js';
-import { stateDemandSoon } from './launch.js';
-import { type ControllerState, isOver, isStartable, type Job, roleOf, updateReady } from './state.js';
+import { type ControllerState, isOver, isStartable, type Job, roleOf } from './state.js';
 
 /** Asks the master's policy about these jobs again. */
-export function checkPermissions(state: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
+export function checkPermissions(state: ControllerState, jobs: Iterable<Job>): void {
   for (const job of jobs) {
     const refusal = state.refusalOf(job.stored);
     if (refusal === job.refusal) continue;
     job.refusal = refusal;
-    updateReady(state, job);
-    stateDemandSoon(state, effects);
+    state.changedDemand.add(job);
   }
 }
 

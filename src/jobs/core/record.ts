@@ -3,7 +3,6 @@ import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { killAfter } from './health.js';
-import { stateDemandSoon } from './launch.js';
 import { deliver } from './notify.js';
 import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
 
@@ -135,7 +134,6 @@ function launchStored(
     if (isOpen) continue;
     forgetTask(state, instance);
     state.changedInstances.add(instance);
-    stateDemandSoon(state, effects);
   }
   if (!isOpen) return;
   const offerIds = [offerId];
@@ -144,6 +142,4 @@ function launchStored(
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: wanted } }];
   if (wanted.length === 0) call(scheduler, { type: 'DECLINE', offerIds, filters }, effects);
   else call(scheduler, { type: 'ACCEPT', offerIds, operations, filters }, effects);
-  // The offer may have been made for another job, and the demand may lack jobs beyond the master's limits.
-  if (state.ready.size > 0) stateDemandSoon(state, effects);
 }

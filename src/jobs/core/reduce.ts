@@ -8,10 +8,12 @@ import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
 import { agentsChanged } from './agents.js';
 import { handleCall } from './calls.js';
 import { reconcileTasks, schedulerFor } from './create.js';
+import { restateDemand, stateDemand } from './demand.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
+import { endAvoidance, expireAvoided } from './failing-agents.js';
 import { killIfDue, warmTimerFired } from './health.js';
-import { matchOffers, stateDemand, stateDemandSoon } from './launch.js';
+import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
 import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
@@ -34,7 +36,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   if (event.at > state.nowMs) state.nowMs = event.at;
   state.scheduler.nowMs = state.nowMs;
   if (event.type === 'JobCalled') handleCall(state, event, effects);
-  else if (event.type === 'PermissionsChanged') checkPermissions(state, state.jobs.values(), effects);
+  else if (event.type === 'PermissionsChanged') checkPermissions(state, state.jobs.values());
   else if (event.type === 'JobTakenOver') forgetJob(state, event.name);
   else if (event.type === 'JobsStored') jobsStored(state, event.write, effects);
   else if (event.type === 'ClockSet') clockSet(state, event.offsetMs, effects);
@@ -52,11 +54,12 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   handleEnds(state, effects);
   checkWaiting(state, effects);
   if (state.changedJobs.size > 0) {
-    checkPermissions(state, state.changedJobs, effects);
+    checkPermissions(state, state.changedJobs);
     joinRoles(state, state.changedJobs, effects);
   }
   subscribeIfNeeded(state, effects);
   storeChanges(state, effects);
+  stateDemand(state, effects);
   if (state.changedServices.size === 0) return;
   for (const name of state.changedServices) effects.push({ type: 'PublishService', name });
   state.changedServices.clear();
@@ -106,6 +109,8 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
     warmTimerFired(state, instance);
     continueUpdateSoon(state, instance.job, effects);
   }),
+  avoid: ofJob(expireAvoided),
+  failing: endAvoidance,
   kill: ofTask(killIfDue),
   progress: ofJob(continueUpdateSoon),
   unplaced: ofJob(unplacedTimerFired),
@@ -115,10 +120,6 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
 
 function timerFired(state: ControllerState, timer: string, effects: ControllerEffects): void {
   switch (timer) {
-    case TIMERS.demand:
-    case TIMERS.spread:
-      stateDemand(state, effects);
-      break;
     case TIMERS.delayed:
       retryTimerFired(state, effects);
       break;
@@ -140,7 +141,7 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
     case 'SUBSCRIBED':
       state.rejection = '';
       state.hasSubscribed = true;
-      stateDemandSoon(state, effects);
+      restateDemand(state);
       for (const job of state.updating) continueUpdateSoon(state, job, effects);
       break;
     case 'OFFERS':
@@ -151,7 +152,7 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
       break;
     case 'ERROR':
       if (REMOVED.test(notice.message)) {
-        frameworkRemoved(state, effects);
+        frameworkRemoved(state);
         break;
       }
       state.rejection = notice.message;
@@ -163,10 +164,10 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
 }
 
 /** A teardown has ended all tasks for good, so the jobs are stopped. Later ones run in a new framework. */
-function frameworkRemoved(state: ControllerState, effects: ControllerEffects): void {
+function frameworkRemoved(state: ControllerState): void {
   const active = state.hasSubscribed ? [...state.jobs.values()].filter((job) => !isOver(job)) : [];
   for (const job of active) {
-    stopJob(state, job, effects);
+    stopJob(state, job);
     amend(state, job, { message: `its framework was torn down; mete restart ${job.stored.spec.name} starts it again` });
     for (const instance of [...job.instances.values()]) if (instance.taskId !== null) removeInstance(state, instance);
   }

@@ -67,7 +67,7 @@ export function runIfDue(state: ControllerState, job: Job, effects: ControllerEf
   if (isLate) omit(state, job, 'MISSED', scheduledMs, missed + 1, effects);
   else if (missed > 0) omit(state, job, 'MISSED', missedMs, missed, effects);
   if (isLate) return;
-  if (isBetweenRuns(job) || concurrencyPolicy === 'replace') startRun(state, job, scheduledMs, effects);
+  if (isBetweenRuns(job) || concurrencyPolicy === 'replace') startRun(state, job, scheduledMs);
   else omit(state, job, 'SKIPPED', scheduledMs, 1, effects);
 }
 
@@ -111,7 +111,6 @@ export function startRun(
   state: ControllerState,
   job: Job,
   scheduledMs: number | null,
-  effects: ControllerEffects,
 ): void {
   const nowMs = timeOfDayMs(state);
   if (!isBetweenRuns(job)) {
@@ -123,5 +122,5 @@ export function startRun(
   addRun(state, job, run, job.stored.runs ?? []);
   announceRun(state, job, 'run');
   resetInstances(state, job);
-  matchCount(state, job, effects);
+  matchCount(state, job);
 }

@@ -13,6 +13,7 @@ import type {
 import type { Resources } from '../../resources/resources.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
+import type { FailingAgents, Placement } from './placement.js';
 import { countOf } from './policies.js';
 
 /**
@@ -69,6 +70,12 @@ export interface Instance {
   retryMs: number;
   /** How its last task ended. */
   message: string;
+  /** The request in which it waits; null unless it is `ready` or `storing`. */
+  requestId: string | null;
+  /** The agent on which its last task has failed, which its retry avoids. Null for services. */
+  failedOn: AgentId | null;
+  /** For a service: the agent of its last task, on which its resources are held until it starts again. */
+  keptOn: AgentId | null;
   /** The registry has an entry for it. */
   isStored: boolean;
   /** Other instances that its task may run (ranges.ts); empty if it is the last one of a range. */
@@ -97,10 +104,7 @@ export interface Job {
   isHeld: boolean;
   /** Additional indices during an update, up to `maxSurge`, so that new instances run before old ones end. */
   surge: number;
-  /** How far it has relaxed its limit for an agent (spread.ts) since it last had no `ready` instance. */
-  spreadRound: number;
-  /** End of that round; null after a launch. */
-  spreadUntilMs: number | null;
+  readonly placement: Placement<Instance>;
   /** When its update began, or an instance last became healthy. */
   progressMs: number;
   /** When a service reports that it has `ready` instances; null while it has none. */
@@ -158,8 +162,9 @@ export interface ControllerState {
   readonly delayed: Set<Instance>;
   /** When the timer for them fires. */
   delayedTimerMs: number;
-  /** Jobs with `ready` instances that may start them. */
-  readonly ready: Set<Job>;
+  /** Jobs whose requests the master may not know yet (demand.ts). */
+  readonly changedDemand: Set<Job>;
+  readonly failing: FailingAgents;
   /** Jobs whose instances are being replaced. */
   readonly updating: Set<Job>;
   /** Those of them that have changed since their last step. */
@@ -187,15 +192,13 @@ export interface ControllerState {
 }
 
 export const TIMERS = {
-  demand: 'jobs/demand',
-  spread: 'jobs/spread',
   delayed: 'jobs/delayed',
   updates: 'jobs/updates',
   subscribe: 'jobs/subscribe',
 } as const;
 
 /** Timers of one task or job, such as `kill:TASK`. */
-export type OwnTimer = 'warm' | 'kill' | 'progress' | 'unplaced' | 'schedule' | 'notify';
+export type OwnTimer = 'avoid' | 'failing' | 'warm' | 'kill' | 'progress' | 'unplaced' | 'schedule' | 'notify';
 
 export function timerOf(kind: OwnTimer, id: string): string {
   return `${kind}:${id}`;
@@ -258,6 +261,7 @@ export function amend(
   const fields = Object.entries({ ...job.stored, ...changes }).filter(([, value]) => value !== undefined);
   job.stored = Object.fromEntries(fields) as StoredJob;
   state.changedJobs.add(job);
+  state.changedDemand.add(job);
 }
 
 export function setHeld(state: ControllerState, job: Job, isHeld: boolean): void {
@@ -320,7 +324,7 @@ function updateSets(state: ControllerState, instance: Instance): void {
   else job.queued.delete(instance);
   if (phase === 'ready') job.ready.add(instance);
   else job.ready.delete(instance);
-  updateReady(state, job);
+  updateRequest(state, instance);
   if (phase === 'delayed') state.delayed.add(instance);
   else state.delayed.delete(instance);
 }
@@ -329,13 +333,25 @@ export function isStartable({ refusal }: Job): boolean {
   return refusal === '';
 }
 
-export function updateReady(state: ControllerState, job: Job): void {
-  if (job.ready.size === 0 || !isStartable(job)) state.ready.delete(job);
-  else if (!state.ready.has(job)) {
-    state.ready.add(job);
-    job.spreadRound = 0;
-    job.spreadUntilMs = null;
-  }
+/** Instances that need the same agents wait in one request. Its id begins with the name of the job. */
+export function requestIdOf({ job, failedOn }: Instance): string {
+  const { name } = job.stored.spec;
+  return failedOn === null ? name : `${name}/not/${failedOn}`;
+}
+
+/** Puts an instance into the request in which it waits, or takes it out. */
+export function updateRequest(state: ControllerState, instance: Instance): void {
+  const { job, phase, index, requestId: before } = instance;
+  const { waiting } = job.placement;
+  const isWaiting = (phase === 'ready' || phase === 'storing') && job.instances.get(index) === instance;
+  const id = isWaiting ? requestIdOf(instance) : null;
+  state.changedDemand.add(job);
+  if (id === before) return;
+  const former = before === null ? undefined : waiting.get(before);
+  former?.delete(instance);
+  if (former?.size === 0) waiting.delete(before!);
+  if (id !== null) waiting.set(id, (waiting.get(id) ?? new Set<Instance>()).add(instance));
+  instance.requestId = id;
 }
 
 export function addInstance(state: ControllerState, job: Job, at: number, phase: Phase = 'ready'): Instance {
@@ -364,6 +380,9 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     retries: 0,
     retryMs: 0,
     message: '',
+    requestId: null,
+    failedOn: null,
+    keptOn: null,
     isStored: false,
     followers: undefined,
   };
@@ -382,7 +401,7 @@ export function removeInstance(state: ControllerState, instance: Instance): void
   job.queued.delete(instance);
   state.touched.add(job);
   job.ready.delete(instance);
-  if (job.ready.size === 0) state.ready.delete(job);
+  updateRequest(state, instance);
   state.delayed.delete(instance);
   if (instance.isStored) state.changedInstances.add(instance);
   else state.changedInstances.delete(instance);
@@ -393,6 +412,7 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   forgetTask(state, instance);
   instance.taskId = taskId;
   instance.agentId = agentId;
+  instance.keptOn = null;
   instance.runningMs = null;
   instance.startedMs = null;
   instance.healthyMs = null;
@@ -415,6 +435,7 @@ export function forgetTask(state: ControllerState, instance: Instance): void {
   if (instance.taskId !== null) state.byTask.delete(instance.taskId);
   instance.taskId = null;
   instance.agentId = null;
+  state.changedDemand.add(instance.job);
   instance.address = null;
   instance.isMoving = false;
   instance.isSurplus = false;

@@ -7,11 +7,11 @@ import { isPortTaken } from '../../protocol/messages/ports-label.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
 import type { ControllerEffects } from './events.js';
+import { noteEnd } from './failing-agents.js';
 import { killIfDue, noteHealth } from './health.js';
-import { stateDemandSoon } from './launch.js';
 import { notifyFailing } from './notify.js';
-import { restartOf, waitsForAgents } from './policies.js';
-import { endOfIndex, hasFollowers, noteRunTime, splitRange, splitsRange } from './ranges.js';
+import { isService, restartOf, waitsForAgents } from './policies.js';
+import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import {
   type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setCancelled, setHealthy, setPhase, TIMERS,
 } from './state.js';
@@ -40,17 +40,15 @@ export function handleStatus(state: ControllerState, status: TaskStatus, effects
   }
   if (hasEnded(status)) {
     noteRunTime(state, instance, status);
-    if (hasFollowers(instance)) stateDemandSoon(state, effects);
     taskEnded(state, instance, endOfIndex(instance, status), effects);
     state.recording.add(taskId);
     state.continuations.push({ type: 'acknowledge', status });
   } else if (instance.followers !== undefined && splitsRange(status)) {
     const end = (index: Instance, success: TaskStatus): void => taskEnded(state, index, success, effects);
     isAlive(state, splitRange(state, instance, status, end), status, effects);
-    stateDemandSoon(state, effects);
     state.continuations.push({ type: 'acknowledge', status });
   } else {
-    if (outcomeOf(status) === 'unreachable') unreachable(state, instance, effects);
+    if (outcomeOf(status) === 'unreachable') unreachable(state, instance);
     else isAlive(state, instance, status, effects);
     acknowledge(state.scheduler, status, effects);
   }
@@ -85,7 +83,7 @@ function isAlive(state: ControllerState, instance: Instance, status: TaskStatus,
 }
 
 /** Its task may still run. It is replaced or waits for its agent. */
-function unreachable(state: ControllerState, instance: Instance, effects: ControllerEffects): void {
+function unreachable(state: ControllerState, instance: Instance): void {
   const { job, phase, index } = instance;
   if (waitsForAgents(job.stored.spec)) {
     if (phase !== 'stopping') setPhase(state, instance, 'unreachable');
@@ -106,7 +104,6 @@ function unreachable(state: ControllerState, instance: Instance, effects: Contro
   }
   instance.backoffs = 0;
   setPhase(state, instance, 'ready');
-  stateDemandSoon(state, effects);
 }
 
 function messageOf({ healthError }: Instance, { state, reason, healthy, message = '' }: TaskStatus): string {
@@ -122,6 +119,10 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   // Nothing has run, and the next task gets another port.
   const end = isPortTaken(status) && spec.hostPorts === undefined ? 'lost' : outcomeOf(status);
   forgetTask(state, instance);
+  instance.failedOn = null;
+  if (isService(job.stored.spec) && end !== 'evicted') instance.keptOn = agentId;
+  const isOwnEnd = phase !== 'stopping' && (end === 'finished' || end === 'failed');
+  if (isOwnEnd && agentId !== null) noteEnd(state, instance, agentId, end === 'failed', effects);
   state.changedInstances.add(instance);
   job.endedMs = state.nowMs;
   if (!isWanted(job, index)) {
@@ -206,7 +207,6 @@ export function startAgain(
   state.changedInstances.add(instance);
   if (backoffs === 0) {
     setPhase(state, instance, 'ready');
-    stateDemandSoon(state, effects);
     return;
   }
   setPhase(state, instance, 'delayed');
@@ -227,7 +227,6 @@ export function retryTimerFired(state: ControllerState, effects: ControllerEffec
   for (const instance of [...state.delayed]) {
     if (instance.retryMs > state.nowMs) continue;
     setPhase(state, instance, 'ready');
-    stateDemandSoon(state, effects);
   }
   awaitRetry(state, effects);
 }

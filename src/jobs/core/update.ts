@@ -9,7 +9,6 @@ import { allUsed, obstacleFor } from './after.js';
 import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
-import { stateDemandSoon } from './launch.js';
 import { notify, notifyFailing } from './notify.js';
 import { isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
@@ -19,7 +18,7 @@ import {
 import { changeSpec, fallbackOf, nextVersion } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
-export function matchCount(state: ControllerState, job: Job, effects: ControllerEffects): void {
+export function matchCount(state: ControllerState, job: Job): void {
   const { spec, stopped, inputs } = job.stored;
   if (spec.everyAgent === true) chooseAgents(state, job);
   endUnwanted(state, job);
@@ -30,7 +29,6 @@ export function matchCount(state: ControllerState, job: Job, effects: Controller
   }
   if (stopped !== true && !isBetweenRuns(job) && !job.isHeld) {
     addMissing(state, job);
-    if (job.ready.size > 0) stateDemandSoon(state, effects);
   }
   state.touched.add(job);
   if (isIdle(job)) state.ending.add(job);
@@ -77,10 +75,9 @@ export function startUpdate(state: ControllerState, job: Job, effects: Controlle
     setPhase(state, instance, 'ready');
     state.changedInstances.add(instance);
   }
-  stateDemandSoon(state, effects);
   job.progressMs = state.nowMs;
   job.surge = Math.min(job.surge, maxSurgeOf(job.stored.spec));
-  matchCount(state, job, effects);
+  matchCount(state, job);
   state.updating.add(job);
   continueUpdate(state, job, effects);
 }
@@ -125,7 +122,7 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
     job.surge = 0;
     // Without instances, the trial is still to come.
     if (isComplete && count > 0 && onTrial === true) amend(state, job, { onTrial: undefined, wasHealthy: true });
-    matchCount(state, job, effects);
+    matchCount(state, job);
     return;
   }
   const isDrain = onTrial !== true && old.every(({ revision }) => revision === job.stored.revision);
@@ -133,7 +130,7 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
   const surge = Math.min(maxSurgeOf(spec), old.length);
   if (surge > job.surge) {
     job.surge = surge;
-    matchCount(state, job, effects);
+    matchCount(state, job);
   }
   let dispensable = healthy.length - (count - maxUnavailableOf(spec));
   // A drain has a deadline, so its instances come first.

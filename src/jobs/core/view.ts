@@ -1,5 +1,4 @@
 /** Jobs as the HTTP API shows them. */
-import { labelOf, requestFromMessage } from '../../allocator/demand/demand-message.js';
 import type {
   InstanceView, JobState, JobSummary, JobView, RunView, ServiceView, VersionView, VolumeView,
 } from '../../protocol/job-responses.js';
@@ -9,7 +8,6 @@ import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
-import { requestOf } from './needs.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId } from './ranges.js';
@@ -173,7 +171,7 @@ export function viewJob(state: ControllerState, job: Job, limit: number): JobVie
   });
   return {
     ...summarizeJob(state, job),
-    request_id: labelOf(requestFromMessage(requestOf(stored.spec).message)),
+    request_id: [...job.placement.waiting.keys()][0] ?? stored.spec.name,
     framework_id: state.scheduler.frameworkId,
     spec: stored.spec,
     previous: previousOf(job)?.spec ?? null,

@@ -7,8 +7,6 @@ import type { OperationMessage } from '../../protocol/messages/offer.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { StoredVolume } from '../../protocol/stored/jobs.js';
 import type { AgentList } from './agent-watch.js';
-import type { ControllerEffects } from './events.js';
-import { stateDemandSoon } from './launch.js';
 import { notify } from './notify.js';
 import { volumeNameOf } from './policies.js';
 import { amend, type ControllerState, type Instance, type Job, volumeOf } from './state.js';
@@ -55,7 +53,6 @@ export function checkVolumes(
   state: ControllerState,
   job: Job,
   { agents, gone }: Pick<AgentList, 'agents' | 'gone'>,
-  effects: ControllerEffects,
 ): void {
   const { volumes = [] } = job.stored;
   const agentWith = (id: string): AgentId | undefined => [...agents].find(([, one]) => one.volumes.includes(id))?.[0];
@@ -76,5 +73,4 @@ export function checkVolumes(
   });
   if (kept.length === volumes.length && kept.every((volume, i) => volume === volumes[i])) return;
   amend(state, job, { volumes: kept.length === 0 ? undefined : kept });
-  stateDemandSoon(state, effects);
 }

@@ -1,7 +1,6 @@
 /** Waiting instances: the limit on parallel ones, and the notification of a service that cannot be placed. */
 import { msOf } from '../../framework/task/core/template.js';
 import type { ControllerEffects } from './events.js';
-import { stateDemandSoon } from './launch.js';
 import { FAILING_MS, notifyFailing } from './notify.js';
 import { isService, progressDeadlineOf } from './policies.js';
 import { type ControllerState, type Job, setPhase, timerOf } from './state.js';
@@ -15,27 +14,25 @@ const UNPLACED_MS = 30_000;
 export function checkWaiting(state: ControllerState, effects: ControllerEffects): void {
   for (const job of state.touched) {
     if (isService(job.stored.spec)) watchPlacement(state, job, effects);
-    else limitParallelism(state, job, effects);
+    else limitParallelism(state, job);
     if (hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
   }
   state.touched.clear();
 }
 
 /** Lower indices start first. Instances in their backoff count; running ones are not stopped for a lower limit. */
-function limitParallelism(state: ControllerState, job: Job, effects: ControllerEffects): void {
+function limitParallelism(state: ControllerState, job: Job): void {
   const { instances, counts, ready, queued } = job;
   const { parallelism = Infinity } = job.stored.spec;
   let free = parallelism - (instances.size - counts.succeeded - counts.failed - counts.queued);
   if (free < 0 && ready.size > 0) {
     for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued');
-    stateDemandSoon(state, effects);
   }
   if (free <= 0 || queued.size === 0) return;
   for (const instance of queued) {
     if (free-- <= 0) break;
     setPhase(state, instance, 'ready');
   }
-  stateDemandSoon(state, effects);
 }
 
 function watchPlacement(state: ControllerState, job: Job, effects: ControllerEffects): void {

@@ -4,7 +4,9 @@
  */
 import type { Type } from 'typebox';
 import { quantities, roleConstraints } from './framework.js';
-import { agentId, durationMs, flag, integer, list, map, object, optional, since, text } from '../schema/schema.js';
+import {
+  agentId, durationMs, flag, integer, list, map, number, object, optional, since, text,
+} from '../schema/schema.js';
 
 export const demandRequest = object(
   {
@@ -27,6 +29,43 @@ export const demand = map(list(demandRequest, 'Requests, in order of importance.
   native: true,
 });
 export type DemandMessage = Type.Static<typeof demand>;
+
+function agents(description: string): Type.TOptional<Type.TArray<typeof agentId>> {
+  return optional(list(agentId, description));
+}
+
+const queuedRequest = object(
+  {
+    ...demandRequest.properties,
+    role: text('Role.'),
+    id: text('Unique in the role. Its offers have it as `request`, and its tasks are named `ID.N`.'),
+    count: integer('Number of tasks that wait, with those in unanswered offers; may be 0.'),
+    sinceMs: number('Since when it waits.'),
+    user: optional(text('The users of a role share it fairly.')),
+    running: optional(integer('Number of its tasks that run.')),
+    service: optional(flag('Its tasks never end. They come first in their priority, and are spread over the agents.')),
+    maxPerAgent: optional(integer('At most so many of its tasks run on one agent.')),
+    runningOn: agents('The agent of each task that runs; for a service, or with `maxPerAgent`.'),
+    keptOn: agents('For each entry, the resources of one task are held on that agent.'),
+    avoided: agents('Not used if another agent could run a task.'),
+    excluded: agents('Not used.'),
+  },
+  'A request in a queue.',
+);
+export type QueuedRequestMessage = Type.Static<typeof queuedRequest>;
+
+export const queueChanges = object(
+  {
+    removed: optional(list(object({ role: text('Role.'), id: text('Id.') }, 'A request.'), 'Removed first.')),
+    requests: optional(list(queuedRequest, 'Added or replaced.')),
+    failing: optional(
+      list(object({ agentId, reason: text('Why.') }, 'An agent.'), 'Replaces the agents that all requests avoid.'),
+    ),
+  },
+  'Changes of the [queue](../run/queue.md) of a framework, instead of a whole demand. SUBSCRIBE empties the queue.',
+  { native: true },
+);
+export type QueueChanges = Type.Static<typeof queueChanges>;
 
 export const unmetRequest = object(
   {

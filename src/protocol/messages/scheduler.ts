@@ -5,7 +5,7 @@
  */
 import { Literal, type Type } from 'typebox';
 import { filters, labels, resourceList } from './common.js';
-import { demand, unmetRequest } from './demand.js';
+import { demand, queueChanges, unmetRequest } from './demand.js';
 import { frameworkInfo, masterInfo, offerConstraints } from './framework.js';
 import { allocationInfo, inverseOffer, offer, operation, operationStatus } from './offer.js';
 import {
@@ -93,6 +93,7 @@ export const SCHEDULER_CALLS = {
   }),
   REQUEST: message('REQUEST', 'States the demand of a framework with the capability DEMAND; of others it is ignored.', {
     requests: list(resourceRequest, 'Requests; none: nothing is wanted.'),
+    queue: since(4, optional(queueChanges)),
   }),
   ACKNOWLEDGE_OPERATION_STATUS: message(
     'ACKNOWLEDGE_OPERATION_STATUS',

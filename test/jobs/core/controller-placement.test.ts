@@ -12,6 +12,8 @@ function spreadOf(on: ControlledCluster, name = 'web'): number[] {
 
 test('a service is spread evenly over the agents, also after an update; an array is not', () => {
   const on = new ControlledCluster(3);
+  on.advance(2000);
+  assert.equal(on.cluster.master.state.agents.size, 3);
   const small = { resources: { cpus: 0.1, mem: 16 } };
   on.create({ ...small, count: 3 });
   on.create({ ...small, name: 'many', count: 24 });

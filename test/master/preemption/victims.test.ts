@@ -188,15 +188,25 @@ test('a role below its fair share takes from its siblings if their parent has it
   assert.deepEqual([victims.length, victims.every((id) => web.includes(id))], [2, true]);
 });
 
+test('for a fair share, a task that started just before the claimant came gives way after the waiting time', () => {
+  const cluster = new Cluster({ fairShare: 1 });
+  cluster.agent('cpus:2');
+  cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 2 }).useOffers(1);
+  cluster.world.advance(5000);
+  cluster.tenant('report').want({ resources: { cpus: 1 } });
+  cluster.world.advance(MINUTE);
+  assert.equal(cluster.obey().length, 1);
+});
+
 test('for a fair share, an old task gives way only when the claimant has missed as much work', () => {
   const cluster = new Cluster({ fairShare: 1, maxLoss: 2 });
   cluster.agent('cpus:2');
   cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 2 }).useOffers(1);
   cluster.world.advance(3 * MINUTE);
   cluster.tenant('report').want({ resources: { cpus: 1 } });
-  cluster.world.advance(3 * MINUTE);
+  cluster.world.advance(1.25 * MINUTE);
   assert.deepEqual(cluster.obey(), []);
-  cluster.world.advance(1.5 * MINUTE);
+  cluster.world.advance(1.25 * MINUTE);
   assert.equal(cluster.obey().length, 1);
 });
 

@@ -28,16 +28,20 @@ export interface FilledGaps<R extends WaitingTasks> extends Starts<R> {
   readonly released: readonly number[];
 }
 
-/** REQUIRES: the space has the slots of `later`. Afterwards it has those of the result. */
+/**
+ * `waiting` may leave out all but the changed requests if `isOnlyNew`. REQUIRES: the space has the slots of `later`.
+ * Afterwards it has those of the result.
+ */
 export function fillGaps<R extends WaitingTasks>(
   space: PlanSpace,
-  waiting: () => Waiting<R>,
+  waiting: (isOnlyNew: boolean) => Waiting<R>,
   later: readonly PlannedStart<R>[],
   changes: Changes,
 ): FilledGaps<R> {
   const changed = usefulOf(space, changes.agents);
   if (isOnlyAgents(space, changes) && changed?.length === 0) return { due: [], later, released: [] };
-  return new GapFiller(space, waiting(), later, changes, changed).fill();
+  const isOnlyNew = changes.agents.size === 0 || (changed?.length === 0 && !space.sums.hasQuotas);
+  return new GapFiller(space, waiting(isOnlyNew), later, changes, changed).fill();
 }
 
 /** Whether tasks can only start on the agents that have changed. */

@@ -22,6 +22,19 @@ export interface PlannedWork {
   readonly quota?: number | undefined;
   /** The pools of reserved resources that the tasks may use, in the order of their use; by agent, ascending. */
   readonly pools?: ReadonlyMap<number, readonly number[]> | undefined;
+  readonly spread?: Spread | undefined;
+}
+
+/** Rules for the number of tasks on each agent. */
+export interface Spread {
+  /** Tasks by agent: those that run, and those with a slot in the space, which updates this map. */
+  readonly running: ReadonlyMap<number, number>;
+  readonly planned: Map<number, number>;
+  /** The limit for their sum on one agent. */
+  readonly most: number;
+  /** Tasks that start now go to the agents with the fewest, and to those of `last` only if no other has room. */
+  readonly isEven: boolean;
+  readonly last: ReadonlySet<number>;
 }
 
 /** Equal tasks that wait. */
@@ -94,6 +107,12 @@ export interface PlanRole<R extends WaitingTasks> {
   readonly oldestMs: number;
   /** Whether it may get a new promise. */
   readonly mayPromise: boolean;
+  /** Only in the subqueues of a role: siblings with a higher tier come first, whatever their shares are. */
+  readonly tier?: number;
+  /** Among equal shares, its requests count as no older than this. */
+  readonly servedMs?: number;
+  /** The number of its first requests that may get a later start; absent: all. */
+  readonly depth?: number;
 }
 
 /** What a plan is made from, except for the space. */

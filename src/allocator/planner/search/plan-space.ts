@@ -5,7 +5,7 @@
 import { BLOCK, type BlockIndex } from './block-index.js';
 import type { FreeAmounts } from './free-amounts.js';
 import type { Load } from './load.js';
-import { countOf, type Draw, type PlannedWork, type Slot } from './plan-model.js';
+import { countOf, type Draw, type PlannedWork, type Slot, type Spread } from './plan-model.js';
 import type { PlanSums } from './plan-sums.js';
 import { amountIn, drawsOf, tasksWithPools } from './pools.js';
 import type { TimeLine } from './time-line.js';
@@ -62,6 +62,10 @@ export class PlanSpace {
     this.index.admit(work.need);
     let step = first;
     for (; step < end && left > 0; step++) {
+      if (step === 0 && work.spread?.isEven === true && !work.isGang) {
+        left -= this.placeEvenly(work, left, Array.from({ length: this.agents }, (_, agent) => agent), slots);
+        continue;
+      }
       if (work.pools !== undefined) left -= this.placeInPools(work, left, step, slots);
       if (left === 0) continue;
       const last = line.lastStep(line.startsMs[step]!, work.lengthMs);
@@ -71,7 +75,8 @@ export class PlanSpace {
     }
     // If tasks are left, the last step is full, too; otherwise it may have room for more.
     const bound = left > 0 ? step : step - 1;
-    if (!work.isGang && work.declined === undefined && bound > first) this.noteBound(work, bound);
+    const isPlain = !work.isGang && work.declined === undefined && work.spread === undefined;
+    if (isPlain && bound > first) this.noteBound(work, bound);
     return slots;
   }
 
@@ -82,7 +87,60 @@ export class PlanSpace {
 
   /** Plans up to `count` tasks of work that is no gang now, on these agents: those with pools first, then in order. */
   placeOn(work: PlannedWork, count: number, agents: readonly number[]): Slot[] {
-    return this.placeEach(work, count, 0, withPoolsFirst(work, agents));
+    if (work.spread?.isEven !== true) return this.placeEach(work, count, 0, withPoolsFirst(work, agents));
+    const slots: Slot[] = [];
+    this.placeEvenly(work, count, agents, slots);
+    return slots;
+  }
+
+  /** Plans tasks now, in rounds: each gives one more task to the agents with the fewest. Returns their number. */
+  private placeEvenly(work: PlannedWork, count: number, agents: readonly number[], slots: Slot[]): number {
+    const { nowMs: startMs } = this.line;
+    const last = this.line.lastStep(startMs, work.lengthMs);
+    const spread = work.spread!;
+    const loadOf = (agent: number): number => tasksOf(spread, agent) + (spread.last.has(agent) ? 2 ** 30 : 0);
+    let open = withPoolsFirst(work, agents);
+    let left = count;
+    while (left > 0) {
+      open = open.filter((agent) => this.tasksOn(work, agent, 0, last, 1) > 0);
+      if (open.length === 0) break;
+      const fewest = open.reduce((least, agent) => Math.min(least, loadOf(agent)), Infinity);
+      open = open.filter((agent) => {
+        if (left === 0 || loadOf(agent) > fewest) return true;
+        const taken = this.takeOn(work, { agent, count: 1, startMs }, slots);
+        left -= taken;
+        return taken > 0;
+      });
+    }
+    return count - left;
+  }
+
+  /**
+   * Takes up to these amounts from the rows in each step, as far as they are free. Returns what it has taken in the
+   * first step, by row and kind.
+   */
+  holdBack(rows: readonly number[], wanted: readonly number[]): { amounts: Map<number, number[]>; release(): void } {
+    const { free, line } = this;
+    const amounts = new Map(rows.map((row) => [row, wanted.map(() => 0)]));
+    const taken: [row: number, kind: number, amount: number, step: number][] = [];
+    wanted.forEach((need, k) => {
+      for (let step = 0; step < line.count && need > 0; step++) {
+        let left = need;
+        for (const row of rows) {
+          const amount = Math.min(left, free.least(row, k, step, step));
+          if (amount === 0) continue;
+          free.add(row, k, -amount, step, step);
+          taken.push([row, k, amount, step]);
+          left -= amount;
+          if (step === 0) amounts.get(row)![k] = amount;
+        }
+      }
+    });
+    const release = (): void => {
+      this.bounds.length = 0;
+      for (const [row, k, amount, step] of taken) free.add(row, k, amount, step, step);
+    };
+    return { amounts, release };
   }
 
   private placeEach(work: PlannedWork, count: number, step: number, agents: Iterable<number>): Slot[] {
@@ -210,7 +268,8 @@ export class PlanSpace {
       return count;
     }
     const span = { agent, first, last, within };
-    const count = isBarred(work, agent, first) ? 0 : tasksWithPools(this.free, work, span, slot.count);
+    const most = allowedOn(work, agent, first, slot.count);
+    const count = most === 0 ? 0 : tasksWithPools(this.free, work, span, most);
     if (count === 0) return 0;
     const draws = drawsOf(this.free, work, span, count);
     this.take(work, { agent, count, startMs, ...(draws.length > 0 ? { draws } : {}) }, slots);
@@ -220,12 +279,13 @@ export class PlanSpace {
   /** At most so many of `most` tasks fit on an agent from step `first` to step `last`; quotas may allow fewer. */
   tasksOn(work: PlannedWork, agent: number, first: number, last: number, most: number): number {
     if (work.pools?.has(agent) !== true) return this.unreservedOn(work, agent, first, last, most);
-    return isBarred(work, agent, first) ? 0 : tasksWithPools(this.free, work, { agent, first, last }, most);
+    const allowed = allowedOn(work, agent, first, most);
+    return allowed === 0 ? 0 : tasksWithPools(this.free, work, { agent, first, last }, allowed);
   }
 
   private unreservedOn(work: PlannedWork, agent: number, first: number, last: number, most: number): number {
     const tasks = this.free.tasksIn(work.need, agent, first, last, most);
-    return tasks === 0 || isBarred(work, agent, first) ? 0 : tasks;
+    return tasks === 0 ? 0 : allowedOn(work, agent, first, tasks);
   }
 
   /** Adds as many tasks of the slots as still fit, at most `most`, and returns their slots. */
@@ -254,6 +314,7 @@ export class PlanSpace {
     const { agent, startMs, draws = NO_DRAWS } = slot;
     const first = line.stepAt(startMs);
     const last = line.lastStep(startMs, work.lengthMs);
+    work.spread?.planned.set(agent, (work.spread.planned.get(agent) ?? 0) - sign * slot.count);
     for (let k = 0; k < free.kinds; k++) {
       if (work.need[k] === 0) continue;
       const amount = sign * amountIn(work, slot, agent, k);
@@ -264,8 +325,14 @@ export class PlanSpace {
   }
 }
 
-function isBarred({ excluded, declined }: PlannedWork, agent: number, step: number): boolean {
-  return excluded?.[agent] === 1 || (step === 0 && declined?.has(agent) === true);
+/** How many of these tasks may start on the agent in this step, whatever is free. */
+function allowedOn({ excluded, declined, spread }: PlannedWork, agent: number, step: number, tasks: number): number {
+  if (excluded?.[agent] === 1 || (step === 0 && declined?.has(agent) === true)) return 0;
+  return spread === undefined ? tasks : Math.max(0, Math.min(tasks, spread.most - tasksOf(spread, agent)));
+}
+
+function tasksOf({ running, planned }: Spread, agent: number): number {
+  return (running.get(agent) ?? 0) + (planned.get(agent) ?? 0);
 }
 
 function withPoolsFirst({ pools }: PlannedWork, agents: readonly number[]): readonly number[] {

@@ -66,6 +66,15 @@ export class PlanSums {
     notedQuotas.clear();
   }
 
+  limitOf(quota: number, kind: number): number {
+    return this.quotas[quota]!.limits[kind]!;
+  }
+
+  /** How much more of a kind the limit of a quota allows now. */
+  belowLimit(quota: number, kind: number): number {
+    return this.limitOf(quota, kind) - this.consumed[quota * this.steps * this.kinds + kind]!;
+  }
+
   /** What is free in a step and not needed for guarantees. */
   surplus(step: number, kind: number): number {
     const at = step * this.kinds + kind;

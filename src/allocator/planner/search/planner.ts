@@ -35,7 +35,10 @@ function spaceOf({ nowMs, kinds, totals, running, quotas = [] }: PlanInput, opti
   const amounts = new Array<number>(kinds).fill(0);
   for (const { agent, need, count, endMs, quota } of running) {
     const load = loads[agent]!;
-    for (let k = 0; k < kinds; k++) load[k]! -= amounts[k] = need[k]! * count;
+    for (let k = 0; k < kinds; k++) {
+      amounts[k] = need[k]! * count;
+      load[k]! -= amounts[k]!;
+    }
     addUse(load, amounts, endMs, quota);
   }
   return new PlanSpace(new FreeAmounts(new TimeLine(nowMs, options), { kinds, agents, loads, quotas }));
@@ -86,14 +89,17 @@ class Planner<R extends WaitingTasks> {
     this.turns = new RoleTurns(roles, total);
     for (const turn of this.turns.all) {
       if (turn.left === 0) continue;
-      turn.sinceMs = turn.request.sinceMs;
+      turn.sinceMs = sinceOf(turn);
       this.progress.set(turn, { promise: null, hasLaterStart: false, first: null });
     }
   }
 
   plan(promises: readonly PlannedStart<WaitingTasks>[]): Plan<R> {
     const broken = this.keepPromises(new Map(promises.map(({ request, slots }) => [request.id, slots])));
-    for (let turn = this.turns.next(); turn !== null; turn = this.turns.next()) this.takeTurn(turn);
+    for (let turn = this.turns.next(); turn !== null; turn = this.turns.next()) {
+      // A request that gets no slot does not change which subqueue has its turn.
+      while (this.takeTurn(turn) === 0 && turn.role.tier !== undefined && turn.left > 0);
+    }
     return { due: this.due, later: this.later, broken };
   }
 
@@ -120,8 +126,8 @@ class Planner<R extends WaitingTasks> {
     return broken.length;
   }
 
-  /** Plans the next tasks of a role. */
-  private takeTurn(turn: RoleTurn<R>): void {
+  /** Plans the next tasks of a role, and returns their number. */
+  private takeTurn(turn: RoleTurn<R>): number {
     const { space } = this;
     const { nowMs } = space.line;
     const { request } = turn;
@@ -129,7 +135,8 @@ class Planner<R extends WaitingTasks> {
     const { promise } = progress;
     progress.promise = null;
     const count = promise === null ? this.turns.portionOf(turn) : countOf(promise);
-    const mayWait = !progress.hasLaterStart || this.later.length < this.options.laterStarts;
+    const hasRoom = !progress.hasLaterStart || this.later.length < this.options.laterStarts;
+    const mayWait = hasRoom && turn.at < (turn.role.depth ?? Infinity);
     const slots = promise === null ? space.place(request.work, count, !mayWait) : this.improve(request, promise);
     const placed = countOf(slots);
     if (placed > 0) {
@@ -144,7 +151,8 @@ class Planner<R extends WaitingTasks> {
     }
     this.turns.hold(turn, placed);
     turn.advance(count, placed);
-    if (turn.left > 0) turn.sinceMs = turn.request.sinceMs;
+    if (turn.left > 0) turn.sinceMs = sinceOf(turn);
+    return placed;
   }
 
   /** Places promised tasks again. They keep their slots if the first ones would take the quota that others need. */
@@ -164,6 +172,10 @@ class Planner<R extends WaitingTasks> {
     const isHighest = request.priority === role.queue[0]!.priority;
     return at === 0 || (isHighest && isOverdue(request, this.options.order, this.space.line.nowMs));
   }
+}
+
+function sinceOf<R extends WaitingTasks>({ request, role }: RoleTurn<R>): number {
+  return Math.max(request.sinceMs, role.servedMs ?? -Infinity);
 }
 
 /** Whether at some time fewer tasks have started than in the slots before. */

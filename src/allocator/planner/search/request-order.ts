@@ -11,14 +11,14 @@ const HOUR_MS = 3_600_000;
 /** Work without a known end counts as this long. */
 const LONGEST_MS = 720 * HOUR_MS;
 
-interface Patience {
+interface Aging {
   /** After this time of waiting, the size of a request counts an eighth. 0: only the age counts. */
   readonly ageMs: number;
   /** After this time, smaller requests of the same role no longer delay a promised start. */
   readonly promiseMs: number;
 }
 
-const PATIENCE: Readonly<Record<PlanOrder, Patience>> = {
+const AGING: Readonly<Record<PlanOrder, Aging>> = {
   fair: { ageMs: 36 * HOUR_MS, promiseMs: 48 * HOUR_MS },
   'short-first': { ageMs: 720 * HOUR_MS, promiseMs: 720 * HOUR_MS },
   fifo: { ageMs: 0, promiseMs: 0 },
@@ -26,7 +26,7 @@ const PATIENCE: Readonly<Record<PlanOrder, Patience>> = {
 
 /** Whether a request has waited so long that its promise also holds against smaller requests of its role. */
 export function isOverdue({ sinceMs }: WaitingTasks, order: PlanOrder, nowMs: number): boolean {
-  return nowMs - sinceMs >= PATIENCE[order].promiseMs;
+  return nowMs - sinceMs >= AGING[order].promiseMs;
 }
 
 export interface Ranking {
@@ -38,28 +38,32 @@ export interface Ranking {
   readonly promised: ReadonlySet<number>;
 }
 
-/** Sorts the requests of a role. An overdue one with a promise comes first among those of its priority. */
+/** Sorts the requests of a role. */
 export function ordered<R extends WaitingTasks>(requests: readonly R[], ranking: Ranking): R[] {
-  const { order, nowMs, total, promised } = ranking;
-  const ranked = requests.map((request) => {
-    const isFirst = promised.has(request.id) && isOverdue(request, order, nowMs);
-    const share = shareOf(request.work.need, total) * request.count;
-    return { request, rank: isFirst ? -Infinity : rankOf(order, request, share, nowMs) };
-  });
-  ranked.sort((a, b) => {
-    const byPriority = b.request.priority - a.request.priority;
-    if (byPriority !== 0) return byPriority;
-    if (a.rank !== b.rank) return a.rank < b.rank ? -1 : 1;
-    return a.request.sinceMs - b.request.sinceMs || a.request.id - b.request.id;
-  });
+  const ranked = requests.map((request) => ({ request, rank: rankOf(request, ranking) }));
+  ranked.sort((a, b) => compareRanked(a.request, a.rank, b.request, b.rank));
   return ranked.map(({ request }) => request);
 }
 
-/** Requests with a lower rank come first. */
-function rankOf(order: PlanOrder, { sinceMs, work }: WaitingTasks, share: number, nowMs: number): number {
-  const { ageMs } = PATIENCE[order];
+/** The same order, for two requests. */
+export function comparison(ranking: Ranking): (a: WaitingTasks, b: WaitingTasks) => number {
+  return (a, b) => compareRanked(a, rankOf(a, ranking), b, rankOf(b, ranking));
+}
+
+function compareRanked(a: WaitingTasks, rankA: number, b: WaitingTasks, rankB: number): number {
+  if (a.priority !== b.priority) return b.priority - a.priority;
+  if (rankA !== rankB) return rankA < rankB ? -1 : 1;
+  return a.sinceMs - b.sinceMs || a.id - b.id;
+}
+
+/** Requests with a lower rank come first, and before them one whose promise holds. */
+function rankOf(request: WaitingTasks, { order, nowMs, total, promised }: Ranking): number {
+  const { id, sinceMs, work, count } = request;
+  if (promised.has(id) && isOverdue(request, order, nowMs)) return -Infinity;
+  const { ageMs } = AGING[order];
   if (ageMs === 0) return sinceMs;
   const age = (nowMs - sinceMs) / ageMs;
   const factor = 1 + age * age;
+  const share = shareOf(work.need, total) * count;
   return (Math.min(work.lengthMs, LONGEST_MS) * Math.sqrt(share)) / (factor * factor * factor);
 }

@@ -53,13 +53,16 @@ export class RoleTurns<R extends WaitingTasks> {
       this.all.push(turn);
       (turn.parent === null ? this.top : (turn.parent.children ??= [])).push(turn);
     }
+    for (const { children } of this.all) children?.sort((a, b) => (b.role.tier ?? 0) - (a.role.tier ?? 0));
   }
 
   /** The role whose turn it is: lowest share, then earliest `sinceMs`, then the first. Null: everything is planned. */
-  next(siblings: readonly RoleTurn<R>[] = this.top): RoleTurn<R> | null {
+  next(siblings: RoleTurn<R>[] = this.top): RoleTurn<R> | null {
     let best: RoleTurn<R> | null = null;
     let share = Infinity;
+    while (siblings[0]?.role.tier !== undefined && siblings[0].left === 0) siblings.shift();
     for (const turn of siblings) {
+      if (turn.role.tier !== siblings[0]!.role.tier) break;
       if (turn.share > share) continue;
       const leaf = turn.left > 0 ? turn : turn.children === null ? null : this.next(turn.children);
       if (leaf === null || (best !== null && turn.share === share && leaf.sinceMs >= best.sinceMs)) continue;

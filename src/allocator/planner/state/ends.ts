@@ -11,7 +11,7 @@ import { plannedAmounts } from './pools.js';
 import type { KnownEnd, PlanTable } from './table.js';
 
 export function addEnd(plan: PlanTable, { index }: AgentRecord, end: KnownEnd): void {
-  if (end.amounts.size === 0) return;
+  if (end.amounts.size === 0 || end.endMs === Infinity) return;
   plan.touchAgent(index);
   const ends = plan.ends.get(index);
   const same = ends?.find(({ client, endMs, isEstimate }) => {

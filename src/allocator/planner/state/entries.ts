@@ -51,12 +51,12 @@ function mayFitBetter({ work, count }: Entry, known: Entry): boolean {
   return work.isGang && count < known.count;
 }
 
-function entryOf(state: AllocatorState, board: Board, client: Client, record: RequestRecord): Entry {
+export function entryOf(state: AllocatorState, board: Board, client: Client, record: RequestRecord): Entry {
   const need = new Float64Array(board.numbering.names.map((name) => record.resources.get(name) ?? 0));
   const isKnown = need.reduce((names, amount) => names + Number(amount > 0), 0) === record.resources.size;
   const work = {
     need,
-    lengthMs: record.durationMs!,
+    lengthMs: record.durationMs ?? Infinity,
     isGang: record.gang === true,
     excluded: isKnown ? exclusionsOf(state, board, client, record) : allExcluded(board),
     places: record.near === undefined ? null : valuesOf(board, record.near),

@@ -8,6 +8,8 @@ import type { Offer } from '../../model.js';
 import type { PlannedStart, Slot } from '../search/plan-model.js';
 import { amountIn } from '../search/pools.js';
 import { updatePriority } from '../../demand/priorities.js';
+import { noteServed } from '../../queue/changes.js';
+import { isQueued } from '../../queue/records.js';
 import type { AllocatorState } from '../../state.js';
 import { rowsOf } from './board.js';
 import { addEnd } from './ends.js';
@@ -67,9 +69,10 @@ export class PlannedOffers {
       earlier.offer.resources = earlier.offer.resources.plus(resources);
       earlier.slots.push(slot);
       tasks += count;
+      if (isQueued(record)) noteServed(state, record, agent.id, count);
+      else record.wanted -= count;
     });
-    record.wanted -= tasks;
-    if (tasks > 0) record.ticket!.servedUntilMs = endMs;
+    if (tasks > 0) record.ticket!.servedUntilMs = Math.min(endMs, Number.MAX_SAFE_INTEGER);
     return tasks;
   }
 
@@ -77,6 +80,7 @@ export class PlannedOffers {
   finish(): void {
     const { state } = this;
     for (const client of new Set([...this.made.keys()].map((request) => request.client))) {
+      if (state.plan.queues.byClient.has(client)) continue;
       if (state.plan.onlyPlanned.has(client)) {
         // The engine has nothing to offer it, before and after.
         updatePriority(state, client);

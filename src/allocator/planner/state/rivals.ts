@@ -7,11 +7,16 @@ import { NodeState } from '../../engine/opcodes.js';
 import type { Client } from '../../model.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
+import { withoutRank } from '../../demand/priorities.js';
+import { isQueued } from '../../queue/records.js';
 import { shareOfNode, weightOf } from './roles.js';
+import type { Entry } from './table.js';
 
 interface Rival {
   readonly share: number;
   readonly weight: number;
+  /** Null for a role. */
+  readonly client: Client | null;
 }
 
 export class Rivals {
@@ -27,9 +32,15 @@ export class Rivals {
         const siblings = this.nodes.get(node.parent!) ?? new Map<TreeNode, Rival>();
         if (siblings.has(node)) break;
         const weight = node === client.node ? 1 : weightOf(state, node);
-        this.nodes.set(node.parent!, siblings.set(node, { share: shareOfNode(state, node), weight }));
+        const share = shareOfNode(state, node);
+        siblings.set(node, { share, weight, client: node === client.node ? client : null });
+        this.nodes.set(node.parent!, siblings);
       }
     }
+  }
+
+  get isEmpty(): boolean {
+    return this.nodes.size === 0;
   }
 
   private pathOf({ node, role }: Client): TreeNode[] {
@@ -39,7 +50,7 @@ export class Rivals {
   }
 
   /** The part of the cluster that rivals need to reach the shares of a client and its roles. */
-  claimBefore(client: Client): number {
+  claimBefore({ client, record }: Entry): number {
     if (this.nodes.size === 0) return 0;
     let claim = 0;
     for (const node of this.pathOf(client)) {
@@ -49,7 +60,13 @@ export class Rivals {
       // In the order of names: the sum must not depend on the numbers of clients.
       for (const sibling of node.parent!.children) {
         const rival = sibling === node ? undefined : rivals.get(sibling);
-        if (rival !== undefined) claim += Math.max(0, own - rival.share) * rival.weight;
+        if (rival === undefined) continue;
+        if (rival.client === null || !isQueued(record)) claim += Math.max(0, own - rival.share) * rival.weight;
+        // The requests of a queue have priorities of their own.
+        else if (rival.client.priority > (record.priority ?? 0)) claim += 1;
+        else if (rival.client.priority === (record.priority ?? 0) && !record.queued.isService) {
+          claim += Math.max(0, withoutRank(own, client) - withoutRank(rival.share, rival.client));
+        }
       }
     }
     return claim;

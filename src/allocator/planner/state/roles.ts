@@ -1,12 +1,18 @@
 /** The tree of the roles with waiting requests, with their shares and the order of their requests. */
-import type { RoleClients } from '../../model.js';
-import { oldestOf, startsById, type Waiting } from '../search/plan-model.js';
+import { groupBy } from '../../../base/group-by.js';
+import type { Client, RoleClients } from '../../model.js';
+import { withoutRank } from '../../demand/priorities.js';
+import { tierOf } from '../../queue/records.js';
+import { oldestOf, type PlanRole, startsById, type Waiting } from '../search/plan-model.js';
 import { ordered } from '../search/request-order.js';
 import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Entry, RoleRow } from './table.js';
+import type { Board, Entry, RoleRow, Subqueue } from './table.js';
 
 const NO_ENTRIES: readonly Entry[] = [];
+
+/** The first requests of a subqueue that may get a later start. The others start in gaps. */
+const DEPTH = 64;
 
 let nodeRow = new Float64Array(0);
 
@@ -27,42 +33,92 @@ export function weightOf({ roleTree }: AllocatorState, node: TreeNode): number {
   return roleTree.get(path)?.weight ?? 1;
 }
 
-/** The roles with waiting requests and those above them. The result is valid until the next call. */
-export function waitingRoles(state: AllocatorState, board: Board): Waiting<Entry> {
-  const { roleSorter: { version } } = state;
+/** The dominant share of the tasks of a user in a queue, without services. */
+export function shareOfUser({ plan, totals, settings }: AllocatorState, client: Client, user: string): number {
+  const amounts = totals.amounts();
+  let share = 0;
+  for (const [name, held] of plan.queues.byClient.get(client)?.users.get(user)?.held ?? []) {
+    const total = amounts.get(name) ?? 0;
+    if (total > 0 && !settings.fairSharingExcludedResourceNames.includes(name)) share = Math.max(share, held / total);
+  }
+  return share;
+}
+
+/** `plan` also decides who may get a new promise. `new` has only those of the queued requests that are fresh. */
+export type Selection = 'all' | 'plan' | 'new';
+
+/** The roles with waiting requests, those above them, and their subqueues. The result is valid until the next call. */
+export function waitingRoles(state: AllocatorState, board: Board, selection: Selection = 'all'): Waiting<Entry> {
+  const { roleSorter, plan: { rests }, clockMs } = state;
+  const { version } = roleSorter;
   orderQueues(state, board);
   if (board.tree?.version !== version) board.tree = { version, rows: treeOf(state, board) };
   const { rows } = board.tree;
-  for (const row of rows) {
+  const leaves: PlanRole<Entry>[] = [];
+  const fresh = selection === 'new' ? freshSubqueues(board) : null;
+  rows.forEach((row, at) => {
     row.share = shareOfNode(state, row.node);
-    if (row.role === null) continue;
-    const queue = board.queues.get(row.role)!;
-    if (queue === row.queue) continue;
+    if (row.role === null) return;
+    const stated = board.queues.get(row.role) ?? NO_ENTRIES;
+    const subqueues = board.subqueues.get(row.role);
+    const queue = subqueues === undefined ? stated : NO_ENTRIES;
+    if (queue !== row.queue) row.oldestMs = oldestOf(queue);
     row.queue = queue;
-    row.oldestMs = oldestOf(queue);
-  }
-  return { roles: rows, total: board.total };
+    const isResting = (rests.get(row.role.name) ?? 0) > clockMs;
+    // Otherwise a job with thousands of tasks would always be promised the next free resources.
+    const mayPromise = ({ record: { ticket }, work }: Entry, isAboveShare: boolean): boolean => {
+      const isServed = !work.isGang && (ticket!.servedUntilMs ?? 0) > clockMs;
+      return !isResting && !(isServed && (isAboveShare || row.share > 1 / roleSorter.size));
+    };
+    if (subqueues === undefined) {
+      if (selection === 'plan') row.mayPromise = mayPromise(queue[0]!, false);
+      return;
+    }
+    const own = leavesOf(state, at, fresh === null ? subqueues : (fresh.get(row.role) ?? []), stated);
+    const least = own.reduce((share, leaf) => Math.min(share, leaf.share), Infinity);
+    for (const leaf of own) leaves.push({ ...leaf, mayPromise: mayPromise(leaf.queue[0]!, leaf.share > least) });
+  });
+  return { roles: leaves.length === 0 ? rows : [...rows, ...leaves], total: board.total };
 }
 
-/** As `waitingRoles`, for a new plan: it also decides which roles may get a new promise. */
-export function rolesToPlan(state: AllocatorState, board: Board): Waiting<Entry> {
-  const { plan: { rests }, roleSorter, clockMs } = state;
-  const waiting = waitingRoles(state, board);
-  for (const row of board.tree!.rows) {
-    if (row.role === null) continue;
-    const { record: { ticket }, work } = row.queue[0]!;
-    // Otherwise a job with thousands of tasks would always be promised the next free resources.
-    const isServed = !work.isGang && (ticket!.servedUntilMs ?? 0) > clockMs && row.share > 1 / roleSorter.size;
-    row.mayPromise = !isServed && (rests.get(row.role.name) ?? 0) <= clockMs;
+/** Subqueues with only their fresh requests, by role. */
+function freshSubqueues({ fresh, queued }: Board): Map<RoleClients, Subqueue[]> {
+  const entries = [...fresh].flatMap((id) => queued.get(id) ?? []).filter(({ subqueue }) => subqueue !== null);
+  const subqueues = [...groupBy(entries, ({ subqueue }) => subqueue!)].map(([subqueue, own]) => {
+    return { ...subqueue, entries: own.length === 1 ? own : subqueue.entries.filter(({ id }) => fresh.has(id)) };
+  });
+  return groupBy(subqueues, ({ client }) => client.role);
+}
+
+/** The subqueues of a role, the one with the oldest first request first. Its stated requests form one more. */
+function leavesOf(
+  state: AllocatorState,
+  parent: number,
+  subqueues: readonly Subqueue[],
+  stated: readonly Entry[],
+): Omit<PlanRole<Entry>, 'mayPromise'>[] {
+  const common = { parent, weight: 1, held: null };
+  const leaves = subqueues.map(({ client, user, tier, entries, isOutranked }) => {
+    const { servedMs } = state.plan.queues.byClient.get(client)!.users.get(user)!;
+    const oldestMs = Math.max(entries[0]!.sinceMs, servedMs);
+    const share = shareOfUser(state, client, user);
+    const queue: readonly Entry[] = entries;
+    return { ...common, tier, queue, share, oldestMs, servedMs, depth: isOutranked ? 0 : DEPTH };
+  });
+  const [first] = stated;
+  if (first !== undefined) {
+    const share = withoutRank(shareOfNode(state, first.client.node), first.client);
+    const times = { oldestMs: oldestOf(stated), servedMs: -Infinity };
+    leaves.push({ ...common, ...times, tier: tierOf(first.record), queue: stated, share, depth: Infinity });
   }
-  return waiting;
+  return leaves.sort((a, b) => a.queue[0]!.sinceMs - b.queue[0]!.sinceMs);
 }
 
 /** Parents come before their children, siblings in the order of their names. */
-function treeOf(state: AllocatorState, { queues }: Board): RoleRow[] {
+function treeOf(state: AllocatorState, { queues, subqueues }: Board): RoleRow[] {
   const { roleSorter } = state;
   const nodes = new Map<TreeNode, RoleClients | null>();
-  for (const role of queues.keys()) {
+  for (const role of [...queues.keys(), ...subqueues.keys()]) {
     const leaf = roleSorter.leafOf(role.name);
     nodes.set(leaf, role);
     for (let at = leaf.parent!; at.parent !== null; at = at.parent) nodes.set(at, null);

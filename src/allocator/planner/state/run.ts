@@ -4,14 +4,18 @@
  */
 import type { Offer } from '../../model.js';
 import { fillGaps } from '../search/gaps.js';
-import { countOf, type PlannedStart } from '../search/plan-model.js';
+import { countOf, type PlannedStart, startsById, type Waiting } from '../search/plan-model.js';
 import { planIn } from '../search/planner.js';
 import { stepStartMs } from '../search/time-line.js';
 import type { AllocatorState } from '../../state.js';
+import {
+  beginHold, endPlannableHolds, Holds, isUnprotected, OVERTAKE_MS, withoutOvertakers,
+} from '../../queue/holds.js';
+import { dropLaterStarts, sortSubqueues, yieldToHigherTiers } from '../../queue/subqueues.js';
 import { updateAgents } from './board.js';
 import { PlannedOffers } from './offers.js';
 import { Rivals } from './rivals.js';
-import { rolesToPlan, unsortQueues, waitingRoles } from './roles.js';
+import { unsortQueues, waitingRoles } from './roles.js';
 import type { Board, Entry } from './table.js';
 import { updateBoard } from './update.js';
 import { updatePromised, withhold, withholdNothing } from './withheld.js';
@@ -19,38 +23,82 @@ import { updatePromised, withhold, withholdNothing } from './withheld.js';
 /** Later starts in a plan, besides one for each role. */
 export const LATER_STARTS = 32;
 
+/** A plan examines all queued requests, so each of them makes the time between two plans longer by this. */
+const PLAN_INTERVAL_PER_REQUEST_MS = 0.2;
+
+/** With more queued requests, a higher priority waits for the next regular plan to displace later starts. */
+const MAX_URGENT_REQUESTS = 2000;
+
 /** Adds the offers that are due. With `isFirst`, starts may wait for rivals; returns whether some do. */
-export function runPlan(state: AllocatorState, offers: Offer[], isFirst: boolean): boolean {
+export function runPlan(state: AllocatorState, offers: Offer[], isFirst: boolean, before = state.plan.board): boolean {
   const { plan } = state;
-  const before = plan.board;
   const board = updateBoard(state);
   if (board === null) {
     if (plan.withheld.size > 0) withholdNothing(state);
     if (plan.board !== null) updatePromised(plan.board);
+    if (plan.board !== null) plan.board.holds = [];
     return false;
   }
   const isPlanDue = isTimeToPlan(state);
   if (!isPlanDue && board.changed.size + board.fresh.size === 0) return false;
-  const due = isPlanDue ? replan(state, board) : fill(state, board);
+  if (isPlanDue) prepareQueues(state, board);
+  const holds = new Holds(state, board);
+  // If requests with a hold can start, the others follow in a second pass.
+  const isHoldOver = holds.due.length > 0;
+  const planned = isHoldOver ? holds.due : isPlanDue ? replan(state, board) : fill(state, board);
+  holds.release();
   updatePromised(board);
   const placed = new Map<Entry, number>();
-  for (const { request, slots } of due) {
+  for (const { request, slots } of planned) {
     board.space.release(request.work, slots);
     for (const { agent } of slots) board.changed.add(agent);
     placed.set(request, (placed.get(request) ?? 0) + countOf(slots));
     // The search has ended with its last task. If one is not offered or is declined, other agents may have room.
     if (placed.get(request) === request.count) board.fresh.add(request.id);
   }
+  const due = board.subqueues.size === 0 ? planned : withoutOvertakers(state, board, planned);
+  if (isPlanDue && !isHoldOver && board.subqueues.size > 0) holdAgainstRivals(state, board, placed);
+  if (due.length < planned.length) {
+    for (const { request } of planned) board.fresh.add(request.id);
+    state.gangs.isMoreOpen = true;
+  }
+  const offered = offers.length;
   const isDeferred = due.length > 0 && offerDue(state, board, due, offers, isFirst);
+  if (isHoldOver && offers.length > offered) return runPlan(state, offers, isFirst, before);
   updateAgents(state, board);
   withhold(state, board, board !== before);
   return isDeferred;
 }
 
 /** A new plan is made in each step of the time line, and after changes at most once per allocation interval. */
-function isTimeToPlan({ plan: { plannedMs, isStale }, clockMs, settings }: AllocatorState): boolean {
+function isTimeToPlan({ plan: { plannedMs, isStale, isUrgent, queues }, clockMs, settings }: AllocatorState): boolean {
+  const { size } = queues.waiting;
+  if (isUrgent && size <= MAX_URGENT_REQUESTS) return true;
   if (plannedMs === null || stepStartMs(plannedMs) !== stepStartMs(clockMs)) return true;
-  return isStale && clockMs - plannedMs >= settings.allocationIntervalMs;
+  return isStale && clockMs - plannedMs >= Math.max(settings.allocationIntervalMs, size * PLAN_INTERVAL_PER_REQUEST_MS);
+}
+
+function prepareQueues(state: AllocatorState, board: Board): void {
+  if (board.subqueues.size === 0) return;
+  const { promised } = startsById(board.later);
+  dropLaterStarts(board, ({ id }) => !promised.has(id));
+  sortSubqueues(state, board);
+  yieldToHigherTiers(state, board);
+  endPlannableHolds(state, board);
+}
+
+/** The cycle takes what becomes free piece by piece. So the first request of a role that is not ahead gets a hold. */
+function holdAgainstRivals(state: AllocatorState, board: Board, placed: ReadonlyMap<Entry, number>): void {
+  const rivals = new Rivals(state);
+  if (rivals.isEmpty) return;
+  const holding = new Set([...state.plan.queues.holders].map(({ client }) => client.role));
+  for (const [role, subqueues] of board.subqueues) {
+    if (state.plan.rests.has(role.name) || holding.has(role)) continue;
+    const firsts = subqueues.filter(({ tier }) => tier === subqueues[0]!.tier).map(({ entries }) => entries[0]!);
+    const oldest = firsts.reduce((a, b) => (b.sinceMs < a.sinceMs ? b : a));
+    if (placed.has(oldest) || state.clockMs - oldest.sinceMs < OVERTAKE_MS) continue;
+    if (isUnprotected(board, oldest, null) && rivals.claimBefore(oldest) === 0) beginHold(state, oldest);
+  }
 }
 
 function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
@@ -58,12 +106,13 @@ function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entr
   const { space } = board;
   plan.plannedMs = clockMs;
   plan.isStale = false;
+  plan.isUrgent = false;
   for (const [role, untilMs] of plan.rests) if (untilMs <= clockMs) plan.rests.delete(role);
   for (const { request, slots } of board.later) space.release(request.work, slots);
   const promises = board.later.filter(({ isPromised }) => isPromised);
   const options = { order: settings.planOrder, laterStarts: LATER_STARTS };
   unsortQueues(board);
-  const { due, later, broken } = planIn(space, rolesToPlan(state, board), promises, options);
+  const { due, later, broken } = planIn(space, waitingRoles(state, board, 'plan'), promises, options);
   const known = new Map(promises.map((start) => [start.request.id, start]));
   // What is withheld for a promise that stays as it is need not be computed again.
   board.later = later.map((start) => {
@@ -80,7 +129,8 @@ function replan(state: AllocatorState, board: Board): readonly PlannedStart<Entr
   board.shortfalls.clear();
   const kept = new Set(board.later);
   for (const start of promises) if (!kept.has(start)) for (const { agent } of start.slots) board.changed.add(agent);
-  if (broken > 0) for (const { id } of [...board.entries.values()].flat()) board.fresh.add(id);
+  if (broken === 0) return due;
+  for (const { id } of [...[...board.entries.values()].flat(), ...board.queued.values()]) board.fresh.add(id);
   return due;
 }
 
@@ -94,7 +144,8 @@ function haveSameSlots({ slots: a }: PlannedStart<Entry>, { slots: b }: PlannedS
 function fill(state: AllocatorState, board: Board): readonly PlannedStart<Entry>[] {
   const { changed, fresh, shortfalls } = board;
   const changes = { agents: changed, requests: fresh, shortfalls };
-  const { due, later, released } = fillGaps(board.space, () => waitingRoles(state, board), board.later, changes);
+  const waiting = (isOnlyNew: boolean): Waiting<Entry> => waitingRoles(state, board, isOnlyNew ? 'new' : 'all');
+  const { due, later, released } = fillGaps(board.space, waiting, board.later, changes);
   board.later = later;
   changed.clear();
   fresh.clear();
@@ -123,7 +174,7 @@ function offerDue(
     const { request, slots, isPromised } = start;
     const { need } = request.work;
     const count = countOf(slots);
-    const claim = isFirst ? rivals.claimBefore(request.client) : 0;
+    const claim = isFirst ? rivals.claimBefore(request) : 0;
     if (claim > 0 && isPromised) rest(state, request);
     else if (claim > 0 && need.some((one, k) => one > 0 && one * count + claim * total[k]! > free[k]!)) {
       isDeferred = true;

@@ -2,6 +2,7 @@
 import { quantitiesFromRecord, quantitiesToRecord } from '../../../resources/quantities.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
 import { invalid } from '../../checks/basic-checks.js';
+import { restoreQueue, takeQueues } from '../../queue/snapshot.js';
 import type { PlanSnapshot } from '../../snapshot/snapshot-format.js';
 import type { AllocatorState } from '../../state.js';
 import { addEnd, trimEnds } from './ends.js';
@@ -23,6 +24,7 @@ export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
         return { frameworkId: framework.id, role: role.name, agentId, resources, endMs, isEstimate };
       });
     }),
+    ...(state.plan.queues.byClient.size === 0 ? {} : { queues: takeQueues(state) }),
     starts: savedStarts(state).map(({ serial, isPromised, slots }) => {
       return { serial, isPromised, slots: slots.map(takeSlot) };
     }),
@@ -45,6 +47,10 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
     const amounts = quantitiesFromRecord(resources, 'plan.ends');
     addEnd(plan, agentOf(agentId), { client, endMs, isEstimate, amounts });
     trimEnds(plan, agentOf(agentId), client);
+  }
+  for (const queue of snapshot.queues ?? []) {
+    const { frameworkId, role } = queue;
+    restoreQueue(state, frameworks.get(frameworkId)?.clients.get(role) ?? unknown(frameworkId), queue);
   }
   plan.saved = snapshot.starts.map(({ serial, isPromised, slots }) => {
     const saved = slots.map(({ agentId, count, startMs, reserved }): SavedSlot => {

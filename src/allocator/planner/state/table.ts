@@ -10,6 +10,7 @@ import type { FreeAmounts } from '../search/free-amounts.js';
 import type { Load } from '../search/load.js';
 import type { PlannedStart, PlannedWork, PlanRole, Slot, WaitingTasks } from '../search/plan-model.js';
 import type { PlanSpace } from '../search/plan-space.js';
+import { type QueuedRecord, type QueueFields, QueueTable } from '../../queue/records.js';
 import type { TreeNode } from '../../roles/sorter-tree.js';
 
 /** A part of a client's holding on an agent that ends at a known time. */
@@ -50,6 +51,40 @@ export interface Entry extends WaitingTasks {
   readonly record: RequestRecord;
   /** Those of the framework; each update replaces the set. */
   readonly capabilities: ReadonlySet<string>;
+}
+
+export interface QueuedEntry extends Entry {
+  readonly record: QueuedRecord;
+  /** The wanted tasks of the record at the last update. */
+  count: number;
+  readonly work: PlannedWork;
+  /** The fields from which `work` was made. */
+  readonly basis: QueueFields;
+  /** Null if it wants no task, or if no agent could run one. */
+  subqueue: Subqueue | null;
+  /** Whether the empty cluster could run it. */
+  readonly isFeasible: boolean;
+}
+
+/** The waiting requests of one user and tier in a role, either those with a duration or those without. */
+export interface Subqueue {
+  readonly key: string;
+  readonly client: Client;
+  readonly user: string;
+  readonly tier: number;
+  readonly isTimed: boolean;
+  /** In their order; never empty. Each has a count above 0 and is feasible. */
+  entries: QueuedEntry[];
+  /** Higher tiers wait for all agents that its first request could use, so it gets no later start. */
+  isOutranked: boolean;
+}
+
+/** What is held for a request on an agent. */
+export interface Hold {
+  readonly entry: QueuedEntry;
+  readonly agent: number;
+  /** The amounts that are free now, by row and kind. */
+  readonly amounts: ReadonlyMap<number, readonly number[]>;
 }
 
 /** A node of the role sorter with waiting requests, or with some below it. */
@@ -105,7 +140,14 @@ export interface Board {
   /** The entries of each role in their order, and the roles of which they have changed since. */
   readonly queues: Map<RoleClients, readonly Entry[]>;
   readonly unsorted: Set<RoleClients>;
-  /** The roles of the queues, in a version of the role sorter. */
+  /** An entry for each waiting record of the queue table, by serial number. */
+  readonly queued: Map<number, QueuedEntry>;
+  /** The subqueues of each role that has some, the highest tier first; and the same by their keys. */
+  readonly subqueues: Map<RoleClients, Subqueue[]>;
+  readonly subqueuesByKey: Map<string, Subqueue>;
+  /** The holds of the last run. The space has them only during a run. */
+  holds: readonly Hold[];
+  /** The roles of `queues` and `subqueues`, in a version of the role sorter. */
   tree: { readonly version: number; readonly rows: readonly RoleRow[] } | null;
   /** The later starts of the last plan; the space has their slots. */
   later: readonly PlannedStart<Entry>[];
@@ -123,7 +165,7 @@ export interface Board {
 }
 
 export class PlanTable {
-  /** Clients with a request that states a duration. */
+  /** Clients with a request that states a duration, or with a queue. */
   readonly clients = new Set<Client>();
   /** Those of them that are active and wait for planned tasks, with these requests. */
   readonly waiting = new Map<Client, readonly RequestRecord[]>();
@@ -154,6 +196,9 @@ export class PlanTable {
   /** The time of the last plan; null: there was none. */
   plannedMs: number | null = null;
   nextSerial = 1;
+  readonly queues = new QueueTable();
+  /** A new request has a higher tier than one with a later start. */
+  isUrgent = false;
 
   /** Free resources or known ends of an agent have changed. */
   touchAgent(index: number): void {

@@ -39,7 +39,7 @@ function byId(demand: readonly RequestRecord[]): Map<string, RequestRecord[]> {
   return found;
 }
 
-function hasEqualTasks(a: RequestRecord, b: RequestRecord): boolean {
+export function hasEqualTasks(a: RequestRecord, b: RequestRecord): boolean {
   return (
     a.durationMs === b.durationMs && a.priority === b.priority && a.gang === b.gang && a.near === b.near &&
     a.agentId === b.agentId && equalQuantities(a.resources, b.resources) &&

@@ -4,6 +4,8 @@ import { isPlanned } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
 import type { PlannedStart } from '../search/plan-model.js';
 import { stepStartMs } from '../search/time-line.js';
+import type { QueuedRecord } from '../../queue/records.js';
+import { dropLaterStarts, sortSubqueues, takeChanged, updateQueued } from '../../queue/subqueues.js';
 import type { AllocatorState } from '../../state.js';
 import { hasSamePools, moveToStep, newBoard, updateAgents, withoutSlots } from './board.js';
 import { updateEntries } from './entries.js';
@@ -18,7 +20,8 @@ export function updateBoard(state: AllocatorState): Board | null {
   if (plan.isOutdated) dropBoard(state);
   if (!isOver) plan.board?.space.line.moveTo(clockMs);
   if (plan.changedClients.size > 0) updateClients(state);
-  if (plan.waiting.size === 0) {
+  if (plan.queues.byClient.size + plan.queues.changed.size > 0) updateQueues(state);
+  if (plan.waiting.size + plan.queues.waiting.size === 0) {
     if (isOver) dropBoard(state);
     plan.saved = [];
     plan.former = null;
@@ -57,13 +60,25 @@ function updateClients(state: AllocatorState): void {
   }
   for (const client of changed) updateEntries(state, board, client, plan.waiting.get(client) ?? []);
   const clients = new Set(changed);
-  const later = board.later.filter(({ request: { id, client, work }, slots }) => {
-    if (!clients.has(client) || board.entries.get(client)?.some((entry) => entry.id === id) === true) return true;
-    board.space.release(work, slots);
-    for (const { agent } of slots) board.changed.add(agent);
-    return false;
+  dropLaterStarts(board, ({ id, client }) => {
+    if (!clients.has(client) || board.queued.has(id)) return false;
+    return board.entries.get(client)?.some((one) => one.id === id) !== true;
   });
-  if (later.length < board.later.length) board.later = later;
+}
+
+function updateQueues(state: AllocatorState): void {
+  const { plan } = state;
+  const changed = takeChanged(state);
+  const { board } = plan;
+  if (board === null || changed.length === 0) return;
+  const waiting = changed.filter((record) => plan.queues.waiting.has(record));
+  if (!hasSamePools(state, board) || namesOf(state, waiting).some((name) => !board.numbering.names.includes(name))) {
+    dropBoard(state);
+    return;
+  }
+  for (const record of changed) updateQueued(state, board, record);
+  // A hold may have ended.
+  for (const { agent } of board.holds) board.changed.add(agent);
 }
 
 /** Whether the board has numbers for all resources that the client waits for. */
@@ -85,7 +100,7 @@ function updateWaiting({ plan }: AllocatorState, client: Client): void {
   else plan.waiting.delete(client);
   if (isTimed && client.demand!.every(isPlanned)) plan.onlyPlanned.add(client);
   else plan.onlyPlanned.delete(client);
-  if (!isTimed) plan.clients.delete(client);
+  if (!isTimed && !plan.queues.byClient.has(client)) plan.clients.delete(client);
 }
 
 /** The requests of a client that wait for the plan. */
@@ -108,14 +123,18 @@ export function boardWith(
   starts: readonly SavedStart[],
   spare: readonly AgentRecord[] = [],
 ): Board {
-  const board = newBoard(state, namesOf(state, [...waiting.values()].flat()), spare);
+  const queued: QueuedRecord[] = [...state.plan.queues.waiting].sort((a, b) => a.ticket.serial - b.ticket.serial);
+  const board = newBoard(state, namesOf(state, [...[...waiting.values()].flat(), ...queued]), spare);
+  for (const record of queued) updateQueued(state, board, record);
   for (const [client, requests] of waiting) updateEntries(state, board, client, requests);
   const entries = new Map([...board.entries.values()].flat().map((entry) => [entry.id, entry]));
   board.later = starts.flatMap(({ serial, isPromised, slots: saved }): PlannedStart<Entry>[] => {
-    const request = entries.get(serial);
+    const own = board.queued.get(serial);
+    const request = own === undefined || own.subqueue === null ? entries.get(serial) : own;
     const slots = saved.filter(({ agent }) => state.agents.get(agent.id) === agent).map((slot) => slotOn(board, slot));
     return request === undefined || slots.length === 0 ? [] : [{ request, slots, isPromised }];
   });
   for (const { request, slots } of board.later) board.space.occupy(request.work, slots);
+  sortSubqueues(state, board);
   return board;
 }

@@ -1,6 +1,8 @@
 /** What the last plan says about a client; cheap. */
 import type { AgentRecord } from '../../agents/agent-record.js';
+import { requestsOf } from '../../demand/demand.js';
 import type { Client } from '../../model.js';
+import type { Queue } from '../../queue/records.js';
 import type { AllocatorState } from '../../state.js';
 import { savedStarts } from './saved-starts.js';
 import type { SavedStart } from './table.js';
@@ -13,7 +15,7 @@ export interface PlannedStartView {
 }
 
 export function isPlanning({ plan }: AllocatorState): boolean {
-  if (plan.waiting.size === 0) return false;
+  for (const { isTimed } of plan.board?.subqueuesByKey.values() ?? []) if (isTimed) return true;
   for (const requests of plan.waiting.values()) if (requests.some(({ wanted }) => wanted > 0)) return true;
   return false;
 }
@@ -21,7 +23,8 @@ export function isPlanning({ plan }: AllocatorState): boolean {
 /** The earliest start of the client's waiting requests, or of the one at `index`; null if the last plan has none. */
 export function plannedStartOf(state: AllocatorState, client: Client, index?: number): PlannedStartView | null {
   if (!state.plan.clients.has(client)) return null;
-  const requests = index === undefined ? client.demand : client.demand?.slice(index, index + 1);
+  const all = requestsOf(state, client);
+  const requests = index === undefined ? all : all?.slice(index, index + 1);
   const serials = new Set(requests?.map(({ ticket, wanted }) => (wanted > 0 ? ticket?.serial : undefined)));
   let first: SavedStart | null = null;
   for (const start of savedStarts(state, (serial) => serials.has(serial))) {
@@ -30,15 +33,27 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
   return first === null ? null : { startMs: first.slots[0]!.startMs, isPromised: isFirm(state, first) };
 }
 
+/** The earliest start of each request of a queue that has one. */
+export function plannedStartsById(state: AllocatorState, { bySerial }: Queue): Map<string, PlannedStartView> {
+  const found = new Map<string, PlannedStartView>();
+  for (const start of savedStarts(state, (serial) => (bySerial.get(serial)?.wanted ?? 0) > 0)) {
+    const { id } = bySerial.get(start.serial)!;
+    const { startMs } = start.slots[0]!;
+    if (startMs < (found.get(id)?.startMs ?? Infinity)) found.set(id, { startMs, isPromised: isFirm(state, start) });
+  }
+  return found;
+}
+
 /** Whether free resources of an agent are kept from a client: for any later start if it is planned itself. */
 export function heldForPlans(
   state: AllocatorState,
   clients: readonly Client[],
 ): (client: Client, agent: AgentRecord) => boolean {
-  const { waiting, withheld } = state.plan;
-  const starts = clients.some((client) => waiting.has(client)) ? savedStarts(state) : [];
+  const { waiting, withheld, queues } = state.plan;
+  const isPlanned = (client: Client): boolean => waiting.has(client) || queues.byClient.has(client);
+  const starts = clients.some(isPlanned) ? savedStarts(state) : [];
   const agents = new Set(starts.flatMap(({ slots }) => slots.map(({ agent }) => agent)));
-  return (client, agent) => (waiting.has(client) ? agents.has(agent) : withheld.has(agent.index));
+  return (client, agent) => withheld.has(agent.index) || (isPlanned(client) && agents.has(agent));
 }
 
 /** A promise that depends on an estimate, or on a task that is late, holds resources but may slip. */

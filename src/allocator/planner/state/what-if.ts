@@ -4,14 +4,14 @@
  */
 import type { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
-import { countTasks } from '../../demand/demand.js';
+import { countTasks, requestsOf } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
 import { countOf, type PlannedStart, type Slot, type Waiting } from '../search/plan-model.js';
 import { planIn } from '../search/planner.js';
 import { ordered } from '../search/request-order.js';
 import type { AllocatorState } from '../../state.js';
 import { amountAt, keyOf, plannedAmounts, UNRESERVED } from './pools.js';
-import { rolesToPlan, waitingRoles } from './roles.js';
+import { waitingRoles } from './roles.js';
 import { LATER_STARTS } from './run.js';
 import { savedSlot, savedStarts } from './saved-starts.js';
 import type { Board, Entry, SavedStart } from './table.js';
@@ -57,11 +57,18 @@ export function* explainPlan(
   client: Client,
   id: string | undefined,
 ): Generator<undefined, PlanExplanation | null> {
-  const own = waitingRequests(client).filter((request) => id === undefined || request.id === id);
+  const all = requestsOf(state, client) ?? [];
+  const isOrdered = (record: RequestRecord): boolean => {
+    const entry = state.plan.board?.queued.get(record.ticket!.serial);
+    if (entry === undefined || state.plan.isOutdated || state.plan.queues.changed.has(entry.record)) return false;
+    return record.durationMs !== undefined && entry.isFeasible;
+  };
+  const waiting = state.plan.queues.byClient.has(client) ? all.filter(isOrdered) : waitingRequests(client);
+  const own = waiting.filter((request) => request.wanted > 0 && (id === undefined || request.id === id));
   if (own.length === 0 || state.plan.plannedMs === null) return null;
-  const trials = new Trials(state, client, own);
+  const trials = new Trials(state, new Set(own));
   const { subject, behind } = trials;
-  const index = client.demand!.indexOf(subject.record);
+  const index = all.indexOf(subject.record);
   const start = trials.explainStart();
   const isEarlier = (startMs: number): boolean => startMs < (start?.startMs ?? Infinity);
   /** The first value with which it starts earlier. */
@@ -75,7 +82,8 @@ export function* explainPlan(
   }
   const durations = SHORTER.map((part) => roundDown(part * subject.work.lengthMs)).filter((ms) => ms > 0);
   const shorter = yield* search(durations, (lengthMs) => trials.startOf({ work: { ...subject.work, lengthMs } }));
-  const higher = yield* search(behind > 0 ? [trials.highest + 1] : [], (priority) => trials.startOf({ priority }));
+  const priorities = behind > 0 || trials.highest > subject.priority ? [trials.highest + 1] : [];
+  const higher = yield* search(priorities, (priority) => trials.startOf({ priority }));
   const more = yield* search(trials.model === undefined ? [] : MORE_AGENTS, (count) => trials.startWithAgents(count));
   return {
     index,
@@ -110,21 +118,22 @@ class Trials {
 
   constructor(
     private readonly state: AllocatorState,
-    client: Client,
-    own: readonly RequestRecord[],
+    own: ReadonlySet<RequestRecord>,
   ) {
     const all = new Map([...state.plan.clients].map((one) => [one, waitingRequests(one)]));
     const starts = savedStarts(state);
     const plain = boardWith(state, all, starts);
-    waitingRoles(state, plain);
-    const queue = plain.queues.get(client.role)!;
-    this.behind = queue.findIndex(({ record }) => own.includes(record));
-    this.highest = queue[0]!.priority;
+    const isOwn = ({ record }: Entry): boolean => own.has(record);
+    const queueIn = ({ roles }: Waiting<Entry>): readonly Entry[] => roles.find((one) => one.queue.some(isOwn))!.queue;
+    const queue = queueIn(waitingRoles(state, plain));
+    this.behind = queue.findIndex(isOwn);
+    const [highest] = plain.subqueues.get(queue[0]!.client.role)?.[0]?.entries ?? queue;
+    this.highest = Math.max(queue[0]!.priority, highest!.priority);
     this.model = modelFor(plain, queue[this.behind]!);
     const spare = this.model === undefined ? [] : new Array<AgentRecord>(MORE_AGENTS.at(-1)!).fill(this.model);
     this.board = boardWith(state, all, starts, spare);
-    this.waiting = rolesToPlan(state, this.board);
-    this.queue = this.board.queues.get(client.role)!;
+    this.waiting = waitingRoles(state, this.board, 'plan');
+    this.queue = queueIn(this.waiting);
     this.subject = this.queue[this.behind]!;
     const { later, space } = this.board;
     for (const { request, slots } of later) space.release(request.work, slots);
@@ -179,7 +188,11 @@ class Trials {
     const entries = this.queue.map((entry) => (entry === this.subject ? changed : entry));
     const queue = ordered(entries, { order, nowMs: space.line.nowMs, total, promised });
     queue.length = queue.indexOf(changed) + 1;
-    const roles = this.waiting.roles.map((role) => (role.queue === this.queue ? { ...role, queue } : role));
+    const roles = this.waiting.roles.map((role) => {
+      if (role.queue !== this.queue) return role;
+      const tier = role.tier === undefined ? {} : { tier: role.tier + 2 * (changed.priority - this.subject.priority) };
+      return { ...role, ...tier, queue, depth: Infinity };
+    });
     const { due, later } = planIn(space, { roles, total }, promises, { order, laterStarts });
     const starts = [...due, ...later];
     for (const { request, slots } of starts) space.release(request.work, slots);

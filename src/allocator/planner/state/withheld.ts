@@ -2,6 +2,7 @@
  * Withheld resources: what is free now, but needed by a promised start. The engine makes offers without an end, so it
  * does not see them. Guarantees come first: nothing is withheld that they need.
  */
+import { groupBy } from '../../../base/group-by.js';
 import { type Lot, makeLot, scalarLot } from '../../../resources/lot.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
@@ -51,20 +52,25 @@ export function withhold(state: AllocatorState, board: Board, isNewBoard: boolea
   if (unsettled.size === 0) return;
   const { hasGuarantees } = space.sums;
   const surplus = names.map((_, k) => (hasGuarantees ? space.sums.surplus(0, k) : Infinity));
+  const holds = groupBy(board.holds, ({ agent }) => agent);
   const settle = (agent: number): void => {
-    const slots = promised.get(agent);
+    const slots = promised.get(agent) ?? [];
+    const held = holds.get(agent) ?? [];
     const amounts = new Map<string, number>();
-    for (const { pool, row } of slots === undefined ? [] : rowsOf(board, agent)) {
+    for (const { pool, row } of slots.length + held.length === 0 ? [] : rowsOf(board, agent)) {
       names.forEach((name, k) => {
-        const taken = Math.min(neededIn(board, row, k, slots!), row === agent ? surplus[k]! : Infinity);
+        let needed = neededIn(board, row, k, slots);
+        for (const hold of held) needed += hold.amounts.get(row)?.[k] ?? 0;
+        const taken = Math.min(needed, row === agent ? surplus[k]! : Infinity);
         if (row === agent) surplus[k]! -= taken;
         if (taken > 0) amounts.set(keyOf(pool, name), taken);
       });
     }
     setWithheld(state, agents[agent]!, lastOf(agents[agent]!.available.lots, amounts));
   };
-  for (const agent of unsettled) if (!hasGuarantees || !promised.has(agent)) settle(agent);
-  if (hasGuarantees) for (const agent of [...promised.keys()].sort((a, b) => a - b)) settle(agent);
+  const sharing = new Set(hasGuarantees ? [...promised.keys(), ...holds.keys()] : []);
+  for (const agent of unsettled) if (!sharing.has(agent)) settle(agent);
+  for (const agent of [...sharing].sort((a, b) => a - b)) settle(agent);
   unsettled.clear();
 }
 

@@ -5,6 +5,7 @@ import { roleRefusal } from '../../../resources/role-name.js';
 import type { MasterEffect } from '../events.js';
 import { drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
+import { changeQueue } from './queue.js';
 import { NO_DEMAND, stateDemand, validateDemand, validateRequest } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
 
@@ -82,6 +83,10 @@ function requestDemand(
   call: MessageOf<'REQUEST'>,
   effects: MasterEffect[],
 ): void {
+  if (call.queue !== undefined) {
+    changeQueue(state, framework, call.queue, effects);
+    return;
+  }
   const refusal = validateRequest(state, framework, call);
   if (refusal !== null) {
     reject(framework, call.type, refusal, effects);

@@ -21,6 +21,8 @@ export interface Candidate extends Victim {
   readonly resources: Resources;
   /** Lower tiers go first: 0 for lent gaps and revocable resources, 1 for the lowest priority of the role, else 2. */
   readonly tier: number;
+  /** The part of its cost that counts against the claim's `maxCost`. */
+  readonly earlierCost: number;
   /** What its end frees for the claimant. */
   readonly frees: ReadonlyMap<Agent, Vector>;
 }
@@ -183,6 +185,7 @@ export class Candidates {
     if (!tasks.every((task) => this.isPreemptible(task))) return null;
     const frees = new Map<Agent, Vector>();
     let cost = 0;
+    let earlierCost = 0;
     let tier = 0;
     for (const task of tasks) {
       const before = frees.get(task.agent!);
@@ -190,10 +193,12 @@ export class Candidates {
       frees.set(task.agent!, before === undefined ? vector : vector.map((amount, k) => amount + before[k]!));
       // With one more millisecond, the smaller of two tasks that have just started is cheaper.
       const ms = lostMs(preemption, task, state.nowMs) + inheritedMs(task) + 1;
-      cost += ms * ledger.share(task.resources.scalarQuantities());
+      const share = ledger.share(task.resources.scalarQuantities());
+      cost += ms * share;
+      earlierCost += (lostMs(preemption, task, this.claim.sinceMs ?? state.nowMs) + inheritedMs(task)) * share;
       tier = Math.max(tier, this.tierOf(task));
     }
-    return { tasks, cost, tier, role, resources: sumOf(tasks), frees };
+    return { tasks, cost, earlierCost, tier, role, resources: sumOf(tasks), frees };
   }
 
   private tierOf(task: Task): number {

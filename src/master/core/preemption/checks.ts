@@ -14,6 +14,8 @@ import { priorityOf } from './task-facts.js';
 
 export interface Waiting extends Claimant {
   readonly requests: readonly WaitingRequest[];
+  /** The requests of a queue do not wait for each other. */
+  readonly isQueue: boolean;
 }
 
 /** A check starts no further search after so many, or once it has done the work of a full one. */
@@ -21,6 +23,9 @@ const MAX_SEARCHES = 32;
 
 /** The first requests of a claimant that are considered. */
 const MAX_REQUESTS = 4;
+
+/** The requests of a queue that one check tries. The next check goes on with the others. */
+const QUEUED_PER_CHECK = 16;
 
 /** After a search without result, the next one follows after at most so many intervals. */
 const MAX_BACKOFF = 16;
@@ -31,8 +36,9 @@ export function waitingClaimants({ frameworks, allocator, preemption }: MasterSt
       const claimant = { framework, frameworkId: framework.id, role };
       const names = preemption?.names.get(framework)?.get(role);
       const stated = allocator.preemption.waiting(claimant);
-      const requests = names === undefined ? stated : stated.map((one) => ({ ...one, name: names[one.index] }));
-      return requests.length === 0 ? [] : [{ ...claimant, requests }];
+      const isQueue = allocator.queue.has(claimant);
+      const requests = stated.map((one) => ({ ...one, name: isQueue ? one.id?.split('/')[0] : names?.[one.index] }));
+      return requests.length === 0 ? [] : [{ ...claimant, requests, isQueue }];
     });
   });
 }
@@ -48,7 +54,8 @@ export function demandByRole(waiting: readonly Waiting[]): Map<string, Quantitie
 }
 
 /** Requests after a gang, or with a lower priority, wait for those before them. */
-export function openRequests({ requests }: Waiting): WaitingRequest[] {
+export function openRequests({ requests, isQueue }: Waiting): readonly WaitingRequest[] {
+  if (isQueue) return requests;
   const { gang, priority = 0 } = requests[0]!;
   const end = requests.findIndex((request) => request.gang === true || (request.priority ?? 0) !== priority);
   return requests.slice(0, gang === true ? 1 : Math.min(MAX_REQUESTS, end < 0 ? Infinity : end));
@@ -66,10 +73,9 @@ function lowestPriorities({ frameworks }: MasterState): Map<string, number> {
 }
 
 /** Claims against other roles. */
-function roleClaims({ ledger, preemption }: Search, waiting: Waiting): Entitlement[] {
-  const { requests: _, ...claimant } = waiting;
+function roleClaims({ ledger, preemption }: Search, waiting: Waiting, open: readonly WaitingRequest[]): Entitlement[] {
+  const { requests: _, isQueue: _isQueue, ...claimant } = waiting;
   const { fairShare } = preemption.settings;
-  const open = openRequests(waiting);
   const quota = open.flatMap((request) => quotaClaim(ledger, claimant, request) ?? []);
   if (fairShare === 0) return quota;
   return [...quota, ...open.flatMap((request) => shareClaim(ledger, claimant, request, fairShare) ?? [])];
@@ -78,10 +84,14 @@ function roleClaims({ ledger, preemption }: Search, waiting: Waiting): Entitleme
 function updatedWait(search: Search, waiting: Waiting, before: Wait | undefined): Wait {
   const { nowMs } = search.state;
   const { priority = 0 } = waiting.requests[0]!;
-  const isStarved = roleClaims(search, waiting).length > 0;
+  const isStarved = openRequests(waiting).some((request) => roleClaims(search, waiting, [request]).length > 0);
   const starvedSinceMs = isStarved ? (before?.starvedSinceMs ?? nowMs) : null;
-  if (before?.priority === priority) return { ...before, starvedSinceMs };
-  return { priority, prioritySinceMs: nowMs, starvedSinceMs, failures: 0, obstacle: null, retryMs: 0, cursor: 0 };
+  const newest = waiting.isQueue ? waiting.requests.reduce((most, { index }) => Math.max(most, index), 0) : 0;
+  if (before?.priority === priority && newest <= before.newest) return { ...before, starvedSinceMs };
+  const unused = { failures: 0, obstacle: null, retryMs: 0 };
+  // Each request of a queue has its own waiting time, and a new one ends the backoff.
+  if (before !== undefined && waiting.isQueue) return { ...before, ...unused, priority, newest, starvedSinceMs };
+  return { ...unused, priority, prioritySinceMs: nowMs, starvedSinceMs, cursor: 0, newest, skipped: 0 };
 }
 
 export function checkWaiting(state: MasterState, own: PreemptionState, effects: MasterEffect[]): void {
@@ -112,37 +122,63 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
   let searches = 0;
   for (const { waiting: one, wait } of due) {
     if (search.work >= MAX_WORK || searches >= MAX_SEARCHES) break;
-    const claims = dueClaims(search, one, wait);
+    const all = dueClaims(search, one, wait);
+    if (wait.skipped >= all.length) wait.skipped = 0;
+    const claims = one.isQueue ? all.slice(wait.skipped, wait.skipped + QUEUED_PER_CHECK) : all;
     if (claims.length === 0) wait.obstacle = null;
     else {
       searches++;
-      preemptFor(search, claims, wait, effects);
+      const isLast = wait.skipped + claims.length >= all.length;
+      wait.skipped = preemptFor(search, claims, wait, isLast, effects) || isLast ? 0 : wait.skipped + claims.length;
     }
   }
 }
 
 /** Other roles give way before the claimant's own role does. */
 function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] {
-  const { requests: _, ...claimant } = waiting;
+  const { requests: _, isQueue, ...claimant } = waiting;
   const { state: { nowMs }, preemption: { settings }, ledger } = search;
+  const open = isQueue ? distinctOf(waiting.requests, nowMs - settings.waitMs) : openRequests(waiting);
   const starvedMs = nowMs - (wait.starvedSinceMs ?? Infinity);
-  const claims = (starvedMs >= settings.waitMs ? roleClaims(search, waiting) : []).map((claim) => {
+  const claims = (starvedMs >= settings.waitMs ? roleClaims(search, waiting, open) : []).map((claim) => {
     if (claim.trigger !== 'share') return claim;
-    return { ...claim, maxCost: settings.maxLoss * starvedMs * ledger.share(claim.request.resources) };
+    const maxCost = settings.maxLoss * starvedMs * ledger.share(claim.request.resources);
+    return { ...claim, maxCost, sinceMs: wait.starvedSinceMs! };
   });
   const isEarly = nowMs - wait.prioritySinceMs < settings.waitMs;
-  if (isEarly || wait.priority <= search.lowestPriority(waiting.role)) return claims;
-  return [...claims, ...openRequests(waiting).map((request) => priorityClaim(claimant, request))];
+  const higher = isEarly ? [] : open.filter(({ priority = 0 }) => priority > search.lowestPriority(waiting.role));
+  return [...claims, ...higher.map((request) => priorityClaim(claimant, request))];
+}
+
+/** Of the queued requests that have waited since this time, the first of each shape. */
+function distinctOf(requests: readonly WaitingRequest[], untilMs: number): WaitingRequest[] {
+  const byShape = new Map<string, WaitingRequest>();
+  for (const request of requests) {
+    const { resources, constraints, agentId, priority, gang, wanted, sinceMs = 0 } = request;
+    const shape = JSON.stringify([[...resources], constraints, agentId, priority, gang === true ? wanted : 0]);
+    if (sinceMs <= untilMs && !byShape.has(shape)) byShape.set(shape, request);
+  }
+  return [...byShape.values()];
 }
 
 /** Whether the plan has promised a start that is at most one waiting time later than a preemption could be. */
 function startsInTime({ state, preemption: { settings } }: Search, { frameworkId, role, request }: Claim): boolean {
   if (request.durationMs === undefined) return false;
-  const start = state.allocator.plannedStart(frameworkId, role, request.index);
+  const { allocator } = state;
+  const start = allocator.queue.has({ frameworkId, role })
+    ? allocator.queue.plannedStarts({ frameworkId, role }).get(request.id!)
+    : allocator.plannedStart(frameworkId, role, request.index);
   return start?.isPromised === true && start.startMs <= state.nowMs + settings.noticeMs + settings.waitMs;
 }
 
-function preemptFor(search: Search, claims: readonly Entitlement[], wait: Wait, effects: MasterEffect[]): void {
+/** Returns whether a preemption has begun. If not, and these were the last claims, the claimant backs off. */
+function preemptFor(
+  search: Search,
+  claims: readonly Entitlement[],
+  wait: Wait,
+  isLast: boolean,
+  effects: MasterEffect[],
+): boolean {
   const { state, preemption: own, ledger } = search;
   let advance = state.agents.size;
   for (const claim of claims) {
@@ -159,9 +195,12 @@ function preemptFor(search: Search, claims: readonly Entitlement[], wait: Wait, 
       ledger.change(role, resources, -1);
     }
     Object.assign(wait, { failures: 0, obstacle: null, retryMs: state.nowMs, cursor: wait.cursor + advance });
-    return;
+    return true;
   }
+  wait.retryMs = state.nowMs;
+  if (!isLast) return false;
   wait.retryMs = state.nowMs + checkIntervalMs(own.settings) * Math.min(2 ** Math.floor(wait.failures), MAX_BACKOFF);
   wait.failures += advance / Math.max(1, state.agents.size);
   wait.cursor += advance;
+  return false;
 }

@@ -8,8 +8,9 @@ import type { Claim, Claimant, Trigger } from './model.js';
 
 /** A claim with its rule for victims. */
 export interface Entitlement extends Claim {
-  /** The highest cost of victims for each of its tasks; absent: any. */
+  /** For each of its tasks, victims may lose at most so much of the work that they had done by `sinceMs`. */
   readonly maxCost?: number;
+  readonly sinceMs?: number;
   /** Whether tasks of this role and priority can be victims at all. */
   concerns(role: string, priority: number): boolean;
   /** Whether the role may lose these resources, by the current amounts of the ledger. */

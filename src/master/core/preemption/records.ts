@@ -76,6 +76,9 @@ export interface Wait {
   prioritySinceMs: number;
   /** Since when its role is below its guarantee or far below its fair share; null: it is not. */
   starvedSinceMs: number | null;
+  /** In a queue: the highest serial number of its requests, and the claims that this round has tried. */
+  newest: number;
+  skipped: number;
   /** The agent at which its next search starts. */
   cursor: number;
   /** Rounds over all agents that found no victims, why the last search did not, and the earliest time of the next. */

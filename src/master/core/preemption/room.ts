@@ -25,6 +25,8 @@ function common(a: Resources, b: Resources): Resources {
 
 /** The request of a claim in the current demand, which may have been stated again; null if it no longer waits. */
 export function currentRequest({ allocator }: MasterState, claim: Claim): WaitingRequest | null {
+  const queued = allocator.preemption.queuedRequest(claim, claim.request.index);
+  if (queued !== undefined) return queued;
   const shapeOf = ({ id, gang, near, priority, agentId, constraints, count, durationMs }: WaitingRequest): string =>
     JSON.stringify([id, gang === true ? count : 0, near, priority ?? 0, agentId, constraints, durationMs]);
   const shape = shapeOf(claim.request);

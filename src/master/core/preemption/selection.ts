@@ -81,6 +81,10 @@ function cheapest(
   return best;
 }
 
+function earlierCostOf({ victims }: Cover): number {
+  return victims.reduce((sum, { earlierCost }) => sum + earlierCost, 0);
+}
+
 /** Places at most `tasks` tasks that each have this need. The ledger is unchanged afterwards. */
 export function select(
   ledger: Ledger,
@@ -122,7 +126,7 @@ export function select(
       queue.push({ site, tier: cover.tier, cost: cover.cost });
       continue;
     }
-    if (cover.cost > maxCost) {
+    if (earlierCostOf(cover) > maxCost) {
       isLimited = true;
       continue;
     }
@@ -146,7 +150,7 @@ export function select(
     else victims.delete(victim);
   }
   const all = coverOf([...victims]);
-  const isTooCostly = claim.request.gang === true && all.cost > maxCost;
+  const isTooCostly = claim.request.gang === true && earlierCostOf(all) > maxCost;
   return { ...all, placed, tasks: isTooCostly ? 0 : count, isLimited: isLimited || isTooCostly };
 }
 

@@ -60,7 +60,8 @@ function claimantText(own: PreemptionState, framework: Framework, role: string, 
 function isBehind({ running, waits }: PreemptionState, key: string, request: DemandRequest): boolean {
   const claimed = running.get(key)?.claim.request;
   if (claimed !== undefined) return labelOf(claimed) !== labelOf(request);
-  return (request.priority ?? 0) < (waits.get(key)?.priority ?? -Infinity);
+  const wait = waits.get(key);
+  return wait !== undefined && wait.newest === 0 && (request.priority ?? 0) < wait.priority;
 }
 
 /** What preemption does for a framework that waits in these roles; with `request`, for that one. */

@@ -1,6 +1,7 @@
 /** Stated demand in /state, /frameworks and the overview. */
 import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
+import type { PlannedStartView } from '../../../allocator/planner/state/view.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState } from '../state.js';
 import { amountMap, seconds } from './json.js';
@@ -28,10 +29,16 @@ export function demandFields(
   if (demand.size === 0) return {};
   const requests = [...demand].flatMap(([role, ofRole]) => {
     const isSuppressed = framework.suppressedRoles.has(role);
+    const client = { frameworkId: framework.id, role };
+    const starts = state.allocator.queue.has(client) ? state.allocator.queue.plannedStarts(client) : null;
+    const startOf = ({ id = '', durationMs }: DemandState, index: number): PlannedStartView | null => {
+      if (starts !== null) return starts.get(id) ?? null;
+      return durationMs === undefined ? null : state.allocator.plannedStart(framework.id, role, index);
+    };
     return ofRole.flatMap((request, index): DemandJson | [] => {
       if (label !== undefined && labelOf(request) !== label) return [];
       const json = requestJson(role, isSuppressed ? { ...request, wanted: 0 } : request);
-      const start = request.durationMs === undefined ? null : state.allocator.plannedStart(framework.id, role, index);
+      const start = startOf(request, index);
       return start === null ? json : { ...json, planned_start: seconds(start.startMs), promised: start.isPromised };
     });
   });

@@ -1,0 +1,146 @@
+/** Changes of a queue: requests that are stated or removed, and tasks that are offered, come back or end. */
+import type { Resources } from '../../resources/resources.js';
+import { amountsFor } from '../../resources/task-resources.js';
+import { checkRequest } from '../demand/demand-checks.js';
+import { countTasks } from '../demand/demand.js';
+import { constraintCompiler } from '../filters/offer-constraints.js';
+import type { Client } from '../model.js';
+import { hasEqualTasks } from '../planner/state/tickets.js';
+import type { AllocatorState } from '../state.js';
+import { addTimes, type Queue, type QueuedRecord, type QueuedRequest, type QueueFields } from './records.js';
+
+/** An offer for a request that its framework has not answered. */
+export interface OpenOffer {
+  readonly agentId: string;
+  readonly resources: Resources;
+}
+
+export function queueOf({ plan }: AllocatorState, client: Client): Queue {
+  let queue = plan.queues.byClient.get(client);
+  if (queue === undefined) {
+    const { capabilities } = client.framework;
+    const assumed = { isActive: true, capabilities };
+    queue = { byId: new Map(), bySerial: new Map(), users: new Map(), failing: new Map(), ...assumed };
+    plan.queues.byClient.set(client, queue);
+    plan.clients.add(client);
+  }
+  return queue;
+}
+
+/**
+ * Adds or replaces a request. Returns whether its tasks are as before; if not, its open offers must be withdrawn.
+ * Throws MeteError before anything changes.
+ */
+export function putRequest(
+  state: AllocatorState,
+  client: Client,
+  { queued, count, ...request }: QueuedRequest,
+  open: readonly OpenOffer[],
+): boolean {
+  const compile = constraintCompiler(state.settings.offerConstraintLimits);
+  const checked = checkRequest('request', { ...request, count: count === 0 ? 1 : count }, compile);
+  const queue = queueOf(state, client);
+  let record = queue.byId.get(request.id);
+  const { user, isService, sinceMs } = queued;
+  const isSame = record !== undefined && hasEqualTasks(record, checked) && record.queued.user === user &&
+    record.queued.isService === isService && record.queued.sinceMs === sinceMs;
+  if (record === undefined || !isSame) {
+    if (record !== undefined) removeRecord(state, record);
+    const ticket = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+    const blank = { offered: new Map<string, number>(), charged: 0, heldSinceMs: null };
+    record = { ...checked, ...blank, id: request.id, client, ticket, queued: { ...queued, runningOn: [] } };
+    addRecord(queue, record);
+  }
+  setFields(state, record, queued);
+  record.count = count;
+  record.wanted = count;
+  record.offered.clear();
+  // The framework counts tasks as waiting until it has answered their offers.
+  for (const { agentId, resources } of isSame ? open : []) {
+    countOffer(state, record, agentId, countTasks(record, amountsFor(resources), record.wanted));
+  }
+  recount(state, record);
+  return isSame;
+}
+
+export function addRecord({ byId, bySerial, users }: Queue, record: QueuedRecord): void {
+  byId.set(record.id, record);
+  bySerial.set(record.ticket.serial, record);
+  const user = users.get(record.queued.user) ?? { records: 0, held: new Map<string, number>(), servedMs: 0 };
+  user.records++;
+  users.set(record.queued.user, user);
+}
+
+export function removeRecord(state: AllocatorState, record: QueuedRecord): void {
+  const { byId, bySerial, users } = queueOf(state, record.client);
+  setFields(state, record, { ...record.queued, running: 0, runningOn: [], keptOn: [] });
+  record.count = 0;
+  record.wanted = 0;
+  recount(state, record);
+  byId.delete(record.id);
+  bySerial.delete(record.ticket.serial);
+  const user = users.get(record.queued.user)!;
+  if (--user.records === 0) users.delete(record.queued.user);
+}
+
+/** A client that states another demand, or is removed, has no queue. */
+export function dropQueue(state: AllocatorState, client: Client): void {
+  const { byClient } = state.plan.queues;
+  for (const record of byClient.get(client)?.byId.values() ?? []) removeRecord(state, record);
+  if (byClient.delete(client)) state.plan.touchClient(client);
+}
+
+export function setFields({ plan }: AllocatorState, record: QueuedRecord, fields: QueueFields): void {
+  const { services } = plan.queues;
+  const count = (agents: readonly string[], sign: 1 | -1): void => {
+    for (const agentId of agents) {
+      const used = services.get(agentId) ?? new Map<string, number>();
+      addTimes(used, record.resources, sign);
+      if (used.size === 0) services.delete(agentId);
+      else services.set(agentId, used);
+    }
+  };
+  if (fields.isService && fields.runningOn !== record.queued.runningOn) {
+    count(record.queued.runningOn, -1);
+    count(fields.runningOn, 1);
+  }
+  record.queued = fields;
+}
+
+/** Counts tasks as offered; a negative number as wanted again. */
+export function countOffer(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
+  record.wanted -= tasks;
+  addTimes(record.offered, new Map([[agentId, 1]]), tasks);
+  recount(state, record);
+}
+
+/** Tasks of the request have got an offer. */
+export function noteServed(state: AllocatorState, record: QueuedRecord, agentId: string, tasks: number): void {
+  countOffer(state, record, agentId, tasks);
+  record.heldSinceMs = null;
+  queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
+  const at = record.queued.keptOn.indexOf(agentId);
+  if (record.queued.keptOn.length === 0) return;
+  record.queued = { ...record.queued, keptOn: record.queued.keptOn.toSpliced(Math.max(0, at), tasks) };
+}
+
+/**
+ * A task has ended. Its framework learns that only after the next run, so a service keeps the place until the framework
+ * states the request again.
+ */
+export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
+  const { running, isService, keptOn } = record.queued;
+  const kept = isService ? [...keptOn, agentId] : keptOn;
+  record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept };
+  recount(state, record);
+}
+
+/** Call it after every change of a record. */
+export function recount(state: AllocatorState, record: QueuedRecord): void {
+  const { queued, count, wanted, client, resources } = record;
+  const charged = queued.isService ? 0 : queued.running + count - wanted;
+  addTimes(queueOf(state, client).users.get(queued.user)!.held, resources, charged - record.charged);
+  record.charged = charged;
+  state.plan.queues.changed.add(record);
+  state.plan.isStale = true;
+}

@@ -1,0 +1,98 @@
+/** What the master needs from the allocator for queues (docs/run/queue.md); not part of the library's interface. */
+import { checkRequest } from '../demand/demand-checks.js';
+import { compareRequest, type UnmetRequest } from '../demand/stated-demand.js';
+import { constraintCompiler } from '../filters/offer-constraints.js';
+import type { Client, DemandRequest } from '../model.js';
+import { checkPlanInvariants } from '../planner/state/invariants.js';
+import { plannedStartsById, type PlannedStartView } from '../planner/state/view.js';
+import type { ClientName } from '../preemption/preemption-calls.js';
+import type { AllocatorState } from '../state.js';
+import { triggerAll } from '../triggers.js';
+import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from './changes.js';
+import { explainQueued, type QueueExplanation } from './explain.js';
+import type { Queue, QueuedRequest } from './records.js';
+
+export class QueueCalls {
+  constructor(private readonly state: AllocatorState) {}
+
+  /** Whether any framework has a queue. */
+  get isInUse(): boolean {
+    return this.state.plan.queues.byClient.size > 0;
+  }
+
+  has(name: ClientName): boolean {
+    return this.find(name) !== undefined;
+  }
+
+  /**
+   * Adds or replaces a request; `open` are its unanswered offers. Returns false if they are for other tasks, and must
+   * be withdrawn. Throws MeteError if it is invalid. REQUIRES: the client has stated an empty demand.
+   */
+  put(name: ClientName, request: QueuedRequest, open: readonly OpenOffer[]): boolean {
+    const isSame = putRequest(this.state, this.clientOf(name)!, request, open);
+    if (request.count > 0 || this.state.plan.withheld.size > 0) triggerAll(this.state);
+    return isSame;
+  }
+
+  remove(name: ClientName, id: string): void {
+    const record = this.find(name)?.byId.get(id);
+    if (record === undefined) return;
+    removeRecord(this.state, record);
+    if (this.state.plan.queues.waiting.has(record)) triggerAll(this.state);
+  }
+
+  /** Sets the agents that all requests of a client avoid, each with the reason. */
+  setFailing(name: ClientName, failing: ReadonlyMap<string, string>): void {
+    const queue = queueOf(this.state, this.clientOf(name)!);
+    const isSame = failing.size === queue.failing.size && [...failing.keys()].every((id) => queue.failing.has(id));
+    queue.failing = failing;
+    if (isSame) return;
+    this.state.plan.outdate();
+    triggerAll(this.state);
+  }
+
+  /** Why a queue avoids the agent; null if none does. */
+  failureOf(agentId: string): string | null {
+    for (const { failing } of this.state.plan.queues.byClient.values()) {
+      if (failing.has(agentId)) return failing.get(agentId)!;
+    }
+    return null;
+  }
+
+  taskEnded(name: ClientName, id: string, agentId: string): void {
+    const record = this.find(name)?.byId.get(id);
+    if (record !== undefined) noteTaskEnd(this.state, record, agentId);
+  }
+
+  /** The later starts of the last plan, by the ids of their requests. */
+  plannedStarts(name: ClientName): ReadonlyMap<string, PlannedStartView> {
+    const queue = this.find(name);
+    return queue === undefined ? new Map() : plannedStartsById(this.state, queue);
+  }
+
+  /** What keeps a request from starting; null if it does not wait. */
+  explain(name: ClientName, id: string): QueueExplanation | null {
+    const record = this.find(name)?.byId.get(id);
+    return record === undefined ? null : explainQueued(this.state, record);
+  }
+
+  /** Null if the empty cluster could run a task of the request in this role. Throws MeteError if it is invalid. */
+  compare(role: string, request: DemandRequest): UnmetRequest | null {
+    const compile = constraintCompiler(this.state.settings.offerConstraintLimits);
+    return compareRequest(this.state, role, checkRequest('request', request, compile));
+  }
+
+  /** Throws MeteError (INTERNAL) if the records of plan and queues contradict each other. For tests and simulations. */
+  checkInvariants(): void {
+    checkPlanInvariants(this.state);
+  }
+
+  private clientOf({ frameworkId, role }: ClientName): Client | undefined {
+    return this.state.frameworks.get(frameworkId)?.clients.get(role);
+  }
+
+  private find(name: ClientName): Queue | undefined {
+    const client = this.clientOf(name);
+    return client && this.state.plan.queues.byClient.get(client);
+  }
+}

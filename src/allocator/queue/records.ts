@@ -1,0 +1,96 @@
+/**
+ * The queue of a client (docs/run/queue.md): any number of requests, each added, changed and removed on its own. The
+ * plan serves all of them, with or without a duration.
+ */
+import type { Client, DemandRequest, RequestRecord, Ticket } from '../model.js';
+
+/** What a queued request has in addition to its tasks. Agents are given by id. */
+export interface QueueFields {
+  /** The users of a role share it fairly. */
+  readonly user: string;
+  readonly sinceMs: number;
+  /** Launched tasks that have not ended. */
+  readonly running: number;
+  /** Its tasks never end. They come before others of their priority, and are spread over the agents. */
+  readonly isService: boolean;
+  readonly maxPerAgent: number | null;
+  /** The agent of each running task, for a service or with `maxPerAgent`. */
+  readonly runningOn: readonly string[];
+  /** For each entry, the resources of one task are held on that agent. */
+  readonly keptOn: readonly string[];
+  /** Not used if another agent could run a task. */
+  readonly avoided: readonly string[];
+  readonly excluded: readonly string[];
+}
+
+/** `count` may be 0, if tasks only run. */
+export interface QueuedRequest extends DemandRequest {
+  readonly id: string;
+  readonly queued: QueueFields;
+}
+
+export interface QueuedRecord extends RequestRecord {
+  readonly id: string;
+  readonly client: Client;
+  readonly ticket: Ticket;
+  /** 0 <= wanted <= count; the difference is the sum of `offered`. */
+  count: number;
+  queued: QueueFields;
+  /** Tasks in unanswered offers, or launched since the request was last stated, by agent. */
+  readonly offered: Map<string, number>;
+  /** The number of its tasks in `QueueUser.held`: those that run or are offered; 0 for a service. */
+  charged: number;
+  /** Since when agents are held for it, because other work has overtaken it; null: they are not. */
+  heldSinceMs: number | null;
+}
+
+export interface QueueUser {
+  /** The number of its records, at least 1. */
+  records: number;
+  /** What its tasks hold, except services, in thousandths by name. */
+  readonly held: Map<string, number>;
+  /** When its tasks were last offered. */
+  servedMs: number;
+}
+
+export interface Queue {
+  /** The same records, by id and by serial number. */
+  readonly byId: Map<string, QueuedRecord>;
+  readonly bySerial: Map<number, QueuedRecord>;
+  readonly users: Map<string, QueueUser>;
+  /** Agents that all requests avoid, each with the reason. */
+  failing: ReadonlyMap<string, string>;
+  /** The client as the entries of the plan assume it. */
+  isActive: boolean;
+  capabilities: ReadonlySet<string>;
+}
+
+export class QueueTable {
+  readonly byClient = new Map<Client, Queue>();
+  /** Records that want tasks or keep a place, of active clients. Complete when `changed` is empty. */
+  readonly waiting = new Set<QueuedRecord>();
+  /** Records that were added, changed or removed since the last run. */
+  readonly changed = new Set<QueuedRecord>();
+  /** Those of `waiting` with `heldSinceMs` or `keptOn`. */
+  readonly holders = new Set<QueuedRecord>();
+  /** What the running tasks of services use, by agent and name. */
+  readonly services = new Map<string, Map<string, number>>();
+}
+
+export function isQueued(record: RequestRecord): record is QueuedRecord {
+  return 'queued' in record;
+}
+
+/** Higher tiers come first in a role: by priority, then services. */
+export function tierOf(record: RequestRecord): number {
+  return 2 * (record.priority ?? 0) + Number(isQueued(record) && record.queued.isService);
+}
+
+/** Adds amounts so many times. Names with a sum of 0 are removed. */
+export function addTimes(sum: Map<string, number>, amounts: ReadonlyMap<string, number>, times: number): void {
+  for (const [name, amount] of amounts) {
+    const total = (sum.get(name) ?? 0) + times * amount;
+    if (total === 0) sum.delete(name);
+    else sum.set(name, total);
+  }
+}

@@ -1,0 +1,47 @@
+/** Takes the queues into snapshots, and restores them. */
+import { quantitiesFromRecord, quantitiesToRecord } from '../../resources/quantities.js';
+import { checkRequest } from '../demand/demand-checks.js';
+import { stateOf } from '../demand/demand.js';
+import { constraintCompiler } from '../filters/offer-constraints.js';
+import type { Client } from '../model.js';
+import type { QueueSnapshot } from '../snapshot/snapshot-format.js';
+import type { AllocatorState } from '../state.js';
+import { addRecord, queueOf, recount, setFields } from './changes.js';
+import type { QueuedRecord } from './records.js';
+
+export function takeQueues({ plan }: AllocatorState): QueueSnapshot[] {
+  return [...plan.queues.byClient].map(([{ framework, role }, { byId, users, failing }]) => ({
+    frameworkId: framework.id,
+    role: role.name,
+    failing: [...failing],
+    servedMs: [...users].map(([user, { servedMs }]) => [user, servedMs]),
+    requests: [...byId.values()].map((record) => {
+      const { id, ticket, queued, offered, heldSinceMs } = record;
+      const request = { ...stateOf(record), id, resources: quantitiesToRecord(record.resources) };
+      return { ...request, ticket: { ...ticket }, queued, offered: [...offered], heldSinceMs };
+    }),
+  }));
+}
+
+export function restoreQueue(state: AllocatorState, client: Client, snapshot: QueueSnapshot): void {
+  const queue = queueOf(state, client);
+  const compile = constraintCompiler(state.settings.offerConstraintLimits);
+  queue.failing = new Map(snapshot.failing);
+  for (const { ticket, queued, offered, heldSinceMs, count, wanted, resources, ...request } of snapshot.requests) {
+    const given = { ...request, count: 1, resources: quantitiesFromRecord(resources, 'plan.queues') };
+    const record: QueuedRecord = {
+      ...checkRequest('plan.queues', given, compile),
+      ...{ id: request.id, client, count, wanted, heldSinceMs, charged: 0 },
+      ticket: { ...ticket },
+      queued: { ...queued, runningOn: [] },
+      offered: new Map(offered),
+    };
+    addRecord(queue, record);
+    setFields(state, record, queued);
+    recount(state, record);
+  }
+  for (const [name, servedMs] of snapshot.servedMs) {
+    const user = queue.users.get(name);
+    if (user !== undefined) user.servedMs = servedMs;
+  }
+}

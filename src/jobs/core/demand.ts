@@ -1,0 +1,112 @@
+/**
+ * The demand of the jobs (docs/run/queue.md). It is derived from their instances: after every event, the master gets
+ * the requests of each job that has changed.
+ */
+import type { QueuedRequestMessage } from '../../protocol/messages/demand.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
+import { call } from '../../framework/driver/core/calls.js';
+import type { ControllerEffects } from './events.js';
+import { FAILURES_TO_AVOID } from './failing-agents.js';
+import { requestOf } from './needs.js';
+import { joinRoles } from './permissions.js';
+import { isService } from './policies.js';
+import { type ControllerState, isStartable, type Job, lastRunOf, requestIdOf, roleOf } from './state.js';
+
+/** The number of requests in one call. */
+const REQUESTS_PER_CALL = 1000;
+
+/** A service that has failed at once so often in a row on an agent prefers other ones. */
+const FAILURES_TO_MOVE = 2;
+
+/** The users of a role share it fairly. A principal is one user, whatever accounts its jobs name. */
+function shareUserOf({ stored }: Job): string {
+  return stored.principal === undefined ? (stored.spec.user ?? '') : '';
+}
+
+/** The agents of the tasks of a job, and the places that its other instances keep, by the id of their request. */
+function placesOf({ stored: { spec }, instances }: Job): { runningOn: AgentId[]; keptOn: Map<string, AgentId[]> } {
+  const places = { runningOn: [] as AgentId[], keptOn: new Map<string, AgentId[]>() };
+  if (!isService(spec) && spec.maxPerAgent === undefined) return places;
+  for (const instance of instances.values()) {
+    const { agentId, phase, keptOn } = instance;
+    if (agentId !== null && phase !== 'storing') places.runningOn.push(agentId);
+    if (keptOn === null || (phase !== 'ready' && phase !== 'delayed')) continue;
+    const id = requestIdOf(instance);
+    places.keptOn.set(id, [...(places.keptOn.get(id) ?? []), keptOn]);
+  }
+  return places;
+}
+
+/**
+ * The request with the name of the job counts its running tasks. Instances whose launch is being stored still wait,
+ * since their offer is open. A job without waiting or running instances has no request.
+ */
+function requestsOf(job: Job): QueuedRequestMessage[] {
+  const { counts, stored, placement } = job;
+  const { spec } = stored;
+  const { name, maxPerAgent } = spec;
+  const { runningOn, keptOn } = placesOf(job);
+  // The instances of a range start in one task.
+  const running = Math.ceil(counts.starting / (job.rangeSize ?? 1)) + counts.running + counts.stopping;
+  const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...keptOn.keys()] : []);
+  const waitingIds = new Set(ids);
+  if (running + runningOn.length > 0) ids.add(name);
+  const limit = isService(spec) ? FAILURES_TO_MOVE : FAILURES_TO_AVOID;
+  const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
+  return [...ids].map((id) => {
+    const waiting = waitingIds.has(id) ? placement.waiting.get(id) : undefined;
+    const [first] = waiting ?? [];
+    return {
+      ...requestOf(spec),
+      role: roleOf(job),
+      id,
+      count: waiting?.size ?? 0,
+      user: shareUserOf(job),
+      sinceMs: lastRunOf(job)?.startedMs ?? stored.createdMs,
+      running: id === name ? running : 0,
+      service: isService(spec),
+      ...(maxPerAgent === undefined ? {} : { maxPerAgent }),
+      runningOn: id === name || !isService(spec) ? runningOn : [],
+      keptOn: waitingIds.has(id) ? (keptOn.get(id) ?? []) : [],
+      avoided: first === undefined || first.failedOn === null ? failing : [...failing, first.failedOn],
+      excluded: [...placement.excluded.keys()],
+    };
+  });
+}
+
+/** After a subscription the master has no requests. */
+export function restateDemand(state: ControllerState): void {
+  for (const job of state.jobs.values()) {
+    job.placement.stated = [];
+    state.changedDemand.add(job);
+  }
+  state.failing.isChanged = true;
+}
+
+/** Sends the requests of the jobs that have changed. Call it at the end of every event. */
+export function stateDemand(state: ControllerState, effects: ControllerEffects): void {
+  const { scheduler, changedDemand, failing } = state;
+  if (changedDemand.size === 0 && !failing.isChanged) return;
+  const jobs = [...changedDemand];
+  changedDemand.clear();
+  if (scheduler.phase !== 'SUBSCRIBED') return;
+  const requests: QueuedRequestMessage[] = [];
+  const removed: { role: string; id: string }[] = [];
+  const waiting = jobs.filter((job) => job.ready.size > 0 && isStartable(job));
+  joinRoles(state, waiting, effects);
+  for (const job of jobs) {
+    const own = state.jobs.get(job.stored.spec.name) === job ? requestsOf(job) : [];
+    const keys = new Set(own.map(({ role, id }) => `${role} ${id}`));
+    for (const before of job.placement.stated) if (!keys.has(`${before.role} ${before.id}`)) removed.push(before);
+    job.placement.stated = own.map(({ role, id }) => ({ role, id }));
+    for (const request of own) requests.push(request);
+  }
+  if (requests.length + removed.length === 0 && !failing.isChanged) return;
+  failing.isChanged = false;
+  const agents = [...failing.agents].flatMap(([agentId, { reason }]) => (reason === '' ? [] : [{ agentId, reason }]));
+  for (let at = 0; at === 0 || at < Math.max(requests.length, removed.length); at += REQUESTS_PER_CALL) {
+    const part = <T>(list: readonly T[]): T[] => list.slice(at, at + REQUESTS_PER_CALL);
+    const queue = { removed: part(removed), requests: part(requests), failing: agents };
+    call(scheduler, { type: 'REQUEST', requests: [], queue }, effects);
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * Agents that jobs avoid (docs/run/queue.md): where an instance has just failed, where a job keeps failing at once,
+ * where everything does, and where a job could not use an offer. All of it is forgotten after a while.
+ */
+import type { AgentId } from '../../protocol/schema/schema.js';
+import type { ControllerEffects } from './events.js';
+import { isService } from './policies.js';
+import { type ControllerState, type Instance, type Job, timerOf, updateRequest } from './state.js';
+
+/** A task that ends within this time has failed at once. */
+const AT_ONCE_MS = 10_000;
+
+/** After so many such failures in a row a job avoids an agent. All jobs do if it has succeeded elsewhere. */
+export const FAILURES_TO_AVOID = 3;
+
+/** All jobs avoid an agent on which so many different ones have failed at once in a row. */
+const FAILED_JOBS = 5;
+
+/** The time for which all jobs avoid an agent; it doubles while nothing succeeds there. */
+const FIRST_MS = 60_000;
+const LONGEST_MS = 3_600_000;
+
+/** A retry waits so long for another agent, and a job avoids an agent for this time. */
+const AVOID_MS = 600_000;
+
+/** A job gets no offer of an agent for this time after it could not use one. */
+const EXCLUDE_MS = 5_000;
+
+/** Counts the end of a task that has finished or failed on this agent. */
+export function noteEnd(
+  state: ControllerState,
+  instance: Instance,
+  agentId: AgentId,
+  hasFailed: boolean,
+  effects: ControllerEffects,
+): void {
+  const { job, runningMs } = instance;
+  const { placement } = job;
+  const { failing, nowMs } = state;
+  const isAtOnce = hasFailed && nowMs - (runningMs ?? nowMs) < AT_ONCE_MS;
+  const before = placement.failures.get(agentId);
+  if (hasFailed) {
+    if (!isService(job.stored.spec)) instance.failedOn = agentId;
+    placement.failures.set(agentId, { inRow: isAtOnce ? (before?.inRow ?? 0) + 1 : 0, untilMs: nowMs + AVOID_MS });
+    awaitExpiry(job, nowMs + AVOID_MS, effects);
+  } else if (before !== undefined) placement.failures.set(agentId, { ...before, inRow: 0 });
+  if (isAtOnce) {
+    const record = failing.agents.get(agentId) ?? { count: 0, jobs: new Set<string>(), reason: '', times: 0 };
+    failing.agents.set(agentId, record);
+    record.count++;
+    if (record.jobs.size < FAILED_JOBS) record.jobs.add(job.stored.spec.name);
+    checkAgent(state, job, agentId, effects);
+    return;
+  }
+  if ((failing.agents.get(agentId)?.reason ?? '') !== '') failing.isChanged = true;
+  failing.agents.delete(agentId);
+  placement.succeededOn = agentId;
+  for (const other of placement.failures.keys()) checkAgent(state, job, other, effects);
+}
+
+/** A job that fails everywhere says nothing about an agent. */
+function checkAgent(state: ControllerState, job: Job, agentId: AgentId, effects: ControllerEffects): void {
+  const record = state.failing.agents.get(agentId);
+  if (record === undefined || record.reason !== '' || record.count < FAILURES_TO_AVOID) return;
+  const { succeededOn, failures } = job.placement;
+  const worksElsewhere = succeededOn !== null && succeededOn !== agentId;
+  const failsHere = (failures.get(agentId)?.inRow ?? 0) >= FAILURES_TO_AVOID;
+  if (record.jobs.size < FAILED_JOBS && !(worksElsewhere && failsHere)) return;
+  record.reason = `${record.count} tasks in a row failed at once`;
+  state.failing.isChanged = true;
+  const atMs = state.nowMs + Math.min(FIRST_MS * 2 ** record.times++, LONGEST_MS);
+  effects.push({ type: 'SetTimer', timer: timerOf('failing', agentId), atMs });
+  effects.push({ type: 'Log', level: 'warn', text: 'jobs avoid an agent', fields: { agentId, reason: record.reason } });
+}
+
+/** The agent gets work again. */
+export function endAvoidance({ failing }: ControllerState, agentId: string): void {
+  const record = failing.agents.get(agentId as AgentId);
+  if (record === undefined) return;
+  record.reason = '';
+  failing.isChanged = true;
+}
+
+/** The job could not use an offer of the agent. */
+export function exclude(state: ControllerState, job: Job, agentId: AgentId, effects: ControllerEffects): void {
+  job.placement.excluded.set(agentId, state.nowMs + EXCLUDE_MS);
+  state.changedDemand.add(job);
+  awaitExpiry(job, state.nowMs + EXCLUDE_MS, effects);
+}
+
+function awaitExpiry(job: Job, atMs: number, effects: ControllerEffects): void {
+  if (atMs >= job.placement.expiryMs) return;
+  job.placement.expiryMs = atMs;
+  effects.push({ type: 'SetTimer', timer: timerOf('avoid', job.stored.spec.name), atMs });
+}
+
+/** Forgets the agents that a job has avoided for long enough. */
+export function expireAvoided(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  let nextMs = Infinity;
+  const isOver = (untilMs: number): boolean => {
+    if (untilMs > state.nowMs) nextMs = Math.min(nextMs, untilMs);
+    return untilMs <= state.nowMs;
+  };
+  const { placement } = job;
+  const { excluded, failures } = placement;
+  for (const [agentId, untilMs] of excluded) if (isOver(untilMs)) excluded.delete(agentId);
+  const forgotten = new Set([...failures].filter(([, { untilMs }]) => isOver(untilMs)).map(([agentId]) => agentId));
+  for (const agentId of forgotten) failures.delete(agentId);
+  for (const instance of forgotten.size === 0 ? [] : job.instances.values()) {
+    if (instance.failedOn === null || !forgotten.has(instance.failedOn)) continue;
+    instance.failedOn = null;
+    updateRequest(state, instance);
+  }
+  state.changedDemand.add(job);
+  placement.expiryMs = Infinity;
+  awaitExpiry(job, nextMs, effects);
+}

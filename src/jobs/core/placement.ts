@@ -1,0 +1,38 @@
+/** What the controller knows of where the instances of jobs should start (demand.ts, failing-agents.ts). */
+import type { AgentId } from '../../protocol/schema/schema.js';
+
+export interface Placement<Instance> {
+  /** The instances that are `ready` or `storing`, by the id of their request. No set is empty. */
+  readonly waiting: Map<string, Set<Instance>>;
+  /** The requests that the master has. */
+  stated: readonly { readonly role: string; readonly id: string }[];
+  /** Agents on which instances have failed: how many at once in a row, and when that is forgotten. */
+  readonly failures: Map<AgentId, { readonly inRow: number; readonly untilMs: number }>;
+  /** Agents whose offers the job could not use, and when it tries again. */
+  readonly excluded: Map<AgentId, number>;
+  /** The agent of the last task that did not fail at once. */
+  succeededOn: AgentId | null;
+  /** When the timer for `failures` and `excluded` fires. */
+  expiryMs: number;
+}
+
+export function newPlacement<Instance>(): Placement<Instance> {
+  const avoided = { failures: new Map(), excluded: new Map(), succeededOn: null, expiryMs: Infinity };
+  return { waiting: new Map(), stated: [], ...avoided };
+}
+
+/** The tasks that have failed at once on an agent since the last one that has not. */
+export interface AgentFailures {
+  count: number;
+  /** Some of their jobs. */
+  readonly jobs: Set<string>;
+  /** Why all jobs avoid the agent now, or empty; and how often they have. */
+  reason: string;
+  times: number;
+}
+
+export interface FailingAgents {
+  readonly agents: Map<AgentId, AgentFailures>;
+  /** The master does not know the present reasons. */
+  isChanged: boolean;
+}
