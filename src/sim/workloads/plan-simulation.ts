@@ -2,8 +2,8 @@
  * Simulates a workload whose jobs state how long they take: the planner of the allocator decides when and where they
  * start. There are no offers; a job starts as soon as its planned start is due.
  */
-import type {
-  PlanInput, PlannedStart, PlanOrder, PlanRequest, RunningWork,
+import {
+  countOf, type PlanInput, type PlannedStart, type PlanOrder, type PlanRequest, type RunningWork,
 } from '../../allocator/planner/search/plan-model.js';
 import { makePlan } from '../../allocator/planner/search/planner.js';
 import { Heap } from '../../base/heap.js';
@@ -27,12 +27,17 @@ export interface PlanOutcome extends JobResult {
   readonly order: PlanOrder;
   /** Jobs that no plan could start: they need more than the cluster has. */
   readonly neverStarted: number;
+  /** The part of the cpus that jobs use, from the first arrival to the last end; and the length of this period. */
+  readonly utilisation: number;
+  readonly periodMs: number;
 }
 
 /** The results of several simulations with one order as one. */
 export function combined(outcomes: readonly PlanOutcome[]): PlanOutcome {
   return outcomes.reduce((a, b) => {
-    return { order: a.order, ...addJobs(a, b), neverStarted: a.neverStarted + b.neverStarted };
+    const periodMs = a.periodMs + b.periodMs;
+    const utilisation = periodMs === 0 ? 0 : (a.utilisation * a.periodMs + b.utilisation * b.periodMs) / periodMs;
+    return { order: a.order, ...addJobs(a, b), neverStarted: a.neverStarted + b.neverStarted, utilisation, periodMs };
   });
 }
 
@@ -42,8 +47,9 @@ export function simulateWithMaster(
   order: PlanOrder,
   options: Pick<SimulateOptions, 'engine' | 'seed'>,
 ): PlanOutcome {
-  const { jobs } = simulateWorkload(workload, { ...options, policy: 'durations', allocator: { planOrder: order } });
-  return { order, ...jobs.all, neverStarted: jobs.waiting };
+  const settings = { ...options, policy: 'durations', allocator: { planOrder: order } } as const;
+  const { jobs, used, makespanMs } = simulateWorkload(workload, settings);
+  return { order, ...jobs.all, neverStarted: jobs.waiting, utilisation: used['cpus'] ?? 0, periodMs: makespanMs };
 }
 
 /** Users state a random duration of up to `most` times the one that they would state. */
@@ -117,6 +123,8 @@ class PlanSimulation {
   private nowMs = 0;
   private jobs = 0;
   private started = NO_JOBS;
+  /** Thousandths of cpus times milliseconds. */
+  private work = 0;
 
   constructor(
     private readonly workload: Workload,
@@ -140,6 +148,7 @@ class PlanSimulation {
   }
 
   run(): PlanOutcome {
+    const firstMs = this.arrival?.atMs ?? 0;
     for (;;) {
       const endMs = this.running.first()?.endMs ?? Infinity;
       const nextMs = Math.min(this.arrival?.atMs ?? Infinity, endMs, this.nextStartMs);
@@ -152,7 +161,10 @@ class PlanSimulation {
       this.nextStartMs = Infinity;
       if (this.waiting.size > 0) this.plan();
     }
-    return { order: this.order, ...this.started, neverStarted: this.waiting.size };
+    const periodMs = Math.max(0, this.nowMs - firstMs);
+    const cpus = this.totals.reduce((sum, amount, at) => sum + (at % KINDS.length === 0 ? amount : 0), 0);
+    const utilisation = this.work === 0 ? 0 : this.work / (cpus * periodMs);
+    return { order: this.order, ...this.started, neverStarted: this.waiting.size, utilisation, periodMs };
   }
 
   private submit(batch: TaskBatch): void {
@@ -193,7 +205,8 @@ class PlanSimulation {
       return { agent, role, need: work.need, count, endMs: nowMs + work.lengthMs };
     });
     this.running.push({ endMs: nowMs + lengthMs, works });
-    for (const { count } of slots) job.waiting -= count;
+    job.waiting -= countOf(slots);
+    this.work += work.need[0]! * countOf(slots) * lengthMs;
     if (job.waiting > 0) return;
     this.waiting.delete(id);
     this.started = addJobs(this.started, jobResult(job.batch, nowMs));

@@ -168,7 +168,7 @@ function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign
         return { head: start.head, number, cells: cellsOfObject(`${file}:${number}`, text, fields) };
       }
       if (start === null && JSON_ARRAY.test(text)) throw arrayError(file, number, text);
-      open = hasOpenQuote(text) ? `${text}\n` : '';
+      open = format.separator !== '|' && hasOpenQuote(text) ? `${text}\n` : '';
       if (open.length > CELL_LIMIT) throw unclosedQuoteError(file, number);
       if (open !== '') return null;
       if (start === null) {

@@ -91,10 +91,12 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
     }));
   });
   live.close();
-  const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs }) => {
-    return [order, String(count), meanSlowdown.toFixed(1), valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
+  const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs, utilisation }) => {
+    const waits = [valueText(meanWaitMs, 'ms'), valueText(longestWaitMs, 'ms')];
+    return [order, String(count), meanSlowdown.toFixed(1), ...waits, `${(100 * utilisation).toFixed(1)} %`];
   });
-  context.out(`\n${formatTable(['order', 'jobs', 'mean slowdown', 'mean wait', 'longest wait'], rows)}`);
+  const head = ['order', 'jobs', 'mean slowdown', 'mean wait', 'longest wait', 'cpu utilisation'];
+  context.out(`\n${formatTable(head, rows)}`);
   const { neverStarted } = results[0]!;
   if (neverStarted > 0) context.out(`\nJobs that need more than the cluster has, and never start: ${neverStarted}`);
   if (flags.json !== undefined) writeOutput('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`]);

@@ -3,7 +3,7 @@
  * blanks; -1 means unknown, and lines that start with `;` are comments. Definition, version 2.2:
  * www.cs.huji.ac.il/labs/parallel/workload/swf.html
  */
-import type { TraceContext } from './trace-reader.js';
+import type { TraceContext, TraceReader } from './trace-reader.js';
 import { type Column, numberIn, textIn, type TraceLine } from './trace-line.js';
 
 export const SWF_COLUMNS: readonly Column[] = [
@@ -32,7 +32,7 @@ export const SWF_ROW = /^\s*(-?[\d.]+\s+){17}-?[\d.]+\s*$/;
 
 const KIB_PER_MIB = 1024;
 
-/** Jobs that were swapped out have a line for each run, with these codes, after the line for the whole job. */
+/** A job that was swapped out has a line for each run, with these codes. A line for the whole job may come first. */
 const PARTIAL = new Set(['2', '3', '4']);
 const CANCELLED = '5';
 
@@ -50,10 +50,37 @@ function userOf(line: TraceLine): string | null {
   return names.length === 0 ? null : names.join('/');
 }
 
-export function swfLine(line: TraceLine, { addTasks, skip, machine }: TraceContext): void {
+/** The runs of a job without a line for the whole of it count as one job, with the sum of their times. */
+export function swfReader(context: TraceContext): TraceReader {
+  const whole = new Set<number>();
+  const parts = new Map<number, { readonly first: TraceLine; runTime: number | null }>();
+  return {
+    get waiting() {
+      return parts.size;
+    },
+    line(line) {
+      const job = Number(textIn(line, 'job'));
+      const runTime = knownIn(line, 'run_time');
+      if (!PARTIAL.has(textIn(line, 'status'))) {
+        whole.add(job);
+        parts.delete(job);
+        addJob(line, runTime, context);
+      } else if (!whole.has(job)) {
+        const known = parts.get(job) ?? { first: line, runTime: null };
+        if (runTime !== null) known.runTime = (known.runTime ?? 0) + runTime;
+        parts.set(job, known);
+      }
+    },
+    end() {
+      for (const { first, runTime } of parts.values()) addJob(first, runTime, context);
+      parts.clear();
+    },
+  };
+}
+
+function addJob(line: TraceLine, runTime: number | null, { addTasks, skip, machine }: TraceContext): void {
   const status = textIn(line, 'status');
-  if (PARTIAL.has(status)) return;
-  const runTime = knownIn(line, 'run_time');
+  if (knownIn(line, 'submit') === null) return skip('without a time of submission');
   if (status === CANCELLED && (runTime ?? 0) === 0) return skip('that never ran');
   const seconds = runTime ?? knownIn(line, 'requested_time');
   if (seconds === null) return skip('without a run time');

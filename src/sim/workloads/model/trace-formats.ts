@@ -6,7 +6,8 @@
  */
 import { googleReader, V2_EVENTS, V3_EVENTS } from './google-events.js';
 import { PLAIN_NAMED_COLUMNS, plainLine } from './plain-format.js';
-import { SWF_COLUMNS, SWF_ROW, swfLine } from './swf.js';
+import { SACCT_COLUMNS, SACCT_HEADER, sacctReader } from './sacct.js';
+import { SWF_COLUMNS, SWF_ROW, swfReader } from './swf.js';
 import type { TraceContext, TraceReader } from './trace-reader.js';
 import { type Column, isNumber, numberIn, textIn, type TraceLine } from './trace-line.js';
 
@@ -15,7 +16,7 @@ export interface TraceFormat {
   /** File names of this format; of an archive only matching files are read. */
   readonly files: RegExp;
   /** A blank stands for any number of them. */
-  readonly separator: ',' | '\t' | ' ';
+  readonly separator: ',' | '\t' | ' ' | '|';
   /** The start of comment lines. */
   readonly comment?: ';';
   /** A row that identifies the format under any file name. */
@@ -51,7 +52,7 @@ export function formatOf({ name, width, row }: TraceShape): TraceFormatName {
   const all = Object.entries(TRACE_FORMATS) as [TraceFormatName, TraceFormat][];
   const byRow = all.find(([, format]) => format.row?.test(row) === true);
   if (byRow !== undefined) return byRow[0];
-  const [first, ...others] = all.filter(([, { files }]) => files.test(name.toLowerCase()));
+  const [first, ...others] = all.filter(([own, { files }]) => own !== 'sacct' && files.test(name.toLowerCase()));
   const fits = ([own, { columns }]: [TraceFormatName, TraceFormat]): boolean =>
     own !== 'plain' && columns.length <= width;
   return (fits(first!) ? first! : (others.find(fits) ?? first!))[0];
@@ -265,7 +266,18 @@ export const TRACE_FORMATS = {
     hasHeader: 'never',
     hasExtraColumns: true,
     hasLooseGangs: true,
-    reader: byLine(swfLine),
+    reader: swfReader,
+  },
+  sacct: {
+    about: "Slurm's accounting: the output of sacct -P, with its header",
+    files: /sacct/,
+    separator: '|',
+    row: SACCT_HEADER,
+    columns: SACCT_COLUMNS,
+    hasHeader: 'always',
+    optional: SACCT_COLUMNS.map(([name]) => name),
+    hasLooseGangs: true,
+    reader: sacctReader,
   },
   // Last: it accepts all files that no other format matches by name.
   plain: {

@@ -24,7 +24,7 @@ export interface TraceLine {
 /** Splits a line into cells; cells that contain separators may be quoted. */
 export function cellsOf(text: string, separator: string): string[] {
   if (separator === ' ') return text.trim().split(/\s+/);
-  if (!text.includes('"')) return text.split(separator);
+  if (separator === '|' || !text.includes('"')) return text.split(separator);
   const cells: string[] = [];
   const pattern = new RegExp(`${separator}(?:"((?:[^"]|"")*)"|([^${separator}]*))`, 'gy');
   for (const [, quoted, unquoted = ''] of `${separator}${text}`.matchAll(pattern)) {

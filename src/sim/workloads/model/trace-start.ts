@@ -65,6 +65,7 @@ export function createStartFinder(file: string, format: Columns, decimal?: Decim
 /** The separator for which the line is a row or header of the format. */
 function separatorOf(text: string, format: Columns): string {
   const { columns, hasExtraColumns = false, optional = [], separator } = format;
+  if (separator === '|') return separator;
   const fits = (own: string): boolean => {
     const cells = cellsOf(text, own);
     if (hasColumnNames(cells, columns, optional)) return true;
