@@ -52,6 +52,13 @@ export interface JobSummary {
   readonly message: string;
   /** Why the latest change has not taken effect, such as a rollback; else null. Absent from older masters. */
   readonly change_failure?: string | null;
+  /** These four are absent from older masters. */
+  readonly priority?: number;
+  /** Seconds since 1970; null if the plan has no start for it. Unless it is `promised`, it is an estimate. */
+  readonly planned_start?: number | null;
+  readonly promised?: boolean;
+  /** Why the empty cluster could not run it; else null. It is a part of `message`, too. */
+  readonly warning?: string | null;
 }
 
 export interface InstanceView {
@@ -105,6 +112,8 @@ export interface AppliedJob {
   readonly count: number | null;
   readonly stopped: boolean;
   readonly was_stopped: boolean;
+  /** Why the empty cluster could not run it. */
+  readonly warning?: string | null;
 }
 
 export interface JobView extends JobSummary {

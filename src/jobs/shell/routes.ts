@@ -6,13 +6,13 @@ import { auditable } from '../../base/audit.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { checkJob } from '../core/check-job.js';
-import { type JobCall, namesOf } from '../core/events.js';
+import { isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
 import { respondJson, respondText } from '../../platform/http/responses.js';
 import type { Route } from '../../platform/http/router.js';
-import type { ListedService } from '../../protocol/job-responses.js';
+import type { JobSummary, ListedService } from '../../protocol/job-responses.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { BY_PASSWORD } from '../../protocol/stored/jobs.js';
 import type { MasterState } from '../../master/core/state.js';
@@ -21,6 +21,7 @@ import { viewDrain } from '../../master/shell/drain-view.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
 import type { FoundJob, JobService } from './job-service.js';
 import { hasAddresses } from './names.js';
+import { QueueView } from './queue-view.js';
 import { createServiceStreams } from './service-streams.js';
 import { JobSession } from './session.js';
 
@@ -127,32 +128,38 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
 };
 
 /** A handler reaches jobs only through the session of its client. */
-type Handler = (exchange: Exchange, session: JobSession, name: string) => void | Promise<void>;
+type Handler = (exchange: Exchange, session: JobSession, name: string, queue: QueueView) => void | Promise<void>;
+
+function summaryOf(found: FoundJob, queue: QueueView): JobSummary {
+  return queue.complete(summarizeJob(found.state, found.job), found);
+}
 
 /** The routes that read jobs, by path. */
 const READS: Readonly<Record<string, Handler>> = {
-  '/jobs': (exchange, session) => {
-    respondJson(exchange, { jobs: session.list().map(({ state, job }) => summarizeJob(state, job)) });
+  '/jobs': (exchange, session, _name, queue) => {
+    respondJson(exchange, { jobs: session.list().map((found) => summaryOf(found, queue)) });
   },
-  '/jobs/:name': (exchange, session, name) => {
+  '/jobs/:name': (exchange, session, name, queue) => {
     const found = session.find(name);
     if (found === undefined) throw notFound(name);
-    const view = viewJob(found.state, found.job, limitIn(exchange));
+    const view = queue.complete(viewJob(found.state, found.job, limitIn(exchange)), found);
     const isWhole = session.mayReadSecrets(found);
     respondJson(exchange, isWhole ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
   },
 };
 
 function changing({ audit }: Access, readCall: ReadCall): Handler {
-  return async (given, session, name) => {
+  return async (given, session, name, queue) => {
     const call = await readCall(given, name);
+    const specs = isSubmission(call) ? specsOf(call) : [];
+    const warnings = new Map(specs.map((spec) => [spec.name, queue.warningFor(spec)]));
     const { type, ...request } = call;
     const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) } });
     session.call(call, (status, message, applied) => {
       const changed = session.find(namesOf(call)[0] ?? '');
       if (status !== 200) respondText(exchange, status, message);
-      else if (call.type === 'APPLY_ALL') respondJson(exchange, { jobs: applied });
-      else respondJson(exchange, changed === undefined ? {} : summarizeJob(changed.state, changed.job));
+      else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
+      else respondJson(exchange, { jobs: applied?.map((job) => ({ ...job, warning: warnings.get(job.name) })) });
     });
   };
 }
@@ -169,7 +176,8 @@ function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string,
       const { certificate } = exchange.request;
       const used = certificate?.name === principal ? certificate.id : BY_PASSWORD;
       const credential = principal !== null && jobs.policy.hasCertificates ? used : undefined;
-      await handle(exchange, new JobSession(jobs, access.authorizer, { principal, credential }), name);
+      const session = new JobSession(jobs, access.authorizer, { principal, credential });
+      await handle(exchange, session, name, new QueueView(options.state));
     },
   };
 }

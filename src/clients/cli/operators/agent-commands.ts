@@ -34,6 +34,11 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       const { drainAgents } = await import('./agents.js');
       await drainAgents(texts, withOuter(flags, command), context);
     });
+  verb('mark-gone', 'give up an agent that is lost for good: its tasks count as ended, and it can never reregister')
+    .action(async (texts: string[], flags: AgentFlags, command: Command) => {
+      const { markAgentsGone } = await import('./agents.js');
+      await markAgentsGone(texts, withOuter(flags, command), context);
+    });
   verb('deactivate', 'offer no resources of an agent; its tasks keep running')
     .action(async (texts: string[], flags: AgentFlags, command: Command) => {
       const { changeAgents, DEACTIVATE } = await import('./agents.js');

@@ -1,6 +1,6 @@
-/** `mete agent drain|deactivate|reactivate`: take agents out of service and back. */
+/** `mete agent drain|deactivate|reactivate|mark-gone`: take agents out of service and back. */
 import { counted } from '../../../base/counted.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import { agentState } from '../../columns/agents.js';
 import type { AgentJson, AgentListJson } from '../../../protocol/master-responses.js';
@@ -37,6 +37,44 @@ function findAgents(request: MasterClient, texts: readonly string[]): Promise<Ag
   return findTargets(request, ['agent'], texts);
 }
 
+/** By text: the agents that are not registered, because they are unreachable or awaited after a failover. */
+async function findUnreachable(request: MasterClient, texts: readonly string[]): Promise<Map<string, Change>> {
+  const lists = (await request('/slaves')) as AgentListJson;
+  const absent = [...(lists.unreachable_agents ?? []), ...(lists.recovered_slaves ?? [])];
+  const found = new Map<string, Change>();
+  for (const text of texts) {
+    const isMeant = ({ id, hostname }: { id: string; hostname?: string }): boolean =>
+      id === text || id.endsWith(`-${text}`) || hostname === text;
+    const [agent, ...others] = absent.filter(isMeant);
+    if (agent === undefined) continue;
+    if (others.length > 0 || lists.slaves?.some(isMeant) === true) {
+      throw invalid('agent', text, 'several agents match', `give the whole id, such as ${agent.id}`);
+    }
+    found.set(text, { action: 'mark-gone', kind: 'agent', id: agent.id, hostname: agent.hostname ?? '' });
+  }
+  return found;
+}
+
+async function markGone(request: MasterClient, change: Change, flags: AgentFlags, report: ReportChange): Promise<void> {
+  if (flags.dryRun !== true) await operatorCall(request, 'MARK_AGENT_GONE', { agent_id: { value: change.id } });
+  report(`${flags.dryRun === true ? 'would mark' : 'marked'} agent ${change.id} as gone`, change);
+}
+
+/** Gives up agents, whether they are registered or not. */
+export async function markAgentsGone(
+  texts: readonly string[],
+  flags: AgentFlags,
+  context: CommandContext,
+): Promise<void> {
+  const request = clientOf(flags, context);
+  const lost = await findUnreachable(request, texts);
+  const agents = lost.size === texts.length ? [] : await findAgents(request, texts.filter((text) => !lost.has(text)));
+  await reportChanges(flags, context, async (report) => {
+    const changes = [...lost.values(), ...agents.map((agent) => changeOf('mark-gone', agent))];
+    for (const change of changes) await markGone(request, change, flags, report);
+  });
+}
+
 /** Throws MeteError UNAVAILABLE if the agent becomes unreachable: its tasks may still run. */
 async function untilDrained(request: MasterClient, agent: AgentJson, context: CommandContext): Promise<void> {
   const { id } = agent;
@@ -68,11 +106,11 @@ function durationJson(milliseconds: number): { readonly seconds: number; readonl
 async function startDrain(
   agent: Agent,
   request: MasterClient,
-  { maxGracePeriod, markGone = false }: DrainFlags,
+  { maxGracePeriod, markGone: isGone = false }: DrainFlags,
 ): Promise<boolean> {
   await operatorCall(request, 'DRAIN_AGENT', {
     agent_id: { value: agent.id },
-    mark_gone: markGone,
+    mark_gone: isGone,
     ...(maxGracePeriod === undefined ? {} : { max_grace_period: durationJson(maxGracePeriod) }),
   });
   return agent.record.connected;
@@ -81,7 +119,8 @@ async function startDrain(
 /** Moves or kills the tasks of agents, which get no new ones. */
 export async function drainAgents(texts: readonly string[], flags: DrainFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
-  const agents = await findAgents(request, texts);
+  const lost = flags.markGone === true ? await findUnreachable(request, texts) : new Map<string, Change>();
+  const agents = lost.size === texts.length ? [] : await findAgents(request, texts.filter((text) => !lost.has(text)));
   const started: Agent[] = [];
   const start = async (agent: Agent, report: ReportChange): Promise<void> => {
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
@@ -98,6 +137,7 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
     if (isConnected && flags.wait !== false) started.push(agent);
   };
   await reportChanges(flags, context, async (report) => {
+    for (const change of lost.values()) await markGone(request, change, flags, report);
     for (const agent of agents) await start(agent, report);
     for (const agent of started) {
       await untilDrained(request, agent.record, context);

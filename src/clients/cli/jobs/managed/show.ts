@@ -25,6 +25,10 @@ function untilText(seconds: number): string {
   return `in ${timeBetween(Date.now(), seconds * 1000, Math.round)}`;
 }
 
+function startText({ planned_start: start = null, promised }: JobSummary): string {
+  return start === null ? '' : `${untilText(start)} (${promised === true ? 'promised' : 'estimate'})`;
+}
+
 function lastRunText({ last_run: run }: JobSummary): string {
   return run === null ? '' : `${run.state} ${ageText(run.ended ?? run.started ?? 0)}`;
 }
@@ -40,14 +44,19 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
     const rows = jobs.map((job) => [
       job.name, job.state, progressText(job), job.role, ageText(job.created), String(job.healthy),
       job.last_run?.state ?? '', job.next_run === null ? '' : clockText(job.next_run), job.message,
+      String(job.priority ?? 0), typeof job.planned_start === 'number' ? clockText(job.planned_start) : '',
     ]);
-    const head = ['NAME', 'STATE', 'INSTANCES', 'ROLE', 'AGE', 'HEALTHY', 'LAST RUN', 'NEXT RUN', 'MESSAGE'];
+    const head = [
+      'NAME', 'STATE', 'INSTANCES', 'ROLE', 'AGE', 'HEALTHY', 'LAST RUN', 'NEXT RUN', 'MESSAGE', 'PRIORITY', 'START',
+    ];
     return printTable(head, rows, terminal);
   }
   const all: readonly (readonly [title: string, cell: (job: JobSummary) => string])[] = [
     ['NAME', ({ name }) => name],
     ['STATE', ({ state }) => state],
     ['INSTANCES', instancesText],
+    ['PRIORITY', ({ priority = 0 }) => (priority === 0 ? '' : String(priority))],
+    ['START', startText],
     ['NEXT RUN', ({ next_run: next }) => (next === null ? '' : untilText(next))],
     ['ROLE', ({ role }) => role],
     ['AGE', ({ created }) => ageText(created)],

@@ -36,9 +36,11 @@ export function statedNeed(
     const waiting = requests.find(isMeant);
     if (waiting === undefined) continue;
     first ??= { need: waiting.resources, impossible: null, named };
-    const { unmet } = state.allocator.demand(framework.id, role).compare();
-    const [found] = unmet.filter(({ index }) => isMeant(requests[index]!));
-    if (found === undefined) continue;
+    const { wanted: _, ...request } = waiting;
+    const found = named === null
+      ? state.allocator.demand(framework.id, role).compare().unmet.find(({ index }) => isMeant(requests[index]!))
+      : state.allocator.queue.compare(role, request);
+    if (found === undefined || found === null) continue;
     return { need: found.request.resources, impossible: unmetText(found, state.agents.size), named };
   }
   return first;
@@ -50,14 +52,19 @@ export function isOnlyRequest(state: MasterState, framework: Framework, roles: r
   return roles.flatMap((role) => demand.get(role) ?? []).filter(({ wanted }) => wanted > 0).length === 1;
 }
 
-/** Why the framework needs no offers: it has been offered all that it stated in these roles. Null if it waits. */
+/** Why the framework needs no offers: it has been offered all that it stated in these roles, or all of this request of its queue. Null if it waits. */
 export function demandMet(
   state: MasterState,
   framework: Framework,
   roles: readonly string[],
   nowMs: number,
+  queued?: string,
 ): [reason: string, text: string] | null {
   const demand = demandOf(state, framework);
+  if (queued !== undefined) {
+    const isWaiting = roles.some((role) => demand.get(role)?.some(({ id, wanted }) => id === queued && wanted > 0));
+    return isWaiting ? null : ['demand-met', 'does not wait for resources'];
+  }
   const isMet = (role: string): boolean => demand.has(role) && waitingIn(demand.get(role)!) === undefined;
   if (roles.length === 0 || !roles.every(isMet)) return null;
   const [oldest] = framework.offers;

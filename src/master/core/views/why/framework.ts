@@ -15,6 +15,7 @@ import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './ob
 import { amountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
 import { decliningText, failingText } from './past.js';
 import { planOf } from './plan.js';
+import { jobOfRequest, queueReasons } from './queue.js';
 import { forecastJson } from './when.js';
 
 export interface WhyContext {
@@ -42,13 +43,15 @@ export function* explainFramework(
   const { state, nowMs, visibility } = context;
   const about = { id: framework.id, name: framework.info.name };
   const lastOffer = framework.lastOfferMs === null ? {} : { last_offer_time: seconds(framework.lastOfferMs) };
-  const name = `Framework ${nameOf(framework)}`;
+  const { queue } = state.allocator;
+  const job = roles.some((role) => queue.has({ frameworkId: framework.id, role })) ? context.request : undefined;
+  const name = job === undefined ? `Framework ${nameOf(framework)}` : `Job ${jobOfRequest(job)}`;
   const waiting = roles.filter((role) => !framework.suppressedRoles.has(role));
-  const standstill = standstillOf(state, framework, roles) ?? demandMet(state, framework, waiting, nowMs);
+  const standstill = standstillOf(state, framework, roles) ?? demandMet(state, framework, waiting, nowMs, job);
   if (standstill !== null) {
     const [reason, text] = standstill;
     const summary = `${name} ${text}.`;
-    const demand = demandFields(state, framework);
+    const demand = demandFields(state, framework, job);
     const reasons = [{ reason, text }, ...(reason === 'paused' ? [] : missingTasks(state))];
     return { summary, framework: about, ...lastOffer, ...demand, reasons, agents: [] };
   }
@@ -58,7 +61,7 @@ export function* explainFramework(
   const measure = need ?? state.counters.total.nonRevocable;
   const count = new ObstacleCount(state, framework, measure, need !== null);
   const refusedUntil = new Map<string, number>();
-  for (const verdicts of state.allocator.explainWaiting(framework.id, nowMs, waiting)) {
+  for (const verdicts of state.allocator.explainWaiting(framework.id, nowMs, waiting, job)) {
     count.add(verdicts);
     for (const { agentId, untilMs } of verdicts) if (untilMs !== null) refusedUntil.set(agentId, untilMs);
     yield '';
@@ -71,9 +74,14 @@ export function* explainFramework(
   const texts = { total, nowMs, isVisible };
   const isLacking = need !== null && total > 0;
   const lacking = isLacking ? (barred(need, count, texts) ?? stated?.impossible ?? shortage(need, count)) : null;
-  const summary = summaryOf(framework, obstacles, lacking, texts);
+  const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
+  const cause = (stated?.impossible ?? null) === null ? (queued?.cause ?? null) : null;
+  const own = job === undefined || lacking !== null ? lacking : 'waits:';
+  const summary = cause === null ? summaryOf(framework, obstacles, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
-  const reasons: ReasonJson[] = obstacles.map((obstacle) => reasonJson(obstacle, texts));
+  // The allocation cycle, which gives the obstacles, does not know the rules of the queue.
+  const shown = obstacles.filter(({ reason }) => cause === null || (reason !== 'next' && reason !== 'planned'));
+  const reasons = [...(queued?.reasons ?? []), ...shown.map((obstacle) => reasonJson(obstacle, texts))];
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named));
   const failing = failingText(framework);
@@ -81,7 +89,7 @@ export function* explainFramework(
   const doubt = failing ?? decliningText(framework, count.nearest());
   const plan = (stated?.impossible ?? null) === null ? yield* planOf(context, framework, waiting) : null;
   // A forecast is for any task of the framework.
-  const hasForecast = plan === null && (named === null || isOnlyRequest(state, framework, waiting));
+  const hasForecast = plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
@@ -95,7 +103,7 @@ export function* explainFramework(
     ...demandFields(state, framework, named === null ? undefined : context.request),
     ...(plan === null ? when : { plan }),
     reasons,
-    agents: count.nearest().map((near) => agentJson(near, need !== null, nowMs)),
+    agents: count.nearest().filter(({ reason }) => cause === null || reason !== 'next').map((near) => agentJson(near, need !== null, nowMs)),
   };
 }
 

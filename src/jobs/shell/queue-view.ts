@@ -1,0 +1,75 @@
+/** What only the master knows of a job: its planned start, and whether the agents can run it at all. */
+import { requestFromMessage } from '../../allocator/demand/demand-message.js';
+import type { PlannedStartView } from '../../allocator/planner/state/view.js';
+import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
+import type { MasterState } from '../../master/core/state.js';
+import { amountText } from '../../master/core/views/why/text.js';
+import type { JobSummary } from '../../protocol/job-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import { topLevelRole } from '../../resources/role-name.js';
+import { requestOf } from '../core/needs.js';
+import { isOver, roleOf } from '../core/state.js';
+import type { FoundJob } from './job-service.js';
+
+/** For one response: it keeps what it has looked up. */
+export class QueueView {
+  private readonly starts = new Map<string, ReadonlyMap<string, PlannedStartView>>();
+  private readonly warnings = new Map<string, string | null>();
+
+  constructor(private readonly master: MasterState) {}
+
+  /** Why the empty cluster could not run an instance; else null. Throws MeteError if no queue can take the job. */
+  warningFor(spec: JobSpec): string | null {
+    const { role = '*' } = spec;
+    const key = JSON.stringify([role, requestOf(spec)]);
+    if (!this.warnings.has(key)) this.warnings.set(key, this.compare(role, spec));
+    return this.warnings.get(key) ?? null;
+  }
+
+  private compare(role: string, spec: JobSpec): string | null {
+    const { allocator, agents, recoveredAgents, quotas } = this.master;
+    const request = requestFromMessage(requestOf(spec));
+    const unmet = allocator.queue.compare(role, request);
+    if (agents.size === 0 || recoveredAgents.size > 0) return null;
+    if (unmet !== null) return `no agent can run it: it ${unmetText(unmet, agents.size)}`;
+    const top = topLevelRole(role);
+    for (const [name, limit] of quotas.has(top) ? allocator.preemption.quota(top).limits : []) {
+      const needed = request.resources.get(name) ?? 0;
+      if (needed > limit) return `it needs ${amountText(name, needed)}; the limit of role ${top} is ${limit / 1000}`;
+    }
+    return null;
+  }
+
+  /** Adds priority, planned start and warning to the summary of a job. */
+  complete<T extends JobSummary>(summary: T, found: FoundJob): T {
+    const { job } = found;
+    const { spec } = job.stored;
+    const isToStart = job.ready.size > 0 || (!isOver(job) && job.instances.size === job.counts.succeeded);
+    const warning = isToStart && spec.everyAgent !== true ? this.warningFor(spec) : null;
+    const start = job.ready.size > 0 ? this.startOf(found) : undefined;
+    return {
+      ...summary,
+      priority: spec.priority ?? 0,
+      planned_start: start === undefined ? null : start.startMs / 1000,
+      promised: start?.isPromised ?? false,
+      warning,
+      message: [summary.message, warning ?? '', this.unreachableText(found)].filter((text) => text !== '').join('; '),
+    };
+  }
+
+  private startOf({ state, job }: FoundJob): PlannedStartView | undefined {
+    const client = { frameworkId: state.scheduler.frameworkId ?? '', role: roleOf(job) };
+    const key = `${client.frameworkId} ${client.role}`;
+    const starts = this.starts.get(key) ?? this.master.allocator.queue.plannedStarts(client);
+    this.starts.set(key, starts);
+    const own = [...job.placement.waiting.keys()].flatMap((id) => starts.get(id) ?? []);
+    return own.sort((a, b) => a.startMs - b.startMs)[0];
+  }
+
+  private unreachableText({ job }: FoundJob): string {
+    if (job.counts.unreachable === 0) return '';
+    const { index, agentId } = [...job.instances.values()].find(({ phase }) => phase === 'unreachable')!;
+    const hint = `if it is lost for good: mete agent mark-gone ${agentId}`;
+    return `instance ${index} waits for its agent, which is unreachable (${hint})`;
+  }
+}

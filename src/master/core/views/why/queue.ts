@@ -1,0 +1,85 @@
+/** Why one job waits, as far as the rules of the queue are the cause (docs/run/queue.md). */
+import type { QueueExplanation, RequestName } from '../../../../allocator/queue/explain.js';
+import { counted } from '../../../../base/counted.js';
+import type { ReasonJson } from '../../../../protocol/master-responses.js';
+import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';
+import type { Framework, MasterState } from '../../state.js';
+import type { Visibility } from '../visibility.js';
+import { cutName, nameOf } from './text.js';
+
+interface Context {
+  readonly state: MasterState;
+  readonly visibility: Visibility;
+}
+
+export interface QueueReasons {
+  /** What keeps it from resources that are free, or from all agents; null if there are just not enough. */
+  readonly cause: string | null;
+  readonly reasons: readonly ReasonJson[];
+}
+
+/** The name of the job in the id of a request. */
+export function jobOfRequest(id: string): string {
+  return cutName(id.split('/')[0] ?? id);
+}
+
+/** `node1`, or `node1 and 2 other agents` */
+function hostsText({ agents }: MasterState, [first = '', ...others]: readonly string[]): string {
+  const host = cutName(agents.get(first as AgentId)?.info.hostname ?? first);
+  return others.length === 0 ? host : `${host} and ${counted(others.length, 'other agent')}`;
+}
+
+function holderText({ state, visibility }: Context, { frameworkId, role, id }: RequestName): string {
+  const framework = state.frameworks.get(frameworkId as FrameworkId);
+  const isVisible = framework !== undefined && (visibility?.framework(framework) ?? true);
+  if (!isVisible || visibility?.role(role) === false) return 'work of another user';
+  const isJob = id !== undefined && state.allocator.queue.has({ frameworkId, role });
+  return isJob ? `job ${jobOfRequest(id)}` : nameOf(framework);
+}
+
+function causesOf(context: Context, role: string, found: QueueExplanation): ReasonJson[] {
+  const { state } = context;
+  const { avoided, atMaximum, heldForOthers } = found;
+  const causes: ReasonJson[] = [];
+  const add = (reason: string, text: string): void => void causes.push({ reason, text });
+  if (found.exceedsLimit) add('limit', `it needs more than the quota limit of role ${cutName(role)}`);
+  if (found.isBlockedByServices) add('services', 'services leave too little of each agent that could run it');
+  const [held] = heldForOthers;
+  if (held !== undefined) {
+    const hosts = hostsText(state, heldForOthers.map(({ agentId }) => agentId));
+    add('held', `the free resources of ${hosts} are held for ${holderText(context, held.by)}`);
+  }
+  if (atMaximum.length > 0) add('max-per-agent', `it has maxPerAgent instances on ${hostsText(state, atMaximum)}`);
+  if (avoided.length > 0) {
+    add('avoided', `it avoids ${hostsText(state, avoided)}, where tasks have failed or could not be launched`);
+  }
+  return causes;
+}
+
+/** Null if no such request waits in these roles. */
+export function queueReasons(
+  context: Context,
+  framework: Framework,
+  roles: readonly string[],
+  id: string,
+): QueueReasons | null {
+  for (const role of roles) {
+    const found = context.state.allocator.queue.explain({ frameworkId: framework.id, role }, id);
+    if (found === null) continue;
+    const reasons = causesOf(context, role, found);
+    const cause = reasons[0]?.text ?? null;
+    for (const [count, reason, what] of [
+      [found.before.higher, 'priority', 'with a higher priority, or services'],
+      [found.before.otherUsers, 'fair-share', 'of users with a smaller share'],
+      [found.before.own, 'order', 'of the same user'],
+    ] as const) {
+      if (count > 0) reasons.push({ reason, text: `before it: ${counted(count, 'job')} ${what}` });
+    }
+    if (found.held.length > 0) {
+      const text = `what becomes free on ${hostsText(context.state, found.held)} is held for it`;
+      reasons.push({ reason: 'holding', text });
+    }
+    return { cause, reasons };
+  }
+  return null;
+}
