@@ -81,7 +81,8 @@ export class OracleTurns {
 
   private rank(request: Request): number {
     const { sinceMs, lengthMs, need, count } = request;
-    if (this.promiseOf(request) !== undefined && this.isOverdue(request)) return -Infinity;
+    const isKept = this.rules.order !== 'short-first' || this.isOverdue(request);
+    if (this.promiseOf(request) !== undefined && isKept) return -Infinity;
     const [hours] = HOURS[this.rules.order];
     if (hours === 0) return sinceMs;
     const age = (this.rules.plannedMs - sinceMs) / (hours * HOUR_MS);

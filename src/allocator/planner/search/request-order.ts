@@ -14,19 +14,23 @@ const LONGEST_MS = 720 * HOUR_MS;
 interface Aging {
   /** After this time of waiting, the size of a request counts an eighth. 0: only the age counts. */
   readonly ageMs: number;
-  /** After this time, smaller requests of the same role no longer delay a promised start. */
-  readonly promiseMs: number;
+  /** After this time it is overdue: it gets a promise also behind requests that fit nowhere. */
+  readonly overdueMs: number;
 }
 
 const AGING: Readonly<Record<PlanOrder, Aging>> = {
-  fair: { ageMs: 36 * HOUR_MS, promiseMs: 48 * HOUR_MS },
-  'short-first': { ageMs: 720 * HOUR_MS, promiseMs: 720 * HOUR_MS },
-  fifo: { ageMs: 0, promiseMs: 0 },
+  fair: { ageMs: 36 * HOUR_MS, overdueMs: 48 * HOUR_MS },
+  'short-first': { ageMs: 720 * HOUR_MS, overdueMs: 720 * HOUR_MS },
+  fifo: { ageMs: 0, overdueMs: 0 },
 };
 
-/** Whether a request has waited so long that its promise also holds against smaller requests of its role. */
-export function isOverdue({ sinceMs }: WaitingTasks, order: PlanOrder, nowMs: number): boolean {
-  return nowMs - sinceMs >= AGING[order].promiseMs;
+export function isOverdue({ sinceMs }: Pick<WaitingTasks, 'sinceMs'>, order: PlanOrder, nowMs: number): boolean {
+  return nowMs - sinceMs >= AGING[order].overdueMs;
+}
+
+/** Whether its promise holds against smaller requests of its priority. If not, users see it as an estimate. */
+export function holdsPromise(request: Pick<WaitingTasks, 'sinceMs'>, order: PlanOrder, nowMs: number): boolean {
+  return order !== 'short-first' || isOverdue(request, order, nowMs);
 }
 
 export interface Ranking {
@@ -59,7 +63,7 @@ function compareRanked(a: WaitingTasks, rankA: number, b: WaitingTasks, rankB: n
 /** Requests with a lower rank come first, and before them one whose promise holds. */
 function rankOf(request: WaitingTasks, { order, nowMs, total, promised }: Ranking): number {
   const { id, sinceMs, work, count } = request;
-  if (promised.has(id) && isOverdue(request, order, nowMs)) return -Infinity;
+  if (promised.has(id) && holdsPromise(request, order, nowMs)) return -Infinity;
   const { ageMs } = AGING[order];
   if (ageMs === 0) return sinceMs;
   const age = (nowMs - sinceMs) / ageMs;

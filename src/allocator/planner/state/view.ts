@@ -4,6 +4,7 @@ import { requestsOf } from '../../demand/demand.js';
 import type { Client } from '../../model.js';
 import type { Queue } from '../../queue/records.js';
 import type { AllocatorState } from '../../state.js';
+import { holdsPromise } from '../search/request-order.js';
 import { savedStarts } from './saved-starts.js';
 import type { SavedStart } from './table.js';
 
@@ -57,8 +58,12 @@ export function heldForPlans(
 }
 
 /** A promise that depends on an estimate, or on a task that is late, holds resources but may slip. */
-export function isFirm({ plan, clockMs }: AllocatorState, { isPromised, slots }: SavedStart): boolean {
-  return isPromised && slots.every(({ agent, startMs }) => {
+export function isFirm(state: AllocatorState, { serial, isPromised, slots }: SavedStart): boolean {
+  const { plan, clockMs, settings } = state;
+  const request = plan.board?.later.find((start) => start.request.id === serial)?.request;
+  const mayYield = request !== undefined && request.record.durationMs !== undefined &&
+    !holdsPromise(request, settings.planOrder, clockMs);
+  return isPromised && !mayYield && slots.every(({ agent, startMs }) => {
     const ends = plan.ends.get(agent.index) ?? [];
     return ends.every(({ endMs, isEstimate }) => endMs > startMs || (!isEstimate && endMs >= clockMs));
   });

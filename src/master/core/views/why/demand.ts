@@ -52,7 +52,10 @@ export function isOnlyRequest(state: MasterState, framework: Framework, roles: r
   return roles.flatMap((role) => demand.get(role) ?? []).filter(({ wanted }) => wanted > 0).length === 1;
 }
 
-/** Why the framework needs no offers: it has been offered all that it stated in these roles, or all of this request of its queue. Null if it waits. */
+/**
+ * Why the framework needs no offers: it has been offered all that it stated in these roles, or all of this request of
+ * its queue. Null if it waits.
+ */
 export function demandMet(
   state: MasterState,
   framework: Framework,

@@ -91,6 +91,7 @@ export function* explainFramework(
   // A forecast is for any task of the framework.
   const hasForecast = plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
+  const nearest = count.nearest().filter(({ reason }) => cause === null || reason !== 'next');
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
     reasons.push({ reason: 'suppressed', text: `it has suppressed offers in ${rolesText(suppressed)}` });
@@ -103,7 +104,7 @@ export function* explainFramework(
     ...demandFields(state, framework, named === null ? undefined : context.request),
     ...(plan === null ? when : { plan }),
     reasons,
-    agents: count.nearest().filter(({ reason }) => cause === null || reason !== 'next').map((near) => agentJson(near, need !== null, nowMs)),
+    agents: nearest.map((near) => agentJson(near, need !== null, nowMs)),
   };
 }
 
