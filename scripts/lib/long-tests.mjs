@@ -56,6 +56,7 @@ export const LONG = [
   'e2e/load',
   'e2e/load-balancer',
   'e2e/operator-commands',
+  'e2e/past-output',
   'e2e/program',
   'e2e/rate-limits',
   'e2e/registry-images',
