@@ -3,7 +3,7 @@
  * current one. They use the installed packages. Types are not checked, so a build takes seconds.
  */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -39,6 +39,7 @@ export async function releasedProgram(commit: string): Promise<Released> {
   mkdirSync(join(ROOT, 'build-released'), { recursive: true });
   const fresh = mkdtempSync(join(ROOT, 'build-released', 'new-'));
   try {
+    chmodSync(fresh, 0o755); // masters may run under a service account
     const archive = join(fresh, 'source.tar');
     await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
     await run('tar', ['-xf', archive, '-C', fresh]);

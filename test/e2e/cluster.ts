@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type HttpResponse, sendRequest } from '../../src/platform/tls/fetch.js';
 import { availableEngines } from '../allocator/engines.js';
 import { whyNoUws } from '../platform/transport/uws-here.js';
-import { type Ground, type LivingProcess, type Running, type SpawnOptions, waitFor } from './ground.js';
+import { type Ground, type LivingProcess, PROGRAM, type Running, type SpawnOptions, waitFor } from './ground.js';
 import { OPEN, type Person, prepareSite, type Setup, type Site } from './setups.js';
 
 /** The engine and network driver of a cluster; `missing` is the reason if one is unavailable. */
@@ -70,8 +70,8 @@ export interface Cluster {
   readonly master: string;
   readonly agents: AgentProcess[];
   addAgent(flags?: readonly string[], options?: SpawnOptions): Promise<AgentProcess>;
-  /** Kills the master and starts it again with the same address. */
-  restartMaster(): Promise<void>;
+  /** Kills the master and starts it again with the same address; `program`: that of another version. */
+  restartMaster(program?: string): Promise<void>;
   /** Restarts an agent with the same address and directory. */
   restart(agent: AgentProcess): Promise<AgentProcess>;
   /** A request of a person to the master, or to this agent; with a body, a POST of JSON. */
@@ -125,14 +125,14 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
   const common = ['--ip', '127.0.0.1', '--transport', kind.transport, '--log-level', 'warn'];
   const site = await prepareSite(ground, options.setup ?? OPEN, options.masterFlags);
   const masterFlags = ['--engine', kind.engine, ...site.masterFlags, ...(options.masterFlags ?? [])];
-  const startMaster = (port: string): Running =>
-    ground.start(['master', ...common, '--port', port, ...masterFlags], site.masterOptions);
+  const startMaster = (port: string, program = PROGRAM): Running =>
+    ground.start(['master', ...common, '--port', port, ...masterFlags], { ...site.masterOptions, program });
   let masterProcess = startMaster('0');
   const master = await addressOf(masterProcess, 'the master');
-  const restartMaster: Cluster['restartMaster'] = async () => {
+  const restartMaster: Cluster['restartMaster'] = async (program) => {
     masterProcess.child.kill('SIGKILL');
     await masterProcess.ended;
-    masterProcess = startMaster(master.split(':')[1]!);
+    masterProcess = startMaster(master.split(':')[1]!, program);
     await addressOf(masterProcess, 'the master');
   };
   const agents: AgentProcess[] = [];

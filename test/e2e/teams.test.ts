@@ -97,6 +97,16 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.match(await post('bob', '/jobs', { ...SERVICE, name: 'Shop', role: 'web' }), /^409 load balancers cannot/);
   });
 
+  test('the calls of the web UI kill the tasks of a job only for those who may stop it', async () => {
+    const { framework_id: frameworkId, instances: [first] } = await jobWhen('shop', ({ running }) => running === 1);
+    const ids = { framework_id: { value: frameworkId }, task_id: { value: first!.task_id } };
+    const teardown = { type: 'TEARDOWN', teardown: { framework_id: ids.framework_id } };
+    const calls = [teardown, { type: 'KILL_TASK', kill_task: ids }];
+    for (const call of calls) assert.match(await post('bob', '/api/v1', call), /^403/);
+    assert.equal(await post('ops', '/api/v1', calls[1]), 'ok');
+    await jobWhen('shop', ({ running, instances }) => running === 1 && instances[0]!.task_id !== first!.task_id);
+  });
+
   test('an operator stops the job of another principal, but what it submits runs as itself', async () => {
     const replacement = { ...SMALL, name: 'huge', role: 'ads', command: 'true' };
     assert.match(await post('ops', '/jobs/huge', replacement), /^409 .*belongs to another principal/);

@@ -9,6 +9,7 @@ const MASTER = 'test/master/authorization.test.ts';
 const OPERATORS = 'test/platform/http/operator-tokens.test.ts';
 const UI = 'test/clients/ui/agent-tokens.test.ts';
 const TLS = 'test/platform/transport/tls.test.ts';
+const TEAMS = 'test/e2e/teams.test.ts';
 
 type Proof = readonly [file: string, title: string];
 
@@ -50,6 +51,28 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     'run a command on an agent as a user, or in a role, that the ACLs forbid to its tasks': [
       KEYS, "the master's ACLs apply on agents",
     ],
+  },
+  'the principal of a job': {
+    'see the job, its output, history and `mete why`': [TEAMS, 'a principal sees its job'],
+    'change it': [TEAMS, 'a job that has lost a permission starts nothing'],
+    'run it in a role, as a user, with a secret or at a priority that the ACLs forbid': [
+      TEAMS, 'a submission is refused with the reason',
+    ],
+    'start instances after a revocation': [TEAMS, 'the jobs of a revoked certificate start nothing'],
+  },
+  'a user of [another team](authorization.md#example-two-teams)': {
+    'run its own jobs': [TEAMS, 'a job runs under the uid of its principal'],
+    'find it in `/jobs`, `/services`, the history or `mete why`': [TEAMS, 'another team sees none of them'],
+    'read its output': [TEAMS, 'another team sees none of them'],
+    'change it': [TEAMS, 'another team cannot change a job'],
+    'kill its tasks in the web UI': [TEAMS, 'the calls of the web UI kill the tasks of a job only'],
+    'run anything under its identity': [TEAMS, 'another team cannot change a job, or take its name'],
+    'take its name at a load balancer': [TEAMS, 'another team cannot change a job, or take its name'],
+  },
+  'an operator with `teardown_frameworks`': {
+    'stop the job': [TEAMS, 'an operator stops the job of another principal'],
+    'kill its tasks in the web UI': [TEAMS, 'the calls of the web UI kill the tasks of a job only'],
+    'change what the job of another principal runs': [TEAMS, 'what it submits runs as itself'],
   },
   'the hashes of passwords in the files of a master': {
     'sign in': [

@@ -4,8 +4,8 @@
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { MeteError } from '../../base/errors.js';
+import { accountName } from '../../base/own-user.js';
 
 /** A user with uid, primary gid, all gids, and home directory. */
 export interface User {
@@ -105,7 +105,7 @@ let ownName: string | null = null;
 
 /** The name of the current user. */
 export function currentUser(): string {
-  return (ownName ??= userInfo().username);
+  return (ownName ??= accountName() ?? `uid ${process.getuid?.()}`);
 }
 
 /** Whether this process can start processes as other users. */

@@ -3,7 +3,7 @@
  * detached, and otherwise as the only task of this process' framework.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { invalid } from '../../../base/errors.js';
 import { msOf, needsOf, type TaskTemplate } from '../../../framework/task/core/template.js';
@@ -101,14 +101,14 @@ async function submit(
     context.err('mete: standard input is sent to the command; < /dev/null sends none');
   }
   const files = [...(task.files ?? []), ...(input === null ? [] : [input])];
-  const own = { name: generatedName(name ?? task.name), ...fieldsOf(task.template, input !== null) };
+  const user = userOfJob(task.template.user);
+  const own = { name: generatedName(name ?? task.name), ...fieldsOf(task.template, input !== null), user };
   if (isAsked || driver === null) {
-    const spec = specOf({ ...own, name: name ?? own.name, user: userOfJob(task.template.user), ...fields }, files);
+    const spec = specOf({ ...own, name: name ?? own.name, ...fields }, files);
     if (spec === null) throw tooLarge(files);
     return submitJob(spec, await connectJobs(task, context), driver !== null, context);
   }
-  const detached = { ...own, user: task.template.user ?? userInfo().username };
-  const started = refusalOf(task) ?? (await startDetached(detached, files, await connectJobs(task, context), context));
+  const started = refusalOf(task) ?? (await startDetached(own, files, await connectJobs(task, context), context));
   if (typeof started === 'number') return started;
   const { detach } = await import('./detached/detach.js');
   const args = [...argumentsOf(request, files), ...driver.args];

@@ -5,11 +5,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { hostname, tmpdir, userInfo } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LogFunction } from '../../../base/core.js';
 import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
+import { ownUser } from '../../../base/own-user.js';
 import type { AnyJob, InputFile, OptionValue, Work } from '../../../modules/job.js';
 import { readOptions } from '../../../modules/job-module.js';
 import type { JobTask } from '../../../modules/job-task.js';
@@ -227,7 +228,7 @@ function frameworkInfo(given: RunJobOptions, job: AnyJob, task: TaskSpec): Frame
   const least = { quantities: quantitiesToRecord(needsOf(task).scalarQuantities()) };
   const principal = given.principal ?? given.credential?.principal;
   return {
-    user: given.task?.user ?? userInfo().username,
+    user: given.task?.user ?? ownUser(),
     name: given.name ?? `mete ${job.name}`,
     failoverTimeoutSeconds: failoverSecondsOf(given),
     checkpoint: given.checkpoint ?? true,

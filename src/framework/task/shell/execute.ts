@@ -1,7 +1,7 @@
 /** Runs one command on a cluster, with its input and output, and waits for its end, like mesos-execute. */
-import { userInfo } from 'node:os';
 import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
+import { ownUser } from '../../../base/own-user.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
 import { basicAuthorization } from '../../../daemon/settings/credentials.js';
 import { hostPort } from '../../../platform/transport/transport.js';
@@ -42,7 +42,7 @@ export interface ExecuteOptions extends ClientOptions {
 export async function executeCommand(options: ExecuteOptions): Promise<TaskStatus | null> {
   const { name, onStatus, onOutputLost, input = null } = options;
   // The user is that of the framework, so that the master may choose another one for root.
-  const { user = userInfo().username, ...template } = options.task;
+  const { user = ownUser(), ...template } = options.task;
   let last: TaskStatus | null = null;
   let output = null as TaskOutput | null;
   const task: OneTask = {

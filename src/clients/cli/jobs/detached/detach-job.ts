@@ -3,9 +3,10 @@
  * as a job of the master, which starts its driver again if that is lost. Otherwise it starts a driver itself.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { dirname, join, relative, sep } from 'node:path';
 import { MeteError } from '../../../../base/errors.js';
+import { ownUser } from '../../../../base/own-user.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../../../daemon/settings/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../../../daemon/settings/run-settings.js';
@@ -19,7 +20,7 @@ import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
 import { taskArguments, taskOfSettings } from '../command-flags.js';
 import {
-  connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge,
+  connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge, userOfJob,
 } from '../managed/submit.js';
 import { END_OF_FLAGS } from '../module-flags.js';
 import type { JobRequest } from '../run-job.js';
@@ -86,7 +87,7 @@ interface Packed {
 /** `inputs`: their paths on the driver's machine. */
 function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs: readonly string[]): Fields {
   const { request, rest, config, driverResources, fields } = given;
-  const { master, user = userInfo().username } = config;
+  const { master, user = ownUser() } = config;
   const usual = settingFlags({ settings: RUN_SETTINGS, config: loadConfig(RUN_SETTINGS, {}, {}, undefined) });
   const settings = settingFlags({ settings: RUN_SETTINGS, config }).filter((flag) => !usual.includes(flag));
   const leading = taskArguments(request.flags);
@@ -101,7 +102,7 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
     ],
     resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
     ...taskOfSettings(config),
-    user,
+    user: userOfJob(user),
     ...fields,
     env: { ...(hasMany ? { METE_MASTER: mastersFor(master, undefined) } : {}), ...(fields['env'] as object) },
   };

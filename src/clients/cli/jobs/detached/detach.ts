@@ -2,11 +2,11 @@
  * A detached job that is not a job of the master: starts its driver on the cluster and prints the id of its task.
  * Everything that can be checked here is checked before.
  */
-import { userInfo } from 'node:os';
 import { defined } from '../../../../base/defined.js';
 import { ensembleUrlText, type MasterLocator, printServer } from '../../../../base/ensemble-url.js';
 import { MeteError } from '../../../../base/errors.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
+import { ownUser } from '../../../../base/own-user.js';
 import { configTexts, flagOf, type Settings } from '../../../../daemon/settings/config.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
 import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
@@ -95,7 +95,7 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
   const resources = RESOURCES.read(job.resources, '--driver-resources');
   const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
   const credential = credentialOfClient(config, (text) => context.err(`mete: ${text}`));
-  const user = config.user ?? userInfo().username;
+  const user = config.user ?? ownUser();
   const tls = tlsOfClient(config, context.environment, (text) => context.err(`mete: ${text}`));
   let args: readonly string[] = [];
   const server = await servePackage({

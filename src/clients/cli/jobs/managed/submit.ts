@@ -1,7 +1,7 @@
 /** Submits a command or a module as a job of the master, and follows it. */
-import { userInfo } from 'node:os';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
+import { ownUser } from '../../../../base/own-user.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
@@ -56,10 +56,9 @@ export async function connectJobs(config: ClientSettings, { environment, err }: 
   return { request: clientFor(masters, credential, tls), access: { credential, tls } };
 }
 
-/** Tasks of root run as the user that the master chooses. */
-export function userOfJob(user: string | undefined): string | undefined {
-  const { username } = userInfo();
-  return user ?? (username === 'root' ? undefined : username);
+/** A job without a user runs as a framework of root does, so agents replace that user as for attached commands. */
+export function userOfJob(user = ownUser()): string | undefined {
+  return user === 'root' ? undefined : user;
 }
 
 function isAbsent(value: unknown): boolean {

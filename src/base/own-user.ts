@@ -1,0 +1,16 @@
+/** The user of this process, as the default user of its frameworks and jobs. */
+import { userInfo } from 'node:os';
+
+/** The name of the account; null if the uid has none, as with `--task-users` and in many containers. */
+export function accountName(): string | null {
+  try {
+    return userInfo().username;
+  } catch {
+    return null;
+  }
+}
+
+/** A task without an account has the user that replaces root, so its own tasks get that user, too. */
+export function ownUser(): string {
+  return accountName() ?? (process.env['MESOS_SANDBOX'] === undefined ? 'nobody' : 'root');
+}
