@@ -8,6 +8,9 @@ import { JOBS_FRAMEWORK } from './messages/job.js';
 /** The remote address of a job controller's connection inside the master. No socket has such an address. */
 export const JOBS_REMOTE = 'jobs of this master';
 
+/** The variable with the token by which the driver of a module authenticates as the principal of its job. */
+export const DRIVER_TOKEN_VARIABLE = 'METE_DRIVER_TOKEN';
+
 const USER_LABEL = 'mete.user';
 
 export function isJobsFramework({ name }: Pick<FrameworkInfo, 'name'>): boolean {

@@ -74,7 +74,7 @@ export interface Cluster {
   restartMaster(program?: string): Promise<void>;
   /** Restarts an agent with the same address and directory. */
   restart(agent: AgentProcess): Promise<AgentProcess>;
-  /** A request of a person to the master, or to this agent; with a body, a POST of JSON. */
+  /** A request of a person to the master, or to this agent; with a body, a POST of a form or JSON. */
   request(person: Person, path: string, body?: unknown, agent?: AgentProcess): Promise<HttpResponse>;
   /** The JSON response of the master to an operator. */
   ask<T>(path: string): Promise<T>;
@@ -114,7 +114,8 @@ export function isNothing(resources: Readonly<Record<string, unknown>>): boolean
 function requestsTo(master: string, site: Site): Cluster['request'] {
   return (person, path, body, agent) => {
     const tls = site.tlsOf(person);
-    const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    const json = { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    const post = { method: 'POST', ...(body instanceof URLSearchParams ? { body } : json) };
     const url = `${tls === null ? 'http' : 'https'}://${agent?.address ?? master}${path}`;
     return sendRequest(tls, url, body === undefined ? {} : post);
   };

@@ -47,15 +47,15 @@ forEachSetup((setup) => {
   });
 
   test('a job with a module runs as the same user as a command', async () => {
-    const tls = Object.entries(cluster.site.filesOf('alice') ?? {});
-    const files = tls.map(([name, path]) => ({ name, text: readFileSync(path, 'utf8') }));
-    const env = Object.fromEntries(tls.map(([name]) => [`METE_TLS_${name.toUpperCase()}`, name]));
-    const job = { name: 'm', role: setup.role, module: 'uid.mjs', env };
-    const module = { name: 'uid.mjs', text: UID_MODULE };
-    const response = await cluster.request('alice', '/jobs', { ...job, files: [...files, module] });
-    assert.equal(response.status, 200, await response.text());
+    await mete('run', '--name', 'm', '--count', '1', '--detach', './uid.mjs');
     await mete('wait', 'm');
     assert.equal(await mete('logs', 'm'), uid);
+  });
+
+  test('mete exec runs a command beside a task of the same user', async () => {
+    await mete('run', '--name', 'idle', '--restart', 'always', '--cpus', '0.1', '--', 'sleep', '600');
+    await mete('wait', 'idle');
+    assert.equal(await mete('exec', 'idle.0', 'id', '-u'), uid);
   });
 
   test('functions and commands of connect run as the same user as a command', async (t) => {

@@ -99,11 +99,9 @@ describe('two teams', { skip: SECURED.missing }, () => {
 
   test('the calls of the web UI kill the tasks of a job only for those who may stop it', async () => {
     const { framework_id: frameworkId, instances: [first] } = await jobWhen('shop', ({ running }) => running === 1);
-    const ids = { framework_id: { value: frameworkId }, task_id: { value: first!.task_id } };
-    const teardown = { type: 'TEARDOWN', teardown: { framework_id: ids.framework_id } };
-    const calls = [teardown, { type: 'KILL_TASK', kill_task: ids }];
-    for (const call of calls) assert.match(await post('bob', '/api/v1', call), /^403/);
-    assert.equal(await post('ops', '/api/v1', calls[1]), 'ok');
+    const form = new URLSearchParams({ frameworkId: frameworkId!, taskId: first!.task_id! });
+    for (const path of ['/teardown', '/tasks/kill']) assert.match(await post('bob', path, form), /^403/);
+    assert.equal(await post('ops', '/tasks/kill', form), 'ok');
     await jobWhen('shop', ({ running, instances }) => running === 1 && instances[0]!.task_id !== first!.task_id);
   });
 

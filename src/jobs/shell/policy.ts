@@ -22,6 +22,7 @@ export interface Submitter {
 /** What this master accepts from clients. */
 export interface Trust {
   readonly credentials?: Credentials | undefined;
+  readonly sessionKey?: Uint8Array | undefined;
   readonly tls?: TlsIdentity | null | undefined;
 }
 

@@ -12,7 +12,7 @@ import { createCoreLinks, type LinkEvent, type MessageLink } from '../../platfor
 import type { PushResult } from '../../platform/runner/runner.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
 import {
-  createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS, type LinkAuthenticator,
+  createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS, type LinkAuthenticator, type LinkAuthenticatorOptions,
 } from '../../platform/transport/link-authenticator.js';
 import type { MasterEvent } from '../core/events.js';
 import type { MasterState } from '../core/state.js';
@@ -27,6 +27,8 @@ export interface MasterLinkOptions {
   readonly journal?: string | undefined;
   /** Secrets of frameworks and agents by principal, for native connections. */
   readonly credentials?: Credentials | undefined;
+  /** Validates the tokens of the drivers of modules. */
+  readonly readToken?: LinkAuthenticatorOptions['readToken'];
   readonly authenticationTimeoutMs?: number | undefined;
   /** Failed authentications, shared with HTTP. */
   readonly failures?: FailureLimit | undefined;
@@ -143,7 +145,8 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
       const age = commonVersion(link.protocolVersion) < PROTOCOL_VERSION ? { isOlder: true } : {};
       return guard(handlers, (subject, purposes) => {
         const stated = purposes === undefined ? {} : { purposes };
-        authenticated(id, typeof subject === 'string' ? subject : null, { ...age, ...stated });
+        if (typeof subject === 'string') authenticated(id, subject, { ...age, ...stated });
+        else authenticated(id, subject?.claims['sub'] ?? null, { ...age, purposes: ['user'] });
       });
     },
     open(link, principal) {
@@ -157,6 +160,7 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
 
 function linkAuthenticatorOf({
   credentials = new Map(),
+  readToken,
   authenticationTimeoutMs,
   failures,
   audit,
@@ -164,6 +168,7 @@ function linkAuthenticatorOf({
 }: MasterLinkOptions): LinkAuthenticator {
   return createLinkAuthenticator({
     credentials,
+    ...(readToken === undefined ? {} : { readToken }),
     failures,
     audit,
     timeoutMs: authenticationTimeoutMs ?? DEFAULT_PROOF_TIMEOUT_MS,

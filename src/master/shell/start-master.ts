@@ -12,6 +12,7 @@ import type { ExchangeHandler } from '../../base/exchange.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { domainOf } from '../../protocol/messages/common.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
+import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import { type Clock, createRealClock } from '../../platform/runner/clock.js';
 import { createMemoryRegistrar } from '../../platform/storage/memory-registrar.js';
@@ -33,8 +34,9 @@ import { createStandaloneElection } from '../../platform/ha/standalone-election.
 import { ipNumber } from '../../protocol/stored/master-znode.js';
 import { externalAddress } from '../../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from './drive-master.js';
+import { DriverTokens } from '../../jobs/shell/driver-tokens.js';
 import { createJobService, type JobServiceOptions } from '../../jobs/shell/job-service.js';
-import { JobPolicy } from '../../jobs/shell/policy.js';
+import { JobPolicy, type Trust } from '../../jobs/shell/policy.js';
 import { createWebhooks } from '../../jobs/shell/webhooks.js';
 import { type HistorySettings, TaskHistory } from './history/history.js';
 import { createLeadership, type Leadership } from './leadership.js';
@@ -153,7 +155,7 @@ function acceptLink({ driver, leadership }: Handlers, link: Link): LinkHandlers 
   return NO_HANDLERS;
 }
 
-/** Clients are strangers until they authenticate, if agents and frameworks must. */
+/** Clients have small limits until they authenticate, if agents and frameworks must. */
 function admissionOf({ core, access = {} }: MasterOptions): LinkAdmission | undefined {
   if (core.authenticateAgents !== true || core.authenticateFrameworks !== true) return undefined;
   return createLinkAdmission({ credentials: access.credentials ?? new Map(), failures: access.failures });
@@ -191,6 +193,10 @@ function stackText(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
+function trustOf({ access, tls }: MasterOptions): Trust {
+  return { credentials: access?.credentials, sessionKey: access?.sessionKey, tls };
+}
+
 function jobOptions(
   options: MasterOptions,
   info: MasterInfo,
@@ -199,7 +205,7 @@ function jobOptions(
   const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
   const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
   const timeOfDayMs = options.clock === undefined ? Date.now : undefined;
-  const policy = new JobPolicy(state, { credentials: options.access?.credentials, tls: options.tls });
+  const policy = new JobPolicy(state, trustOf(options));
   return { policy, address, webhooks: createWebhooks(notifyHosts), timeOfDayMs };
 }
 
@@ -228,6 +234,11 @@ export async function startMaster(options: MasterOptions): Promise<RunningMaster
     await options.election?.close();
     throw error;
   }
+}
+
+/** The master as the job controllers use it. */
+function withTokens(driver: MasterDriver, tokens: DriverTokens): JobServiceOptions['driver'] {
+  return { ...driver, receive: (link, call) => driver.receive(link, tokens.addTo(call as SchedulerCall)) };
 }
 
 /** With a listener, events are published even while no client subscribes to them. */
@@ -261,6 +272,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const nowMs = (): number => clock.nowMs();
   const hasStandbys = options.election !== undefined;
   const history = options.history && new TaskHistory(state, { ...options.history, nowMs, mayAct, log, hasStandbys });
+  const tokens: DriverTokens = new DriverTokens(trustOf(options), () => jobs);
   const driver = publishing(options.onEvent, driveMaster({
     state,
     config,
@@ -273,12 +285,13 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     mayAct,
     onTurn: () => history?.take(),
     credentials: options.access?.credentials,
+    readToken: tokens.read,
     authenticationTimeoutMs: options.authenticationTimeoutMs,
     failures: options.access?.failures,
     audit: options.access?.audit,
     ...(rateLimits === undefined ? {} : { messageLimit: new MessageLimit(rateLimits, () => performance.now()) }),
   }));
-  const common = { state, driver, clock, log, onDefect, mayAct };
+  const common = { state, driver: withTokens(driver, tokens), clock, log, onDefect, mayAct };
   const jobs = options.jobs === false
     ? null
     : createJobService({ ...common, ...jobOptions(options, masterInfo, state) });

@@ -39,7 +39,7 @@ export function isOfUi({ headers }: ExchangeRequest): boolean {
  * by the holder of a cookie. If there are hashes instead of secrets, the key is random, since a hash must not be
  * enough to sign a cookie.
  */
-function deriveKey(credentials: Credentials, of: string): Buffer {
+export function deriveKey(credentials: Credentials, of: string): Buffer {
   if ([...credentials.values()].some((secret) => typeof secret !== 'string')) return randomBytes(KEY_BYTES);
   const sorted = [...credentials].sort(([a], [b]) => (a < b ? -1 : 1));
   return scryptSync(JSON.stringify(sorted), `mete ${of} sessions`, KEY_BYTES, { N: KEY_COST });

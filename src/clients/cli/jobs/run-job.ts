@@ -9,6 +9,7 @@ import type { RunConfiguration } from '../../../daemon/settings/run-settings.js'
 import type { JobOutcome, JobStats } from '../../../framework/modules/shell/job-outcome.js';
 import type { Masters } from '../../../framework/driver/shell/master-source.js';
 import { runJob, type RunJobOptions } from '../../../framework/modules/shell/run-job.js';
+import { DRIVER_TOKEN_VARIABLE } from '../../../protocol/job-identity.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { DEFAULT_CONNECT_MS } from '../reach-master.js';
 import { ExitCode, type CommandContext } from '../context.js';
@@ -56,6 +57,7 @@ export function jobOptions(
     maxAttempts: config.maxAttempts,
     principal: config.principal,
     credential: credentialOfClient(config, warn) ?? undefined,
+    token: environment[DRIVER_TOKEN_VARIABLE],
     failoverTimeoutSeconds: config.failoverTimeoutMs / 1000,
     masterTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
     reconnectTimeoutMs: config.reconnectTimeoutMs,

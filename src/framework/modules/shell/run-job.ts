@@ -79,6 +79,8 @@ export interface RunJobOptions {
   readonly tls?: TlsIdentity;
   /** Credentials for the master. */
   readonly credential?: { readonly principal: string; readonly secret: string };
+  /** Used without `credential`: the master's token for the driver of a job. */
+  readonly token?: string;
   /** Memory of the executor in MB, in addition to its tasks. */
   readonly executorMemMb?: number;
   readonly onProgress?: (progress: JobProgress) => void;
@@ -156,7 +158,7 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
       inputs,
       server,
       masters,
-      transport: transportToMaster(place.transport, masters.tls, given.credential),
+      transport: transportToMaster(place.transport, masters.tls, given),
       startMs,
       out: given.out,
       signal: given.signal,
@@ -175,8 +177,9 @@ export async function runJob(given: RunJobOptions): Promise<JobOutcome> {
 function transportToMaster(
   transport: Transport,
   tls: TlsIdentity | null,
-  credential: RunJobOptions['credential'],
+  { credential: password, token }: RunJobOptions,
 ): Transport {
+  const credential = password ?? (token === undefined ? undefined : { token });
   const secure = withTls(transport, tls);
   return credential === undefined ? secure : withCredential(secure, credential);
 }

@@ -123,7 +123,7 @@ async function submitModule(
   const { config, fields, isDetached } = given;
   const [code, inputs] = [module.code === null ? [] : [module.code], module.inputs ?? []];
   const isAsked = Object.keys(fields).length > 0;
-  // Credentials are not stored: principals with permission to update the job, and its agents, could read them.
+  // Masters of earlier releases give a driver no token.
   const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
   if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/run/modules.md)' };
   const client = await connectJobs(config, context);
@@ -134,9 +134,6 @@ async function submitModule(
     if (whole !== null || inputs.length === 0) return startDetached(own, [...code, ...inputs], client, context);
     const { directory } = module;
     return submitWithInputs({ fields: fieldsOf(given, module, []), code, inputs, config, directory }, client, context);
-  }
-  if (hasCredential && fields['env'] === undefined) {
-    context.err('mete: warning: your credential is not stored, so the driver has none; see docs/run/modules.md');
   }
   const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
   if (spec === null) throw tooLarge(code);

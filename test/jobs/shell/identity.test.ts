@@ -1,0 +1,122 @@
+/** The identity of jobs with passwords and permissive ACLs; test/e2e/teams.test.ts has the documented setup. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { readAcls } from '../../../src/master/authorizer/acls.js';
+import { createAuthorizer } from '../../../src/master/authorizer/authorizer.js';
+import type { MasterOptions } from '../../../src/master/shell/start-master.js';
+import type { Realm } from '../../../src/platform/http/access.js';
+import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
+import { DRIVER_TOKEN_VARIABLE } from '../../../src/protocol/job-identity.js';
+import type { JobView } from '../../../src/protocol/job-responses.js';
+import { waitFor } from '../../e2e/ground.js';
+import { master, NativePeer, TestAgent } from '../../master/shell/v1/fixtures.js';
+
+interface Served {
+  readonly port: number;
+  /** Returns the status and the text of the response; with a body it sends a POST request. */
+  readonly ask: (principal: string, path: string, body?: object) => Promise<string>;
+  readonly job: (name: string) => Promise<JobView>;
+}
+
+async function serve(
+  t: TestContext,
+  acls: object,
+  more: Partial<MasterOptions> = {},
+  principals = ['ann', 'bob', 'ops'],
+): Promise<Served> {
+  const credentials = new Map(principals.map((principal) => [principal, 'secret']));
+  const access = { credentials, realms: new Set<Realm>(['readonly', 'readwrite']) };
+  const { port } = await master(t, { core: { acls: readAcls(acls) }, access, ...more });
+  const ask: Served['ask'] = async (principal, path, body) => {
+    const authorization = `Basic ${Buffer.from(`${principal}:secret`).toString('base64')}`;
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+      headers: { 'content-type': 'application/json', authorization },
+      ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }),
+    });
+    return `${response.status} ${await response.text()}`;
+  };
+  return { port, ask, job: async (name) => JSON.parse((await ask('ops', `/jobs/${name}`)).slice(4)) as JobView };
+}
+
+/** The rules that permit a principal only these objects. */
+function only(principal: string, field: string, ...values: string[]): object[] {
+  const principals = { values: [principal] };
+  const permitted = values.length === 0 ? [] : [{ principals, [field]: { values } }];
+  return [...permitted, { principals, [field]: { type: 'NONE' } }];
+}
+
+const JOB = { name: 'web', command: 'x', env: { TOKEN: 'hidden' } };
+
+test('a principal that may run nothing cannot start, replace or read the job of another', async (t) => {
+  const { ask, job } = await serve(t, { register_frameworks: only('bob', 'roles') });
+  assert.match(await ask('ann', '/jobs', JOB), /^200/);
+  assert.match(await ask('bob', '/jobs/web/scale', { count: 2 }), /^403 bob is not authorized/);
+  assert.match(await ask('bob', '/jobs/web/stop', {}), /^200/, 'as it may tear down every framework');
+  for (const path of ['/jobs', '/jobs/web', '/jobs/web/restart', '/jobs/web/retry']) {
+    assert.match(await ask('bob', path, JOB), /^403 bob is not authorized/, path);
+  }
+  assert.doesNotMatch(await ask('bob', '/jobs/web'), /hidden/);
+  assert.match(await ask('ops', '/jobs/web/restart', {}), /^200/);
+  assert.equal((await job('web')).principal, 'ann');
+});
+
+test('each job of a principal is visible by its own user', async (t) => {
+  const { port, ask } = await serve(t, { view_frameworks: only('bob', 'users', 'shared') });
+  const agent = await TestAgent.join(t, port);
+  await ask('ann', '/jobs', { ...JOB, name: 'private', user: 'ann' });
+  await agent.next('RUN_TASK');
+  assert.doesNotMatch(await ask('bob', '/frameworks'), /mete jobs/);
+  await ask('ann', '/jobs', { ...JOB, name: 'public', user: 'shared' });
+  await agent.next('RUN_TASK');
+  for (const path of ['/jobs', '/tasks', '/state', '/frameworks']) {
+    const text = await ask('bob', path);
+    assert.deepEqual([text.includes('"public'), text.includes('"private')], [true, false], path);
+  }
+});
+
+test('after a restart, jobs of a principal without password or permissions say why they wait', async (t) => {
+  const registrar = createMemoryRegistrar();
+  const stored = { openRegistrar: () => Promise.resolve(registrar) };
+  const first = await serve(t, {}, stored);
+  for (const name of ['ann', 'bob']) assert.match(await first.ask(name, '/jobs', { ...JOB, name }), /^200/);
+  const { job, ask } = await serve(t, { register_frameworks: only('bob', 'roles') }, stored, ['bob', 'ops']);
+  assert.match((await job('ann')).message, /ann is no longer in the master's --credentials/);
+  assert.match((await job('bob')).message, /bob is not authorized to use the role \*/);
+  await waitFor('a framework without roles', async () => /"principal":"bob"/.test(await ask('ops', '/frameworks')));
+});
+
+test("the token of a module's driver subscribes a framework of its principal while its task runs", async (t) => {
+  const { port, ask } = await serve(t, {});
+  const agent = await TestAgent.join(t, port);
+  await ask('ann', '/jobs', { name: 'pi', module: 'pi' });
+  const { task, frameworkInfo } = await agent.next('RUN_TASK');
+  const variable = task.command!.environment!.variables!.find(({ name }) => name === DRIVER_TOKEN_VARIABLE)!;
+  const token = Buffer.from(variable.secret!.value!.data).toString();
+  assert.ok(!(await ask('ann', '/state')).includes(token));
+  const connectWith = async (given: string): Promise<NativePeer> => {
+    const peer = await new NativePeer().open(t, port);
+    peer.send({ type: 'AUTHENTICATE', token: given });
+    return peer;
+  };
+  const driver = await connectWith(token);
+  await driver.next('AUTHENTICATED');
+  driver.send({ type: 'SUBSCRIBE', frameworkInfo: { name: 'driver', user: 'root', principal: 'bob' } });
+  assert.match((await driver.next('ERROR')).message, /does not match authenticated principal 'ann'/);
+  const impostor = await connectWith(token);
+  await impostor.next('AUTHENTICATED');
+  impostor.send({ type: 'REGISTER_AGENT', agentInfo: { hostname: 'h', resources: [] }, version: '1.11.0' });
+  assert.match((await impostor.next('SHUTDOWN')).message ?? '', /not for an agent/);
+  assert.match((await (await connectWith(`${token}x`)).next('AUTHENTICATION_FAILED')).message, /signature/);
+  agent.update(frameworkInfo.id!, task.taskId, 'TASK_FINISHED');
+  await waitFor('the end of the job', async () => /SUCCEEDED/.test(await ask('ann', '/jobs/pi')));
+  assert.match((await (await connectWith(token)).next('AUTHENTICATION_FAILED')).message, /task has ended/);
+});
+
+test('set_priorities matches numbers and ranges; invalid ranges are rejected', () => {
+  const { approves } = createAuthorizer(readAcls({ set_priorities: only('bob', 'priorities', '1..10', '50') }));
+  const allowed = [1, 10, 11, 49, 50, 100].filter((priority) => approves('bob', 'SET_PRIORITY', String(priority)));
+  assert.deepEqual(allowed, [1, 10, 50]);
+  for (const range of ['10..1', '1-10', 'high', '']) {
+    assert.throws(() => readAcls({ set_priorities: only('bob', 'priorities', range) }), /it is not a range/);
+  }
+});
