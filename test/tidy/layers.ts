@@ -43,6 +43,7 @@ export const MODULES: readonly SourceModule[] = [
   // Uses node:zlib.
   moduleAt('base/crc32.ts', 0, {}, IMPURE),
   moduleAt('base/package-folder.ts', 1, {}, IMPURE),
+  moduleAt('base/own-user.ts', 1, {}, IMPURE),
   // Above pure modules, so that only shells use it.
   moduleAt('base/long-timer.ts', 4, {}, IMPURE),
   moduleAt('platform/system', 1, {}, IMPURE),

@@ -1,8 +1,12 @@
 /** Names of jobs are shared by all principals. These are the conflicts between the jobs of different controllers. */
 import { isService } from '../core/policies.js';
-import { isOver } from '../core/state.js';
+import { isOver, type Job } from '../core/state.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { JobService } from './job-service.js';
+
+interface Jobs {
+  find(name: string): { readonly job: Job } | undefined;
+  list(): readonly { readonly job: Job }[];
+}
 
 /** Whether load balancers get addresses for a job. */
 export function hasAddresses(spec: JobSpec): boolean {
@@ -15,7 +19,7 @@ export function caseConflict(name: string, other: string): string {
 
 /** Why a principal cannot submit a job under its name; null if it can. `version`: the one that the call expects. */
 export function nameConflict(
-  jobs: Pick<JobService, 'find' | 'list'>,
+  jobs: Jobs,
   principal: string | null,
   spec: JobSpec,
   version: number | undefined,
@@ -23,8 +27,10 @@ export function nameConflict(
   const { name } = spec;
   const former = jobs.find(name)?.job;
   if (former !== undefined && (former.stored.principal ?? null) !== principal) {
-    if (!isOver(former) || (former.stored.notifications ?? former.stored.volumes) !== undefined) {
-      return `job ${name} is active, and belongs to another principal; use a different name, or stop that job first`;
+    const taken = `job ${name} belongs to another principal`;
+    if (!isOver(former)) return `${taken}, and is active; use a different name, or stop that job first`;
+    if ((former.stored.notifications ?? former.stored.volumes) !== undefined) {
+      return `${taken}, and has volumes or notifications; use a different name, or delete that job first`;
     }
     if (version !== undefined && ![0, former.stored.version].includes(version)) {
       return `job ${name} has changed in the meantime; apply the file again`;

@@ -13,6 +13,7 @@ import { master, NativePeer, TestAgent } from '../../master/shell/v1/fixtures.js
 
 interface Served {
   readonly port: number;
+  readonly log: readonly string[];
   /** Returns the status and the text of the response; with a body it sends a POST request. */
   readonly ask: (principal: string, path: string, body?: object) => Promise<string>;
   readonly job: (name: string) => Promise<JobView>;
@@ -26,7 +27,7 @@ async function serve(
 ): Promise<Served> {
   const credentials = new Map(principals.map((principal) => [principal, 'secret']));
   const access = { credentials, realms: new Set<Realm>(['readonly', 'readwrite']) };
-  const { port } = await master(t, { core: { acls: readAcls(acls) }, access, ...more });
+  const { port, log } = await master(t, { core: { acls: readAcls(acls) }, access, ...more });
   const ask: Served['ask'] = async (principal, path, body) => {
     const authorization = `Basic ${Buffer.from(`${principal}:secret`).toString('base64')}`;
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {
@@ -35,7 +36,8 @@ async function serve(
     });
     return `${response.status} ${await response.text()}`;
   };
-  return { port, ask, job: async (name) => JSON.parse((await ask('ops', `/jobs/${name}`)).slice(4)) as JobView };
+  const job: Served['job'] = async (name) => JSON.parse((await ask('ops', `/jobs/${name}`)).slice(4)) as JobView;
+  return { port, log, ask, job };
 }
 
 /** The rules that permit a principal only these objects. */
@@ -86,7 +88,7 @@ test('after a restart, jobs of a principal without password or permissions say w
 });
 
 test("the token of a module's driver subscribes a framework of its principal while its task runs", async (t) => {
-  const { port, ask } = await serve(t, {});
+  const { port, log, ask } = await serve(t, {});
   const agent = await TestAgent.join(t, port);
   await ask('ann', '/jobs', { name: 'pi', module: 'pi' });
   const { task, frameworkInfo } = await agent.next('RUN_TASK');
@@ -105,7 +107,7 @@ test("the token of a module's driver subscribes a framework of its principal whi
   const impostor = await connectWith(token);
   await impostor.next('AUTHENTICATED');
   impostor.send({ type: 'REGISTER_AGENT', agentInfo: { hostname: 'h', resources: [] }, version: '1.11.0' });
-  assert.match((await impostor.next('SHUTDOWN')).message ?? '', /not for an agent/);
+  await waitFor('the refusal', () => log.some((line) => /^refusing agent .*not for an agent/.test(line)));
   assert.match((await (await connectWith(`${token}x`)).next('AUTHENTICATION_FAILED')).message, /signature/);
   agent.update(frameworkInfo.id!, task.taskId, 'TASK_FINISHED');
   await waitFor('the end of the job', async () => /SUCCEEDED/.test(await ask('ann', '/jobs/pi')));
