@@ -2,9 +2,9 @@
  * The framework of a role: its subscription and its stated demand. If it was removed while it was disconnected, a new
  * one subscribes.
  */
-import { userInfo } from 'node:os';
 import type { LogFunction } from '../base/core.js';
 import { MeteError } from '../base/errors.js';
+import { ownUser } from '../base/own-user.js';
 import { OWN_CAPABILITIES } from '../framework/driver/core/calls.js';
 import { type Scheduler, SchedulerDriver } from '../framework/driver/shell/scheduler-driver.js';
 import type { SchedulerDriverOptions } from '../framework/driver/shell/scheduler-options.js';
@@ -62,7 +62,7 @@ export class RoleFramework {
     const { role, connection, events, log } = this;
     const principal = connection.credential?.principal;
     const frameworkInfo = {
-      user: userInfo().username,
+      user: ownUser(),
       name: `${process.title} ${process.pid}`,
       roles: [role],
       capabilities: OWN_CAPABILITIES,

@@ -19,7 +19,8 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     'read `/health` and `/version`': [TOKENS, 'reads and the operator API require authentication'],
     'read the state, run commands, or register': [TOKENS, 'reads and the operator API require authentication'],
     'use up the memory of a master, or keep operators out': [
-      'test/platform/transport/strangers.test.ts', 'idle strangers give way, clients with credentials stay',
+      'test/platform/transport/unauthenticated.test.ts',
+      'idle unauthenticated clients give way, clients with credentials stay',
     ],
   },
   'the token of an executor, which its tasks can read': {

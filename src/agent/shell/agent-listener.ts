@@ -43,7 +43,7 @@ function listen(
   onFault: (error: unknown) => void,
 ): Promise<Listener> {
   const { host, limits, transport, access } = options;
-  // Executors authenticate with tokens. Until then they are strangers, and use the HTTP port.
+  // Executors authenticate with tokens. Until then they have small limits, and use the HTTP port.
   const admission = access?.tokenKey === undefined ? undefined : createLinkAdmission({ credentials: new Map() });
   return transport.listen({
     host,

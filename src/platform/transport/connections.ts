@@ -1,11 +1,11 @@
 /**
  * The connections of a listener's HTTP port, with a limit for each of two groups. Anyone can open connections, so those
- * of strangers give way: the one that has been idle for longest is closed for a new one. A client is no stranger after
- * a request that it was allowed to make. Its connection is never closed to make space, because some clients do not
- * reconnect; when there are too many, the requests of new clients get a 503 with the reason.
+ * of unauthenticated clients give way: the one that has been idle for longest is closed for a new one. A client is
+ * authenticated after a request that it was allowed to make. Its connection is never closed to make space, because some
+ * clients do not reconnect; when there are too many, the requests of new clients get a 503 with the reason.
  *
- * A stranger that sends long requests, or only a part of one, takes several times as much memory as an idle one: its
- * headers, and the buffers for decryption. So of these, far fewer may stay.
+ * An unauthenticated client that sends long requests, or only a part of one, takes several times as much memory as an
+ * idle one: its headers, and the buffers for decryption. So of these, far fewer may stay.
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -16,23 +16,23 @@ export const FULL_WARNING = 'limit of HTTP connections reached: further clients 
 /** Share of the limit below which reaching it again is reported again. */
 const RELIEF = 0.9;
 
-/** Share of the limit that strangers may always use: new clients are strangers at first. */
+/** Share of the limit that unauthenticated clients may always use: all are at first. */
 const RESERVE = 0.1;
 
 /** Most requests are shorter. */
 const LONG_BYTES = 1024;
 
-/** How often strangers are examined for long requests. Node reports no parts of a request. */
+/** How often such clients are examined for long requests. Node reports no parts of a request. */
 const EXAMINE_MS = 100;
 
 export interface ConnectionLimits {
   /** Connections of both groups, and of admitted clients. */
   readonly maxConnections: number;
-  readonly maxStrangers: number;
-  readonly maxLongStrangers: number;
+  readonly maxUnauthenticated: number;
+  readonly maxLongUnauthenticated: number;
 }
 
-interface Stranger {
+interface Unauthenticated {
   hasAsked: boolean;
   /** Bytes received until its last request; Infinity during a TLS handshake, whose certificates may be long. */
   askedBytes: number;
@@ -45,7 +45,7 @@ interface Stranger {
 export class Connections {
   private readonly all = new Set<Socket>();
   /** The one that has been idle for longest is first. */
-  private readonly strangers = new Map<Socket, Stranger>();
+  private readonly unauthenticated = new Map<Socket, Unauthenticated>();
   private readonly clients = new Set<Socket>();
   private isFull = false;
   private timer: NodeJS.Timeout | null = null;
@@ -60,20 +60,20 @@ export class Connections {
   add(socket: Socket, purpose: 'requests' | 'handshake' = 'requests'): void {
     const askedBytes = purpose === 'handshake' ? Infinity : 0;
     if (this.all.has(socket)) {
-      const stranger = this.strangers.get(socket);
-      if (stranger?.askedBytes === Infinity) stranger.askedBytes = askedBytes;
+      const client = this.unauthenticated.get(socket);
+      if (client?.askedBytes === Infinity) client.askedBytes = askedBytes;
       return;
     }
-    while (this.strangers.size >= this.maxStrangers) {
-      const [oldest] = this.strangers.keys();
+    while (this.unauthenticated.size >= this.maxUnauthenticated) {
+      const [oldest] = this.unauthenticated.keys();
       this.drop(oldest!);
     }
     this.all.add(socket);
-    this.strangers.set(socket, { hasAsked: false, askedBytes, isLong: false, response: null });
+    this.unauthenticated.set(socket, { hasAsked: false, askedBytes, isLong: false, response: null });
     this.examineLater();
     socket.once('close', () => {
       this.all.delete(socket);
-      this.strangers.delete(socket);
+      this.unauthenticated.delete(socket);
       this.clients.delete(socket);
       if (this.clients.size < this.limits.maxConnections * RELIEF) this.isFull = false;
     });
@@ -81,17 +81,17 @@ export class Connections {
 
   /** A request begins. Returns false if there are too many clients: respond with 503. */
   begin(socket: Socket, response: ServerResponse): boolean {
-    const stranger = this.strangers.get(socket);
-    if (stranger === undefined) return true;
-    stranger.isLong = hasSentLong(socket, stranger);
-    stranger.hasAsked = true;
-    stranger.askedBytes = socket.bytesRead;
-    stranger.response = response;
+    const client = this.unauthenticated.get(socket);
+    if (client === undefined) return true;
+    client.isLong = hasSentLong(socket, client);
+    client.hasAsked = true;
+    client.askedBytes = socket.bytesRead;
+    client.response = response;
     response.once('close', () => {
-      if (stranger.response === response) stranger.response = null;
+      if (client.response === response) client.response = null;
     });
-    this.strangers.delete(socket);
-    this.strangers.set(socket, stranger);
+    this.unauthenticated.delete(socket);
+    this.unauthenticated.set(socket, client);
     if (this.clients.size < this.limits.maxConnections) return true;
     if (!this.isFull) this.onFull();
     this.isFull = true;
@@ -100,48 +100,48 @@ export class Connections {
 
   /** The client may use this server. */
   admit(socket: Socket): void {
-    if (this.strangers.delete(socket)) this.clients.add(socket);
+    if (this.unauthenticated.delete(socket)) this.clients.add(socket);
   }
 
   /** Another limit applies from now on: to WebSocket connections, or to the decrypted connection after a handshake. */
   release(socket: Socket): void {
-    this.strangers.delete(socket);
+    this.unauthenticated.delete(socket);
     this.clients.delete(socket);
   }
 
   destroySilent(): void {
-    for (const [socket, { hasAsked }] of this.strangers) if (!hasAsked) socket.destroy();
+    for (const [socket, { hasAsked }] of this.unauthenticated) if (!hasAsked) socket.destroy();
   }
 
   destroyAll(): void {
     for (const socket of this.all) socket.destroy();
   }
 
-  private drop(stranger: Socket): void {
-    this.strangers.delete(stranger);
-    stranger.destroy();
+  private drop(socket: Socket): void {
+    this.unauthenticated.delete(socket);
+    socket.destroy();
   }
 
   private examineLater(): void {
-    if (this.timer !== null || this.strangers.size <= this.limits.maxLongStrangers) return;
+    if (this.timer !== null || this.unauthenticated.size <= this.limits.maxLongUnauthenticated) return;
     this.timer = setTimeout(() => {
       this.timer = null;
-      const long = [...this.strangers].filter(([socket, stranger]) => {
-        return stranger.response === null && hasSentLong(socket, stranger);
+      const long = [...this.unauthenticated].filter(([socket, client]) => {
+        return client.response === null && hasSentLong(socket, client);
       });
-      const excess = Math.max(0, long.length - this.limits.maxLongStrangers);
+      const excess = Math.max(0, long.length - this.limits.maxLongUnauthenticated);
       for (const [socket] of long.slice(0, excess)) this.drop(socket);
       this.examineLater();
     }, EXAMINE_MS).unref();
   }
 
-  private get maxStrangers(): number {
-    const { maxConnections, maxStrangers } = this.limits;
+  private get maxUnauthenticated(): number {
+    const { maxConnections, maxUnauthenticated } = this.limits;
     const free = Math.max(maxConnections - this.clients.size, Math.ceil(maxConnections * RESERVE));
-    return Math.min(maxStrangers, free);
+    return Math.min(maxUnauthenticated, free);
   }
 }
 
-function hasSentLong(socket: Socket, { askedBytes, isLong }: Stranger): boolean {
+function hasSentLong(socket: Socket, { askedBytes, isLong }: Unauthenticated): boolean {
   return isLong || socket.bytesRead - askedBytes > LONG_BYTES;
 }

@@ -24,7 +24,7 @@ import { isTls, remoteOf, TlsPort } from './tls-port.js';
 import {
   LINK_PATH, type ListenOptions, NATIVE_HEADER, TICKET_HEADER, type TransportLimits, VERSION_HEADER,
 } from './transport.js';
-import { limitStranger, versionIn, wireUp, wsOptions, wsWire } from './ws-wire.js';
+import { limitUnauthenticated, versionIn, wireUp, wsOptions, wsWire } from './ws-wire.js';
 
 /** How long a closing listener waits for close handshakes and pending responses. */
 const CLOSING_MS = 1000;
@@ -213,10 +213,11 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
       const headers = { [NATIVE_HEADER]: String(nativePort), ...ticket };
       return answerRaw(socket, 421, 'connect to the native port', headers);
     }
-    const isStranger = admission !== undefined && certificate === undefined;
-    const open = linkOpener(options, socket, versionIn(message), certificate, isStranger ? onAdmitted : undefined);
+    const isUnauthenticated = admission !== undefined && certificate === undefined;
+    const admitsLater = isUnauthenticated ? onAdmitted : undefined;
+    const open = linkOpener(options, socket, versionIn(message), certificate, admitsLater);
     upgrader.handleUpgrade(message, socket, head, (ws) => {
-      if (!isStranger) onAdmitted();
+      if (!isUnauthenticated) onAdmitted();
       open(ws, onLink);
     });
   };
@@ -233,7 +234,7 @@ function linkOpener(
   return (ws, onLink) => {
     const wire = wsWire(ws, socket, { protocolVersion, certificate, isClient: false });
     const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end), onAdmitted });
-    if (onAdmitted !== undefined) limitStranger(socket, link, limits.maxStrangerBytes);
+    if (onAdmitted !== undefined) limitUnauthenticated(socket, link, limits.maxUnauthenticatedBytes);
     wireUp(ws, socket, link, limits);
     watch.add(link);
     link.accept(onLink);

@@ -51,11 +51,11 @@ export interface TransportLimits {
    * Maximum number of connections whose clients have neither authenticated nor used what needs no authentication; the
    * one that has been idle for longest is closed for a new one.
    */
-  readonly maxStrangers: number;
+  readonly maxUnauthenticated: number;
   /** Maximum number of these connections that have sent a long request, or a part of one. */
-  readonly maxLongStrangers: number;
+  readonly maxLongUnauthenticated: number;
   /** Maximum number of bytes that a WebSocket client may send before it is authenticated, where that is required. */
-  readonly maxStrangerBytes: number;
+  readonly maxUnauthenticatedBytes: number;
   /** Maximum size of a request body that is not a stream. */
   readonly maxBodyBytes: number;
   /** Maximum size of request line and headers. */
@@ -72,9 +72,9 @@ export const DEFAULT_LIMITS: TransportLimits = {
   firstFrameTimeoutMs: 30_000,
   maxLinks: 100_000,
   maxConnections: 20_000,
-  maxStrangers: 4096,
-  maxLongStrangers: 64,
-  maxStrangerBytes: 4 * 1024,
+  maxUnauthenticated: 4096,
+  maxLongUnauthenticated: 64,
+  maxUnauthenticatedBytes: 4 * 1024,
   maxBodyBytes: 1024 * MIB,
   maxHeadBytes: 16 * 1024,
 };
@@ -95,8 +95,8 @@ export interface ListenOptions {
   /** Called for an accepted connection; returns its handlers. Absent: connections are rejected. */
   readonly onLink?: (link: Link) => LinkHandlers;
   /**
-   * WebSocket connections must authenticate: the limits of strangers apply until `Link.admit`. Clients with a verified
-   * certificate are authenticated.
+   * WebSocket connections must authenticate: the limits of unauthenticated clients apply until `Link.admit`. Clients
+   * with a verified certificate are authenticated.
    */
   readonly admission?: LinkAdmission | undefined;
   /** Absent: every request gets 404. */

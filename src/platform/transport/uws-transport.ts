@@ -113,7 +113,7 @@ async function openNative(uws: Uws, options: NativeOptions): Promise<Native | nu
   let hadLinks = false;
   app.filter((response, change) => {
     silent += change;
-    if (change > 0 && silent > limits.maxStrangers) response.close();
+    if (change > 0 && silent > limits.maxUnauthenticated) response.close();
   });
   app.any('/*', (response) => refuse(response, '421 Misdirected Request', 'WebSocket connections only'));
   serveLinks(app, options, () => {

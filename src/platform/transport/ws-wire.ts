@@ -107,7 +107,7 @@ export function wsWire(ws: WebSocket, socket: Socket, { protocolVersion, certifi
  * Ends a connection whose client sends more than `maxBytes` before it is authenticated, in however many frames. `ws`
  * would collect a frame of any permitted size first.
  */
-export function limitStranger(socket: Socket, link: LinkEnd, maxBytes: number): void {
+export function limitUnauthenticated(socket: Socket, link: LinkEnd, maxBytes: number): void {
   let bytes = 0;
   const count = (chunk: Buffer): void => {
     if (link.isAdmitted) return void socket.off('data', count);

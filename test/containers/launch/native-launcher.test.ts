@@ -193,7 +193,7 @@ suite('a native launcher', built, () => {
     const directory = temporaryDirectory();
     const launcher = await open(directory);
     const hello = writeFrame(Type.HELLO, 0, [[Tag.SECRET, 'x'.repeat(64)]]);
-    const start = writeFrame(Type.START, 1, [[Tag.ID, 'stranger']]);
+    const start = writeFrame(Type.START, 1, [[Tag.ID, 'unknown']]);
     for (const bytes of [hello, start, Buffer.from('GET / HTTP/1.1\r\n\r\n')]) {
       const socket = connect(join(directory, 'launcher.socket'));
       let answer = '';

@@ -280,7 +280,7 @@ for (const transport of REAL) {
   });
 
   test(`${name}: half-open connections are limited and do not block others`, async (t) => {
-    const limits = { maxStrangers: 300 };
+    const limits = { maxUnauthenticated: 300 };
     const onExchange = (exchange: Exchange): void => exchange.respond(200, {}, 'ok');
     const { listener } = await listening(t, transport, { ...echo, limits, onExchange });
     const ports = await linkPorts(t, listener);
@@ -292,7 +292,7 @@ for (const transport of REAL) {
         if (i % 2 === 0) socket.write(upgradeRequest().slice(0, 40));
         sockets.push(socket);
       }
-      await eventually(() => sockets.filter(({ closed }) => !closed).length <= limits.maxStrangers);
+      await eventually(() => sockets.filter(({ closed }) => !closed).length <= limits.maxUnauthenticated);
       if (index === 0) {
         const answer = await fetch(`http://${HOST}:${port}/`);
         assert.equal(await answer.text(), 'ok');

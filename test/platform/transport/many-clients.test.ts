@@ -32,7 +32,7 @@ for (const transport of REAL) {
   test(`clients of ${transport.name}: beyond the limit new ones get 503, existing ones stay`, async (t) => {
     let fullCount = 0;
     const { listener } = await listening(t, transport, {
-      limits: { maxConnections: 20, maxStrangers: 5 },
+      limits: { maxConnections: 20, maxUnauthenticated: 5 },
       onExchange,
       onFull: () => void fullCount++,
     });

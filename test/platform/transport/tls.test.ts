@@ -246,7 +246,7 @@ for (const transport of REAL) {
 
   test(`[B95] ${name}: connections that do not complete the handshake are closed`, async (t) => {
     const authority = testAuthority(t);
-    const limits = { handshakeTimeoutMs: 200, maxStrangers: 3 };
+    const limits = { handshakeTimeoutMs: 200, maxUnauthenticated: 3 };
     const { listener } = await server(t, transport, authority.tls('master'), { limits });
     const silent = await rawSocket(t, listener.port);
     const half = await rawSocket(t, listener.port);

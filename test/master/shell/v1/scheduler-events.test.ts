@@ -100,8 +100,8 @@ test('[D21] [D24] [D25] [D33] DECLINE, REVIVE, SUPPRESS and REQUEST, with and wi
   await framework.accepted('SUPPRESS');
   await framework.accepted('DECLINE', { offer_ids: [second!.id], filters: { refuse_seconds: 0 } });
   // A role of another framework: the whole call is dropped.
-  await framework.accepted('REVIVE', { roles: ['*', 'stranger'] });
-  await framework.accepted('SUPPRESS', { roles: ['stranger'] });
+  await framework.accepted('REVIVE', { roles: ['*', 'unknown'] });
+  await framework.accepted('SUPPRESS', { roles: ['unknown'] });
   await framework.accepted('REQUEST', { requests: [{ resources: [scalar('cpus', 1)] }] });
   await framework.accepted('REVIVE', { roles: ['*'] });
   const [third] = await framework.offers();
@@ -192,7 +192,7 @@ test('[D31] [D42] operations with an id are rejected by id, and reconciled', asy
   });
   const asked = [
     { operation_id: { value: 'op-1' }, agent_id: { value: agent.id }, resource_provider_id: { value: 'rp' } },
-    { operation_id: { value: 'op-2' }, agent_id: { value: 'stranger' } },
+    { operation_id: { value: 'op-2' }, agent_id: { value: 'unknown' } },
     { operation_id: { value: 'op-3' } },
   ];
   await framework.accepted('RECONCILE_OPERATIONS', { operations: asked });

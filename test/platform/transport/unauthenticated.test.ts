@@ -69,7 +69,7 @@ for (const transport of REAL) {
     assert.equal(await reason, 'not authenticated within 30000 ms');
   });
 
-  test(`${name}: idle strangers give way, clients with credentials stay`, async (t) => {
+  test(`${name}: idle unauthenticated clients give way, clients with credentials stay`, async (t) => {
     const onExchange = (exchange: Exchange): void => {
       if (exchange.request.path !== '/health') exchange.admit?.();
       exchange.respond(200, {}, 'served');
@@ -91,20 +91,20 @@ for (const transport of REAL) {
       return { socket, ask };
     };
     const operators = [await client('/state'), await client('/state')];
-    const strangers = [];
-    for (let i = 0; i < 50; i++) strangers.push(await client('/health'));
+    const anonymous = [];
+    for (let i = 0; i < 50; i++) anonymous.push(await client('/health'));
     for (let i = 0; i < 10; i++) operators.push(await client('/state'));
     for (const { ask } of operators) assert.match(await ask(), /^HTTP\/1\.1 200 /);
-    await Promise.all(strangers.slice(0, 30).map(({ socket }) => restOf(socket)));
-    assert.ok(strangers.filter(({ socket }) => !socket.closed).length <= 20);
+    await Promise.all(anonymous.slice(0, 30).map(({ socket }) => restOf(socket)));
+    assert.ok(anonymous.filter(({ socket }) => !socket.closed).length <= 20);
   });
 
-  test(`${name}: few strangers may send long requests; short ones and clients with credentials stay`, async (t) => {
+  test(`${name}: few unauthenticated clients may send long requests; other clients stay`, async (t) => {
     const onExchange = (exchange: Exchange): void => {
       if (exchange.request.path === '/state') exchange.admit?.();
       if (exchange.request.path !== '/checked') exchange.respond(200, {}, 'served');
     };
-    const listener = await transport.listen({ host: HOST, port: 0, onExchange, limits: { maxLongStrangers: 5 } });
+    const listener = await transport.listen({ host: HOST, port: 0, onExchange, limits: { maxLongUnauthenticated: 5 } });
     t.after(() => listener.close());
     const open = async (text: string): Promise<Socket> => {
       const socket = await rawSocket(t, listener.port);
@@ -123,12 +123,12 @@ for (const transport of REAL) {
       await open('GET /state HTTP/1.1\r\nHost: x'),
       await open(`GET /checked HTTP/1.1\r\n${long}\r\n`),
     ];
-    const strangers = [await served(`GET /health HTTP/1.1\r\n${long}\r\n`)];
+    const anonymous = [await served(`GET /health HTTP/1.1\r\n${long}\r\n`)];
     // Whole requests and parts of one, also behind a short request.
     const beginnings = ['', 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n'];
-    for (let i = 0; i < 14; i++) strangers.push(await open(`${beginnings[i % 2]}GET /state HTTP/1.1\r\n${long}`));
-    await Promise.all(strangers.slice(0, 10).map((socket) => untilClose(socket)));
-    assert.equal(strangers.filter(({ destroyed }) => !destroyed).length, 5);
+    for (let i = 0; i < 14; i++) anonymous.push(await open(`${beginnings[i % 2]}GET /state HTTP/1.1\r\n${long}`));
+    await Promise.all(anonymous.slice(0, 10).map((socket) => untilClose(socket)));
+    assert.equal(anonymous.filter(({ destroyed }) => !destroyed).length, 5);
     assert.equal(stay.filter(({ destroyed }) => !destroyed).length, stay.length);
   });
 }

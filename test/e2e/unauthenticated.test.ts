@@ -40,7 +40,7 @@ function answered(socket: TLSSocket, request: string): Promise<unknown> {
   return new Promise((done) => socket.once('data', done).write(request));
 }
 
-async function stranger(port: number, index: number): Promise<TLSSocket> {
+async function unauthenticated(port: number, index: number): Promise<TLSSocket> {
   const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false, ecdhCurve: 'X25519' });
   socket.on('error', () => undefined);
   await new Promise((done) => socket.once('secureConnect', done));
@@ -73,13 +73,14 @@ test('few of a thousand clients without credentials may send much; operators do 
   t.after(() => sockets.forEach((socket) => socket.destroy()));
   while (sockets.length < CLIENTS) {
     const first = sockets.length;
-    const some = Array.from({ length: AT_A_TIME }, (_, i) => stranger(Number(port), first + i));
+    const some = Array.from({ length: AT_A_TIME }, (_, i) => unauthenticated(Number(port), first + i));
     sockets.push(...(await Promise.all(some)));
   }
   const sendsMuch = (index: number): boolean => index % KINDS.length >= LONG_KINDS;
   const left = (isLong: boolean): number =>
     sockets.filter(({ closed }, index) => !closed && sendsMuch(index) === isLong).length;
-  await waitFor('most of those that send much to be disconnected', () => left(true) <= DEFAULT_LIMITS.maxLongStrangers);
+  const { maxLongUnauthenticated } = DEFAULT_LIMITS;
+  await waitFor('most of those that send much to be disconnected', () => left(true) <= maxLongUnauthenticated);
   assert.equal(left(false), CLIENTS / 2);
   await operate();
   t.diagnostic(`the master has grown by ${(memoryMb(master.pid) - beforeMb).toFixed(0)} MB`);
