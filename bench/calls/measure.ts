@@ -1,6 +1,5 @@
 /** A program that measures one pool, in namespaces of its own. */
-import type { Sample } from './peers.js';
-import { CPUS, PEERS, type Pool } from './pools.js';
+import { CPUS, PEERS, type Pool, type Sample } from './pools.js';
 
 const FLOOD = 5000;
 /** A measurement is repeated while it has taken less, so that fast pools are measured with compiled code. */

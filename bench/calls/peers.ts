@@ -1,15 +1,7 @@
 /** Compares `connect` with other pools of workers. */
 import { duration } from '../harness/numbers.js';
 import { compareWithPeers } from '../harness/peers.js';
-import { PEERS } from './pools.js';
-
-export interface Sample {
-  readonly callMs: number;
-  readonly perSecond: number;
-  readonly largeMs: number;
-  readonly efficientMs: number;
-  readonly otherMs: number | null;
-}
+import { PEERS, type Sample } from './pools.js';
 
 const HEAD = [
   'program', 'one call, median', '5,000 calls at once', 'a 5 MB argument', 'shortest call with 50 % efficiency',

@@ -19,6 +19,14 @@ export interface Pool {
   otherRole?(): Promise<number>;
 }
 
+export interface Sample {
+  readonly callMs: number;
+  readonly perSecond: number;
+  readonly largeMs: number;
+  readonly efficientMs: number;
+  readonly otherMs: number | null;
+}
+
 interface Peer {
   readonly title: string;
   readonly install?: (directory: string) => string;

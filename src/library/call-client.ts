@@ -19,8 +19,6 @@ const SPARE_BATCHES = 4;
 const HELD_BATCHES = 4;
 const MAX_BATCHED_ITEMS = 4000;
 const MAX_SHAPES = 1000;
-/** An executor that has been idle for this time makes room for a waiting call of this client. */
-const CRAMPED_IDLE_MS = 200;
 
 const RUN_OPTIONS = [...COMMON_OPTIONS, 'retries', 'backoff', 'onProgress'];
 const MAP_OPTIONS = [...RUN_OPTIONS, 'concurrency', 'ordered'];
@@ -68,8 +66,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   private async openRole(role: string): Promise<RoleClient> {
     const { connectTimeoutMs = CONNECT_MS, onLog } = this.options;
     const masters = this.host.connection.masters as Masters;
-    const cramped = (): void => this.clients.forEach((each) => each.retireExecutors(CRAMPED_IDLE_MS));
-    const client = new RoleClient(role, this.host, onLog, cramped);
+    const client = new RoleClient(role, this.host, onLog);
     this.clients.add(client);
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_done, fail) => {

@@ -155,6 +155,10 @@ export class CallQueues {
     this.longestMs = Math.max(this.longestMs, runMs);
   }
 
+  get size(): number {
+    return this.all.size;
+  }
+
   values(): Iterable<CallQueue> {
     return this.all.values();
   }

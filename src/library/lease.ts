@@ -8,6 +8,7 @@
 import type { TaskStatus } from '../protocol/messages/task.js';
 import type { Call } from './call.js';
 import { Alarm, type Clock } from './clock.js';
+import type { LeaseLimits } from './lease-terms.js';
 import { BATCH_MS, Frame, STREAMS } from './lease-wire.js';
 
 /** The connection to the worker. It passes frames to `Lease.received`, and calls `Lease.closed` once. */
@@ -22,8 +23,7 @@ export interface LeaseLink {
 
 export interface LeaseOwner {
   readonly clock: Clock;
-  /** How long a lease may take new calls, and wait for them. */
-  limits(): { readonly ageMs: number; readonly idleMs: number };
+  limits(): LeaseLimits;
   /** The lease can take a batch. */
   ready(lease: Lease): void;
   answered(call: Call, type: number, body: Buffer, runMs: number): void;

@@ -20,6 +20,7 @@ import { fateOf } from './call-fate.js';
 import { type CallQueue, CallQueues, noteCost } from './call-queues.js';
 import { Alarm, type Clock } from './clock.js';
 import { Lease, type LeaseOwner } from './lease.js';
+import { type LeaseLimits, LeaseTerms } from './lease-terms.js';
 import { type Failure, Frame } from './lease-wire.js';
 import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
 import { closed, type Connection, RoleFramework } from './role-framework.js';
@@ -43,8 +44,7 @@ interface Launched {
   readonly executor: Executor;
 }
 
-const LIMITS = { ageMs: 250, idleMs: 50, executorIdleMs: 5000 };
-/** When a call of this client has waited so long for a lease, its idle executors make room. */
+/** When a call has waited so long for a lease, the idle executors of its role make room. */
 const CRAMPED_MS = 1000;
 /** The demand follows the queues with this delay, so that a flood of calls is no flood of messages. */
 const REVIEW_MS = 10;
@@ -60,6 +60,7 @@ const NO_FILTER = { refuseSeconds: 0 };
 export class RoleClient implements LeaseOwner {
   readonly clock: Clock;
   private readonly framework: RoleFramework;
+  private readonly terms = new LeaseTerms();
   private readonly queues = new CallQueues();
   private readonly leases = new Map<Lease, Launched>();
   private readonly byTask = new Map<string, Lease>();
@@ -74,12 +75,10 @@ export class RoleClient implements LeaseOwner {
   private count = 0;
   private refusal: MeteError | null = null;
 
-  /** `cramped` is called while a call waits long for a lease. */
   constructor(
     role: string,
     private readonly host: RoleHost,
     log: LogFunction | undefined,
-    private readonly cramped: () => void,
   ) {
     this.clock = host.clock;
     this.alarm = new Alarm(this.clock, () => this.review());
@@ -90,6 +89,11 @@ export class RoleClient implements LeaseOwner {
       resourceOffers: (_driver, offers) => this.useOffers(offers),
       statusUpdate: (_driver, status) => this.updated(status),
       frameworkMessage: (_driver, _executorId, _agentId, data) => this.progressed(data),
+      othersWait: (_driver, areWaiting) => {
+        this.terms.setContended(areWaiting, this.clock.now());
+        if (areWaiting) this.releaseIdle();
+        this.review();
+      },
       removed: (message) => {
         for (const { taskId } of [...this.leases.values()]) this.updated({ taskId, state: 'TASK_LOST', message });
         this.review();
@@ -119,8 +123,8 @@ export class RoleClient implements LeaseOwner {
     return this.leases.size;
   }
 
-  limits(): typeof LIMITS {
-    return LIMITS;
+  limits(): LeaseLimits {
+    return this.terms.limits;
   }
 
   add(call: Call): void {
@@ -141,7 +145,9 @@ export class RoleClient implements LeaseOwner {
         const queues = [...this.fresh];
         this.fresh.clear();
         for (const each of queues) this.feed(each);
-        if (queues.some(({ size, leases }) => size > 0 && leases.size === 0)) this.review();
+        if (!queues.some(({ size, leases }) => size > 0 && leases.size === 0)) return;
+        this.review();
+        this.alarm.set(this.clock.now() + REVIEW_MS);
       });
     }
     this.fresh.add(queue);
@@ -273,32 +279,41 @@ export class RoleClient implements LeaseOwner {
     this.avoided.delete(agentId);
   }
 
-  /** Shuts down the executors that have been idle for this time. */
-  retireExecutors(idleMs: number): void {
-    if (this.refusal === null) this.alarm.set(this.executors.retire(idleMs, this.clock.now()));
+  private releaseIdle(): void {
+    for (const lease of this.leases.keys()) if (lease.isIdle) lease.release();
+  }
+
+  /** The queues that may get leases now. */
+  private waitingQueues(nowMs: number): CallQueue[] {
+    const waiting = this.queues.review(nowMs);
+    if (!this.terms.isPaused(nowMs)) return waiting;
+    for (const lease of this.leases.keys()) lease.release();
+    return [];
   }
 
   /** States the demand, and frees what waiting calls need. `isStale`: the master has used some of it for offers. */
   private review(isStale = false): void {
     if (this.refusal !== null) return;
+    const { terms, alarm, executors } = this;
     const nowMs = this.clock.now();
-    const waiting = this.queues.review(nowMs);
+    const waiting = this.waitingQueues(nowMs);
     for (const queue of waiting) this.feed(queue);
     this.framework.state(waiting, nowMs, isStale);
     const waitedMs = waiting.reduce((most, { leases, isUnmet, servedMs }) =>
       (leases.size > 0 || isUnmet ? most : Math.max(most, nowMs - servedMs)), 0);
-    if (waitedMs >= REVIEW_MS) for (const lease of this.leases.keys()) if (lease.isIdle) lease.release();
-    if (waitedMs >= CRAMPED_MS) this.cramped();
+    terms.hasRivals = waitedMs >= REVIEW_MS || waiting.filter(({ isUnmet }) => !isUnmet).length > 1;
+    if (waitedMs >= REVIEW_MS) this.releaseIdle();
     // Feeding has asked for a review soon, but this is one.
-    this.alarm.clear();
-    if (waiting.length > 0) this.alarm.set(nowMs + (isStale ? REVIEW_MS : SLOW_REVIEW_MS));
-    this.retireExecutors(LIMITS.executorIdleMs);
+    alarm.clear();
+    if (waiting.length > 0) alarm.set(nowMs + (isStale ? REVIEW_MS : SLOW_REVIEW_MS));
+    alarm.set(executors.retire(waitedMs >= CRAMPED_MS ? CRAMPED_MS : terms.executorIdleMs(nowMs), nowMs));
+    if (executors.size + this.queues.size > 0) alarm.set(terms.nextChangeMs(nowMs));
   }
 
   private useOffers(offers: readonly OfferMessage[]): void {
     const { driver } = this.framework;
     const nowMs = this.clock.now();
-    const waiting = this.queues.review(nowMs);
+    const waiting = this.waitingQueues(nowMs);
     let isStale = false;
     for (const offer of offers) {
       const avoidMs = (this.avoided.get(offer.agentId)?.untilMs ?? 0) - nowMs;

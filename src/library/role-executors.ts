@@ -27,6 +27,10 @@ export class RoleExecutors {
 
   constructor(private readonly shutDown: (executor: Executor) => void) {}
 
+  get size(): number {
+    return this.all.size;
+  }
+
   find(queue: CallQueue, agentId: AgentId): Executor | undefined {
     return this.all.get(keyOf(queue, agentId));
   }

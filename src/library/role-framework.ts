@@ -10,6 +10,7 @@ import { type Scheduler, SchedulerDriver } from '../framework/driver/shell/sched
 import type { SchedulerDriverOptions } from '../framework/driver/shell/scheduler-options.js';
 import { thrownText } from '../framework/modules/shell/stack-mapper.js';
 import { requestOf } from '../framework/task/core/template.js';
+import { LEASES_LABEL } from '../protocol/messages/scheduler.js';
 import type { CallQueue } from './call-queues.js';
 import { EXECUTOR_NEEDS } from './role-executors.js';
 
@@ -66,6 +67,7 @@ export class RoleFramework {
       name: `${process.title} ${process.pid}`,
       roles: [role],
       capabilities: OWN_CAPABILITIES,
+      labels: [{ key: LEASES_LABEL, value: 'true' }],
       ...(principal === undefined ? {} : { principal }),
     };
     return new Promise((done, fail) => {

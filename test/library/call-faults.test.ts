@@ -65,7 +65,7 @@ test('another role gets resources during an endless flood', async () => {
     while (!isOver) await cluster.run(() => 0);
   });
   await cluster.run(() => 0);
-  assert.equal(await cluster.run((value: number) => value, 5, { role: 'other' }), 5);
+  assert.equal(await cluster.run((value: number) => value, 5, { role: 'other', cpus: 2 }), 5);
   isOver = true;
   await Promise.all(flood);
 });

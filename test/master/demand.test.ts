@@ -202,3 +202,18 @@ test('REQUEST states the demand of frameworks with the capability DEMAND, and is
   world.settle();
   assert.equal(cpusOffered(other), 2);
 });
+
+test('a framework that holds leases learns when others begin and cease to wait', () => {
+  const world = new World();
+  world.agent('cpus:1;mem:4096');
+  const holder = world.framework({ labels: [{ key: 'mete.leases', value: 'true' }] }, { demand: stated(5) });
+  const told = (framework: FrameworkPeer): unknown[] => {
+    world.advance(300);
+    return framework.take('HEARTBEAT').flatMap(({ othersWait }) => othersWait ?? []);
+  };
+  assert.deepEqual(told(holder), [false], 'its own demand is no contention');
+  const other = world.framework({}, { demand: stated(1) });
+  assert.deepEqual([told(holder), told(holder), told(other)], [[true], [], []]);
+  other.send({ type: 'TEARDOWN' });
+  assert.deepEqual(told(holder), [false]);
+});

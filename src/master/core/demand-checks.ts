@@ -1,3 +1,15 @@
+/** What the master checks about stated demand. */
+import type { LinkId } from '../../base/core.js';
+
+/** See frameworks/contention.ts. */
+interface Contention<Framework> {
+  /** The frameworks that hold leases, with what was last sent to them. */
+  readonly holders: Map<Framework, { readonly link: LinkId | null; readonly isContended: boolean }>;
+  /** Frameworks that may be waiting. */
+  readonly asking: Set<Framework>;
+  dueMs: number;
+}
+
 /** Frameworks whose stated demand is to be compared with the agents; see frameworks/unmet-demand.ts. */
 export interface DemandChecks<Framework extends object> {
   /** In order of their checks. */
@@ -7,8 +19,10 @@ export interface DemandChecks<Framework extends object> {
   readonly reported: WeakMap<Framework, string>;
   /** An agent that could run the tasks of a demand; it may be gone. */
   example: string;
+  readonly contention: Contention<Framework>;
 }
 
 export function noDemandChecks<Framework extends object>(): DemandChecks<Framework> {
-  return { waiting: new Set(), checkedMs: -Infinity, reported: new WeakMap(), example: '' };
+  const contention = { holders: new Map(), asking: new Set<Framework>(), dueMs: Infinity };
+  return { waiting: new Set(), checkedMs: -Infinity, reported: new WeakMap(), example: '', contention };
 }

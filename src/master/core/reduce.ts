@@ -6,6 +6,7 @@ import type { LinkId } from '../../base/core.js';
 import { countRows } from '../../protocol/codec/columns.js';
 import type { AgentCall, MessageOf, SchedulerCall } from '../../protocol/messages/messages.js';
 import type { AgentId, FrameworkId } from '../../protocol/schema/schema.js';
+import { checkContention } from './frameworks/contention.js';
 import { acceptOffers } from './offers/gang.js';
 import { removalStored, unreachableStored } from './agents/loss.js';
 import { drainedStored, drainTimerFired, completeDrains, goneStored } from './agents/drain.js';
@@ -212,6 +213,7 @@ function timerFired(state: MasterState, timer: string, effects: MasterEffect[]):
   else if (timer === 'registry-gc') runRegistryGc(state, effects);
   else if (timer === 'reports') continueReports(state, effects);
   else if (timer === 'demand') checkNextDemand(state, effects);
+  else if (timer === 'contention') checkContention(state, effects);
   else if (timer === 'preemption') preemptionTimerFired(state, effects);
   else {
     const slash = timer.indexOf('/');

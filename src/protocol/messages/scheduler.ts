@@ -9,10 +9,13 @@ import { demand, queueChanges, unmetRequest } from './demand.js';
 import { frameworkInfo, masterInfo, offerConstraints } from './framework.js';
 import { allocationInfo, inverseOffer, offer, operation, operationStatus } from './offer.js';
 import {
-  agentId, bytes, executorId, frameworkId, integer, list, number, object, offerId, operationId, optional,
+  agentId, bytes, executorId, flag, frameworkId, integer, list, number, object, offerId, operationId, optional,
   resourceProviderId, since, taskId, text,
 } from '../schema/schema.js';
 import { killPolicy, taskStatus } from './task.js';
+
+/** The label of a framework that returns resources early when others wait. */
+export const LEASES_LABEL = 'mete.leases';
 
 const rolesOf = optional(list(text('Role.'), 'Roles; none: all of the framework.'));
 
@@ -144,7 +147,12 @@ export const SCHEDULER_EVENTS = {
     status: optional(integer('Wait status of the executor; -1 if unknown.')),
   }),
   ERROR: message('ERROR', 'The master has rejected or ended the subscription.', { message: text('Reason.') }),
-  HEARTBEAT: message('HEARTBEAT', 'Heartbeat.', {}),
+  HEARTBEAT: message('HEARTBEAT', 'Heartbeat.', {
+    othersWait: since(4, optional(flag(
+      `For a framework with the label \`${LEASES_LABEL}\`, when it changes: whether others wait with a stated demand.`,
+      { native: true },
+    ))),
+  }),
   DEMAND_UNMET: since(
     2,
     message('DEMAND_UNMET', 'No registered agent can meet these requests. They are kept: suitable agents may join.', {

@@ -65,7 +65,8 @@ function received(state: SchedulerState, message: SchedulerEvent, effects: Effec
       stop(state, true, message.message, effects);
       break;
     case 'HEARTBEAT':
-      return NOTHING;
+      if (message.othersWait === undefined) return NOTHING;
+      break;
     default:
   }
   return [message];

@@ -54,6 +54,8 @@ export interface Scheduler {
   executorLost?(driver: Driver, executorId: ExecutorId, agentId: AgentId, status: number): void;
   /** No registered agent can meet these requests of the stated demand. Without this callback it is logged. */
   demandUnmet?(driver: Driver, requests: readonly UnmetRequest[]): void;
+  /** With the framework label `mete.leases`: whether other frameworks wait for resources, at each change. */
+  othersWait?(driver: Driver, areWaiting: boolean): void;
   /** The master ended the subscription. The driver stops. */
   error?(driver: Driver, message: string): void;
   /** Without it, warnings and errors are warnings of the process. */
@@ -309,7 +311,7 @@ export class SchedulerDriver {
       case 'ERROR':
         return scheduler.error?.(this, notice.message);
       case 'HEARTBEAT':
-        return undefined;
+        return scheduler.othersWait?.(this, notice.othersWait === true);
     }
   }
 

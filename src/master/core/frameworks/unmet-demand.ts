@@ -10,6 +10,7 @@ import type { MasterEffect } from '../events.js';
 import { info, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { agentsText, amountText, cutName } from '../views/why/text.js';
+import { checkContentionSoon } from './contention.js';
 
 /** Minimum time between two checks, of any framework. */
 const INTERVAL_MS = 100;
@@ -22,6 +23,7 @@ const MAX_NAMED = 10;
 
 /** Schedules a check, unless an agent can run the tasks of all requests. Call it when a demand was stated. */
 export function checkDemandSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
+  checkContentionSoon(state, framework, effects);
   const { waiting, reported, example } = state.demandChecks;
   const roles = [...framework.demandRoles];
   const isMet = roles.every((role) => state.allocator.demand(framework.id, role).canRunOn(example));

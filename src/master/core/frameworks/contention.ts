@@ -1,0 +1,61 @@
+/**
+ * Tells the frameworks that hold leases whether other frameworks wait with a stated demand. They then return their
+ * leases and idle executors early. The master enforces nothing: preemption does that.
+ */
+import { labelValue } from '../../../protocol/messages/preemption-labels.js';
+import { LEASES_LABEL } from '../../../protocol/messages/scheduler.js';
+import type { MasterEffect } from '../events.js';
+import { toFramework } from '../send.js';
+import type { Framework, MasterState } from '../state.js';
+
+/** A demand that is offered resources within this time is no contention. */
+const DELAY_MS = 20;
+/** How often the end of contention is looked for. */
+const INTERVAL_MS = 200;
+
+function arm({ demandChecks: { contention }, nowMs }: MasterState, ms: number, effects: MasterEffect[]): void {
+  contention.dueMs = nowMs + ms;
+  effects.push({ type: 'SetTimer', timer: 'contention', atMs: contention.dueMs });
+}
+
+/** Call it when a demand was stated. */
+export function checkContentionSoon(state: MasterState, framework: Framework, effects: MasterEffect[]): void {
+  const { holders, asking, dueMs } = state.demandChecks.contention;
+  if (!holders.has(framework) && labelValue(framework.info.labels, LEASES_LABEL) !== undefined) {
+    // Without holders, demand was not followed.
+    if (holders.size === 0) for (const other of state.frameworks.values()) asking.add(other);
+    holders.set(framework, { link: null, isContended: false });
+  }
+  if (holders.size === 0) return;
+  asking.add(framework);
+  if (dueMs > state.nowMs + DELAY_MS) arm(state, DELAY_MS, effects);
+}
+
+function isWaiting({ frameworks, allocator }: MasterState, framework: Framework): boolean {
+  if (frameworks.get(framework.id) !== framework || !framework.active) return false;
+  const roles = [...framework.demandRoles].filter((role) => !framework.suppressedRoles.has(role));
+  return roles.some((role) => allocator.demand(framework.id, role).requests?.some(({ wanted }) => wanted > 0));
+}
+
+/** Sends a heartbeat to each holder for which the answer has changed, or which has a new connection. */
+export function checkContention(state: MasterState, effects: MasterEffect[]): void {
+  const { contention } = state.demandChecks;
+  const { holders, asking } = contention;
+  // With two that wait, each holder has another one.
+  const waiting: Framework[] = [];
+  for (const framework of asking) {
+    if (!isWaiting(state, framework)) asking.delete(framework);
+    else if (waiting.push(framework) === 2) break;
+  }
+  for (const [holder, told] of holders) {
+    const isContended = waiting.some((other) => other !== holder);
+    if (state.frameworks.get(holder.id) !== holder) holders.delete(holder);
+    else if (told.link !== holder.link || told.isContended !== isContended) {
+      holders.set(holder, { link: holder.link, isContended });
+      toFramework(holder, { type: 'HEARTBEAT', othersWait: isContended }, effects);
+    }
+  }
+  contention.dueMs = Infinity;
+  if (holders.size === 0) asking.clear();
+  else if (asking.size > 0) arm(state, INTERVAL_MS, effects);
+}
