@@ -24,7 +24,7 @@ const FOR_NODE = ['self/stat', 'meminfo', 'cpuinfo', 'stat', 'loadavg', 'uptime'
 await ensureModules();
 await ensureDist();
 ensureAddon();
-const ground = mkdtempSync('/tmp/mete-portable-');
+const ground = mkdtempSync(join('/tmp', 'mete-portable-'));
 try {
   const [proc, TMPDIR] = [join(ground, 'proc'), join(ground, 'T').padEnd(TMPDIR_LENGTH, 'T')];
   mkdirSync(join(proc, 'self'), { recursive: true });

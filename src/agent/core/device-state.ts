@@ -8,20 +8,7 @@ import type { Resource } from '../../protocol/messages/common.js';
 import { type Device, deviceVariables, type DeviceView } from '../../resources/devices.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
-import type { AgentState, Executor, Task } from './state.js';
-
-/** A task, an executor with devices among its own resources, or the id of a standalone container. */
-export type DeviceHolder = Task | Executor | string;
-
-export interface DeviceState {
-  all: readonly Device[];
-  /** By the id of the device. */
-  readonly holders: Map<string, DeviceHolder>;
-  /** Executors that lack devices for themselves or for queued tasks, oldest first. */
-  readonly waiting: Set<Executor>;
-  /** Whether the master knows the present devices and holders. */
-  isReported: boolean;
-}
+import type { AgentState, DeviceHolder, DeviceState, Executor, Task } from './state.js';
 
 export function isTask(holder: DeviceHolder): holder is Task {
   return typeof holder !== 'string' && 'stage' in holder;

@@ -15,13 +15,15 @@ import { resourcesToMessages } from '../../resources/message-form.js';
 import { withAtMost } from '../../resources/limit-scalar.js';
 import { checkpointExecutor } from './checkpoint.js';
 import {
-  deviceCounts, type DeviceHolder, type DeviceState, devicesOfTask, freeDevices, hold, isActive, isTask, variablesIn,
+  deviceCounts, devicesOfTask, freeDevices, hold, isActive, isTask, variablesIn,
 } from './device-state.js';
 import type { AgentEvent, Effects } from './events.js';
 import { deliver, executorExited } from './executors.js';
 import { startExecutor } from './launch.js';
 import { log, sendToMaster } from './send.js';
-import { agentIdOf, type AgentState, droppedState, type Executor, type Task } from './state.js';
+import {
+  agentIdOf, type AgentState, type DeviceHolder, type DeviceState, droppedState, type Executor, type Task,
+} from './state.js';
 import { updateByAgent } from './task-status.js';
 
 type Claimant = Task | Executor;

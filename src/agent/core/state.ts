@@ -19,10 +19,10 @@ import type {
   TaskState,
   TaskStatus,
 } from '../../protocol/messages/task.js';
+import type { Device } from '../../resources/devices.js';
 import type { Resources } from '../../resources/resources.js';
 import type { ResolvedConfig } from './config.js';
 import type { Deadlines } from './deadlines.js';
-import type { DeviceState } from './device-state.js';
 import type { RandomState } from './random.js';
 import type { UpdateStreams } from './status-updates.js';
 
@@ -144,6 +144,19 @@ export interface PendingOperation {
   /** Time of the next retry, and its backoff; Infinity while disconnected. */
   dueMs: number;
   pauseMs: number;
+}
+
+/** A task, an executor with devices among its own resources, or the id of a standalone container. */
+export type DeviceHolder = Task | Executor | string;
+
+export interface DeviceState {
+  all: readonly Device[];
+  /** By the id of the device. */
+  readonly holders: Map<string, DeviceHolder>;
+  /** Executors that lack devices for themselves or for queued tasks, oldest first. */
+  readonly waiting: Set<Executor>;
+  /** Whether the master knows the present devices and holders. */
+  isReported: boolean;
 }
 
 export interface AgentState {

@@ -74,7 +74,7 @@ export function socketPath(directory: string, name: string): SocketPath {
     return through(pathOfOpenFile(descriptor, directory), () => closeSync(descriptor));
   }
   // TMPDIR may itself be too long. Only this user can enter the new directory.
-  const own = mkdtempSync('/tmp/mete-link-');
+  const own = mkdtempSync(join('/tmp', 'mete-link-'));
   symlinkSync(resolve(directory), join(own, 'to'));
   return through(join(own, 'to'), () => rmSync(own, { recursive: true, force: true }));
 }

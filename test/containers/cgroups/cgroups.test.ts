@@ -109,7 +109,8 @@ describe('containers in cgroups', { skip: NO_CGROUPS, timeout: 60_000 }, () => {
   });
 
   test('[C76] an executor gets no more CPU time than its cpus', async () => {
-    const count = 'const end = Date.now() + 1000; while (Date.now() < end); console.log(process.cpuUsage().user)';
+    const count = 'const before = process.cpuUsage(), end = Date.now() + 1000; while (Date.now() < end); ' +
+      'console.log(process.cpuUsage(before).user)';
     assert.equal(await (await start('slow', `node -e '${count}'`, { ...limits, cpus: 0.2 })).ended, 0);
     assert.ok(Number(stdoutOf('slow')) < 600_000, `${stdoutOf('slow')} µs of a second`);
   });

@@ -21,7 +21,8 @@ import type { AgentContainer, AgentOperatorCallBody } from '../../../protocol/me
 import type { Resource } from '../../../protocol/messages/common.js';
 import { deviceVariables } from '../../../resources/devices.js';
 import type { ContainerId, ExecutorId } from '../../../protocol/schema/schema.js';
-import { type DeviceState, pickDevices } from '../../core/device-state.js';
+import { pickDevices } from '../../core/device-state.js';
+import type { DeviceState } from '../../core/state.js';
 import type { ParentContainer } from './open-process.js';
 
 export type StandaloneLaunch = AgentOperatorCallBody<'LAUNCH_CONTAINER'>;

@@ -120,7 +120,7 @@ class Client implements RegistryHttp {
       if (isPlainServer(error)) return plain;
       // HTTPS may take another route than HTTP, or the proxy may refuse the tunnel. Then only a response tells.
       const status = proxyFor(plain) === null ? undefined : await statusAt(plain).catch(() => undefined);
-      if (status === 200 || status === 401) return plain;
+      if (status === 200 || status === 401 || status === 404) return plain;
       throw error;
     }
   }
