@@ -14,6 +14,14 @@ export function phaseMs(run: RunRecord | undefined, metric: string, phase: (type
   return phase === 'cold' ? samples[0]! : summarize(samples.slice(samples.length >> 1)).median;
 }
 
+/** A duration in the largest unit in which it is at least 1, so that it fits into a column. */
+function shown(timeMs: number | null): string {
+  if (timeMs === null) return '–';
+  if (timeMs >= 1000) return `${digits(timeMs / 1000)} s`;
+  if (timeMs >= 1) return duration(timeMs, 'ms');
+  return duration(timeMs, timeMs >= 1e-3 ? 'us' : 'ns');
+}
+
 const WIDTHS = [9, 9, 6, 9, 9, 6, 10];
 
 function line(name: string, cells: readonly string[] = []): string {
@@ -24,8 +32,7 @@ export function overviewText(problem: Problem, record: BenchRecord): string {
   const runs = record.runs.filter((run) => run.problem === problem.name);
   const engines = ['native', 'typescript'].map((name) => runs.find(({ contender }) => contender === name));
   const size = runs[0]?.size ?? {};
-  const body = Object.entries(problem.metrics).flatMap(([name, { unit, group }]) => {
-    const shown = (timeMs: number | null): string => (timeMs === null ? '–' : duration(timeMs, unit));
+  const body = Object.entries(problem.metrics).flatMap(([name, { group }]) => {
     const cells = PHASES.flatMap((phase) => {
       const [native = null, typescript = null] = engines.map((run) => phaseMs(run, name, phase));
       const ratio = native === null || typescript === null ? '–' : times(typescript / native);

@@ -113,17 +113,24 @@ export class AgentColumns {
     for (const index of this.numbers.values()) yield this.at(index);
   }
 
-  /** Gives an id its number; `add` or `forget` follows. */
-  name(id: string, index: number): void {
-    this.numbers.set(id, index);
-  }
-
-  forget(id: string): void {
-    this.numbers.delete(id);
+  /** Gives new ids their numbers; `add` follows for each. Returns an id that exists or is repeated, and names none. */
+  name(ids: readonly string[], indexes: readonly number[]): string | undefined {
+    const { numbers } = this;
+    const before = numbers.size;
+    for (let row = 0; row < ids.length; row++) {
+      const id = ids[row]!;
+      // One lookup for each id; the rare failure repairs the entry.
+      if (numbers.set(id, indexes[row]!).size === before + row + 1) continue;
+      for (const named of ids.slice(0, row)) numbers.delete(named);
+      if (numbers.has(id)) numbers.set(id, this.ids.indexOf(id));
+      return id;
+    }
+    this.reserve(numbers.size);
+    return undefined;
   }
 
   /** Makes room for the numbers below `count`. */
-  reserve(count: number): void {
+  private reserve(count: number): void {
     if (count <= this.grantee.length) return;
     const size = Math.max(64, this.grantee.length * 2, count);
     this.ordinals = grown(Float64Array, this.ordinals, size);
@@ -139,7 +146,7 @@ export class AgentColumns {
     this.isAllGranted = grown(Uint8Array, this.isAllGranted, size);
   }
 
-  /** Fills the row of an agent without holdings and available resources. REQUIRES: `name` and `reserve`. */
+  /** Fills the row of an agent without holdings and available resources. REQUIRES: `name`. */
   add(index: number, id: string, hostname: string, ordinal: number, profile: AgentProfile): void {
     this.ids[index] = id;
     this.hostnames[index] = hostname;
@@ -157,7 +164,7 @@ export class AgentColumns {
   }
 
   remove(index: number): void {
-    this.forget(this.ids[index]!);
+    this.numbers.delete(this.ids[index]!);
     this.removals++;
     this.ids[index] = '';
     this.records[index] = undefined;

@@ -78,18 +78,20 @@ export class ResultCache<T> {
 /** Results of a function of two values. */
 class PairCache<T> {
   private readonly entries = new Array<{ a: Resources; b: Resources; result: T } | undefined>(SLOTS);
+  private last: { a: Resources; b: Resources; result: T } | undefined;
 
   constructor(private readonly compute: (a: Resources, b: Resources) => T) {}
 
   of(a: Resources, b: Resources): T {
+    if (this.last?.a === a && this.last.b === b) return this.last.result;
     const first = slotOf(a);
     const second = slotOf(b);
     if (first < 0 || second < 0) return this.compute(a, b);
     const slot = (Math.imul(first, 31) + second) & (SLOTS - 1);
     const known = this.entries[slot];
-    if (known !== undefined && isSame(known.a, a) && isSame(known.b, b)) return known.result;
+    if (known !== undefined && isSame(known.a, a) && isSame(known.b, b)) return (this.last = known).result;
     const result = this.compute(a, b);
-    this.entries[slot] = { a, b, result };
+    this.entries[slot] = this.last = { a, b, result };
     return result;
   }
 }
@@ -111,7 +113,11 @@ export class CachedArithmetic {
   private readonly changes = new PairCache(changeOf);
   private readonly values = new ResultCache((resources) => resources);
   private readonly sums = new PairCache((a, b) => a.plus(b));
-  private readonly differences = new PairCache((a, b) => ({ left: a.minus(b), isContained: a.contains(b) }));
+  private readonly ownParts = new ResultCache((resources) => resources.nonShared());
+  private readonly differences = new PairCache((a, b) => {
+    const own = b.nonShared();
+    return { left: a.minus(own), isContained: a.contains(own) };
+  });
 
   /** One value for equal ones. */
   share(resources: Resources): Resources {
@@ -128,8 +134,12 @@ export class CachedArithmetic {
     return b.isEmpty ? a : this.sums.of(a, b);
   }
 
-  /** `a` minus `b`, and whether `a` contains `b`. */
-  minus(a: Resources, b: Resources): { readonly left: Resources; readonly isContained: boolean } {
+  nonShared(resources: Resources): Resources {
+    return this.ownParts.of(resources);
+  }
+
+  /** `a` minus the part of `b` that is not shared, and whether `a` contains that part. */
+  without(a: Resources, b: Resources): { readonly left: Resources; readonly isContained: boolean } {
     return this.differences.of(a, b);
   }
 }

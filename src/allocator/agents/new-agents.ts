@@ -32,7 +32,7 @@ export function addAgent(state: AllocatorState, options: AgentOptions): void {
 /** Adds all agents of a batch or none. `field` names the ids in errors. */
 export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids'): void {
   if (batch.ids.length === 0) return;
-  const profile = admit(state, batch, field);
+  const profile = admit(state, batch);
   const indexes = takeNumbers(state, batch.ids, field);
   listPendingAgents(state, state.agents.size - indexes.length);
   countTotals(state, profile.total, indexes.length);
@@ -49,7 +49,7 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
 /** Adds an agent without holdings and available resources: the caller books `used`, and recounts what is available. */
 export function insertAgent(state: AllocatorState, options: AgentOptions, used: readonly Used[]): AgentRecord {
   const batch = batchOf(options, used);
-  const profile = admit(state, batch, 'id');
+  const profile = admit(state, batch);
   const index = takeNumbers(state, batch.ids, 'id')[0]!;
   countTotals(state, profile.total, 1);
   fillRow(state, { index }, batch, 0, profile);
@@ -57,15 +57,18 @@ export function insertAgent(state: AllocatorState, options: AgentOptions, used: 
 }
 
 /** Checks a batch against the state, and returns its profile. */
-function admit(state: AllocatorState, batch: AgentBatch, field: string): AgentProfile {
+function admit(state: AllocatorState, batch: AgentBatch): AgentProfile {
   const { ids, used = [], capabilities } = batch;
   /** One entry for each value in a row of equal ones. */
   const values: Used[] = [];
+  let last: Resources | undefined;
   for (const list of used) {
     if (list.length > 1) checkSum(list);
-    for (const entry of list) if (entry.resources !== values.at(-1)?.resources) values.push(entry);
+    for (const entry of list) {
+      if (entry.resources !== last) values.push(entry);
+      last = entry.resources;
+    }
   }
-  for (const id of ids) if (state.agents.has(id)) throw alreadyExists(field, id);
   checkUnavailability('unavailability', batch.unavailability ?? null);
   const total = state.arithmetic.share(batch.total);
   state.totals.check('total', NO_QUANTITIES, scalarsOf([[total, ids.length]]));
@@ -79,21 +82,13 @@ function admit(state: AllocatorState, batch: AgentBatch, field: string): AgentPr
   };
 }
 
-/** Gives numbers to new ids. This is the last check: it rejects an id that is in the list twice. */
-function takeNumbers(state: AllocatorState, ids: readonly string[], field: string): number[] {
-  const { agents, agentIds } = state;
-  const before = agents.size;
+/** Gives numbers to new ids. This is the last check. */
+function takeNumbers({ agents, agentIds }: AllocatorState, ids: readonly string[], field: string): number[] {
   const indexes = ids.map(() => agentIds.take());
-  for (let row = 0; row < ids.length; row++) {
-    const id = ids[row]!;
-    agents.name(id, indexes[row]!);
-    if (agents.size === before + row + 1) continue;
-    for (const named of ids) agents.forget(named);
-    for (const taken of indexes.reverse()) agentIds.giveBack(taken);
-    throw alreadyExists(field, id);
-  }
-  agents.reserve(agents.size);
-  return indexes;
+  const repeated = agents.name(ids, indexes);
+  if (repeated === undefined) return indexes;
+  for (const taken of indexes.reverse()) agentIds.giveBack(taken);
+  throw alreadyExists(field, repeated);
 }
 
 function countTotals(state: AllocatorState, total: Resources, agents: number): void {

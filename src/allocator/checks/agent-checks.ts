@@ -52,7 +52,7 @@ export function checkAgentBatch(batch: unknown): void {
   let last: Used | undefined;
   checkList('used', columnOf('used', used, ids.length), (field, list) => {
     // Most entries differ from the one before only in the framework.
-    const [first] = Array.isArray(list) && list.length === 1 ? (list as (Used | undefined)[]) : [];
+    const first = Array.isArray(list) && list.length === 1 ? (list[0] as Used | undefined) : undefined;
     if (last !== undefined && first?.role === last.role && first.resources === last.resources) {
       if (typeof first.frameworkId === 'string' && first.frameworkId !== '') return;
     }

@@ -73,16 +73,16 @@ export function recountAvailable(state: AllocatorState, agent: AgentRef): void {
   const { agents, arithmetic } = state;
   const { index } = agent;
   const { total } = agents.profiles[index]!;
-  const own = total.nonShared();
+  const own = arithmetic.nonShared(total);
   let left = own;
   agents.overcommitted[index] = 0;
   // One holding at a time: in the sum of several, ports that are held twice would count once.
   for (const held of agents.holdingsOf(index)) {
-    const rest = arithmetic.minus(left, held.nonShared());
+    const rest = arithmetic.without(left, held);
     if (!rest.isContained) agents.overcommitted[index] = 1;
     left = rest.left;
   }
-  agents.setAvailable(index, own === total ? left : left.plus(total.sharedOnly()));
+  agents.setAvailable(index, own.lots.length === total.lots.length ? left : left.plus(total.sharedOnly()));
   sendAvailable(state, agent);
 }
 

@@ -63,8 +63,9 @@ export class EngineProgram {
   }
 
   private writeVector(ops: Float64Array, vector: Vector): void {
-    const { kinds } = this.engine;
-    for (let k = 0; k < kinds; k++) ops[this.at++] = vector[k] ?? 0;
+    const { at, engine: { kinds } } = this;
+    for (let k = 0; k < kinds; k++) ops[at + k] = vector[k] ?? 0;
+    this.at = at + kinds;
   }
 
   setTotals(totals: Vector): void {
@@ -132,9 +133,12 @@ export class EngineProgram {
     ops[this.at++] = Op.HOLD;
     ops[this.at++] = client;
     ops[this.at++] = grants;
-    const { kinds } = this.engine;
-    for (let k = 0; k < kinds; k++) ops[this.at++] = sign * vector[k]!;
-    for (let k = 0; k < kinds; k++) ops[this.at++] = sign * governed[k]!;
+    const { at, engine: { kinds } } = this;
+    for (let k = 0; k < kinds; k++) {
+      ops[at + k] = sign * vector[k]!;
+      ops[at + kinds + k] = sign * governed[k]!;
+    }
+    this.at = at + 2 * kinds;
   }
 
   /** The client returns all that its last grant took from the agent; `refusal` (-1: none) is what it declines. */
