@@ -1,6 +1,6 @@
 /** The methods of HierarchicalAllocator that only read its state: views, explanations, metrics and snapshots. */
 import { validateRole } from '../resources/role-name.js';
-import { agentOf, frameworkOf } from './checks/checks.js';
+import { agentIndexOf, agentOf, frameworkOf } from './checks/checks.js';
 import type { EngineCounters } from './engine/engine.js';
 import * as frameworks from './roles/frameworks.js';
 import * as inverse from './offers/inverse-offers.js';
@@ -9,6 +9,7 @@ import type { InverseOfferResponse } from './model.js';
 import { isPlanning, plannedStartOf, type PlannedStartView } from './planner/state/view.js';
 import { explainPlan, type PlanExplanation } from './planner/state/what-if.js';
 import { type Precedence, precedenceOf } from './explain/precedence.js';
+import { isWhitelisted } from './program/send.js';
 import * as runs from './run.js';
 import type { AllocatorSnapshot } from './snapshot/snapshot-format.js';
 import { takeSnapshot } from './snapshot/snapshot.js';
@@ -127,6 +128,11 @@ export abstract class AllocatorQueries {
   /** A view of an agent. Throws UNKNOWN_AGENT. */
   agent(agentId: string): AgentView {
     return viewAgent(this.state, agentOf(this.state, agentId));
+  }
+
+  /** As `agent(agentId).whitelisted`, without a view. */
+  isWhitelisted(agentId: string): boolean {
+    return isWhitelisted(this.state, { index: agentIndexOf(this.state, agentId, 'agentId') });
   }
 
   /** A view of a framework. Throws UNKNOWN_FRAMEWORK. */

@@ -15,6 +15,9 @@ import { isUntouched, recoverUntouched, untouchedAgent } from './untouched-offer
 /** The agent of an offer that changed since it was made. */
 const OTHER = -1;
 
+/** Offers of more than one in so many agents are recovered in the order of the columns. */
+const DENSE = 8;
+
 /** Offers by their position in a call. */
 interface Returned {
   readonly field: string;
@@ -59,12 +62,26 @@ function recover(state: AllocatorState, returned: Returned, filters: Filters | n
   const slots = new Int32Array(2 * returned.count);
   const others = takeBack(state, returned, slots);
   const deadlineMs = filterDeadlineMs(state, filters);
+  if (returned.count * DENSE > state.agents.capacity) sortByAgent(slots, state.agents.capacity);
   for (let at = 0; at < slots.length; at += 2) {
     if (slots[at] !== OTHER) recoverUntouched(state, slots[at]!, state.clientsByIndex[slots[at + 1]!]!, deadlineMs);
   }
   for (const { frameworkId, agentId, role, resources, planned } of others) {
     recoverResources(state, frameworkId, agentId, role, resources, filters, true, planned);
   }
+}
+
+/** The order of untouched offers has no effect, and that of a run would miss the cache for each agent. */
+function sortByAgent(slots: Int32Array, capacity: number): void {
+  const clients = new Int32Array(capacity).fill(OTHER);
+  for (let at = 0; at < slots.length; at += 2) if (slots[at] !== OTHER) clients[slots[at]!] = slots[at + 1]!;
+  let at = 0;
+  for (let index = 0; index < capacity; index++) {
+    if (clients[index] === OTHER) continue;
+    slots[at++] = index;
+    slots[at++] = clients[index]!;
+  }
+  slots.fill(OTHER, at);
 }
 
 /** Empties the slots of untouched offers, and notes agent and client of each. Checks the others and returns them. */

@@ -122,7 +122,7 @@ export function addAgent(state: MasterState, agent: Agent, link: LinkRecord | nu
   state.recoveredAgents.delete(agent.id);
   state.allocator.addAgent({ id: agent.id, ...allocatorAgent(agent), used: allocationsOf(agent) });
   const { hostname } = agent.info;
-  if (!state.allocator.agent(agent.id).whitelisted) {
+  if (!state.allocator.isWhitelisted(agent.id)) {
     info(effects, 'agent is not on the whitelist', { agent: agent.id, hostname });
   }
   const machine = machineOf(state.maintenance, hostname, agent.ip);
