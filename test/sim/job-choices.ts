@@ -5,7 +5,7 @@ import type { JobCall } from '../../src/jobs/core/events.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
 import { HEALTHS, planLabels } from '../../src/sim/cluster/task-behavior.js';
 
-export const NAMES = ['web', 'sweep', 'db', 'report', 'cron', 'app'] as const;
+export const NAMES = ['web', 'sweep', 'db', 'report', 'cron', 'app', 'store', 'node'] as const;
 export type Name = (typeof NAMES)[number];
 
 /** That of the job `cron`. */
@@ -32,6 +32,10 @@ function fieldsOf(name: Name, random: Random): Partial<JobSpec> {
       return serviceFields(random);
     case 'db':
       return { ...serviceFields(random), unreachable: 'wait' };
+    case 'store':
+      return { restart: 'always', role: 'db', volume: { path: 'data', size: '10MB' } };
+    case 'node':
+      return { restart: 'always', everyAgent: true, ports: ['http'], hostPorts: { http: 31099 } };
     case 'app':
       return { ...serviceFields(random), after: { sweep: 'succeeded' } };
     case 'sweep':
@@ -62,7 +66,7 @@ export function randomSpec(random: Random, name: Name): JobSpec {
   return checkJob({
     name,
     command: 'x',
-    count: random.whole(1, 6),
+    ...(name === 'node' ? {} : { count: random.whole(1, 6) }),
     resources: { cpus: 0.25, mem: 16 },
     labels: { ...labels, health },
     notify: { url: 'http://hooks.invalid/' },

@@ -16,6 +16,7 @@ const PERIOD_MS = 60_000;
 /** How often the plays reached what the checks are about. */
 const COVERED = [
   'tasks', 'runs', 'omitted', 'delays', 'moves', 'rollbacks', 'notified', 'followers', 'files', 'rejected',
+  'volumes',
 ] as const;
 export type Coverage = Record<(typeof COVERED)[number], number>;
 
@@ -41,6 +42,7 @@ export class JobInvariants {
   private readonly usedResults = new Map<string, string>();
   /** The descriptions that had a listed instance, by their labels, which are random. */
   private readonly healthyLabels = new Set<string>();
+  private readonly volumes = new Map<string, { readonly id: string; readonly agentId: AgentId }>();
   /** The versions of all jobs after the last event, and the file of that event. */
   private versions = '';
   private lastFile: JobCall | null = null;
@@ -74,8 +76,9 @@ export class JobInvariants {
     this.launched.set(taskId, task);
     this.coverage.tasks++;
     const tasks = this.running().get(name) ?? [];
-    const isExcused = !/^(db|cron)\./.test(name) && tasks.some(({ agentId }) => this.wasUnreachable(agentId));
+    const isExcused = !/^(db|cron|store)\./.test(name) && tasks.some(({ agentId }) => this.wasUnreachable(agentId));
     if (tasks.length > 1 && !isExcused) this.fail(`${name} runs as ${tasks.map((one) => one.taskId).join()}`);
+    if (name.startsWith('store.')) this.checkVolume(task);
     const parallel = [...this.running().keys()].filter((other) => other.startsWith('cron.')).length;
     if (parallel > PARALLELISM) this.fail(`${parallel} instances of cron run`);
     if (!name.startsWith('sweep.') && task.maxCompletionTimeMs !== undefined) this.fail(`${taskId} has a time limit`);
@@ -84,6 +87,18 @@ export class JobInvariants {
     const first = this.runs.get(`${name} ${time}`);
     if (first !== undefined && this.isOnce) this.fail(`the run at ${time} has started as ${first} and as ${taskId}`);
     this.runs.set(`${name} ${time}`, taskId);
+  }
+
+  /** An index gets another volume only if its agent has lost the first one. Plays delete no job with volumes. */
+  private checkVolume({ name, taskId, agentId, resources = [] }: TaskInfo): void {
+    const id = resources.find(({ disk }) => disk?.persistence !== undefined)?.disk?.persistence?.id;
+    if (id === undefined) return this.fail(`${taskId} has no volume`);
+    const first = this.volumes.get(name);
+    this.volumes.set(name, { id, agentId });
+    if (first?.id === id) this.coverage.volumes++;
+    const agent = first === undefined ? undefined : this.cluster.master.state.agents.get(first.agentId);
+    const isThere = agent?.checkpointed.lots.some(({ descriptor }) => descriptor.disk?.persistence?.id === first?.id);
+    if (first?.id !== id && isThere === true) this.fail(`${taskId} has left its volume ${first?.id}`);
   }
 
   /** A file that is rejected, or applied a second time, changes nothing. */
@@ -129,7 +144,7 @@ export class JobInvariants {
         this.sparedUntil.set(taskId, this.world.nowMs + shutdownDelayMsOf(spec));
         if (phase !== 'stopping' || isCall) continue;
         if (isMoving) this.coverage.moves++;
-        const least = countOf(spec) - maxUnavailableOf(spec);
+        const least = (spec.everyAgent === true ? 0 : countOf(spec)) - maxUnavailableOf(spec);
         if (job.healthy < least) this.fail(`${taskId} stops, and leaves ${job.healthy} healthy instances`);
       }
     }

@@ -43,10 +43,11 @@ function isSteady({ stored: { spec: { labels = {} } } }: Job): boolean {
 }
 
 /** Exactly the wanted instances run, are healthy, and have the current revision. */
-function isServing({ stored, instances }: Job, tasks: readonly string[]): boolean {
-  const count = countOf(stored.spec);
+function isServing({ stored, instances }: Job, tasks: readonly string[], agents: number): boolean {
+  const { everyAgent = false } = stored.spec;
+  const count = everyAgent ? agents : countOf(stored.spec);
   return instances.size === count && tasks.length === count && [...instances.values()].every((instance) =>
-    instance.index < count && instance.isHealthy && instance.revision === stored.revision &&
+    (everyAgent || instance.index < count) && instance.isHealthy && instance.revision === stored.revision &&
     tasks.includes(instance.taskId!));
 }
 
@@ -131,7 +132,7 @@ class Play {
   run(): JobPlay {
     const { world, cluster, random } = this;
     const agents = random.whole(2, 4);
-    for (let n = 1; n <= agents; n++) cluster.addAgent(`a${n}`, 'cpus:12;mem:4096;ports:[31000-31099]');
+    for (let n = 1; n <= agents; n++) cluster.addAgent(`a${n}`, 'cpus:12;mem:4096;disk:500;ports:[31000-31099]');
     // A few jobs get many changes.
     const names = Array.from({ length: random.whole(1, 4) }, () => random.pick(NAMES));
     const faults = random.chance(0.25) ? MILD_FAULTS : FAULTS;
@@ -286,7 +287,7 @@ class Play {
       const isDue = job.stored.pending !== undefined && obstacleFor(jobs.state, job) === null;
       if (isDue) left.push(`${name} is not updated`);
       const isSettled = isService(job.stored.spec) && job.stored.stopped !== true && !job.isHeld
-        ? !isSteady(job) || (!jobs.state.updating.has(job) && isServing(job, tasks))
+        ? !isSteady(job) || (!jobs.state.updating.has(job) && isServing(job, tasks, cluster.agents.size))
         : this.hasEnded(job, tasks);
       if (!isSettled) left.push(`${name}: ${job.healthy} healthy, ${JSON.stringify(job.counts)}, runs ${tasks.join()}`);
     }

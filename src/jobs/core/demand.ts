@@ -2,14 +2,15 @@
  * The demand of the jobs (docs/run/queue.md). It is derived from their instances: after every event, the master gets
  * the requests of each job that has changed.
  */
-import type { QueuedRequestMessage } from '../../protocol/messages/demand.js';
+import type { DemandRequestMessage, QueuedRequestMessage } from '../../protocol/messages/demand.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { FAILURES_TO_AVOID } from './failing-agents.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
-import { isService } from './policies.js';
+import { isService, volumeMbOf } from './policies.js';
 import { type ControllerState, isStartable, type Job, lastRunOf, requestIdOf, roleOf } from './state.js';
 
 /** The number of requests in one call. */
@@ -37,6 +38,16 @@ function placesOf({ stored: { spec }, instances }: Job): { runningOn: AgentId[];
   return places;
 }
 
+/** Instances that are bound to an agent wait for that one. The others need disk for their volume, too. */
+function tasksIn(spec: JobSpec, id: string): DemandRequestMessage {
+  const request = requestOf(spec);
+  const [, kind, agentId] = id.split('/');
+  if (kind === 'on') return { ...request, agentId: agentId as AgentId };
+  if (spec.volume === undefined) return request;
+  const disk = (request.resources['disk'] ?? 0) + volumeMbOf(spec.volume.size);
+  return { ...request, resources: { ...request.resources, disk } };
+}
+
 /**
  * The request with the name of the job counts its running tasks. Instances whose launch is being stored still wait,
  * since their offer is open. A job without waiting or running instances has no request.
@@ -57,7 +68,7 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
     const waiting = waitingIds.has(id) ? placement.waiting.get(id) : undefined;
     const [first] = waiting ?? [];
     return {
-      ...requestOf(spec),
+      ...tasksIn(spec, id),
       role: roleOf(job),
       id,
       count: waiting?.size ?? 0,

@@ -1,10 +1,10 @@
 /** Launches waiting instances on offers. Each offer names its request. A launch is stored before it is accepted. */
-import type { OfferMessage } from '../../protocol/messages/offer.js';
+import type { OfferMessage, OperationMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { OfferId, TaskId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import { call } from '../../framework/driver/core/calls.js';
-import { mayRunOn, type Share, shareOf } from '../../framework/task/core/template.js';
+import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import { stateDemand } from './demand.js';
 import type { ControllerEffects } from './events.js';
 import { exclude } from './failing-agents.js';
@@ -12,19 +12,26 @@ import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
 import { type ControllerState, type Instance, isStartable, type Job, roleOf, setPhase, setTask } from './state.js';
 import { sizeOf, taskOf, templateOf } from './task.js';
+import { shareWithVolume, withVolume } from './volumes.js';
 
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
 const TASKS_PER_OFFER = 500;
 const SIZE_PER_OFFER = 2 ** 23;
+
+export interface Launch {
+  readonly task: TaskInfo;
+  /** The operations that create its volume. */
+  readonly before: readonly OperationMessage[];
+}
 
 /** Uses or declines every offer. */
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {
   const unused: OfferId[] = [];
   for (const offer of offers) {
     const job = state.jobs.get(offer.request?.split('/')[0] ?? '');
-    const tasks = job === undefined ? [] : tasksOn(state, job, offer, effects);
-    if (tasks.length === 0) unused.push(offer.id);
-    else state.continuations.push({ type: 'launch', offerId: offer.id, tasks });
+    const launches = job === undefined ? [] : tasksOn(state, job, offer, effects);
+    if (launches.length === 0) unused.push(offer.id);
+    else state.continuations.push({ type: 'launch', offerId: offer.id, launches });
   }
   if (unused.length === 0) return;
   // First the agents that jobs could not use, so that they are not offered again.
@@ -39,21 +46,22 @@ function roomOn({ stored, instances }: Job, { agentId }: OfferMessage): number {
   return room;
 }
 
-function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): TaskInfo[] {
+function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
   const { spec } = job.stored;
   const template = templateOf(spec);
   state.changedDemand.add(job);
   if (!isStartable(job) || roleOf(job) !== (offer.allocationInfo?.role ?? '*')) return [];
   const room = mayRunOn(template, offer) ? Math.min(roomOn(job, offer), TASKS_PER_OFFER) : 0;
-  const tasks: TaskInfo[] = [];
+  const tasks: Launch[] = [];
   let left = resourcesFromMessages(offer.resources);
   for (const instance of job.placement.waiting.get(offer.request!) ?? []) {
     if (instance.phase !== 'ready') continue;
-    const share = tasks.length < room && tasks.length * sizeOf(spec) <= SIZE_PER_OFFER ? shareOf(template, left) : null;
+    const hasRoom = tasks.length < room && tasks.length * sizeOf(spec) <= SIZE_PER_OFFER;
+    const share = hasRoom ? shareWithVolume(state, instance, offer.agentId, left) : null;
     if (share === null && tasks.length === 0) exclude(state, job, offer.agentId, effects);
     if (share === null) break;
-    left = left.minus(share.resources);
-    tasks.push(newTask(state, instance, offer, share));
+    left = left.minus(share.resources).minus(share.disk);
+    tasks.push(withVolume(state, instance, newTask(state, instance, offer, share), share.disk));
   }
   return tasks;
 }

@@ -122,11 +122,12 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
 /** Accepts the offer with the tasks that are still wanted. Without a connection the offer is void. */
 function launchStored(
   state: ControllerState,
-  { offerId, tasks }: Extract<Continuation, { type: 'launch' }>,
+  { offerId, launches }: Extract<Continuation, { type: 'launch' }>,
   effects: ControllerEffects,
 ): void {
   const { scheduler } = state;
-  const wanted = tasks.filter(({ taskId }) => state.byTask.get(taskId)?.phase === 'storing');
+  const current = launches.filter(({ task }) => state.byTask.get(task.taskId)?.phase === 'storing');
+  const wanted = current.map(({ task }) => task);
   const isOpen = scheduler.offers.has(offerId);
   for (const { taskId } of wanted) {
     const instance = state.byTask.get(taskId)!;
@@ -139,7 +140,8 @@ function launchStored(
   const offerIds = [offerId];
   // Other instances may need the rest, and the master offers it again only if they do.
   const filters = { refuseSeconds: 0 };
-  const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: wanted } }];
+  const launch = { type: 'LAUNCH' as const, launch: { taskInfos: wanted } };
+  const operations = [...current.flatMap(({ before }) => before), launch];
   if (wanted.length === 0) call(scheduler, { type: 'DECLINE', offerIds, filters }, effects);
   else call(scheduler, { type: 'ACCEPT', offerIds, operations, filters }, effects);
 }

@@ -5,7 +5,7 @@
 import type { TimeZones } from '../../base/cron.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
+import type { TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
 import type {
   Address, EndedTask, StoredJob, StoredRun, StoredVersion, StoredVolume,
@@ -14,6 +14,7 @@ import type { Resources } from '../../resources/resources.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
 import type { FailingAgents, Placement } from './placement.js';
+import type { Launch } from './launch.js';
 import { countOf } from './policies.js';
 
 /**
@@ -56,7 +57,7 @@ export interface Instance {
   isSurplus: boolean;
   /** A user has stopped this index. */
   isCancelled: boolean;
-  /** The first port of its last task, if that has failed; else 0. The next task gets higher ones. */
+  /** The highest port of its last task, if that has failed; else 0. The next task gets higher ones. */
   failedPort: number;
   /** While `stopping`: its task is not killed before this time. */
   killMs: number;
@@ -125,7 +126,7 @@ export interface Job {
 
 /** What happens when a write is stored. */
 export type Continuation =
-  | { readonly type: 'launch'; readonly offerId: OfferId; readonly tasks: readonly TaskInfo[] }
+  | { readonly type: 'launch'; readonly offerId: OfferId; readonly launches: readonly Launch[] }
   | { readonly type: 'acknowledge'; readonly status: TaskStatus }
   | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
@@ -334,8 +335,10 @@ export function isStartable({ refusal }: Job): boolean {
 }
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */
-export function requestIdOf({ job, failedOn }: Instance): string {
-  const { name } = job.stored.spec;
+export function requestIdOf(instance: Instance): string {
+  const { job: { stored: { spec: { name } } }, failedOn } = instance;
+  const home = homeOf(instance);
+  if (home !== null) return `${name}/on/${home}`;
   return failedOn === null ? name : `${name}/not/${failedOn}`;
 }
 

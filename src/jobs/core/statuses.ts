@@ -143,7 +143,8 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     startAgain(state, instance, 0, effects);
     return;
   }
-  instance.failedPort = Object.values(address?.ports ?? {})[0] ?? 0;
+  const chosen = Object.entries(address?.ports ?? {}).filter(([name]) => spec.hostPorts?.[name] === undefined);
+  instance.failedPort = Math.max(0, ...chosen.map(([, port]) => port));
   if (runningMs !== null && state.nowMs - runningMs >= RECOVERED_MS) instance.failures = 0;
   const restart = restartOf(spec);
   if (end === 'failed' || (end === 'finished' && restart === 'always')) instance.failures++;

@@ -2,35 +2,73 @@
  * Persistent volumes: one for each index of a job. The first launch of an index reserves disk and creates its volume,
  * which is stored before. From then on the index runs only on that agent.
  */
+import { type Share, shareOf } from '../../framework/task/core/template.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { OperationMessage } from '../../protocol/messages/offer.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { StoredVolume } from '../../protocol/stored/jobs.js';
+import { scalarLot } from '../../resources/lot.js';
+import { resourcesToMessages } from '../../resources/message-form.js';
+import { Resources } from '../../resources/resources.js';
+import { isPlain } from '../../resources/task-resources.js';
 import type { AgentList } from './agent-watch.js';
+import type { Launch } from './launch.js';
 import { notify } from './notify.js';
-import { volumeNameOf } from './policies.js';
-import { amend, type ControllerState, type Instance, type Job, volumeOf } from './state.js';
+import { volumeMbOf, volumeNameOf } from './policies.js';
+import { amend, type ControllerState, homeOf, type Instance, type Job, updateRequest, volumeOf } from './state.js';
+import { templateOf } from './task.js';
 
 export function idOf({ resource }: StoredVolume): string {
   return resource.disk?.persistence?.id ?? '';
 }
 
-/** Records the volume of an instance, and returns the operations that create it. REQUIRES: it has its task. */
-export function createVolume(state: ControllerState, instance: Instance, disk: Resource): OperationMessage[] {
-  const { job, index, taskId, agentId } = instance;
-  const { spec: { role = '*', volume: { path } = { path: '' } }, volumes = [] } = job.stored;
+/**
+ * What an instance takes from an offer; null if it cannot use it. `disk` becomes its volume; it is empty if the
+ * instance has or needs none.
+ */
+export function shareWithVolume(
+  state: ControllerState,
+  instance: Instance,
+  agentId: AgentId,
+  offered: Resources,
+): (Share & { readonly disk: Resources }) | null {
+  const { spec } = instance.job.stored;
+  if ((homeOf(instance) ?? agentId) !== agentId || !isVolumeReady(state, instance)) return null;
+  let disk = Resources.EMPTY;
+  if (spec.volume !== undefined && volumeOf(instance) === undefined) {
+    const sizeMilli = 1000 * volumeMbOf(spec.volume.size);
+    const disks = offered.lots.filter((one) => one.descriptor.name === 'disk' && isPlain(one));
+    const lot = disks.find(({ amountMilli }) => amountMilli >= sizeMilli);
+    if (lot === undefined) return null;
+    disk = Resources.of([scalarLot(lot.descriptor, sizeMilli)]);
+  }
+  const share = shareOf(templateOf(spec), offered.minus(disk), { fixed: spec.hostPorts, above: instance.failedPort });
+  return share === null ? null : { ...share, disk };
+}
+
+/** Adds the volume of an instance to its task. If that is new, it is recorded, and made of `disk`. */
+export function withVolume(state: ControllerState, instance: Instance, task: TaskInfo, disk: Resources): Launch {
+  const { job, index } = instance;
+  const { spec: { role = '*', volume }, volumes = [] } = job.stored;
+  if (volume === undefined) return { task, before: [] };
+  const mount = { containerPath: volumeNameOf(volume.path), mode: 'RW' as const };
+  const mounting = (resource: Resource): TaskInfo =>
+    ({ ...task, resources: [...(task.resources ?? []), { ...resource, disk: { ...resource.disk, volume: mount } }] });
+  const known = volumeOf(instance);
+  if (known !== undefined) return { task: mounting(known.resource), before: [] };
+  const plain = resourcesToMessages(disk)[0]!;
   const principal = state.principal === null ? {} : { principal: state.principal };
-  const isReserved = (disk.reservations ?? []).length > 0;
-  const reserved = isReserved ? disk : { ...disk, reservations: [{ type: 'DYNAMIC' as const, role, ...principal }] };
-  const volume = { containerPath: volumeNameOf(path), mode: 'RW' as const };
-  const resource = { ...reserved, disk: { persistence: { id: taskId!, ...principal }, volume } };
-  amend(state, job, { volumes: [...volumes, { index, agentId: agentId!, resource, reserved: !isReserved }] });
-  const create = { type: 'CREATE' as const, create: { volumes: [resource] } };
-  return isReserved ? [create] : [{ type: 'RESERVE', reserve: { resources: [reserved] } }, create];
+  const isReserved = (plain.reservations ?? []).length > 0;
+  const reserved = isReserved ? plain : { ...plain, reservations: [{ type: 'DYNAMIC' as const, role, ...principal }] };
+  const resource = { ...reserved, disk: { persistence: { id: task.taskId, ...principal }, volume: mount } };
+  amend(state, job, { volumes: [...volumes, { index, agentId: task.agentId, resource, reserved: !isReserved }] });
+  const before: OperationMessage[] = isReserved ? [] : [{ type: 'RESERVE', reserve: { resources: [reserved] } }];
+  return { task: mounting(resource), before: [...before, { type: 'CREATE', create: { volumes: [resource] } }] };
 }
 
 /** Whether an instance can start as far as its volume is concerned: it has none yet, or its agent has confirmed it. */
-export function isVolumeReady({ agents }: ControllerState, instance: Instance): boolean {
+function isVolumeReady({ agents }: ControllerState, instance: Instance): boolean {
   const volume = volumeOf(instance);
   return volume === undefined || agents?.get(volume.agentId)?.volumes.includes(idOf(volume)) === true;
 }
@@ -73,4 +111,7 @@ export function checkVolumes(
   });
   if (kept.length === volumes.length && kept.every((volume, i) => volume === volumes[i])) return;
   amend(state, job, { volumes: kept.length === 0 ? undefined : kept });
+  // Its agent may have been excluded while the volume was not confirmed.
+  job.placement.excluded.clear();
+  for (const instance of job.instances.values()) updateRequest(state, instance);
 }

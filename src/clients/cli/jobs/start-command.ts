@@ -108,7 +108,8 @@ async function submit(
     if (spec === null) throw tooLarge(files);
     return submitJob(spec, await connectJobs(task, context), driver !== null, context);
   }
-  const started = refusalOf(task) ?? (await startDetached(own, files, await connectJobs(task, context), context));
+  const named = { ...own, givenName: name };
+  const started = refusalOf(task) ?? (await startDetached(named, files, await connectJobs(task, context), context));
   if (typeof started === 'number') return started;
   const { detach } = await import('./detached/detach.js');
   const args = [...argumentsOf(request, files), ...driver.args];

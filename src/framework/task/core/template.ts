@@ -89,22 +89,37 @@ export function mayRunOn(template: TaskTemplate, offer: AgentFacts): boolean {
   return hasAttributes(offer, template);
 }
 
-/** The first free ports of an offer; null if there are fewer. */
-function portsIn(offered: Resources, count: number): number[] | null {
+export interface PortChoice {
+  /** The numbers that some ports must have, by name. */
+  readonly fixed?: Readonly<Record<string, number>> | undefined;
+  /** The others get the first free numbers above this one, and then the lowest. */
+  readonly above?: number;
+}
+
+/** The ports of an offer for these names; null if it lacks some. Whether it has the fixed ones is not checked. */
+function portsIn(offered: Resources, names: readonly string[], { fixed = {}, above = 0 }: PortChoice): number[] | null {
+  const given = new Map(Object.entries(fixed));
+  const reserved = new Set(given.values());
+  const count = names.length - given.size;
   const found: number[] = [];
-  for (const { descriptor, ranges: pairs } of offered.lots) {
-    if (descriptor.name !== 'ports') continue;
-    for (let i = 0; i < pairs.length; i += 2) {
-      for (let port = pairs[i]!; port <= pairs[i + 1]! && found.length < count; port++) found.push(port);
+  for (const [least, most] of [[above + 1, Infinity], [0, above]] as const) {
+    for (const { descriptor, ranges: pairs } of offered.lots) {
+      if (descriptor.name !== 'ports') continue;
+      for (let i = 0; i < pairs.length; i += 2) {
+        const last = Math.min(pairs[i + 1]!, most);
+        for (let port = Math.max(pairs[i]!, least); port <= last && found.length < count; port++) {
+          if (!reserved.has(port)) found.push(port);
+        }
+      }
     }
   }
-  return found.length < count ? null : found;
+  return found.length < count ? null : names.map((name) => given.get(name) ?? found.shift()!);
 }
 
 /** What a task takes from offered resources; null if it does not fit. */
-export function shareOf(template: TaskTemplate, offered: Resources): Share | null {
+export function shareOf(template: TaskTemplate, offered: Resources, choice: PortChoice = {}): Share | null {
   const { ports: names = [] } = template;
-  const ports = names.length === 0 ? [] : portsIn(offered, names.length);
+  const ports = names.length === 0 ? [] : portsIn(offered, names, choice);
   if (ports === null) return null;
   const needs = needsOf(template);
   const wanted = ports.length === 0 ? needs : needs.plus(Resources.of([ranges('ports', ports.map((p) => [p, p]))]));

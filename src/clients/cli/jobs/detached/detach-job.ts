@@ -131,9 +131,13 @@ async function submitModule(
   const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
   if (!isAsked) {
     if (!(await hasOnlyNewAgents(client))) return { refusal: 'the master or an agent is an older release' };
-    if (whole !== null || inputs.length === 0) return startDetached(own, [...code, ...inputs], client, context);
+    const givenName = config.name;
+    if (whole !== null || inputs.length === 0) {
+      return startDetached({ ...own, givenName }, [...code, ...inputs], client, context);
+    }
     const { directory } = module;
-    return submitWithInputs({ fields: fieldsOf(given, module, []), code, inputs, config, directory }, client, context);
+    const named = { ...fieldsOf(given, module, []), givenName };
+    return submitWithInputs({ fields: named, code, inputs, config, directory }, client, context);
   }
   const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
   if (spec === null) throw tooLarge(code);

@@ -7,6 +7,7 @@ import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
+import { NAME } from '../../../../framework/task/core/check-task.js';
 import { checkJob } from '../../../../jobs/core/check-job.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
 import { type CommandContext, ExitCode } from '../../context.js';
@@ -22,7 +23,7 @@ import type { PackedFile } from '../detached/package.js';
 import { embedded } from '../sent-files.js';
 import { reasonOfWaiting } from '../waiting.js';
 import { jobLine } from './describe.js';
-import { changeJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
+import { changeJob, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -99,6 +100,18 @@ async function withPredecessors(request: MasterClient, spec: JobSpec, context: C
   return { ...spec, after };
 }
 
+/** The command that has started a service or a schedule also ships its next version. */
+async function createOrUpdate(request: MasterClient, spec: JobSpec, { err }: CommandContext): Promise<JobSummary> {
+  const { name, restart, schedule } = spec;
+  const former = restart === 'always' || schedule !== undefined ? await findJob(request, name) : null;
+  const isSameKind = restart === 'always' ? former?.service : typeof former?.schedule === 'string';
+  if (former === null || isSameKind !== true) return (await request('/jobs', spec)) as JobSummary;
+  const job = (await request(`/jobs/${name}?version=${former.version}`, spec)) as JobSummary;
+  if (job.version !== former.version) err(`mete: ${name} is now at version ${job.version}`);
+  else err(`mete: ${name} is unchanged${job.service ? `; mete restart ${name} replaces its instances` : ''}`);
+  return job;
+}
+
 /** Passes on whole lines, so that those of different instances do not mix. */
 function lineWriter({ write, writeErr }: CommandContext, isAlone: boolean): Pick<FollowedJob, 'write' | 'onEnd'> {
   const rests = { stdout: new Map<string, Uint8Array>(), stderr: new Map<string, Uint8Array>() };
@@ -141,7 +154,7 @@ export async function submitJob(
   context: CommandContext,
 ): Promise<number> {
   const { name, count, service, schedule, changed } =
-    (await request('/jobs', await withPredecessors(request, spec, context))) as JobSummary;
+    await createOrUpdate(request, await withPredecessors(request, spec, context), context);
   if (detach || service || schedule !== null) {
     context.out(name);
     return ExitCode.OK;
@@ -168,9 +181,28 @@ export interface Refusal {
   readonly refusal: string;
 }
 
-/** Submits a detached job for which no flag has asked the master. Throws MeteError UNAVAILABLE. */
+/**
+ * Adds a job under the name that the user gave, unless that is taken or invalid; then under that of its description.
+ */
+async function createNamed(request: MasterClient, spec: JobSpec, given: string | undefined): Promise<JobSummary> {
+  const former = given === undefined || !NAME.test(given) ? undefined : await findJob(request, given);
+  if (former === null || (former !== undefined && hasEnded(former) && !former.service && former.schedule === null)) {
+    try {
+      return (await request('/jobs', { ...spec, name: given })) as JobSummary;
+    } catch (error) {
+      // Another command was faster, or the job is that of another principal.
+      if (!(error instanceof MeteError) || !['NOT_AVAILABLE', 'FORBIDDEN'].includes(error.code)) throw error;
+    }
+  }
+  return (await request('/jobs', spec)) as JobSummary;
+}
+
+/**
+ * Submits a detached job for which no flag has asked the master. The field `givenName` is `--name`. Throws MeteError
+ * UNAVAILABLE.
+ */
 export async function offerJob(
-  fields: Fields,
+  { givenName, ...fields }: Fields,
   files: readonly PackedFile[],
   { request }: JobClient,
 ): Promise<JobSummary | Refusal> {
@@ -178,7 +210,8 @@ export async function offerJob(
   if (!(await request('/jobs').then(() => true, () => false))) return { refusal: 'the master does not take jobs' };
   try {
     const spec = specOf(fields, files);
-    return spec === null ? { refusal: 'its files exceed 256 KiB' } : ((await request('/jobs', spec)) as JobSummary);
+    if (spec === null) return { refusal: 'its files exceed 256 KiB' };
+    return await createNamed(request, spec, givenName as string | undefined);
   } catch (error) {
     if (!(error instanceof MeteError) || error.code === 'UNAVAILABLE') throw error;
     return { refusal: `the master cannot take it: ${error.reason}` };

@@ -1,0 +1,102 @@
+/** The job controller on a simulated cluster: instances that are bound to an agent or a port. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkJob } from '../../../src/jobs/core/check-job.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import type { AgentId } from '../../../src/protocol/schema/schema.js';
+import { refuses } from '../../resources/refuses.js';
+import { ControlledCluster } from './controlled-cluster.js';
+
+const WEB: JobSpec = { name: 'web', command: 'x', restart: 'always' };
+const DB: JobSpec = { ...WEB, role: 'db', count: 2, volume: { path: 'data', size: '600MB' } };
+
+/** `INDEX AGENT VOLUME` of each task. */
+function places(on: ControlledCluster): string[] {
+  return on.infos().map(({ name, agentId, resources = [] }) =>
+    `${name} ${agentId} ${resources.flatMap(({ disk }) => disk?.persistence?.id ?? []).join()}`).sort();
+}
+
+function idOf(on: ControlledCluster, name: string): AgentId {
+  return on.cluster.agents.get(name)!.process.state.info.id!;
+}
+
+test('an index keeps its volume through an update, a stop, scaling and a failover', () => {
+  const on = new ControlledCluster(3);
+  on.applyAll([DB]);
+  on.advance(10_000);
+  const before = places(on);
+  assert.deepEqual(before.map((place) => /^web\.(\d) \S+ web\.\1\./.test(place)), [true, true]);
+  on.applyAll([{ ...DB, command: 'y' }]);
+  on.advance(30_000);
+  assert.deepEqual([places(on), on.launched.length], [before, 4]);
+  on.call({ type: 'SCALE', name: 'web', count: 1 });
+  on.call({ type: 'STOP', name: 'web' });
+  on.failOver();
+  on.advance(10_000);
+  on.applyAll([{ ...DB, suspend: false }]);
+  on.advance(10_000);
+  assert.deepEqual(places(on), before);
+  assert.match(on.call({ type: 'APPLY', spec: { ...DB, role: 'other' } }).message, /has volumes/);
+  assert.match(on.call({ type: 'REMOVE', name: 'web' }).message, /mete delete --volumes/);
+});
+
+test('an instance waits for the agent of its volume until that is marked gone', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...DB, count: 1 }]);
+  on.advance(10_000);
+  const agentId = idOf(on, 'a1');
+  on.cluster.addAgent('a2', 'cpus:8;mem:4096;disk:1000');
+  on.cluster.operate({ type: 'DRAIN_AGENT', agentId });
+  on.advance(60_000);
+  const waits = `instance 0 waits for resources on agent ${agentId}, which has its volume`;
+  assert.deepEqual([places(on), on.job().message], [[], waits]);
+  on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
+  on.advance(10_000);
+  assert.deepEqual(on.view().volumes!.map(({ agent_id: id }) => id), [idOf(on, 'a2')]);
+  assert.match(on.job().message, /is lost; the instance gets an empty one/);
+});
+
+test('a service on every agent follows the agents that join and drain', () => {
+  const on = new ControlledCluster(3, ['rack:r1', 'rack:r2', 'rack:r1']);
+  const spec = { ...WEB, everyAgent: true, constraints: { rack: 'r1' } };
+  const agents = (): unknown[] => on.infos().map(({ agentId }) => agentId).sort();
+  const ids = (...names: string[]): unknown[] => names.map((name) => idOf(on, name)).sort();
+  on.applyAll([spec]);
+  on.advance(10_000);
+  assert.deepEqual(agents(), ids('a1', 'a3'));
+  on.cluster.addAgent('a4', 'cpus:8;mem:4096', 'rack:r1');
+  on.cluster.operate({ type: 'DRAIN_AGENT', agentId: idOf(on, 'a1') });
+  on.advance(10_000);
+  on.applyAll([{ ...spec, command: 'y' }]);
+  on.failOver();
+  on.advance(40_000);
+  assert.deepEqual([agents(), on.job().state, on.job().count], [ids('a3', 'a4'), 'RUNNING', 2]);
+  assert.deepEqual(on.infos().map(({ command }) => command?.value), ['y', 'y']);
+});
+
+test('a fixed port is used once on each agent, and a container port is mapped to it', () => {
+  const on = new ControlledCluster(2);
+  const ports = { ports: ['admin', 'http'], hostPorts: { http: 31000 }, containerPorts: { http: 80 } };
+  on.applyAll([{ ...WEB, ...ports, image: 'nginx', count: 3, health: { type: 'tcp', port: 'http' } }]);
+  on.advance(10_000);
+  assert.deepEqual([on.job().healthy, new Set(on.infos().map(({ agentId }) => agentId)).size], [2, 2]);
+  assert.match(on.job().message, /waits for resources on an agent with port 31000 free/);
+  const { container, healthCheck } = on.infos()[0]!;
+  const mappings = [{ hostPort: 31001, containerPort: 31001 }, { hostPort: 31000, containerPort: 80 }];
+  assert.deepEqual([container?.networkInfos?.[0]?.portMappings, healthCheck?.tcp?.port], [mappings, 80]);
+});
+
+test('fields of placement that cannot work are rejected with a fix', () => {
+  for (const [fields, wanted] of [
+    [{ ...DB, role: '*' }, 'a volume is reserved for a role'],
+    [{ ...DB, volume: { path: '../x', size: '1GB' } }, 'write a name'],
+    [{ ...DB, volume: { path: '/data', size: '1GB' } }, 'with an `image` also an absolute path'],
+    [{ ...DB, volume: { path: 'data', size: 'large' } }, 'write 10GB'],
+    [{ ...DB, update: { maxSurge: 1 } }, 'bound to its agent'],
+    [{ ...DB, count: 501 }, 'from 0 to 500'],
+    [{ everyAgent: true, count: 2 }, 'the job has `everyAgent`'],
+    [{ hostPorts: { http: 80 } }, 'add this name to `ports`'],
+    [{ ports: ['http'], containerPorts: { http: 80 } }, 'give an `image`'],
+    [{ parallelism: 2 }, 'all instances of a service run'],
+  ] as const) refuses('INVALID_ARGUMENT', () => checkJob({ ...WEB, ...fields }), wanted);
+});
