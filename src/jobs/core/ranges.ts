@@ -30,7 +30,7 @@ const RANGE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
   'name', 'command', 'args', 'count', 'restart', 'retries', 'unreachable', 'after', 'schedule', 'timezone',
   'concurrencyPolicy', 'startingDeadline', 'killTimeout', 'resources', 'env', 'secrets', 'files', 'stdin',
   'constraints', 'maxPerAgent', 'role', 'priority', 'preemptible', 'minRuntime', 'user', 'timeout', 'notify', 'labels',
-  'suspend',
+  'suspend', 'gpuModel',
 ]);
 
 /** The variables that the agent sets for each index. */

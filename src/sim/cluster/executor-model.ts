@@ -5,6 +5,7 @@
 import type { DriverEffect, DriverEvent, LinkId } from '../../base/core.js';
 import { nameSalt } from '../../base/mix32.js';
 import type { ExecutorCall, ExecutorEvent } from '../../protocol/messages/messages.js';
+import { rangeOf, succeededLabel } from '../../protocol/messages/ranges.js';
 import type { ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import {
   isTerminal, type Reason, type TaskInfo, type TaskState, type TaskStatus,
@@ -232,6 +233,18 @@ function endTask(state: ExecutorModelState, at: number, taskId: TaskId, end: Tas
   effects.push({ type: 'ClearTimer', timer: `end ${taskId}` }, { type: 'ClearTimer', timer: `kill ${taskId}` });
 }
 
+/**
+ * How many indices of a range succeed at once, before the one that follows the plan of the task. Null: the first index
+ * runs alone, as on an older agent.
+ */
+export function succeededInRange(info: TaskInfo): number | null {
+  const range = rangeOf(info);
+  const salt = nameSalt(info.taskId) >>> 0;
+  if (range === null || salt % 8 === 0) return null;
+  const followers = range.last - range.first;
+  return salt % 8 < 3 ? (salt >>> 3) % (followers + 1) : followers;
+}
+
 function update(
   state: ExecutorModelState,
   at: number,
@@ -240,6 +253,7 @@ function update(
   effects: Effects,
   reason?: Reason,
 ): void {
+  const succeeded = task.state === 'TASK_STAGING' ? succeededInRange(task.info) : null;
   task.state = taskState;
   const { executorId, containerId } = state.config;
   const status: TaskStatus = {
@@ -250,6 +264,7 @@ function update(
     timestamp: at / 1000,
     uuid: makeUuid(nameSalt(containerId), state.updates++),
     ...(reason === undefined ? {} : { reason }),
+    ...(succeeded === null ? {} : { labels: [succeededLabel(Array<number>(succeeded).fill(1))] }),
     ...(task.healthy === undefined ? {} : { healthy: task.healthy }),
     ...(task.healthy === false ? { message: 'TCP connection failed' } : {}),
   };

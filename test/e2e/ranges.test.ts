@@ -1,0 +1,98 @@
+/** Arrays of short commands with real processes: each index looks like a task, and runs once through crashes. */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { findLauncher } from '../../src/containers/launch/program.js';
+import type { JobView } from '../../src/protocol/job-responses.js';
+import { releasedProgram, RELEASES } from '../compat/released-program.js';
+import { type Cluster, PORTABLE, startCluster } from './cluster.js';
+import { type Ground, openGround, waitFor } from './ground.js';
+
+const native = { skip: findLauncher() === null && 'the native launcher is not built here' };
+
+let ground: Ground;
+let cluster: Cluster;
+before(async () => {
+  ground = await openGround();
+  const masterFlags = ['--work-dir', join(ground.directory, 'master')];
+  cluster = await startCluster(ground, PORTABLE, { agents: 1, resources: 'cpus:2;mem:1024', masterFlags });
+});
+after(() => ground.close());
+
+const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });
+const jobOf = (name: string): Promise<JobView> => cluster.ask<JobView>(`/jobs/${name}`);
+const until = (name: string, what: string, holds: (job: JobView) => boolean): Promise<JobView> =>
+  waitFor(what, () => jobOf(name).then((job) => (holds(job) ? job : null), () => null), () => jobOf(name));
+
+/** Submits an array whose script begins by recording its index. Returns a function that reads the records. */
+async function submit(name: string, count: number, text: string, ...flags: string[]): Promise<() => number[]> {
+  const [script, starts] = [join(ground.directory, `${name}.sh`), join(ground.directory, `${name}.starts`)];
+  writeFileSync(script, `echo $METE_INDEX >> ${starts}\n${text}\n`);
+  await mete('run', '-d', '--name', name, '--count', `${count}`, '--file', script, ...flags, '--', 'sh', `${name}.sh`);
+  return () => (existsSync(starts) ? readFileSync(starts, 'utf8').trim().split('\n').map(Number) : []);
+}
+
+const sorted = (numbers: number[]): number[] => numbers.sort((a, b) => a - b);
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
+
+test('each index has its status, output, files, kill, retry and history', native, async () => {
+  const fixed = join(ground.directory, 'fixed');
+  const starts = await submit('each', 300, `echo out $METE_INDEX; echo $METE_INDEX > result
+    [ -e ${fixed} ] || case $METE_INDEX in 150) exit 3;; 170) exec sleep 1000;; esac`);
+  const { instances } = await until('each', 'all but the long index', (job) => job.succeeded === 298 && job.failed > 0);
+  const inRange = instances.find(({ state, task_id: id }) => state === 'SUCCEEDED' && id?.includes('@'));
+  const index = inRange?.index ?? assert.fail('no index ran in a range');
+  assert.equal(await mete('logs', `each.${index}`), `out ${index}\n`);
+  assert.equal(await mete('files', `each.${index}`, 'result'), `${index}\n`);
+  assert.equal(instances.find((one) => one.index === 150)?.message, 'Command exited with status 3');
+  await until('each', 'the long index', ({ running }) => running === 1);
+  assert.equal(await mete('logs', 'each.170'), 'out 170\n');
+  await mete('kill', 'each.170');
+  await until('each', 'the kill', ({ state }) => state === 'FAILED');
+  writeFileSync(fixed, '');
+  await mete('retry', 'each');
+  await mete('wait', 'each');
+  const expected = sorted([...upTo(300), 150, 170]);
+  assert.deepEqual(sorted(starts()), expected);
+  const rows = (await mete('history', 'each', '--all')).trim().split('\n').slice(1).map((row) => row.split('\t'));
+  assert.deepEqual(sorted(rows.map(([, name]) => Number(name!.slice('each.'.length)))), expected);
+  await cluster.isIdle();
+});
+
+test('only the index that exceeds the timeout fails', native, async () => {
+  const starts = await submit('late', 150, '[ $METE_INDEX != 120 ] || exec sleep 1000', '--timeout', '3secs');
+  const { instances, succeeded } = await until('late', 'the end', ({ state }) => state === 'FAILED');
+  assert.deepEqual([succeeded, instances[0]?.index, sorted(starts())], [149, 120, upTo(150)]);
+  assert.match(instances[0]!.message, /time limit/);
+});
+
+test('each index runs once through crashes of the master, the agent and the command host', native, async () => {
+  const count = 3000;
+  const starts = await submit('crash', count, 'echo $METE_INDEX');
+  const progress = (least: number): Promise<unknown> => waitFor(`${least} starts`, () => starts().length >= least);
+  await progress(300);
+  await cluster.restartMaster();
+  await progress(1000);
+  const agent = cluster.agents[0]!;
+  agent.running.child.kill('SIGKILL');
+  await agent.running.ended;
+  await cluster.restart(agent);
+  await progress(1800);
+  const host = ground.processes().find(({ command }) => command.endsWith(' executor'));
+  if (host !== undefined) process.kill(host.pid, 'SIGKILL');
+  const { succeeded } = await until('crash', 'the end', ({ state }) => state === 'SUCCEEDED' || state === 'FAILED');
+  assert.deepEqual([succeeded, sorted(starts())], [count, upTo(count)]);
+  // The master no longer lists this index.
+  assert.equal(await mete('logs', 'crash.1500'), '1500\n');
+});
+
+test('an agent of the last release runs one index in each task', native, async (t) => {
+  const released = await releasedProgram(RELEASES.at(-1)!);
+  if ('missing' in released) return t.skip(released.missing);
+  await cluster.addAgent(['--attributes', 'age:old'], released);
+  const starts = await submit('mixed', 110, 'echo $METE_INDEX', '--constraint', 'age=old');
+  await mete('wait', 'mixed');
+  assert.deepEqual(sorted(starts()), upTo(110));
+  assert.equal(await mete('logs', 'mixed.105'), '105\n');
+});
