@@ -1,0 +1,21 @@
+/** Random plays of the queue. A violation prints its seed; METE_SEED and METE_RUNS select others. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { playQueue } from './queue-plays.js';
+
+const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
+const RUNS = Number(process.env['METE_RUNS'] ?? 60);
+
+test(`in ${RUNS} random plays the laws of the queue hold`, (t) => {
+  const sums = new Map<string, number>();
+  const failures: string[] = [];
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
+    // A single play prints its course.
+    const { failure, seen } = playQueue(seed, RUNS === 1 ? (line) => t.diagnostic(line) : undefined);
+    if (failure !== null) failures.push(`seed ${seed}: ${failure}`);
+    for (const [name, count] of Object.entries(seen)) sums.set(name, (sums.get(name) ?? 0) + count);
+  }
+  t.diagnostic(JSON.stringify(Object.fromEntries(sums)));
+  assert.deepEqual(failures, []);
+  if (RUNS >= 60) for (const [name, sum] of sums) assert.ok(sum > 0, `the plays had no ${name}`);
+});
