@@ -36,6 +36,7 @@ import resourceLabels from './resource-labels/scenario.js';
 import resources from './resources/scenario.js';
 import security from './security/scenario.js';
 import statedDemand from './stated-demand/scenario.js';
+import submissions from './submissions/scenario.js';
 import suppressOffers from './suppress-offers/scenario.js';
 import taskHistory from './task-history/scenario.js';
 import taskLife from './task-life/scenario.js';
@@ -67,6 +68,7 @@ export const PROBLEMS: readonly Problem[] = [
   placeRequests,
   preemption,
   plan,
+  submissions,
   fairGate,
   calls,
   codec,

@@ -163,6 +163,7 @@ function joinSubqueue(state: AllocatorState, board: Board, entry: QueuedEntry): 
   const compare = comparison(rankingOf(state, board, subqueue));
   subqueue.entries.splice(insertionPoint(subqueue.entries, (other) => compare(other, entry) < 0), 0, entry);
   entry.subqueue = subqueue;
+  board.space.index.admit(entry.work.need);
 }
 
 function leaveSubqueue(board: Board, entry: QueuedEntry): void {
@@ -180,9 +181,14 @@ function leaveSubqueue(board: Board, entry: QueuedEntry): void {
 }
 
 /** Sorts the requests by their present ages and promises. */
-export function sortSubqueues(state: AllocatorState, board: Board): void {
+export function sortSubqueues(state: AllocatorState, board: Board, isNewBoard = false): void {
   for (const subqueue of board.subqueuesByKey.values()) {
-    subqueue.entries = ordered(subqueue.entries, rankingOf(state, board, subqueue));
+    const ranking = rankingOf(state, board, subqueue);
+    const { entries } = subqueue;
+    // Only a promise takes a request out of the order of arrival, and only to the front.
+    const [first, second] = entries;
+    const isSorted = ranking.order === 'fifo' && (second === undefined || comparison(ranking)(first!, second) < 0);
+    if (!isSorted || isNewBoard) subqueue.entries = ordered(entries, ranking);
   }
 }
 

@@ -85,6 +85,12 @@ export class PlanSpace {
     return this.free.hasPools || this.index.isUseful(0, agent);
   }
 
+  /** Whether no task that the space knows can start now. */
+  get isFull(): boolean {
+    for (let agent = 0; agent < this.agents; agent++) if (this.isUseful(agent)) return false;
+    return true;
+  }
+
   /** Plans up to `count` tasks of work that is no gang now, on these agents: those with pools first, then in order. */
   placeOn(work: PlannedWork, count: number, agents: readonly number[]): Slot[] {
     if (work.spread?.isEven !== true) return this.placeEach(work, count, 0, withPoolsFirst(work, agents));

@@ -15,6 +15,9 @@ import { isOverdue, ordered } from './request-order.js';
 import { type RoleTurn, RoleTurns } from './role-turns.js';
 import { TimeLine } from './time-line.js';
 
+/** After so many requests of a subqueue, a plan checks whether anything is free. */
+const FULL_CHECK = 64;
+
 /** What a role has in a plan so far. */
 interface Progress {
   /** The slots that the plan before has promised, until the role has its turn. */
@@ -98,7 +101,11 @@ class Planner<R extends WaitingTasks> {
     const broken = this.keepPromises(new Map(promises.map(({ request, slots }) => [request.id, slots])));
     for (let turn = this.turns.next(); turn !== null; turn = this.turns.next()) {
       // A request that gets no slot does not change which subqueue has its turn.
-      while (this.takeTurn(turn) === 0 && turn.role.tier !== undefined && turn.left > 0);
+      while (this.takeTurn(turn) === 0 && turn.role.tier !== undefined && turn.left > 0) {
+        // The others could only start now.
+        if (turn.at % FULL_CHECK === 0 && turn.at >= (turn.role.depth ?? Infinity) && this.space.isFull) turn.left = 0;
+        if (turn.left === 0) break;
+      }
     }
     return { due: this.due, later: this.later, broken };
   }

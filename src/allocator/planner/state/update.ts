@@ -135,6 +135,6 @@ export function boardWith(
     return request === undefined || slots.length === 0 ? [] : [{ request, slots, isPromised }];
   });
   for (const { request, slots } of board.later) board.space.occupy(request.work, slots);
-  sortSubqueues(state, board);
+  sortSubqueues(state, board, true);
   return board;
 }
