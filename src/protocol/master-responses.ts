@@ -176,6 +176,8 @@ export interface AgentJson extends AwaitedAgentJson {
   readonly active: boolean;
   readonly connected: boolean;
   readonly deactivated: boolean;
+  /** Why jobs avoid it; absent if they do not. */
+  readonly failing?: string;
   readonly drain_info?: { readonly state?: string };
   readonly estimated_drain_start_time_seconds?: number;
   readonly registered_time: number;

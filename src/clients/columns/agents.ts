@@ -40,12 +40,17 @@ export const DEVICE_COLUMNS = {
   holder: { title: 'Task', value: holderOf },
 } as const satisfies Readonly<Record<string, SharedColumn<DeviceJson>>>;
 
+function activityOf({ active, failing }: AgentJson): string {
+  if (!active) return 'inactive';
+  return failing === undefined ? 'active' : 'failing';
+}
+
 const COLUMNS = {
   id: { title: 'ID', value: ({ id }) => id, format: 'id' },
   host: { title: 'Agent', heading: 'HOST', value: ({ hostname, port }) => hostPort(hostname, port) },
   state: { title: 'State', value: agentState },
   /** Whether it gets offers. */
-  activity: { title: 'State', value: ({ active }) => (active ? 'active' : 'inactive') },
+  activity: { title: 'State', value: activityOf },
   cpus: useOf('cpus', 'CPUs'),
   gpus: useOf('gpus', 'GPUs'),
   mem: useOf('mem', 'Memory'),
@@ -78,9 +83,10 @@ export const AGENT_LISTS = {
   ],
 } as const satisfies Readonly<Record<string, readonly AgentColumn[]>>;
 
-export function agentState({ active, connected, deactivated, drain_info: drain }: AgentJson): string {
+export function agentState(agent: AgentJson): string {
+  const { connected, deactivated, drain_info: drain } = agent;
   if (drain !== undefined) return (drain.state ?? 'draining').toLowerCase();
   if (deactivated) return 'deactivated';
   if (!connected) return 'disconnected';
-  return active ? 'active' : 'inactive';
+  return activityOf(agent);
 }

@@ -46,6 +46,7 @@ function byReservedRole(resources: Resources): [role: string, resources: Resourc
 export function viewAgent(state: MasterState, agent: Agent, visibility: Visibility = null): AgentJson {
   const { total } = agent;
   const draining = state.draining.get(agent.id);
+  const failing = state.allocator.queue.failureOf(agent.id);
   const used = usedOnAgent(agent);
   const offered = offeredOf(agent);
   const reserved = byReservedRole(total).filter(([role]) => visibility?.role(role) ?? true);
@@ -63,6 +64,7 @@ export function viewAgent(state: MasterState, agent: Agent, visibility: Visibili
     active: agent.active,
     connected: agent.link !== null,
     deactivated: state.deactivatedAgents.has(agent.id),
+    ...(failing === null ? {} : { failing }),
     version: agent.version,
     ...(agent.release === undefined ? {} : { release: agent.release }),
     ...(agent.devices === undefined ? {} : { devices: viewDevices(state, agent, visibility) }),

@@ -13,7 +13,7 @@ import { printableCell } from '../../table.js';
 import type { Remark } from '../../../../jobs/files/foreign-fields.js';
 import { readJobFile } from '../../../../jobs/files/job-file.js';
 import { embedLocal } from '../sent-files.js';
-import { changeLines } from './describe.js';
+import { changeLines, printWarning } from './describe.js';
 import { findJob, type JobSummary } from './requests.js';
 import { userOfJob } from './submit.js';
 
@@ -117,6 +117,7 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
   await reportChanges(flags, context, async (report) => {
     const plans = await apply(null);
     for (const plan of plans) for (const line of planLines(plan, specs.get(plan.name)!)) report(line);
+    for (const plan of plans) printWarning(plan, context);
     const isDryRun = flags.dryRun === true;
     if (plans.some(({ action }) => action !== 'unchanged') && !isDryRun && flags.yes !== true) {
       isApplied = await confirm(context);

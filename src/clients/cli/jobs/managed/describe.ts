@@ -1,6 +1,7 @@
 /** Texts for jobs: their progress, and what a change of a job file changes. */
 import { notifyText } from '../../../columns/jobs.js';
 import type { JobSpec } from '../../../../protocol/messages/job.js';
+import type { CommandContext } from '../../context.js';
 import { printableCell } from '../../table.js';
 import type { JobSummary } from './requests.js';
 
@@ -37,4 +38,9 @@ export function changeLines(before: JobSpec | null, after: JobSpec, fields: read
     const change = before === null ? next : old === next ? 'values change' : `${old} → ${next}`;
     return `  ${name}: ${printableCell(change)}`;
   });
+}
+
+/** Prints why no agent can run a job, if that is so. */
+export function printWarning({ name, warning }: Pick<JobSummary, 'name' | 'warning'>, context: CommandContext): void {
+  if (typeof warning === 'string') context.err(printableCell(`mete: warning: ${name}: ${warning}`));
 }

@@ -22,7 +22,7 @@ import { flagOfField } from '../command-flags.js';
 import type { PackedFile } from '../detached/package.js';
 import { embedded } from '../sent-files.js';
 import { reasonOfWaiting } from '../waiting.js';
-import { jobLine } from './describe.js';
+import { jobLine, printWarning } from './describe.js';
 import { changeJob, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -153,8 +153,9 @@ export async function submitJob(
   detach: boolean,
   context: CommandContext,
 ): Promise<number> {
-  const { name, count, service, schedule, changed } =
-    await createOrUpdate(request, await withPredecessors(request, spec, context), context);
+  const summary = await createOrUpdate(request, await withPredecessors(request, spec, context), context);
+  const { name, count, service, schedule, changed } = summary;
+  printWarning(summary, context);
   if (detach || service || schedule !== null) {
     context.out(name);
     return ExitCode.OK;
@@ -227,6 +228,7 @@ export async function startDetached(
 ): Promise<number | Refusal> {
   const job = await offerJob(fields, files, client);
   if ('refusal' in job) return job;
+  printWarning(job, context);
   context.out(job.name);
   // Scripts read its output at once, which exists when it runs. In a full cluster they go on to submit more.
   const startMs = performance.now();
