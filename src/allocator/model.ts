@@ -206,11 +206,11 @@ export interface RequestRecord extends DemandState {
   readonly excludes: ((agent: ConstrainedAgent & { readonly id: string }) => boolean) | null;
   wanted: number;
   /** With a duration. */
-  ticket?: Ticket;
+  identity?: RequestIdentity;
 }
 
 /** What a request with a duration keeps when its demand is stated again. */
-export interface Ticket {
+export interface RequestIdentity {
   readonly serial: number;
   /** Since when it waits. */
   readonly sinceMs: number;

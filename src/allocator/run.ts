@@ -146,7 +146,7 @@ function cycle(
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (state.awaitingKinds.size > 0) sendAwaiting(state);
   const { plan } = state;
-  const isDeferred = (plan.clients.size > 0 || plan.board !== null) && offerPlanned(state, offers, true);
+  const isDeferred = (plan.clients.size > 0 || plan.cache !== null) && offerPlanned(state, offers, true);
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
   if (candidates === null || candidates.size === state.agents.size) startGangs(state);

@@ -1,6 +1,6 @@
 /**
  * The plan inside the allocator, on random clusters with frameworks that state durations and others that do not. Both
- * engines, a board that is made again in each run, an allocator that is restored from snapshots, and the oracle make
+ * engines, a cache that is made again in each run, an allocator that is restored from snapshots, and the oracle make
  * the same offers; and the invariants of docs/run/plan.md hold.
  */
 import assert from 'node:assert/strict';

@@ -10,7 +10,7 @@ test(`in ${RUNS} random plays the laws of the queue hold`, (t) => {
   const sums = new Map<string, number>();
   const failures: string[] = [];
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
-    // A single play prints its course.
+    // A single play prints its steps.
     const { failure, seen } = playQueue(seed, RUNS === 1 ? (line) => t.diagnostic(line) : undefined);
     if (failure !== null) failures.push(`seed ${seed}: ${failure}`);
     for (const [name, count] of Object.entries(seen)) sums.set(name, (sums.get(name) ?? 0) + count);

@@ -5,7 +5,7 @@ import { releaseRequestRow } from '../filters/constraint-rows.js';
 import { countTasks, isPlanned, sendDemand } from './demand.js';
 import { refreshGang } from './gangs.js';
 import type { Client, PlannedOffer, RequestRecord } from '../model.js';
-import { issueTickets } from '../planner/state/tickets.js';
+import { assignIdentities } from '../planner/state/identities.js';
 import { countOffer, dropQueue } from '../queue/changes.js';
 import type { AllocatorState } from '../state.js';
 
@@ -14,8 +14,8 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
   const before = client.demand;
   dropQueue(state, client);
   if (before === null && demand === null) return;
-  issueTickets(state, client, demand ?? []);
-  if (demand?.some(({ ticket }) => ticket !== undefined) === true) state.plan.clients.add(client);
+  assignIdentities(state, client, demand ?? []);
+  if (demand?.some(({ identity }) => identity !== undefined) === true) state.plan.clients.add(client);
   client.demand = demand;
   refreshGang(state, client);
   sendDemand(state, client);
@@ -26,7 +26,7 @@ export function replaceDemand(state: AllocatorState, client: Client, demand: rea
 
 /** The requests that an offer may be for. Callers that have only planned requests need not say which. */
 function requestsFor(demand: readonly RequestRecord[], planned: PlannedOffer | undefined): readonly RequestRecord[] {
-  if (planned !== undefined) return demand.filter(({ ticket }) => ticket?.serial === planned.serial);
+  if (planned !== undefined) return demand.filter(({ identity }) => identity?.serial === planned.serial);
   return demand.some(isPlanned) && !demand.every(isPlanned) ? demand.filter((one) => !isPlanned(one)) : demand;
 }
 

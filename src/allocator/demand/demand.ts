@@ -15,8 +15,8 @@ import type { AllocatorState } from '../state.js';
 const NEVER: readonly (readonly [kind: number, amount: number])[] = [[0, 2 ** 60]];
 
 /** Whether the plan serves a request, instead of the engine. */
-export function isPlanned({ ticket }: RequestRecord): boolean {
-  return ticket !== undefined;
+export function isPlanned({ identity }: RequestRecord): boolean {
+  return identity !== undefined;
 }
 
 /** After a change of a client's demand. */
@@ -90,7 +90,7 @@ export function stateOf(record: RequestRecord): DemandState {
     const { client: _client, queued: _queued, offered: _offered, charged: _charged, heldSinceMs: _, ...plain } = record;
     return stateOf(plain);
   }
-  const { excludes: _excludes, ticket: _ticket, ...state } = record;
+  const { excludes: _excludes, identity: _ticket, ...state } = record;
   return state;
 }
 

@@ -27,7 +27,7 @@ export function countUnanswered(
     if (agent === undefined) continue;
     const left = amountsFor(resources);
     for (const request of demand) {
-      if (planned === undefined ? isPlanned(request) : planned.serial !== request.ticket?.serial) continue;
+      if (planned === undefined ? isPlanned(request) : planned.serial !== request.identity?.serial) continue;
       const tasks = request.excludes?.(agent) === true ? 0 : countTasks(request, left, request.wanted);
       if (tasks === 0) continue;
       for (const [name, amount] of request.resources) left.set(name, left.get(name)! - tasks * amount);

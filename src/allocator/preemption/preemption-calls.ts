@@ -44,7 +44,7 @@ export interface RequestView {
 }
 
 function waitingRequestOf(record: QueuedRecord): WaitingRequest {
-  return { ...stateOf(record), index: record.ticket.serial, sinceMs: record.ticket.sinceMs };
+  return { ...stateOf(record), index: record.identity.serial, sinceMs: record.identity.sinceMs };
 }
 
 export class PreemptionCalls {
@@ -74,7 +74,7 @@ export class PreemptionCalls {
 
   /** Without requests that no agent could run. */
   private queued(client: Client): WaitingRequest[] {
-    const subqueues = this.state.plan.board?.subqueues.get(client.role)?.filter((one) => one.client === client) ?? [];
+    const subqueues = this.state.plan.cache?.subqueues.get(client.role)?.filter((one) => one.client === client) ?? [];
     const records = subqueues.flatMap(({ entries }) => entries.map(({ record }) => record));
     return records.filter(({ wanted }) => wanted > 0).map(waitingRequestOf);
   }
@@ -111,7 +111,7 @@ export class PreemptionCalls {
     const { state } = this;
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
-    const entry = state.plan.board?.queued.get(index);
+    const entry = state.plan.cache?.queued.get(index);
     const waiting = viewWaitingClient(state, client.framework, name.role);
     const declined = new Set<number>();
     for (const { agent, resources } of state.filters.ofClient(client)) {
@@ -122,9 +122,9 @@ export class PreemptionCalls {
         if (!waiting.suits(agentId)) return null;
         const agent = state.agents.get(agentId)!;
         if (request.excludes?.(agent) === true) return null;
-        const { board } = state.plan;
-        if (entry?.record === request && board !== null && !state.plan.isOutdated) {
-          const place = board.places[agent.index]!;
+        const { cache } = state.plan;
+        if (entry?.record === request && cache !== null && !state.plan.isOutdated) {
+          const place = cache.places[agent.index]!;
           const { excluded, spread } = entry.work;
           if (excluded?.[place] === 1 || (spread?.running.get(place) ?? 0) >= (spread?.most ?? 1)) return null;
         }
@@ -175,10 +175,10 @@ export class PreemptionCalls {
     const { state } = this;
     const client = this.clientOf(name);
     const request = requestAt(state, client, index);
-    const { ticket, id, durationMs = Infinity } = request;
+    const { identity, id, durationMs = Infinity } = request;
     const endMs = state.clockMs + durationMs;
     const named = id === undefined ? {} : { request: id };
-    const planned = ticket && { serial: ticket.serial, durationMs, endMs, ...named };
+    const planned = identity && { serial: identity.serial, durationMs, endMs, ...named };
     const offers = result.offers.map(({ tasks, ...offer }): Offer => {
       if (isQueued(request)) noteServed(state, request, offer.agentId, Math.min(tasks, request.wanted));
       this.hold(name, offer.agentId, offer.resources);
@@ -198,7 +198,7 @@ export class PreemptionCalls {
   plannedPriority({ frameworkId, role }: ClientName, { serial }: PlannedOffer): number | undefined {
     const client = this.state.frameworks.get(frameworkId)?.clients.get(role);
     const queued = client && this.state.plan.queues.byClient.get(client)?.bySerial.get(serial);
-    const request = queued ?? client?.demand?.find(({ ticket }) => ticket?.serial === serial);
+    const request = queued ?? client?.demand?.find(({ identity }) => identity?.serial === serial);
     return request && (request.priority ?? 0);
   }
 

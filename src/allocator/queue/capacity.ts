@@ -1,6 +1,6 @@
 /** What an agent could run if its batch work had ended. */
 import { amountAt, keyOf, mayUse, plannedAmounts, UNRESERVED } from '../planner/state/pools.js';
-import type { Board, Entry } from '../planner/state/table.js';
+import type { PlanCache, Entry } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import { isQueued } from './records.js';
 
@@ -8,12 +8,17 @@ import { isQueued } from './records.js';
 const COMMON = ['cpus', 'mem'];
 
 /** The number of tasks that fit on an empty agent beside what is `used`, at most the wanted ones. */
-export function tasksOnEmpty(board: Board, entry: Entry, agent: number, used?: ReadonlyMap<string, number>): number {
+export function tasksOnEmpty(
+  cache: PlanCache,
+  entry: Entry,
+  agent: number,
+  used?: ReadonlyMap<string, number>,
+): number {
   const { work, client, record } = entry;
   if (work.excluded?.[agent] === 1 || work.places?.[agent] === -1) return 0;
-  const { total } = board.agents[agent]!;
+  const { total } = cache.agents[agent]!;
   const amounts = plannedAmounts(total);
-  const pools = board.pools.get(agent);
+  const pools = cache.pools.get(agent);
   let tasks = Math.min(Math.max(1, record.wanted), work.spread?.most ?? Infinity);
   for (const [name, need] of record.resources) {
     let amount = (amounts.get(keyOf(UNRESERVED, name)) ?? 0) - (used?.get(name) ?? 0);
@@ -25,15 +30,15 @@ export function tasksOnEmpty(board: Board, entry: Entry, agent: number, used?: R
 }
 
 /** The number of tasks that fit on an agent beside its services, and within the request's limit for an agent. */
-export function roomOn({ plan }: AllocatorState, board: Board, entry: Entry, agent: number): number {
+export function roomOn({ plan }: AllocatorState, cache: PlanCache, entry: Entry, agent: number): number {
   const { spread } = entry.work;
   const allowed = spread === undefined ? Infinity : spread.most - (spread.running.get(agent) ?? 0);
   if (allowed <= 0) return 0;
-  return Math.min(allowed, tasksOnEmpty(board, entry, agent, plan.queues.services.get(board.agents[agent]!.id)));
+  return Math.min(allowed, tasksOnEmpty(cache, entry, agent, plan.queues.services.get(cache.agents[agent]!.id)));
 }
 
 /** Whether the agents together have room for one task, or for all tasks of a gang in one place. */
-export function hasRoom({ agents }: Board, { work, record }: Entry, tasksOn: (agent: number) => number): boolean {
+export function hasRoom({ agents }: PlanCache, { work, record }: Entry, tasksOn: (agent: number) => number): boolean {
   const byPlace = new Map<number, number>();
   for (let agent = 0; agent < agents.length; agent++) {
     const tasks = tasksOn(agent);
@@ -47,14 +52,14 @@ export function hasRoom({ agents }: Board, { work, record }: Entry, tasksOn: (ag
 }
 
 /** The kinds of the special resources that a request needs. */
-export function specialKinds({ numbering: { names } }: Board, { work: { need } }: Entry): number[] {
+export function specialKinds({ numbering: { names } }: PlanCache, { work: { need } }: Entry): number[] {
   const kinds: number[] = [];
   for (let k = 0; k < need.length; k++) if (need[k]! > 0 && !COMMON.includes(names[k]!)) kinds.push(k);
   return kinds;
 }
 
 /** What the request may use of a kind on an agent, before any planned start. */
-export function freeNow({ space: { free } }: Board, { work }: Entry, agent: number, kind: number): number {
+export function freeNow({ space: { free } }: PlanCache, { work }: Entry, agent: number, kind: number): number {
   let amount = free.loadOf(agent)[kind]!;
   for (const row of work.pools?.get(agent) ?? []) amount += free.loadOf(row)[kind]!;
   return amount;
@@ -64,14 +69,14 @@ export function freeNow({ space: { free } }: Board, { work }: Entry, agent: numb
  * Whether `first` waits for the resources that `second` would take on an agent. It does not if it cannot run there, or
  * if it lacks a special resource there which `second` does not need.
  */
-export function competes(state: AllocatorState, board: Board, first: Entry, second: Entry, agent: number): boolean {
-  if (roomOn(state, board, first, agent) === 0) return false;
-  const isMissing = (k: number): boolean => freeNow(board, first, agent, k) < first.work.need[k]!;
-  return !specialKinds(board, first).some((k) => second.work.need[k] === 0 && isMissing(k));
+export function competes(state: AllocatorState, cache: PlanCache, first: Entry, second: Entry, agent: number): boolean {
+  if (roomOn(state, cache, first, agent) === 0) return false;
+  const isMissing = (k: number): boolean => freeNow(cache, first, agent, k) < first.work.need[k]!;
+  return !specialKinds(cache, first).some((k) => second.work.need[k] === 0 && isMissing(k));
 }
 
 /** Whether the request is for more than the quota limit of its role, whatever else runs. */
-export function exceedsLimit({ space: { sums } }: Board, { work, record }: Entry): boolean {
+export function exceedsLimit({ space: { sums } }: PlanCache, { work, record }: Entry): boolean {
   const { quota, need, isGang, pools } = work;
   if (quota === undefined || pools !== undefined || !isQueued(record)) return false;
   return need.some((amount, k) => amount * (isGang ? record.wanted : 1) > sums.limitOf(quota, k));

@@ -5,7 +5,7 @@ import { checkRequest } from '../demand/demand-checks.js';
 import { countTasks } from '../demand/demand.js';
 import { constraintCompiler } from '../filters/offer-constraints.js';
 import type { Client } from '../model.js';
-import { hasEqualTasks } from '../planner/state/tickets.js';
+import { hasEqualTasks } from '../planner/state/identities.js';
 import type { AllocatorState } from '../state.js';
 import { addTimes, type Queue, type QueuedRecord, type QueuedRequest, type QueueFields } from './records.js';
 
@@ -46,9 +46,9 @@ export function putRequest(
     record.queued.isService === isService && record.queued.sinceMs === sinceMs;
   if (record === undefined || !isSame) {
     if (record !== undefined) removeRecord(state, record);
-    const ticket = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+    const identity = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     const blank = { offered: new Map<string, number>(), charged: 0, heldSinceMs: null };
-    record = { ...checked, ...blank, id: request.id, client, ticket, queued: { ...queued, runningOn: [] } };
+    record = { ...checked, ...blank, id: request.id, client, identity, queued: { ...queued, runningOn: [] } };
     addRecord(queue, record);
   }
   setFields(state, record, queued);
@@ -65,7 +65,7 @@ export function putRequest(
 
 export function addRecord({ byId, bySerial, users }: Queue, record: QueuedRecord): void {
   byId.set(record.id, record);
-  bySerial.set(record.ticket.serial, record);
+  bySerial.set(record.identity.serial, record);
   const user = users.get(record.queued.user) ?? { records: 0, held: new Map<string, number>(), servedMs: 0 };
   user.records++;
   users.set(record.queued.user, user);
@@ -78,7 +78,7 @@ export function removeRecord(state: AllocatorState, record: QueuedRecord): void 
   record.wanted = 0;
   recount(state, record);
   byId.delete(record.id);
-  bySerial.delete(record.ticket.serial);
+  bySerial.delete(record.identity.serial);
   const user = users.get(record.queued.user)!;
   if (--user.records === 0) users.delete(record.queued.user);
 }

@@ -1,6 +1,6 @@
 /** What keeps one queued request from starting, as of the last run. */
 import { shareOfUser } from '../planner/state/roles.js';
-import type { Board, Entry, QueuedEntry } from '../planner/state/table.js';
+import type { PlanCache, Entry, QueuedEntry } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import { competes, exceedsLimit, freeNow, hasRoom, roomOn, tasksOnEmpty } from './capacity.js';
 import { type QueuedRecord, tierOf } from './records.js';
@@ -29,32 +29,32 @@ export interface QueueExplanation {
 }
 
 export function explainQueued(state: AllocatorState, record: QueuedRecord): QueueExplanation | null {
-  const { board } = state.plan;
-  const entry = board?.queued.get(record.ticket.serial);
-  if (board === null || entry === undefined || record.wanted === 0) return null;
+  const { cache } = state.plan;
+  const entry = cache?.queued.get(record.identity.serial);
+  if (cache === null || entry === undefined || record.wanted === 0) return null;
   const { work } = entry;
-  const idOf = (agent: number): string => board.agents[agent]!.id;
-  const free = [...board.agents.keys()].filter((agent) => {
-    if (record.excludes?.(board.agents[agent]!) === true) return false;
-    return work.need.every((amount, k) => amount <= freeNow(board, entry, agent, k));
+  const idOf = (agent: number): string => cache.agents[agent]!.id;
+  const free = [...cache.agents.keys()].filter((agent) => {
+    if (record.excludes?.(cache.agents[agent]!) === true) return false;
+    return work.need.every((amount, k) => amount <= freeNow(cache, entry, agent, k));
   });
   const failing = state.plan.queues.byClient.get(record.client)?.failing.keys() ?? [];
   const unwanted = new Set([...record.queued.avoided, ...record.queued.excluded, ...failing]);
-  const suitable = free.filter((agent) => tasksOnEmpty(board, entry, agent) > 0);
+  const suitable = free.filter((agent) => tasksOnEmpty(cache, entry, agent) > 0);
   const isAtMaximum = (agent: number): boolean => (work.spread?.running.get(agent) ?? 0) >= (work.spread?.most ?? 1);
-  const isCapped = board.agents.some((_, agent) => isAtMaximum(agent));
-  const hasPlace = hasRoom(board, entry, (agent) => roomOn(state, board, entry, agent));
+  const isCapped = cache.agents.some((_, agent) => isAtMaximum(agent));
+  const hasPlace = hasRoom(cache, entry, (agent) => roomOn(state, cache, entry, agent));
   return {
-    exceedsLimit: exceedsLimit(board, entry),
+    exceedsLimit: exceedsLimit(cache, entry),
     isBlockedByServices: entry.isFeasible && !hasPlace && !isCapped,
     avoided: free.filter((agent) => work.excluded?.[agent] === 1).map(idOf).filter((id) => unwanted.has(id)),
     atMaximum: suitable.filter(isAtMaximum).map(idOf),
     heldForOthers: suitable.filter((agent) => !isAtMaximum(agent)).flatMap((agent) => {
-      const by = holderOf(board, entry, agent);
+      const by = holderOf(cache, entry, agent);
       return by === undefined ? [] : [{ agentId: idOf(agent), by: nameOf(by) }];
     }),
-    held: board.holds.filter((hold) => hold.entry.id === entry.id).map(({ agent }) => idOf(agent)),
-    before: countBefore(state, board, entry),
+    held: cache.holds.filter((hold) => hold.entry.id === entry.id).map(({ agent }) => idOf(agent)),
+    before: countBefore(state, cache, entry),
   };
 }
 
@@ -63,7 +63,7 @@ function nameOf({ client, record }: Entry): RequestName {
 }
 
 /** The request with a hold on the agent, or else with the first later start there. */
-function holderOf({ holds, later }: Board, { id }: Entry, agent: number): Entry | undefined {
+function holderOf({ holds, later }: PlanCache, { id }: Entry, agent: number): Entry | undefined {
   const hold = holds.find((one) => one.agent === agent && one.entry.id !== id);
   if (hold !== undefined) return hold.entry;
   const starts = later.flatMap(({ request, slots }) => {
@@ -76,16 +76,16 @@ function holderOf({ holds, later }: Board, { id }: Entry, agent: number): Entry 
 /** The number of agents with which each other request is compared. */
 const SAMPLED_AGENTS = 8;
 
-function countBefore(state: AllocatorState, board: Board, entry: QueuedEntry): QueueExplanation['before'] {
+function countBefore(state: AllocatorState, cache: PlanCache, entry: QueuedEntry): QueueExplanation['before'] {
   const { client, record, subqueue } = entry;
   const counts = { higher: 0, own: 0, otherUsers: 0 };
-  const usable = [...board.agents.keys()].filter((agent) => roomOn(state, board, entry, agent) > 0);
+  const usable = [...cache.agents.keys()].filter((agent) => roomOn(state, cache, entry, agent) > 0);
   const agents = usable.slice(0, SAMPLED_AGENTS);
   const count = (entries: readonly Entry[]): number => {
-    return entries.filter((other) => agents.some((agent) => competes(state, board, other, entry, agent))).length;
+    return entries.filter((other) => agents.some((agent) => competes(state, cache, other, entry, agent))).length;
   };
   const share = shareOfUser(state, client, record.queued.user);
-  for (const other of board.subqueues.get(client.role) ?? []) {
+  for (const other of cache.subqueues.get(client.role) ?? []) {
     if (other.tier < tierOf(record)) break;
     if (other.tier > tierOf(record)) counts.higher += count(other.entries);
     else if (other === subqueue) counts.own += count(other.entries.slice(0, other.entries.indexOf(entry)));

@@ -5,7 +5,7 @@
  */
 import { countOf, type PlannedStart, type Slot, startsById } from '../planner/search/plan-model.js';
 import { shareOfNode, shareOfUser } from '../planner/state/roles.js';
-import type { Board, Entry, Hold, QueuedEntry, Subqueue } from '../planner/state/table.js';
+import type { PlanCache, Entry, Hold, QueuedEntry, Subqueue } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import { competes, freeNow, roomOn, specialKinds } from './capacity.js';
 import { isQueued, tierOf } from './records.js';
@@ -30,12 +30,12 @@ export class Holds {
   /** The oldest hold comes first, so that two requests never wait for each other. */
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: Board,
+    private readonly cache: PlanCache,
   ) {
-    const entries = [...state.plan.queues.holders].map(({ ticket }) => board.queued.get(ticket.serial)!);
+    const entries = [...state.plan.queues.holders].map(({ identity }) => cache.queued.get(identity.serial)!);
     entries.sort((a, b) => (a.record.heldSinceMs ?? 0) - (b.record.heldSinceMs ?? 0) || a.id - b.id);
     for (const entry of entries) if (entry.isFeasible) this.startOrHold(entry);
-    if (this.holds.length + board.holds.length > 0) this.publish();
+    if (this.holds.length + cache.holds.length > 0) this.publish();
   }
 
   release(): void {
@@ -43,18 +43,18 @@ export class Holds {
   }
 
   private startOrHold(entry: QueuedEntry): void {
-    const { state, board } = this;
+    const { state, cache } = this;
     const { record, work, client } = entry;
-    const higher = firstAbove(board, client.role, tierOf(record));
-    const isOpen = (agent: number): boolean => !higher.some((first) => competes(state, board, first, entry, agent));
-    const kept = placesOf(state, board, record.queued.keptOn).filter(isOpen);
+    const higher = firstAbove(cache, client.role, tierOf(record));
+    const isOpen = (agent: number): boolean => !higher.some((first) => competes(state, cache, first, entry, agent));
+    const kept = placesOf(state, cache, record.queued.keptOn).filter(isOpen);
     const wanted = work.isGang ? entry.count : Math.min(entry.count, Math.max(1, kept.length));
-    const isHolding = record.heldSinceMs !== null && !startsById(board.later).planned.has(entry.id);
-    const chosen = isHolding ? chooseAgents(state, board, entry, isOpen) : new Map<number, number>();
+    const isHolding = record.heldSinceMs !== null && !startsById(cache.later).planned.has(entry.id);
+    const chosen = isHolding ? chooseAgents(state, cache, entry, isOpen) : new Map<number, number>();
     for (const agent of kept) chosen.set(agent, (chosen.get(agent) ?? 0) + 1);
     if (chosen.size === 0) return;
     const isAnywhere = higher.length === 0 || work.isGang;
-    const { space } = board;
+    const { space } = cache;
     const slots = isAnywhere ? space.place(work, wanted, true) : space.placeOn(work, wanted, [...chosen.keys()]);
     if (slots.length > 0) this.due.push({ request: entry, slots, isPromised: true });
     if (slots.length > 0 && kept.length <= countOf(slots)) return;
@@ -66,7 +66,7 @@ export class Holds {
 
   /** If the quota limit of its role is what the request waits for, it is held instead of agents. */
   private holdQuota({ work: { quota, need, pools } }: QueuedEntry, tasks: number): boolean {
-    const { sums, line } = this.board.space;
+    const { sums, line } = this.cache.space;
     if (quota === undefined || pools !== undefined) return false;
     const lacking = [...need.keys()].filter((k) => need[k]! * tasks > sums.belowLimit(quota, k));
     for (const k of lacking) {
@@ -78,36 +78,36 @@ export class Holds {
 
   /** While a special resource is missing, only special ones are held: a task that waits for a GPU holds no cpus. */
   private hold(entry: QueuedEntry, agent: number, tasks: number, isWhole: boolean): void {
-    const { board } = this;
+    const { cache } = this;
     const { need, pools } = entry.work;
-    const special = specialKinds(board, entry);
-    const isMissing = !isWhole && special.some((k) => freeNow(board, entry, agent, k) < need[k]! * tasks);
+    const special = specialKinds(cache, entry);
+    const isMissing = !isWhole && special.some((k) => freeNow(cache, entry, agent, k) < need[k]! * tasks);
     const wanted = [...need].map((amount, k) => (isMissing && !special.includes(k) ? 0 : amount * tasks));
     const rows = [...(pools?.get(agent) ?? []), agent];
-    const { amounts, release } = board.space.holdBack(rows, wanted);
+    const { amounts, release } = cache.space.holdBack(rows, wanted);
     this.holds.push({ entry, agent, amounts });
     this.undo.push(release);
   }
 
   /** Agents on which other amounts are held than in the last run count as changed. */
   private publish(): void {
-    const { board, holds } = this;
+    const { cache, holds } = this;
     const keyOf = ({ entry, agent, amounts }: Hold): string => JSON.stringify([entry.id, agent, [...amounts]]);
-    const before = new Set(board.holds.map(keyOf));
+    const before = new Set(cache.holds.map(keyOf));
     const now = new Set(holds.map(keyOf));
-    for (const hold of board.holds) if (!now.has(keyOf(hold))) board.changed.add(hold.agent);
-    for (const hold of [...board.holds, ...holds]) {
-      if (now.has(keyOf(hold)) !== before.has(keyOf(hold))) board.unsettled.add(hold.agent);
+    for (const hold of cache.holds) if (!now.has(keyOf(hold))) cache.changed.add(hold.agent);
+    for (const hold of [...cache.holds, ...holds]) {
+      if (now.has(keyOf(hold)) !== before.has(keyOf(hold))) cache.unsettled.add(hold.agent);
     }
-    board.holds = holds;
+    cache.holds = holds;
   }
 }
 
 /** The part of a task's need that is free on an agent, of the resource that lacks most; at most 1. */
-function closeness(board: Board, entry: Entry, agent: number): number {
+function closeness(cache: PlanCache, entry: Entry, agent: number): number {
   let least = 1;
   entry.work.need.forEach((amount, k) => {
-    if (amount > 0) least = Math.min(least, freeNow(board, entry, agent, k) / amount);
+    if (amount > 0) least = Math.min(least, freeNow(cache, entry, agent, k) / amount);
   });
   return least;
 }
@@ -115,14 +115,14 @@ function closeness(board: Board, entry: Entry, agent: number): number {
 /** The agents to hold, with the number of tasks for each: those on which the least is missing. */
 function chooseAgents(
   state: AllocatorState,
-  board: Board,
+  cache: PlanCache,
   entry: QueuedEntry,
   isOpen: (agent: number) => boolean,
 ): Map<number, number> {
-  const usable = [...board.agents.keys()].filter((agent) => roomOn(state, board, entry, agent) > 0 && isOpen(agent));
-  const scores = new Map(usable.map((agent) => [agent, closeness(board, entry, agent)]));
+  const usable = [...cache.agents.keys()].filter((agent) => roomOn(state, cache, entry, agent) > 0 && isOpen(agent));
+  const scores = new Map(usable.map((agent) => [agent, closeness(cache, entry, agent)]));
   const closest = usable.toSorted((a, b) => scores.get(b)! - scores.get(a)!);
-  if (entry.work.isGang) return agentsOfGang(state, board, entry, closest);
+  if (entry.work.isGang) return agentsOfGang(state, cache, entry, closest);
   const chosen = closest.slice(0, 1);
   // A task on the closest agent may never end.
   const ageMs = state.clockMs - entry.record.heldSinceMs!;
@@ -134,13 +134,18 @@ function chooseAgents(
 }
 
 /** The closest agents of the place that first has room for all tasks. */
-function agentsOfGang(state: AllocatorState, board: Board, entry: QueuedEntry, closest: number[]): Map<number, number> {
+function agentsOfGang(
+  state: AllocatorState,
+  cache: PlanCache,
+  entry: QueuedEntry,
+  closest: number[],
+): Map<number, number> {
   const byPlace = new Map<number, { left: number; agents: Map<number, number> }>();
   for (const agent of closest) {
     const place = entry.work.places?.[agent] ?? 0;
     const found = byPlace.get(place) ?? { left: entry.count, agents: new Map<number, number>() };
     byPlace.set(place, found);
-    const tasks = Math.min(found.left, roomOn(state, board, entry, agent));
+    const tasks = Math.min(found.left, roomOn(state, cache, entry, agent));
     found.agents.set(agent, tasks);
     found.left -= tasks;
     if (found.left === 0) return found.agents;
@@ -150,18 +155,18 @@ function agentsOfGang(state: AllocatorState, board: Board, entry: QueuedEntry, c
 
 export function beginHold({ plan, clockMs }: AllocatorState, { record }: QueuedEntry): void {
   record.heldSinceMs = clockMs;
-  record.ticket.promisedMs = clockMs;
+  record.identity.promisedMs = clockMs;
   plan.queues.holders.add(record);
 }
 
 /** Whether a request should get a hold if it is overtaken: nothing protects it, and it does not fit on the agent. */
-export function isUnprotected(board: Board, { id, record, work }: QueuedEntry, agent: number | null): boolean {
-  if (record.heldSinceMs !== null || startsById(board.later).planned.has(id)) return false;
-  return agent === null || work.isGang || board.space.tasksOn(work, agent, 0, 0, 1) === 0;
+export function isUnprotected(cache: PlanCache, { id, record, work }: QueuedEntry, agent: number | null): boolean {
+  if (record.heldSinceMs !== null || startsById(cache.later).planned.has(id)) return false;
+  return agent === null || work.isGang || cache.space.tasksOn(work, agent, 0, 0, 1) === 0;
 }
 
 /** Before a new plan: a request whose held agents have only known ends gets a promise instead. */
-export function endPlannableHolds({ plan }: AllocatorState, { holds, space }: Board): void {
+export function endPlannableHolds({ plan }: AllocatorState, { holds, space }: PlanCache): void {
   const last = space.line.count - 1;
   for (const { entry: { record, work, subqueue, id }, agent } of holds) {
     if (work.isGang || subqueue?.entries[0]?.id !== id || subqueue.isOutranked) continue;
@@ -177,7 +182,7 @@ export function endPlannableHolds({ plan }: AllocatorState, { holds, space }: Bo
  */
 export function withoutOvertakers(
   state: AllocatorState,
-  board: Board,
+  cache: PlanCache,
   due: readonly PlannedStart<Entry>[],
 ): readonly PlannedStart<Entry>[] {
   const starting = new Set(due.map(({ request }) => request.id));
@@ -185,16 +190,16 @@ export function withoutOvertakers(
   const overtakes = (request: Entry, { agent }: Slot, subqueue: Subqueue, isHigher: boolean): boolean => {
     for (const entry of subqueue.entries.slice(0, MAX_EXAMINED)) {
       if (entry.id === request.id) return false;
-      if (starting.has(entry.id) || !competes(state, board, entry, request, agent)) continue;
+      if (starting.has(entry.id) || !competes(state, cache, entry, request, agent)) continue;
       const mayHold = isHigher || state.clockMs - entry.sinceMs >= OVERTAKE_MS;
-      if (mayHold && isUnprotected(board, entry, agent)) held.add(entry);
+      if (mayHold && isUnprotected(cache, entry, agent)) held.add(entry);
       return held.has(entry);
     }
     return false;
   };
   const kept = due.filter(({ request, slots, isPromised }) => {
     if (isPromised) return true;
-    return !subqueuesBefore(state, board, request).some((subqueue) => {
+    return !subqueuesBefore(state, cache, request).some((subqueue) => {
       const isHigher = subqueue.client.role === request.client.role && subqueue.tier > tierOf(request.record);
       return slots.some((slot) => overtakes(request, slot, subqueue, isHigher));
     });
@@ -204,11 +209,11 @@ export function withoutOvertakers(
 }
 
 /** The subqueues whose turn is not after that of a request, its own included. */
-function subqueuesBefore(state: AllocatorState, board: Board, { client, record }: Entry): Subqueue[] {
+function subqueuesBefore(state: AllocatorState, cache: PlanCache, { client, record }: Entry): Subqueue[] {
   const shareOfRole = (name: string): number => shareOfNode(state, state.roleSorter.leafOf(name));
   const tier = tierOf(record);
   const own = isQueued(record) ? shareOfUser(state, client, record.queued.user) : Infinity;
-  return [...board.subqueues].flatMap(([role, ofRole]) => {
+  return [...cache.subqueues].flatMap(([role, ofRole]) => {
     if (role !== client.role) return shareOfRole(role.name) <= shareOfRole(client.role.name) ? ofRole : [];
     return ofRole.filter((one) => {
       return one.tier > tier || (one.tier === tier && shareOfUser(state, one.client, one.user) <= own);

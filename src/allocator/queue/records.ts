@@ -2,7 +2,7 @@
  * The queue of a client (docs/run/queue.md): any number of requests, each added, changed and removed on its own. The
  * plan serves all of them, with or without a duration.
  */
-import type { Client, DemandRequest, RequestRecord, Ticket } from '../model.js';
+import type { Client, DemandRequest, RequestRecord, RequestIdentity } from '../model.js';
 
 /** What a queued request has in addition to its tasks. Agents are given by id. */
 export interface QueueFields {
@@ -32,7 +32,7 @@ export interface QueuedRequest extends DemandRequest {
 export interface QueuedRecord extends RequestRecord {
   readonly id: string;
   readonly client: Client;
-  readonly ticket: Ticket;
+  readonly identity: RequestIdentity;
   /** 0 <= wanted <= count; the difference is the sum of `offered`. */
   count: number;
   queued: QueueFields;

@@ -16,9 +16,9 @@ export function takeQueues({ plan }: AllocatorState): QueueSnapshot[] {
     failing: [...failing],
     servedMs: [...users].map(([user, { servedMs }]) => [user, servedMs]),
     requests: [...byId.values()].map((record) => {
-      const { id, ticket, queued, offered, heldSinceMs } = record;
+      const { id, identity, queued, offered, heldSinceMs } = record;
       const request = { ...stateOf(record), id, resources: quantitiesToRecord(record.resources) };
-      return { ...request, ticket: { ...ticket }, queued, offered: [...offered], heldSinceMs };
+      return { ...request, ticket: { ...identity }, queued, offered: [...offered], heldSinceMs };
     }),
   }));
 }
@@ -32,7 +32,7 @@ export function restoreQueue(state: AllocatorState, client: Client, snapshot: Qu
     const record: QueuedRecord = {
       ...checkRequest('plan.queues', given, compile),
       ...{ id: request.id, client, count, wanted, heldSinceMs, charged: 0 },
-      ticket: { ...ticket },
+      identity: { ...ticket },
       queued: { ...queued, runningOn: [] },
       offered: new Map(offered),
     };

@@ -22,7 +22,7 @@ import type {
 import {
   compileOfferConstraints, constraintCompiler, type OfferConstraintsFilter,
 } from '../filters/offer-constraints.js';
-import { issueTickets } from '../planner/state/tickets.js';
+import { assignIdentities } from '../planner/state/identities.js';
 import { ensureKinds } from '../program/rebuild.js';
 import { sendClient } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
@@ -261,7 +261,7 @@ export function setDemand(
   const compile = constraintCompiler(state.settings.offerConstraintLimits);
   const demand = requests === null ? null : checkDemand('requests', requests, compile);
   const client = framework.clients.get(role)!;
-  issueTickets(state, client, demand ?? []);
+  assignIdentities(state, client, demand ?? []);
   countUnanswered(state, demand ?? [], unanswered);
   replaceDemand(state, client, demand);
   if (framework.active) triggerAll(state);

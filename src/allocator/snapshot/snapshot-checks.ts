@@ -105,7 +105,7 @@ const checkFrameworkFields = objectOf({
   inverseFilters: recordOf(listOf(checkTimer)),
 });
 
-const checkTicket = objectOf({
+const checkIdentity = objectOf({
   serial: checkPositive,
   sinceMs: checkMoment,
   promisedMs: orNull(checkMoment),
@@ -114,7 +114,7 @@ const checkTicket = objectOf({
 
 /** Requests are checked when they are restored. */
 const checkDemandState: Check = (field, value) => {
-  checkFields(field, value, { count: checkPositive, wanted: checkCount, ticket: checkTicket }, ['count', 'wanted']);
+  checkFields(field, value, { count: checkPositive, wanted: checkCount, ticket: checkIdentity }, ['count', 'wanted']);
   const { count, wanted } = value as { count: number; wanted: number };
   if (wanted > count) throw invalid(`${field}.wanted`, wanted, 'it is more than the count', 'take a new snapshot');
 };

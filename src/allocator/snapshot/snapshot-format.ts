@@ -2,7 +2,7 @@
  * The form of a snapshot: JSON values only.
  */
 import type { Attribute } from '../../resources/attributes.js';
-import type { FaultDomain, InverseOfferResponse, Ticket, Unavailability } from '../model.js';
+import type { FaultDomain, InverseOfferResponse, RequestIdentity, Unavailability } from '../model.js';
 import type { QueueFields } from '../queue/records.js';
 import type { RoleUsage } from '../roles/usage-table.js';
 
@@ -46,7 +46,7 @@ export interface RequestSnapshot {
   priority?: number;
   durationMs?: number;
   id?: string;
-  ticket?: Ticket;
+  ticket?: RequestIdentity;
   wanted: number;
 }
 
@@ -107,7 +107,7 @@ export interface QueueSnapshot {
   servedMs: [user: string, atMs: number][];
   requests: (RequestSnapshot & {
     id: string;
-    ticket: Ticket;
+    ticket: RequestIdentity;
     queued: QueueFields;
     offered: [agentId: string, tasks: number][];
     heldSinceMs: number | null;

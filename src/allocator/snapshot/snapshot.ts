@@ -127,7 +127,7 @@ function frameworkSnapshot(framework: FrameworkRecord): FrameworkSnapshot {
 }
 
 function requestSnapshot(request: RequestRecord): RequestSnapshot {
-  const ticket = request.ticket === undefined ? {} : { ticket: { ...request.ticket } };
+  const ticket = request.identity === undefined ? {} : { ticket: { ...request.identity } };
   return { ...stateOf(request), resources: quantitiesToRecord(request.resources), ...ticket };
 }
 
@@ -264,7 +264,7 @@ function restoreDemand(
   requests.forEach(({ wanted, ticket }, i) => {
     const request = demand[i]!;
     request.wanted = wanted;
-    if (ticket !== undefined && request.durationMs !== undefined) request.ticket = { ...ticket };
+    if (ticket !== undefined && request.durationMs !== undefined) request.identity = { ...ticket };
   });
   replaceDemand(state, framework.clients.get(role)!, demand);
 }

@@ -9,31 +9,31 @@ import { barsOf, isOfferable, lacksOf } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
 import { quotaOf } from './loads.js';
 import { mayUse } from './pools.js';
-import type { Board, Entry } from './table.js';
+import type { PlanCache, Entry } from './table.js';
 
 type Requests = readonly RequestRecord[];
 
 /** Replaces the entries of a client by those of the requests that it waits for. */
-export function updateEntries(state: AllocatorState, board: Board, client: Client, requests: Requests): void {
-  const before = board.entries.get(client) ?? [];
+export function updateEntries(state: AllocatorState, cache: PlanCache, client: Client, requests: Requests): void {
+  const before = cache.entries.get(client) ?? [];
   // After offers the requests are the same, except for those that are met.
   let at = 0;
   let byId: Map<number, Entry> | undefined;
   const entries = requests.map((record) => {
     while (at < before.length && before[at]!.record.wanted === 0) at++;
     if (before[at]?.record !== record) byId ??= new Map(before.map((entry) => [entry.id, entry]));
-    const known = byId === undefined ? before[at++] : byId.get(record.ticket!.serial);
+    const known = byId === undefined ? before[at++] : byId.get(record.identity!.serial);
     const isKnown = known !== undefined && hasSameWork(known, record);
-    const entry = isKnown ? recounted(known) : entryOf(state, board, client, record);
-    if (known === undefined || mayFitBetter(entry, known)) board.fresh.add(entry.id);
+    const entry = isKnown ? recounted(known) : entryOf(state, cache, client, record);
+    if (known === undefined || mayFitBetter(entry, known)) cache.fresh.add(entry.id);
     return entry;
   });
-  const fresh = before.filter(({ id }) => board.fresh.has(id));
+  const fresh = before.filter(({ id }) => cache.fresh.has(id));
   const waiting = new Set(fresh.length === 0 ? [] : entries.map(({ id }) => id));
-  for (const { id } of fresh) if (!waiting.has(id)) board.fresh.delete(id);
-  board.unsorted.add(client.role);
-  if (entries.length > 0) board.entries.set(client, entries);
-  else board.entries.delete(client);
+  for (const { id } of fresh) if (!waiting.has(id)) cache.fresh.delete(id);
+  cache.unsorted.add(client.role);
+  if (entries.length > 0) cache.entries.set(client, entries);
+  else cache.entries.delete(client);
 }
 
 function recounted(entry: Entry): Entry {
@@ -51,25 +51,25 @@ function mayFitBetter({ work, count }: Entry, known: Entry): boolean {
   return work.isGang && count < known.count;
 }
 
-export function entryOf(state: AllocatorState, board: Board, client: Client, record: RequestRecord): Entry {
-  const need = new Float64Array(board.numbering.names.map((name) => record.resources.get(name) ?? 0));
+export function entryOf(state: AllocatorState, cache: PlanCache, client: Client, record: RequestRecord): Entry {
+  const need = new Float64Array(cache.numbering.names.map((name) => record.resources.get(name) ?? 0));
   const isKnown = need.reduce((names, amount) => names + Number(amount > 0), 0) === record.resources.size;
   const work = {
     need,
     lengthMs: record.durationMs ?? Infinity,
     isGang: record.gang === true,
-    excluded: isKnown ? exclusionsOf(state, board, client, record) : allExcluded(board),
-    places: record.near === undefined ? null : valuesOf(board, record.near),
-    declined: declinedBy(state, board, client, record),
-    quota: quotaOf(board.numbering, client),
-    pools: board.pools.size === 0 ? undefined : poolsOf(board, client),
+    excluded: isKnown ? exclusionsOf(state, cache, client, record) : allExcluded(cache),
+    places: record.near === undefined ? null : valuesOf(cache, record.near),
+    declined: declinedBy(state, cache, client, record),
+    quota: quotaOf(cache.numbering, client),
+    pools: cache.pools.size === 0 ? undefined : poolsOf(cache, client),
   };
-  const { serial, sinceMs } = record.ticket!;
+  const { serial, sinceMs } = record.identity!;
   const { priority = 0, wanted: count } = record;
   return { id: serial, priority, sinceMs, work, count, client, record, capabilities: client.framework.capabilities };
 }
 
-function poolsOf({ pools, usablePools }: Board, client: Client): PlannedWork['pools'] {
+function poolsOf({ pools, usablePools }: PlanCache, client: Client): PlannedWork['pools'] {
   const key = `${client.role.name} ${client.framework.capabilities.has('RESERVATION_REFINEMENT')}`;
   if (!usablePools.has(key)) {
     const usable = new Map<number, number[]>();
@@ -82,32 +82,37 @@ function poolsOf({ pools, usablePools }: Board, client: Client): PlannedWork['po
   return usablePools.get(key);
 }
 
-function exclusionsOf(state: AllocatorState, board: Board, client: Client, request: RequestRecord): Uint8Array | null {
+function exclusionsOf(
+  state: AllocatorState,
+  cache: PlanCache,
+  client: Client,
+  request: RequestRecord,
+): Uint8Array | null {
   const { framework, role } = client;
   const { excludes, constraints, agentId } = request;
   const lacks = lacksOf(framework, role.name);
   const isConstrained = framework.constraints?.roles.includes(role.name) ?? false;
   const own = isConstrained ? [framework.constraintsSource, role.name] : null;
   const key = own === null && excludes === null ? `${lacks}` : JSON.stringify([lacks, own, constraints, agentId]);
-  let row = board.exclusions.get(key);
+  let row = cache.exclusions.get(key);
   if (row === undefined) {
     const isUnsuitable = (agent: AgentRecord): boolean => {
       if (excludes?.(agent) === true || !isOfferable(state, agent) || (barsOf(state, agent) & lacks) !== 0) return true;
       return isConstrained && isExcluded(client, agent);
     };
-    const flags = new Uint8Array(board.agents.map((agent) => Number(isUnsuitable(agent))));
-    board.exclusions.set(key, (row = flags.includes(1) ? flags : null));
+    const flags = new Uint8Array(cache.agents.map((agent) => Number(isUnsuitable(agent))));
+    cache.exclusions.set(key, (row = flags.includes(1) ? flags : null));
   }
   return row;
 }
 
-function allExcluded({ exclusions, agents }: Board): Uint8Array {
+function allExcluded({ exclusions, agents }: PlanCache): Uint8Array {
   if (!exclusions.has('all')) exclusions.set('all', new Uint8Array(agents.length).fill(1));
   return exclusions.get('all')!;
 }
 
 /** For each agent the number of its value of an attribute, or -1. */
-function valuesOf({ values, agents }: Board, attribute: string): Int32Array {
+function valuesOf({ values, agents }: PlanCache, attribute: string): Int32Array {
   let row = values.get(attribute);
   if (row === undefined) {
     const numbers = new Map<string, number>();
@@ -124,7 +129,7 @@ function valuesOf({ values, agents }: Board, attribute: string): Int32Array {
 /** The agents on which the client has declined resources for a task of the request. */
 function declinedBy(
   { filters }: AllocatorState,
-  { places }: Board,
+  { places }: PlanCache,
   client: Client,
   request: RequestRecord,
 ): ReadonlySet<number> | undefined {

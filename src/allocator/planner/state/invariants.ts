@@ -5,7 +5,7 @@ import { addTimes, tierOf } from '../../queue/records.js';
 import type { AllocatorState } from '../../state.js';
 import { FreeAmounts } from '../search/free-amounts.js';
 import { PlanSpace } from '../search/plan-space.js';
-import type { Board } from './table.js';
+import type { PlanCache } from './table.js';
 
 function check(isTrue: boolean, invariant: string): void {
   if (isTrue) return;
@@ -14,7 +14,7 @@ function check(isTrue: boolean, invariant: string): void {
 
 export function checkPlanInvariants(state: AllocatorState): void {
   const { plan } = state;
-  const { board, clients, changedClients } = plan;
+  const { cache, clients, changedClients } = plan;
   for (const client of [...plan.waiting.keys(), ...plan.onlyPlanned, ...plan.queues.byClient.keys()]) {
     check(clients.has(client), 'clients with planned requests are listed');
   }
@@ -30,12 +30,12 @@ export function checkPlanInvariants(state: AllocatorState): void {
   for (const [index, resources] of plan.withheld) {
     check(agents.has(index) && !resources.isEmpty, 'withheld resources are those of agents');
   }
-  check(board === null || plan.former === null, 'the amounts of a former board exist only without a board');
-  check(board !== null || plan.changedAgents.size === 0, 'changed agents are listed only with a board');
+  check(cache === null || plan.former === null, 'the amounts of a former cache exist only without a cache');
+  check(cache !== null || plan.changedAgents.size === 0, 'changed agents are listed only with a cache');
   checkQueues(state);
-  if (board === null) return;
-  checkSubqueues(state, board);
-  checkSpace(board);
+  if (cache === null) return;
+  checkSubqueues(state, cache);
+  checkSpace(cache);
 }
 
 function checkQueues({ plan: { queues } }: AllocatorState): void {
@@ -45,7 +45,7 @@ function checkQueues({ plan: { queues } }: AllocatorState): void {
     check(byId.size === bySerial.size, 'both indexes of a queue have the same records');
     for (const record of byId.values()) {
       const { count, wanted, offered, queued, resources, charged } = record;
-      check(bySerial.get(record.ticket.serial) === record, 'both indexes of a queue have the same records');
+      check(bySerial.get(record.identity.serial) === record, 'both indexes of a queue have the same records');
       const sum = [...offered.values()].reduce((a, b) => a + b, 0);
       check(wanted >= 0 && wanted + sum === count, 'a task is wanted or offered');
       check(charged === (queued.isService ? 0 : queued.running + sum), 'running and offered tasks are charged');
@@ -66,17 +66,17 @@ function checkQueues({ plan: { queues } }: AllocatorState): void {
   for (const record of queues.holders) check(queues.waiting.has(record), 'a request with a hold waits');
 }
 
-function checkSubqueues({ plan: { queues } }: AllocatorState, board: Board): void {
-  check(board.queued.size === queues.waiting.size, 'each waiting record has an entry');
+function checkSubqueues({ plan: { queues } }: AllocatorState, cache: PlanCache): void {
+  check(cache.queued.size === queues.waiting.size, 'each waiting record has an entry');
   let listed = 0;
-  for (const { record, count, subqueue, isFeasible } of board.queued.values()) {
+  for (const { record, count, subqueue, isFeasible } of cache.queued.values()) {
     check(queues.changed.has(record) || count === record.wanted, 'an entry has the wanted tasks of its record');
     check((subqueue !== null) === (count > 0 && isFeasible), 'entries that can start are in a subqueue');
     if (subqueue !== null) listed++;
   }
-  const all = [...board.subqueues.values()].flat();
-  check(all.length === board.subqueuesByKey.size, 'both indexes have the same subqueues');
-  for (const ofRole of board.subqueues.values()) {
+  const all = [...cache.subqueues.values()].flat();
+  check(all.length === cache.subqueuesByKey.size, 'both indexes have the same subqueues');
+  for (const ofRole of cache.subqueues.values()) {
     check(ofRole.length > 0 && ofRole.every(({ tier }, at) => tier <= (ofRole[at - 1]?.tier ?? tier)), 'tiers descend');
   }
   for (const subqueue of all) {
@@ -89,7 +89,7 @@ function checkSubqueues({ plan: { queues } }: AllocatorState, board: Board): voi
 }
 
 /** The space has the loads of the agents and the slots of the later starts, and nothing else. */
-function checkSpace({ space, later, pools }: Board): void {
+function checkSpace({ space, later, pools }: PlanCache): void {
   const { free, line } = space;
   const rows = [...pools.values()].reduce((sum, own) => sum + own.length, free.agents);
   const loads = Array.from({ length: rows }, (_, row) => free.loadOf(row));

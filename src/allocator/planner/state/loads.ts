@@ -1,5 +1,5 @@
 /**
- * What is free and in use on each agent, in the planner's numbers. Loads do not depend on the time line, so a new board
+ * What is free and in use on each agent, in the planner's numbers. Loads do not depend on the time line, so a new cache
  * reads only the records of agents that have changed.
  */
 import { topLevelRole } from '../../../resources/role-name.js';

@@ -11,10 +11,10 @@ import { updatePriority } from '../../demand/priorities.js';
 import { noteServed } from '../../queue/changes.js';
 import { isQueued } from '../../queue/records.js';
 import type { AllocatorState } from '../../state.js';
-import { rowsOf } from './board.js';
+import { rowsOf } from './plan-cache.js';
 import { addEnd } from './ends.js';
 import { amountAt, keyOf, keyOfLot, plannedAmounts } from './pools.js';
-import type { Board, Entry, PromisedSlot } from './table.js';
+import type { PlanCache, Entry, PromisedSlot } from './table.js';
 import { lastOf } from './withheld.js';
 
 /** An offer of this run, and the slots of its tasks. */
@@ -31,7 +31,7 @@ export class PlannedOffers {
 
   constructor(
     private readonly state: AllocatorState,
-    private readonly board: Board,
+    private readonly cache: PlanCache,
     private readonly offers: Offer[],
     /** In the order in which they are offered. */
     private readonly due: readonly PlannedStart<Entry>[],
@@ -42,7 +42,7 @@ export class PlannedOffers {
    * of its agent than it needs, until the framework responds.
    */
   offer({ request, slots }: PlannedStart<Entry>): number {
-    const { state, board } = this;
+    const { state, cache } = this;
     const { client, record, work } = request;
     const made = this.made.get(request) ?? new Map<number, Made>();
     this.made.set(request, made);
@@ -55,7 +55,7 @@ export class PlannedOffers {
       const { agent: place, count } = slot;
       const resources = parts[i]!;
       if (resources === null) return;
-      const agent = board.agents[place]!;
+      const agent = cache.agents[place]!;
       addHeld(agent, client, resources);
       countHeld(state, client, agent, resources, 1, 1);
       setAvailable(state, agent, agent.available.minus(resources));
@@ -72,7 +72,7 @@ export class PlannedOffers {
       if (isQueued(record)) noteServed(state, record, agent.id, count);
       else record.wanted -= count;
     });
-    if (tasks > 0) record.ticket!.servedUntilMs = Math.min(endMs, Number.MAX_SAFE_INTEGER);
+    if (tasks > 0) record.identity!.servedUntilMs = Math.min(endMs, Number.MAX_SAFE_INTEGER);
     return tasks;
   }
 
@@ -95,7 +95,7 @@ export class PlannedOffers {
 
   /** A lent gap ends with the first promised start on the agent after its tasks. */
   private emptyOffer({ id, client, record, work }: Entry, agent: AgentRecord, endMs: number): Offer {
-    const starts = this.board.promised.get(this.board.places[agent.index]!)?.map(({ slot }) => slot.startMs) ?? [];
+    const starts = this.cache.promised.get(this.cache.places[agent.index]!)?.map(({ slot }) => slot.startMs) ?? [];
     const untilMs = Math.min(...starts.filter((startMs) => startMs >= endMs));
     const maintenance = agent.maintenance?.unavailability ?? null;
     return {
@@ -116,12 +116,12 @@ export class PlannedOffers {
 
   /** The resources for more tasks on an agent; null if they are not free. */
   private resourcesFor({ work }: Entry, slot: Slot, earlier: Made | undefined): Resources | null {
-    const { board } = this;
-    const { available } = board.agents[slot.agent]!;
+    const { cache } = this;
+    const { available } = cache.agents[slot.agent]!;
     const amounts = new Map<string, number>();
     let kept = Resources.EMPTY;
-    for (const { pool, row } of rowsOf(board, slot.agent)) {
-      for (const [k, name] of board.numbering.names.entries()) {
+    for (const { pool, row } of rowsOf(cache, slot.agent)) {
+      for (const [k, name] of cache.numbering.names.entries()) {
         const key = keyOf(pool, name);
         let missing = amountIn(work, slot, row, k);
         if (earlier !== undefined) missing -= amountAt(earlier.offer.resources, key);
@@ -153,7 +153,7 @@ export class PlannedOffers {
     }
     const due = this.dueSlots.get(own.agent)!;
     const after = due.slice(due.findIndex(({ slot }) => slot === own) + 1);
-    const slots = [...after, ...(this.board.promised.get(own.agent) ?? [])];
+    const slots = [...after, ...(this.cache.promised.get(own.agent) ?? [])];
     return slots.reduce((sum, { work, slot }) => sum + amountIn(work, slot, row, kind), 0);
   }
 }

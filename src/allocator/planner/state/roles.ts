@@ -7,7 +7,7 @@ import { oldestOf, type PlanRole, startsById, type Waiting } from '../search/pla
 import { ordered } from '../search/request-order.js';
 import { type TreeNode, VIRTUAL_LEAF } from '../../roles/sorter-tree.js';
 import type { AllocatorState } from '../../state.js';
-import type { Board, Entry, RoleRow, Subqueue } from './table.js';
+import type { PlanCache, Entry, RoleRow, Subqueue } from './table.js';
 
 const NO_ENTRIES: readonly Entry[] = [];
 
@@ -48,27 +48,27 @@ export function shareOfUser({ plan, totals, settings }: AllocatorState, client: 
 export type Selection = 'all' | 'plan' | 'new';
 
 /** The roles with waiting requests, those above them, and their subqueues. The result is valid until the next call. */
-export function waitingRoles(state: AllocatorState, board: Board, selection: Selection = 'all'): Waiting<Entry> {
-  const { roleSorter, plan: { rests }, clockMs } = state;
+export function waitingRoles(state: AllocatorState, cache: PlanCache, selection: Selection = 'all'): Waiting<Entry> {
+  const { roleSorter, plan: { cooldowns }, clockMs } = state;
   const { version } = roleSorter;
-  orderQueues(state, board);
-  if (board.tree?.version !== version) board.tree = { version, rows: treeOf(state, board) };
-  const { rows } = board.tree;
+  orderQueues(state, cache);
+  if (cache.tree?.version !== version) cache.tree = { version, rows: treeOf(state, cache) };
+  const { rows } = cache.tree;
   const leaves: PlanRole<Entry>[] = [];
-  const fresh = selection === 'new' ? freshSubqueues(board) : null;
+  const fresh = selection === 'new' ? freshSubqueues(cache) : null;
   rows.forEach((row, at) => {
     row.share = shareOfNode(state, row.node);
     if (row.role === null) return;
-    const stated = board.queues.get(row.role) ?? NO_ENTRIES;
-    const subqueues = board.subqueues.get(row.role);
+    const stated = cache.queues.get(row.role) ?? NO_ENTRIES;
+    const subqueues = cache.subqueues.get(row.role);
     const queue = subqueues === undefined ? stated : NO_ENTRIES;
     if (queue !== row.queue) row.oldestMs = oldestOf(queue);
     row.queue = queue;
-    const isResting = (rests.get(row.role.name) ?? 0) > clockMs;
+    const isCoolingDown = (cooldowns.get(row.role.name) ?? 0) > clockMs;
     // Otherwise a job with thousands of tasks would always be promised the next free resources.
-    const mayPromise = ({ record: { ticket }, work }: Entry, isAboveShare: boolean): boolean => {
-      const isServed = !work.isGang && (ticket!.servedUntilMs ?? 0) > clockMs;
-      return !isResting && !(isServed && (isAboveShare || row.share > 1 / roleSorter.size));
+    const mayPromise = ({ record: { identity }, work }: Entry, isAboveShare: boolean): boolean => {
+      const isServed = !work.isGang && (identity!.servedUntilMs ?? 0) > clockMs;
+      return !isCoolingDown && !(isServed && (isAboveShare || row.share > 1 / roleSorter.size));
     };
     if (subqueues === undefined) {
       if (selection === 'plan') row.mayPromise = mayPromise(queue[0]!, false);
@@ -78,11 +78,11 @@ export function waitingRoles(state: AllocatorState, board: Board, selection: Sel
     const least = own.reduce((share, leaf) => Math.min(share, leaf.share), Infinity);
     for (const leaf of own) leaves.push({ ...leaf, mayPromise: mayPromise(leaf.queue[0]!, leaf.share > least) });
   });
-  return { roles: leaves.length === 0 ? rows : [...rows, ...leaves], total: board.total };
+  return { roles: leaves.length === 0 ? rows : [...rows, ...leaves], total: cache.total };
 }
 
 /** Subqueues with only their fresh requests, by role. */
-function freshSubqueues({ fresh, queued }: Board): Map<RoleClients, Subqueue[]> {
+function freshSubqueues({ fresh, queued }: PlanCache): Map<RoleClients, Subqueue[]> {
   const entries = [...fresh].flatMap((id) => queued.get(id) ?? []).filter(({ subqueue }) => subqueue !== null);
   const subqueues = [...groupBy(entries, ({ subqueue }) => subqueue!)].map(([subqueue, own]) => {
     return { ...subqueue, entries: own.length === 1 ? own : subqueue.entries.filter(({ id }) => fresh.has(id)) };
@@ -115,7 +115,7 @@ function leavesOf(
 }
 
 /** Parents come before their children, siblings in the order of their names. */
-function treeOf(state: AllocatorState, { queues, subqueues }: Board): RoleRow[] {
+function treeOf(state: AllocatorState, { queues, subqueues }: PlanCache): RoleRow[] {
   const { roleSorter } = state;
   const nodes = new Map<TreeNode, RoleClients | null>();
   for (const role of [...queues.keys(), ...subqueues.keys()]) {
@@ -140,19 +140,19 @@ function treeOf(state: AllocatorState, { queues, subqueues }: Board): RoleRow[] 
 }
 
 /** All queues are sorted again before they are used. */
-export function unsortQueues({ queues, unsorted }: Board): void {
+export function unsortQueues({ queues, unsorted }: PlanCache): void {
   for (const role of queues.keys()) unsorted.add(role);
 }
 
 /** Sorts the requests of roles that have changed, by their ages at the last plan. */
-function orderQueues({ plan, settings }: AllocatorState, board: Board): void {
-  const { queues, unsorted, entries, total, later } = board;
+function orderQueues({ plan, settings }: AllocatorState, cache: PlanCache): void {
+  const { queues, unsorted, entries, total, later } = cache;
   if (unsorted.size === 0) return;
   const ranking = { order: settings.planOrder, nowMs: plan.plannedMs!, total, promised: startsById(later).promised };
   for (const role of unsorted) {
     const own: Entry[] = [];
     for (const client of role.clients) for (const entry of entries.get(client) ?? NO_ENTRIES) own.push(entry);
-    if (queues.has(role) !== own.length > 0) board.tree = null;
+    if (queues.has(role) !== own.length > 0) cache.tree = null;
     if (own.length > 0) queues.set(role, ordered(own, ranking));
     else queues.delete(role);
   }

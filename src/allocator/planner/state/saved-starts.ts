@@ -1,21 +1,21 @@
-/** Later starts outlive a board: they are saved with agents and names instead of its numbers. */
+/** Later starts outlive a cache: they are saved with agents and names instead of its numbers. */
 import type { Slot } from '../search/plan-model.js';
 import type { AllocatorState } from '../../state.js';
 import { keyOf } from './pools.js';
-import type { Board, SavedSlot, SavedStart } from './table.js';
+import type { PlanCache, SavedSlot, SavedStart } from './table.js';
 
 /** The later starts, without slots on agents that are gone. */
 export function savedStarts(state: AllocatorState, isWanted = (_serial: number): boolean => true): SavedStart[] {
-  const { plan: { board, saved }, agents } = state;
-  const starts = board?.later.filter(({ request }) => isWanted(request.id)).map(({ request, isPromised, slots }) => {
-    return { serial: request.id, isPromised, slots: slots.map((slot) => savedSlot(board, slot)) };
+  const { plan: { cache, saved }, agents } = state;
+  const starts = cache?.later.filter(({ request }) => isWanted(request.id)).map(({ request, isPromised, slots }) => {
+    return { serial: request.id, isPromised, slots: slots.map((slot) => savedSlot(cache, slot)) };
   });
   return (starts ?? saved.filter(({ serial }) => isWanted(serial)))
     .map((start) => ({ ...start, slots: start.slots.filter(({ agent }) => agents.get(agent.id) === agent) }))
     .filter(({ slots }) => slots.length > 0);
 }
 
-export function savedSlot({ agents, pools, numbering }: Board, { agent, count, startMs, draws }: Slot): SavedSlot {
+export function savedSlot({ agents, pools, numbering }: PlanCache, { agent, count, startMs, draws }: Slot): SavedSlot {
   const slot = { agent: agents[agent]!, count, startMs };
   if (draws === undefined) return slot;
   const reserved = new Map<string, number>();
@@ -27,7 +27,7 @@ export function savedSlot({ agents, pools, numbering }: Board, { agent, count, s
 }
 
 /** What was to come from a pool that is gone is now to come from the unreserved resources. */
-export function slotOn({ places, pools, numbering }: Board, { agent, count, startMs, reserved }: SavedSlot): Slot {
+export function slotOn({ places, pools, numbering }: PlanCache, { agent, count, startMs, reserved }: SavedSlot): Slot {
   const slot = { agent: places[agent.index]!, count, startMs };
   if (reserved === undefined) return slot;
   const { names } = numbering;

@@ -1,4 +1,4 @@
-/** Takes the plan into snapshots, and restores it. Tickets are part of the requests. */
+/** Takes the plan into snapshots, and restores it. Identities are part of the requests. */
 import { quantitiesFromRecord, quantitiesToRecord } from '../../../resources/quantities.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
 import { invalid } from '../../checks/basic-checks.js';
@@ -11,13 +11,13 @@ import type { SavedSlot } from './table.js';
 
 /** Undefined if there was no request with a duration yet, and no end is known. */
 export function takePlan(state: AllocatorState): PlanSnapshot | undefined {
-  const { nextSerial, plannedMs, isStale, rests, ends } = state.plan;
+  const { nextSerial, plannedMs, isStale, cooldowns, ends } = state.plan;
   if (nextSerial === 1 && ends.size === 0) return undefined;
   return {
     nextSerial,
     plannedMs,
     isStale,
-    rests: [...rests].map(([role, untilMs]) => ({ role, untilMs })),
+    rests: [...cooldowns].map(([role, untilMs]) => ({ role, untilMs })),
     ends: [...state.agents.values()].flatMap(({ id: agentId, index }) => {
       return (ends.get(index) ?? []).map(({ client: { framework, role }, amounts, endMs, isEstimate }) => {
         const resources = quantitiesToRecord(amounts);
@@ -59,7 +59,7 @@ export function restorePlan(state: AllocatorState, snapshot: PlanSnapshot): void
     });
     return { serial, isPromised, slots: saved };
   });
-  for (const { role, untilMs } of snapshot.rests) plan.rests.set(role, untilMs);
+  for (const { role, untilMs } of snapshot.rests) plan.cooldowns.set(role, untilMs);
   plan.nextSerial = snapshot.nextSerial;
   plan.plannedMs = snapshot.plannedMs;
   plan.isStale = snapshot.isStale;

@@ -45,7 +45,7 @@ export interface PoolRow {
   readonly row: number;
 }
 
-/** A request as the planner sees it; `id` is the serial number of its ticket. */
+/** A request as the planner sees it; `id` is the serial number of its identity. */
 export interface Entry extends WaitingTasks {
   readonly client: Client;
   readonly record: RequestRecord;
@@ -106,7 +106,7 @@ export interface SavedSlot {
   readonly reserved?: Quantities;
 }
 
-/** A later start that is independent of a board. */
+/** A later start that is independent of a cache. */
 export interface SavedStart {
   readonly serial: number;
   readonly isPromised: boolean;
@@ -118,9 +118,12 @@ export interface PromisedSlot {
   readonly slot: Slot;
 }
 
-/** The cluster in the planner's numbers. Except for `later`, it can be computed again from the allocator's records. */
-export interface Board {
-  /** For the current step of the time line. */
+/**
+ * The cluster in the planner's numbers. Except for `later`, it can be computed again from the allocator's records.
+ * invariants.ts checks what the comments of the fields state.
+ */
+export interface PlanCache {
+  /** For the current step. Between runs it has the loads of the agents and the slots of `later`, and nothing else. */
   space: PlanSpace;
   readonly numbering: Numbering;
   readonly total: Float64Array;
@@ -167,29 +170,32 @@ export interface Board {
 export class PlanTable {
   /** Clients with a request that states a duration, or with a queue. */
   readonly clients = new Set<Client>();
-  /** Those of them that are active and wait for planned tasks, with these requests. */
+  /** Those of them that are active and wait, with these requests; they are stated unless the client has changed. */
   readonly waiting = new Map<Client, readonly RequestRecord[]>();
   /** Those of them that have only planned requests. */
   readonly onlyPlanned = new Set<Client>();
   /** Those of them that have changed since the last run, or have offer filters, which may end. */
   readonly changedClients = new Set<Client>();
-  /** The indexes of agents that have changed since the board was updated. */
+  /** The indexes of agents that have changed since the cache was updated; empty without a cache. */
   readonly changedAgents = new Set<number>();
-  /** By the index of the agent. */
+  /** By the index of a registered agent. No list is empty, and each end is finite and has amounts. */
   readonly ends = new Map<number, KnownEnd[]>();
-  /** Free resources that promised starts need, by the index of the agent. The engine does not see them. */
+  /**
+   * Free resources that the engine does not see, because promises or holds need, by the index of the agent; never
+   * empty.
+   */
   readonly withheld = new Map<number, Resources>();
   /** Roles that get no new promise before a time, by name. */
-  readonly rests = new Map<string, number>();
-  /** The loads of agents that have not changed since a board has read them, by index; and their numbering. */
+  readonly cooldowns = new Map<string, number>();
+  /** The loads of agents that have not changed since a cache has read them, by index; and their numbering. */
   readonly loads: (AgentLoads | undefined)[] = [];
   numbering: Numbering | null = null;
-  board: Board | null = null;
-  /** The amounts of the board before, without slots, until the next one takes them over. */
+  cache: PlanCache | null = null;
+  /** The amounts of the cache before, without slots, until the next one takes them over. Null with a cache. */
   former: FreeAmounts | null = null;
-  /** The later starts while there is no board. */
+  /** The later starts while there is no cache. */
   saved: readonly SavedStart[] = [];
-  /** Whether the board must be made again. */
+  /** Whether the cache must be made again. */
   isOutdated = false;
   /** Whether anything has changed since the last plan. */
   isStale = false;
@@ -204,7 +210,7 @@ export class PlanTable {
   touchAgent(index: number): void {
     this.isStale = true;
     if (index < this.loads.length) this.loads[index] = undefined;
-    if (this.board !== null) this.changedAgents.add(index);
+    if (this.cache !== null) this.changedAgents.add(index);
   }
 
   /** Demand, activity or filters of a client have changed. */

@@ -1,4 +1,4 @@
-/** Brings the board up to date before a run: applies what has changed, or makes a new one with the old later starts. */
+/** Brings the cache up to date before a run: applies what has changed, or makes a new one with the old later starts. */
 import type { AgentRecord } from '../../agents/agent-record.js';
 import { isPlanned } from '../../demand/demand.js';
 import type { Client, RequestRecord } from '../../model.js';
@@ -7,38 +7,38 @@ import { stepStartMs } from '../search/time-line.js';
 import type { QueuedRecord } from '../../queue/records.js';
 import { dropLaterStarts, sortSubqueues, takeChanged, updateQueued } from '../../queue/subqueues.js';
 import type { AllocatorState } from '../../state.js';
-import { hasSamePools, moveToStep, newBoard, updateAgents, withoutSlots } from './board.js';
+import { hasSamePools, moveToStep, newCache, updateAgents, withoutSlots } from './plan-cache.js';
 import { updateEntries } from './entries.js';
 import { savedStarts, slotOn } from './saved-starts.js';
-import type { Board, Entry, SavedStart } from './table.js';
+import type { PlanCache, Entry, SavedStart } from './table.js';
 
-/** The current board; null if no request waits. */
-export function updateBoard(state: AllocatorState): Board | null {
+/** The current cache; null if no request waits. */
+export function updateCache(state: AllocatorState): PlanCache | null {
   const { plan, clockMs } = state;
-  const isOver = plan.board !== null && stepStartMs(plan.board.space.line.nowMs) !== stepStartMs(clockMs);
+  const isOver = plan.cache !== null && stepStartMs(plan.cache.space.line.nowMs) !== stepStartMs(clockMs);
   if (plan.isOutdated) for (const client of plan.clients) plan.changedClients.add(client);
-  if (plan.isOutdated) dropBoard(state);
-  if (!isOver) plan.board?.space.line.moveTo(clockMs);
+  if (plan.isOutdated) dropCache(state);
+  if (!isOver) plan.cache?.space.line.moveTo(clockMs);
   if (plan.changedClients.size > 0) updateClients(state);
   if (plan.queues.byClient.size + plan.queues.changed.size > 0) updateQueues(state);
   if (plan.waiting.size + plan.queues.waiting.size === 0) {
-    if (isOver) dropBoard(state);
+    if (isOver) dropCache(state);
     plan.saved = [];
     plan.former = null;
     return null;
   }
-  if (plan.board !== null && !(state.settings.incremental && hasSamePools(state, plan.board))) dropBoard(state);
-  if (plan.board === null) return (plan.board = boardWith(state, plan.waiting, plan.saved));
-  if (isOver) moveToStep(state, plan.board);
-  updateAgents(state, plan.board);
-  return plan.board;
+  if (plan.cache !== null && !(state.settings.incremental && hasSamePools(state, plan.cache))) dropCache(state);
+  if (plan.cache === null) return (plan.cache = cacheWith(state, plan.waiting, plan.saved));
+  if (isOver) moveToStep(state, plan.cache);
+  updateAgents(state, plan.cache);
+  return plan.cache;
 }
 
-function dropBoard(state: AllocatorState): void {
+function dropCache(state: AllocatorState): void {
   const { plan } = state;
   plan.saved = savedStarts(state);
-  plan.former = plan.board === null ? null : withoutSlots(plan.board);
-  plan.board = null;
+  plan.former = plan.cache === null ? null : withoutSlots(plan.cache);
+  plan.cache = null;
   plan.isOutdated = false;
   plan.changedAgents.clear();
 }
@@ -52,40 +52,40 @@ function updateClients(state: AllocatorState): void {
   for (const client of changed) {
     if (client.filters.first >= 0 && plan.waiting.has(client)) plan.changedClients.add(client);
   }
-  const { board } = plan;
-  if (board === null) return;
-  if (!changed.every((client) => hasNames(state, board, client))) {
-    dropBoard(state);
+  const { cache } = plan;
+  if (cache === null) return;
+  if (!changed.every((client) => hasNames(state, cache, client))) {
+    dropCache(state);
     return;
   }
-  for (const client of changed) updateEntries(state, board, client, plan.waiting.get(client) ?? []);
+  for (const client of changed) updateEntries(state, cache, client, plan.waiting.get(client) ?? []);
   const clients = new Set(changed);
-  dropLaterStarts(board, ({ id, client }) => {
-    if (!clients.has(client) || board.queued.has(id)) return false;
-    return board.entries.get(client)?.some((one) => one.id === id) !== true;
+  dropLaterStarts(cache, ({ id, client }) => {
+    if (!clients.has(client) || cache.queued.has(id)) return false;
+    return cache.entries.get(client)?.some((one) => one.id === id) !== true;
   });
 }
 
 function updateQueues(state: AllocatorState): void {
   const { plan } = state;
   const changed = takeChanged(state);
-  const { board } = plan;
-  if (board === null || changed.length === 0) return;
+  const { cache } = plan;
+  if (cache === null || changed.length === 0) return;
   const waiting = changed.filter((record) => plan.queues.waiting.has(record));
-  if (!hasSamePools(state, board) || namesOf(state, waiting).some((name) => !board.numbering.names.includes(name))) {
-    dropBoard(state);
+  if (!hasSamePools(state, cache) || namesOf(state, waiting).some((name) => !cache.numbering.names.includes(name))) {
+    dropCache(state);
     return;
   }
-  for (const record of changed) updateQueued(state, board, record);
+  for (const record of changed) updateQueued(state, cache, record);
   // A hold may have ended.
-  for (const { agent } of board.holds) board.changed.add(agent);
+  for (const { agent } of cache.holds) cache.changed.add(agent);
 }
 
-/** Whether the board has numbers for all resources that the client waits for. */
-function hasNames(state: AllocatorState, { numbering, entries }: Board, client: Client): boolean {
+/** Whether the cache has numbers for all resources that the client waits for. */
+function hasNames(state: AllocatorState, { numbering, entries }: PlanCache, client: Client): boolean {
   const known = entries.get(client) ?? [];
   let at = 0;
-  // Requests that the board has already are skipped, as far as they are in the same order.
+  // Requests that the cache has already are skipped, as far as they are in the same order.
   const others = (state.plan.waiting.get(client) ?? []).filter((record) => {
     while (at < known.length && known[at]!.record !== record) at++;
     return at === known.length;
@@ -116,25 +116,25 @@ function namesOf({ encoding }: AllocatorState, requests: readonly RequestRecord[
   return [...names].filter((name) => encoding.kindIfKnown(name) !== undefined).sort();
 }
 
-/** A new board with all waiting requests, and those of the later starts whose requests still wait. */
-export function boardWith(
+/** A new cache with all waiting requests, and those of the later starts whose requests still wait. */
+export function cacheWith(
   state: AllocatorState,
   waiting: ReadonlyMap<Client, readonly RequestRecord[]>,
   starts: readonly SavedStart[],
   spare: readonly AgentRecord[] = [],
-): Board {
-  const queued: QueuedRecord[] = [...state.plan.queues.waiting].sort((a, b) => a.ticket.serial - b.ticket.serial);
-  const board = newBoard(state, namesOf(state, [...[...waiting.values()].flat(), ...queued]), spare);
-  for (const record of queued) updateQueued(state, board, record);
-  for (const [client, requests] of waiting) updateEntries(state, board, client, requests);
-  const entries = new Map([...board.entries.values()].flat().map((entry) => [entry.id, entry]));
-  board.later = starts.flatMap(({ serial, isPromised, slots: saved }): PlannedStart<Entry>[] => {
-    const own = board.queued.get(serial);
+): PlanCache {
+  const queued: QueuedRecord[] = [...state.plan.queues.waiting].sort((a, b) => a.identity.serial - b.identity.serial);
+  const cache = newCache(state, namesOf(state, [...[...waiting.values()].flat(), ...queued]), spare);
+  for (const record of queued) updateQueued(state, cache, record);
+  for (const [client, requests] of waiting) updateEntries(state, cache, client, requests);
+  const entries = new Map([...cache.entries.values()].flat().map((entry) => [entry.id, entry]));
+  cache.later = starts.flatMap(({ serial, isPromised, slots: saved }): PlannedStart<Entry>[] => {
+    const own = cache.queued.get(serial);
     const request = own === undefined || own.subqueue === null ? entries.get(serial) : own;
-    const slots = saved.filter(({ agent }) => state.agents.get(agent.id) === agent).map((slot) => slotOn(board, slot));
+    const slots = saved.filter(({ agent }) => state.agents.get(agent.id) === agent).map((slot) => slotOn(cache, slot));
     return request === undefined || slots.length === 0 ? [] : [{ request, slots, isPromised }];
   });
-  for (const { request, slots } of board.later) board.space.occupy(request.work, slots);
-  sortSubqueues(state, board, true);
-  return board;
+  for (const { request, slots } of cache.later) cache.space.occupy(request.work, slots);
+  sortSubqueues(state, cache, true);
+  return cache;
 }

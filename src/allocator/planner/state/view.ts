@@ -16,7 +16,7 @@ export interface PlannedStartView {
 }
 
 export function isPlanning({ plan }: AllocatorState): boolean {
-  for (const { isTimed } of plan.board?.subqueuesByKey.values() ?? []) if (isTimed) return true;
+  for (const { isTimed } of plan.cache?.subqueuesByKey.values() ?? []) if (isTimed) return true;
   for (const requests of plan.waiting.values()) if (requests.some(({ wanted }) => wanted > 0)) return true;
   return false;
 }
@@ -26,7 +26,7 @@ export function plannedStartOf(state: AllocatorState, client: Client, index?: nu
   if (!state.plan.clients.has(client)) return null;
   const all = requestsOf(state, client);
   const requests = index === undefined ? all : all?.slice(index, index + 1);
-  const serials = new Set(requests?.map(({ ticket, wanted }) => (wanted > 0 ? ticket?.serial : undefined)));
+  const serials = new Set(requests?.map(({ identity, wanted }) => (wanted > 0 ? identity?.serial : undefined)));
   let first: SavedStart | null = null;
   for (const start of savedStarts(state, (serial) => serials.has(serial))) {
     if (first === null || start.slots[0]!.startMs < first.slots[0]!.startMs) first = start;
@@ -60,7 +60,7 @@ export function heldForPlans(
 /** A promise that depends on an estimate, or on a task that is late, holds resources but may slip. */
 export function isFirm(state: AllocatorState, { serial, isPromised, slots }: SavedStart): boolean {
   const { plan, clockMs, settings } = state;
-  const request = plan.board?.later.find((start) => start.request.id === serial)?.request;
+  const request = plan.cache?.later.find((start) => start.request.id === serial)?.request;
   const mayYield = request !== undefined && request.record.durationMs !== undefined &&
     !holdsPromise(request, settings.planOrder, clockMs);
   return isPromised && !mayYield && slots.every(({ agent, startMs }) => {

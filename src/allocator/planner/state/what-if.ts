@@ -1,6 +1,6 @@
 /**
  * Explains the planned start of a request, and tries what would make it earlier: more agents, a shorter duration, a
- * higher priority. The trials are plans on a board of their own.
+ * higher priority. The trials are plans on a cache of their own.
  */
 import type { Resources } from '../../../resources/resources.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
@@ -14,8 +14,8 @@ import { amountAt, keyOf, plannedAmounts, UNRESERVED } from './pools.js';
 import { waitingRoles } from './roles.js';
 import { LATER_STARTS } from './run.js';
 import { savedSlot, savedStarts } from './saved-starts.js';
-import type { Board, Entry, SavedStart } from './table.js';
-import { boardWith, waitingRequests } from './update.js';
+import type { PlanCache, Entry, SavedStart } from './table.js';
+import { cacheWith, waitingRequests } from './update.js';
 import { isFirm } from './view.js';
 
 export interface PlanExplanation {
@@ -59,7 +59,7 @@ export function* explainPlan(
 ): Generator<undefined, PlanExplanation | null> {
   const all = requestsOf(state, client) ?? [];
   const isOrdered = (record: RequestRecord): boolean => {
-    const entry = state.plan.board?.queued.get(record.ticket!.serial);
+    const entry = state.plan.cache?.queued.get(record.identity!.serial);
     if (entry === undefined || state.plan.isOutdated || state.plan.queues.changed.has(entry.record)) return false;
     return record.durationMs !== undefined && entry.isFeasible;
   };
@@ -109,7 +109,7 @@ class Trials {
   readonly highest: number;
   /** The suitable agent with unreserved room for the most tasks. */
   readonly model: AgentRecord | undefined;
-  private readonly board: Board;
+  private readonly cache: PlanCache;
   private readonly waiting: Waiting<Entry>;
   private readonly queue: readonly Entry[];
   private readonly promises: readonly PlannedStart<Entry>[];
@@ -122,7 +122,7 @@ class Trials {
   ) {
     const all = new Map([...state.plan.clients].map((one) => [one, waitingRequests(one)]));
     const starts = savedStarts(state);
-    const plain = boardWith(state, all, starts);
+    const plain = cacheWith(state, all, starts);
     const isOwn = ({ record }: Entry): boolean => own.has(record);
     const queueIn = ({ roles }: Waiting<Entry>): readonly Entry[] => roles.find((one) => one.queue.some(isOwn))!.queue;
     const queue = queueIn(waitingRoles(state, plain));
@@ -131,11 +131,11 @@ class Trials {
     this.highest = Math.max(queue[0]!.priority, highest!.priority);
     this.model = modelFor(plain, queue[this.behind]!);
     const spare = this.model === undefined ? [] : new Array<AgentRecord>(MORE_AGENTS.at(-1)!).fill(this.model);
-    this.board = boardWith(state, all, starts, spare);
-    this.waiting = waitingRoles(state, this.board, 'plan');
+    this.cache = cacheWith(state, all, starts, spare);
+    this.waiting = waitingRoles(state, this.cache, 'plan');
     this.queue = queueIn(this.waiting);
     this.subject = this.queue[this.behind]!;
-    const { later, space } = this.board;
+    const { later, space } = this.cache;
     for (const { request, slots } of later) space.release(request.work, slots);
     this.promises = later.filter(({ isPromised }) => isPromised);
     this.laterStarts = later.some(({ request }) => request === this.subject) ? LATER_STARTS : MANY_STARTS;
@@ -143,18 +143,18 @@ class Trials {
 
   /** The start in the allocator's plan, or in one with more starts. */
   explainStart(): ExplainedStart | null {
-    const { state, board, subject } = this;
-    const planned = board.later.find(({ request }) => request === subject);
+    const { state, cache, subject } = this;
+    const planned = cache.later.find(({ request }) => request === subject);
     const found = planned ?? this.plan(subject);
     if (found === undefined) return null;
     const { startMs } = found.slots[0]!;
     const first = found.slots.filter((slot) => slot.startMs === startMs);
-    const slots = first.map((slot) => savedSlot(board, slot));
+    const slots = first.map((slot) => savedSlot(cache, slot));
     const start = { serial: subject.id, isPromised: planned?.isPromised ?? false, slots };
     const tasks = countOf(first);
     const places = new Set(first.map(({ agent }) => agent));
     const isBefore = (slot: Slot): boolean => slot.startMs < startMs && places.has(slot.agent);
-    const { sums } = board.space;
+    const { sums } = cache.space;
     const isFree = subject.work.need.every((one, k) => one * tasks <= sums.free[k]!);
     return {
       startMs,
@@ -162,7 +162,7 @@ class Trials {
       tasks,
       agentIds: slots.map(({ agent }) => agent.id),
       waitsFor: endsBefore(state, start),
-      isAfterOthers: board.later.some((other) => other.slots.some(isBefore)),
+      isAfterOthers: cache.later.some((other) => other.slots.some(isBefore)),
       isOverQuota: isFree && sums.tasksIn(subject.work, 0, 0, tasks) < tasks,
     };
   }
@@ -173,16 +173,16 @@ class Trials {
 
   /** REQUIRES: the count is larger than that of the call before. */
   startWithAgents(count: number): number {
-    const { board } = this;
-    const load = board.numbering.names.map((name) => amountAt(this.model!.total, keyOf(UNRESERVED, name)));
-    const first = board.agents.length - MORE_AGENTS.at(-1)!;
-    while (this.added < count) board.space.setLoad(first + this.added++, load);
+    const { cache } = this;
+    const load = cache.numbering.names.map((name) => amountAt(this.model!.total, keyOf(UNRESERVED, name)));
+    const first = cache.agents.length - MORE_AGENTS.at(-1)!;
+    while (this.added < count) cache.space.setLoad(first + this.added++, load);
     return this.startOf({});
   }
 
   /** The first start of the subject in this form. The space is as before afterwards. */
   private plan(changed: Entry): PlannedStart<Entry> | undefined {
-    const { board: { space, total }, promises, laterStarts } = this;
+    const { cache: { space, total }, promises, laterStarts } = this;
     const order = this.state.settings.planOrder;
     const promised = new Set(promises.map(({ request }) => request.id));
     const entries = this.queue.map((entry) => (entry === this.subject ? changed : entry));
@@ -200,7 +200,7 @@ class Trials {
   }
 }
 
-function modelFor({ agents }: Board, { record, work: { excluded, places } }: Entry): AgentRecord | undefined {
+function modelFor({ agents }: PlanCache, { record, work: { excluded, places } }: Entry): AgentRecord | undefined {
   // Another agent would have another id.
   if (record.agentId !== undefined) return undefined;
   let best: AgentRecord | undefined;

@@ -12,19 +12,19 @@ import { endingBy } from '../search/load.js';
 import { amountIn } from '../search/pools.js';
 import { sendOfferable } from '../../program/send.js';
 import type { AllocatorState } from '../../state.js';
-import { rowsOf } from './board.js';
+import { rowsOf } from './plan-cache.js';
 import { keyOf, keyOfLot } from './pools.js';
-import type { Board, PromisedSlot } from './table.js';
+import type { PlanCache, PromisedSlot } from './table.js';
 
 /** Lists the promised slots by agent, if the promises have changed. */
-export function updatePromised(board: Board): void {
-  const { promised, unsettled } = board;
-  if (board.listed === board.later) return;
-  board.listed = board.later;
-  const promises = board.later.filter(({ isPromised }) => isPromised);
-  if (promises.length === board.promises.length && promises.every((one, i) => one === board.promises[i])) return;
-  const [before, now] = [new Set(board.promises), new Set(promises)];
-  board.promises = promises;
+export function updatePromised(cache: PlanCache): void {
+  const { promised, unsettled } = cache;
+  if (cache.listed === cache.later) return;
+  cache.listed = cache.later;
+  const promises = cache.later.filter(({ isPromised }) => isPromised);
+  if (promises.length === cache.promises.length && promises.every((one, i) => one === cache.promises[i])) return;
+  const [before, now] = [new Set(cache.promises), new Set(promises)];
+  cache.promises = promises;
   for (const start of before) {
     if (now.has(start)) continue;
     for (const slot of start.slots) {
@@ -43,23 +43,23 @@ export function updatePromised(board: Board): void {
   }
 }
 
-/** Updates what is withheld on the agents that have changed; on all of them with a new board. */
-export function withhold(state: AllocatorState, board: Board, isNewBoard: boolean): void {
-  const { space, numbering: { names }, promised, unsettled, agents } = board;
-  if (isNewBoard) {
-    for (const index of state.plan.withheld.keys()) unsettled.add(board.places[index]!);
+/** Updates what is withheld on the agents that have changed; on all of them with a new cache. */
+export function withhold(state: AllocatorState, cache: PlanCache, isNewCache: boolean): void {
+  const { space, numbering: { names }, promised, unsettled, agents } = cache;
+  if (isNewCache) {
+    for (const index of state.plan.withheld.keys()) unsettled.add(cache.places[index]!);
   }
   if (unsettled.size === 0) return;
   const { hasGuarantees } = space.sums;
   const surplus = names.map((_, k) => (hasGuarantees ? space.sums.surplus(0, k) : Infinity));
-  const holds = groupBy(board.holds, ({ agent }) => agent);
+  const holds = groupBy(cache.holds, ({ agent }) => agent);
   const settle = (agent: number): void => {
     const slots = promised.get(agent) ?? [];
     const held = holds.get(agent) ?? [];
     const amounts = new Map<string, number>();
-    for (const { pool, row } of slots.length + held.length === 0 ? [] : rowsOf(board, agent)) {
+    for (const { pool, row } of slots.length + held.length === 0 ? [] : rowsOf(cache, agent)) {
       names.forEach((name, k) => {
-        let needed = neededIn(board, row, k, slots);
+        let needed = neededIn(cache, row, k, slots);
         for (const hold of held) needed += hold.amounts.get(row)?.[k] ?? 0;
         const taken = Math.min(needed, row === agent ? surplus[k]! : Infinity);
         if (row === agent) surplus[k]! -= taken;
@@ -87,7 +87,12 @@ function setWithheld(state: AllocatorState, agent: AgentRecord, resources: Resou
 }
 
 /** The free amount of a pool that the slots need: the most that they need at one time, less what ends before it. */
-function neededIn({ space: { line, free } }: Board, row: number, kind: number, slots: readonly PromisedSlot[]): number {
+function neededIn(
+  { space: { line, free } }: PlanCache,
+  row: number,
+  kind: number,
+  slots: readonly PromisedSlot[],
+): number {
   const load = free.loadOf(row);
   let most = 0;
   for (const { slot: { startMs } } of slots) {

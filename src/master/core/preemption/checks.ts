@@ -5,7 +5,7 @@ import type { MasterEffect } from '../events.js';
 import type { MasterState } from '../state.js';
 import { isLive, type Search } from './candidates.js';
 import { type Entitlement, priorityClaim, quotaClaim, shareClaim } from './claims.js';
-import { startPreemption } from './course.js';
+import { startPreemption } from './lifecycle.js';
 import { decide, MAX_WORK } from './decision.js';
 import { Ledger, scaled } from './ledger.js';
 import { type Claim, type Claimant, claimantKey, type PreemptionState, type Wait } from './model.js';

@@ -4,7 +4,7 @@ import type { MasterEffect } from '../events.js';
 import { allocate } from '../offers/offers.js';
 import type { MasterState } from '../state.js';
 import { checkWaiting } from './checks.js';
-import { continuePreemption, dueMs } from './course.js';
+import { continuePreemption, dueMs } from './lifecycle.js';
 import type { PreemptionState } from './model.js';
 import { checkIntervalMs } from './settings.js';
 

@@ -34,7 +34,7 @@ function timeLeft(nowMs: number, untilMs: number): string {
   return timeBetween(nowMs, untilMs, Math.ceil);
 }
 
-function courseText({ victims, isKilled, deadlineMs }: Preemption, nowMs: number): string {
+function progressText({ victims, isKilled, deadlineMs }: Preemption, nowMs: number): string {
   const count = victims.flatMap(({ tasks }) => tasks).filter(isLive).length;
   const tasks = count === 1 ? '1 task is' : `${count} tasks are`;
   if (isKilled) return `${tasks} being killed for it; the room is held for it`;
@@ -44,7 +44,7 @@ function courseText({ victims, isKilled, deadlineMs }: Preemption, nowMs: number
 function claimantText(own: PreemptionState, framework: Framework, role: string, nowMs: number): string | null {
   const key = claimantKey({ frameworkId: framework.id, role });
   const preemption = own.running.get(key);
-  if (preemption !== undefined) return courseText(preemption, nowMs);
+  if (preemption !== undefined) return progressText(preemption, nowMs);
   const wait = own.waits.get(key);
   if (wait === undefined) return null;
   const { untilMs = 0 } = own.unused.get(framework) ?? {};

@@ -10,7 +10,7 @@ import { isDefaultQuota } from '../../roles/role-tree.js';
 import type { AllocatorState } from '../../state.js';
 import { loadsOf } from './loads.js';
 import { poolsIn, UNRESERVED } from './pools.js';
-import type { Board, PoolRow } from './table.js';
+import type { PlanCache, PoolRow } from './table.js';
 
 /** Nothing is planned that starts after 50 days. */
 const HORIZON_MS = 2 ** 32;
@@ -20,8 +20,8 @@ const SMALL_CLUSTER = 1000;
 
 const NO_POOLS: readonly PoolRow[] = [];
 
-/** A board with all running work and no request. `spare` agents follow those of the allocator, with nothing free. */
-export function newBoard(state: AllocatorState, names: readonly string[], spare: readonly AgentRecord[]): Board {
+/** A cache with all running work and no request. `spare` agents follow those of the allocator, with nothing free. */
+export function newCache(state: AllocatorState, names: readonly string[], spare: readonly AgentRecord[]): PlanCache {
   const { plan } = state;
   const agents = [...state.agents.values()];
   const quotas = quotasOf(state, names);
@@ -80,17 +80,17 @@ function timeLine({ agents, clockMs }: AllocatorState): TimeLine {
   return line;
 }
 
-/** Releases the later starts from the space of a board that gets another space, or is dropped. */
-export function withoutSlots({ space, later }: Board): FreeAmounts {
+/** Releases the later starts from the space of a cache that gets another space, or is dropped. */
+export function withoutSlots({ space, later }: PlanCache): FreeAmounts {
   for (const { request, slots } of later) space.release(request.work, slots);
   return space.free;
 }
 
-/** Moves the board to the time line of the current step. Agents on which a task is late now count as changed. */
-export function moveToStep(state: AllocatorState, board: Board): void {
-  const { agents, firstEndsMs } = board;
-  board.space = new PlanSpace(withoutSlots(board).on(timeLine(state)));
-  for (const { request, slots } of board.later) board.space.occupy(request.work, slots);
+/** Moves the cache to the time line of the current step. Agents on which a task is late now count as changed. */
+export function moveToStep(state: AllocatorState, cache: PlanCache): void {
+  const { agents, firstEndsMs } = cache;
+  cache.space = new PlanSpace(withoutSlots(cache).on(timeLine(state)));
+  for (const { request, slots } of cache.later) cache.space.occupy(request.work, slots);
   const fromMs = stepStartMs(state.clockMs);
   for (let at = 0; at < agents.length; at++) {
     if (firstEndsMs[at]! < fromMs) state.plan.changedAgents.add(agents[at]!.index);
@@ -111,12 +111,12 @@ function quotasOf({ roleTree }: AllocatorState, names: readonly string[]): Map<s
 }
 
 /** All pools of an agent, the unreserved one last. */
-export function rowsOf({ pools }: Board, agent: number): readonly PoolRow[] {
+export function rowsOf({ pools }: PlanCache, agent: number): readonly PoolRow[] {
   return [...(pools.get(agent) ?? NO_POOLS), { pool: UNRESERVED, row: agent }];
 }
 
-/** Whether the changed agents still have the pools that the board has rows for. */
-export function hasSamePools({ plan }: AllocatorState, { agents, places, pools }: Board): boolean {
+/** Whether the changed agents still have the pools that the cache has rows for. */
+export function hasSamePools({ plan }: AllocatorState, { agents, places, pools }: PlanCache): boolean {
   for (const index of plan.changedAgents) {
     const place = places[index]!;
     const own = poolsIn(agents[place]!.total);
@@ -126,17 +126,17 @@ export function hasSamePools({ plan }: AllocatorState, { agents, places, pools }
   return true;
 }
 
-export function updateAgents(state: AllocatorState, board: Board): void {
+export function updateAgents(state: AllocatorState, cache: PlanCache): void {
   const { changedAgents } = state.plan;
   if (changedAgents.size === 0) return;
   for (const index of changedAgents) {
-    const place = board.places[index]!;
-    const { loads, firstEndMs } = loadsOf(state, board.numbering, board.agents[place]!);
-    board.firstEndsMs[place] = firstEndMs;
-    board.space.setLoad(place, loads[0]!);
-    board.pools.get(place)?.forEach(({ row }, i) => board.space.setLoad(row, loads[i + 1]!));
-    board.changed.add(place);
-    board.unsettled.add(place);
+    const place = cache.places[index]!;
+    const { loads, firstEndMs } = loadsOf(state, cache.numbering, cache.agents[place]!);
+    cache.firstEndsMs[place] = firstEndMs;
+    cache.space.setLoad(place, loads[0]!);
+    cache.pools.get(place)?.forEach(({ row }, i) => cache.space.setLoad(row, loads[i + 1]!));
+    cache.changed.add(place);
+    cache.unsettled.add(place);
   }
   changedAgents.clear();
 }

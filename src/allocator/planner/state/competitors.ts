@@ -1,6 +1,6 @@
 /**
- * Rivals: clients that wait for offers of the engine. The plan runs first, so it leaves them their fair share: a start
- * waits for the engine's cycle unless enough stays free for rivals with a lower share to catch up.
+ * Competitors: clients that wait for offers of the engine. The plan runs first, so it leaves them their fair share: a
+ * start waits for the engine's cycle unless enough stays free for competitors with a lower share to catch up.
  */
 import { isPlanned } from '../../demand/demand.js';
 import { NodeState } from '../../engine/opcodes.js';
@@ -12,16 +12,16 @@ import { isQueued } from '../../queue/records.js';
 import { shareOfNode, weightOf } from './roles.js';
 import type { Entry } from './table.js';
 
-interface Rival {
+interface Competitor {
   readonly share: number;
   readonly weight: number;
   /** Null for a role. */
   readonly client: Client | null;
 }
 
-export class Rivals {
-  /** The nodes of rivals in both sorters and those above them, by parent. */
-  private readonly nodes = new Map<TreeNode, Map<TreeNode, Rival>>();
+export class Competitors {
+  /** The nodes of competitors in both sorters and those above them, by parent. */
+  private readonly nodes = new Map<TreeNode, Map<TreeNode, Competitor>>();
 
   constructor(private readonly state: AllocatorState) {
     for (const client of state.clientsByIndex) {
@@ -29,7 +29,7 @@ export class Rivals {
       if (state.plan.onlyPlanned.has(client)) continue;
       if (client.demand?.some((request) => request.wanted > 0 && !isPlanned(request)) === false) continue;
       for (const node of this.pathOf(client)) {
-        const siblings = this.nodes.get(node.parent!) ?? new Map<TreeNode, Rival>();
+        const siblings = this.nodes.get(node.parent!) ?? new Map<TreeNode, Competitor>();
         if (siblings.has(node)) break;
         const weight = node === client.node ? 1 : weightOf(state, node);
         const share = shareOfNode(state, node);
@@ -49,26 +49,31 @@ export class Rivals {
     return path;
   }
 
-  /** The part of the cluster that rivals need to reach the shares of a client and its roles. */
-  claimBefore({ client, record }: Entry): number {
+  /** The part of the cluster that competitors need to reach the shares of a client and its roles. */
+  deficitBefore(entry: Entry): number {
     if (this.nodes.size === 0) return 0;
-    let claim = 0;
-    for (const node of this.pathOf(client)) {
-      const rivals = this.nodes.get(node.parent!);
-      if (rivals === undefined) continue;
+    let deficit = 0;
+    for (const node of this.pathOf(entry.client)) {
+      const competitors = this.nodes.get(node.parent!);
+      if (competitors === undefined) continue;
       const own = shareOfNode(this.state, node);
       // In the order of names: the sum must not depend on the numbers of clients.
       for (const sibling of node.parent!.children) {
-        const rival = sibling === node ? undefined : rivals.get(sibling);
-        if (rival === undefined) continue;
-        if (rival.client === null || !isQueued(record)) claim += Math.max(0, own - rival.share) * rival.weight;
-        // The requests of a queue have priorities of their own.
-        else if (rival.client.priority > (record.priority ?? 0)) claim += 1;
-        else if (rival.client.priority === (record.priority ?? 0) && !record.queued.isService) {
-          claim += Math.max(0, withoutRank(own, client) - withoutRank(rival.share, rival.client));
-        }
+        const competitor = sibling === node ? undefined : competitors.get(sibling);
+        if (competitor !== undefined) deficit += deficitOf(competitor, own, entry);
       }
     }
-    return claim;
+    return deficit;
   }
+}
+
+/**
+ * `own` is the share of the entry's node beside the competitor. The requests of a queue have priorities of their own.
+ */
+function deficitOf({ share, weight, client: other }: Competitor, own: number, { client, record }: Entry): number {
+  if (other === null || !isQueued(record)) return Math.max(0, own - share) * weight;
+  const { priority = 0, queued } = record;
+  if (other.priority > priority) return 1;
+  if (other.priority < priority || queued.isService) return 0;
+  return Math.max(0, withoutRank(own, client) - withoutRank(share, other));
 }

@@ -1,29 +1,29 @@
 /**
- * Tickets: the identity of requests with a duration. A framework states its whole demand again at every change; a
+ * The identity of requests with a duration. A framework states its whole demand again at every change; a
  * request that stays keeps its age and its promise.
  */
 import { equalQuantities } from '../../../resources/quantities.js';
 import type { Client, RequestRecord } from '../../model.js';
 import type { AllocatorState } from '../../state.js';
 
-/** Gives each request with a duration a ticket: that of the request before with its id, or with equal tasks. */
-export function issueTickets(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
+/** Gives each request with a duration an identity: that of the request before with its id, or with equal tasks. */
+export function assignIdentities(state: AllocatorState, client: Client, demand: readonly RequestRecord[]): void {
   const { plan, clockMs } = state;
   /** By id; '' has those without one. */
   let before: Map<string, RequestRecord[]> | undefined;
   for (const request of demand) {
-    if (request.durationMs === undefined || request.ticket !== undefined) continue;
+    if (request.durationMs === undefined || request.identity !== undefined) continue;
     before ??= byId(client.demand ?? []);
     const candidates = before.get(request.id ?? '') ?? [];
     const at = candidates.findIndex((other) => hasEqualTasks(other, request));
     const [same] = at < 0 ? [] : candidates.splice(at, 1);
     if (same === undefined) {
-      const sinceMs = (request.id === undefined ? undefined : candidates[0]?.ticket!.sinceMs) ?? clockMs;
-      request.ticket = { serial: plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
+      const sinceMs = (request.id === undefined ? undefined : candidates[0]?.identity!.sinceMs) ?? clockMs;
+      request.identity = { serial: plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
     } else {
       // Without an id, a request that was met stands for other tasks now.
       const isAgain = request.id === undefined && same.wanted === 0;
-      request.ticket = { ...same.ticket!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
+      request.identity = { ...same.identity!, ...(isAgain ? { sinceMs: clockMs, servedUntilMs: null } : {}) };
     }
   }
 }
@@ -31,7 +31,7 @@ export function issueTickets(state: AllocatorState, client: Client, demand: read
 function byId(demand: readonly RequestRecord[]): Map<string, RequestRecord[]> {
   const found = new Map<string, RequestRecord[]>();
   for (const request of demand) {
-    if (request.ticket === undefined) continue;
+    if (request.identity === undefined) continue;
     const known = found.get(request.id ?? '');
     if (known === undefined) found.set(request.id ?? '', [request]);
     else known.push(request);

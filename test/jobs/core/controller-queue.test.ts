@@ -1,0 +1,140 @@
+/** The laws of docs/run/queue.md in single cases, with what users are told. Random plays: test/sim/random-queues. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { summarizeJob } from '../../../src/jobs/core/view.js';
+import { QueueView } from '../../../src/jobs/shell/queue-view.js';
+import { viewAgent } from '../../../src/master/core/views/agents.js';
+import { printWhy } from '../../../src/master/core/views/why/index.js';
+import type { JobSummary } from '../../../src/protocol/job-responses.js';
+import type { ExplanationJson } from '../../../src/protocol/master-responses.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
+
+/** Agents have 8 cpus. */
+function clusterOf(agents: number): ControlledCluster {
+  const on = new ControlledCluster(agents);
+  on.advance(3000);
+  return on;
+}
+
+function submit(on: ControlledCluster, name: string, cpus: number, more: Partial<JobSpec> = {}): void {
+  on.create({ name, restart: 'never', resources: { cpus, mem: 1 }, ...more });
+  on.advance(200);
+  on.cluster.master.state.allocator.queue.checkInvariants();
+}
+
+function why(on: ControlledCluster, name: string): ExplanationJson {
+  const { framework_id: framework, request_id: request } = on.view(name);
+  const context = { state: on.cluster.master.state, nowMs: on.world.nowMs, visibility: null, request };
+  return JSON.parse([...printWhy({ framework, task: null, role: null }, context)].join('')) as ExplanationJson;
+}
+
+function shown(on: ControlledCluster, name: string): JobSummary {
+  const { state } = on.cluster.jobs!;
+  const job = state.jobs.get(name)!;
+  return new QueueView(on.cluster.master.state).complete(summarizeJob(state, job), { state, job });
+}
+
+test('a job that fits nowhere gets a warning and blocks nothing; one that no queue can take is refused', () => {
+  const on = clusterOf(1);
+  submit(on, 'large', 64, { priority: 1 });
+  submit(on, 'typo', 1, { resources: { cpu: 2 }, priority: 1 });
+  submit(on, 'small', 1);
+  assert.deepEqual([...on.tasks().keys()], ['small.0']);
+  assert.equal(shown(on, 'large').warning, 'no agent can run it: it needs 64 cpus; the largest agent has 8');
+  assert.match(shown(on, 'typo').warning!, /2 cpu, which no agent has; did you mean cpus\?/);
+  assert.match(why(on, 'large').summary, /^Job large needs 64 cpus/);
+  const view = new QueueView(on.cluster.master.state);
+  assert.throws(() => view.warningFor({ name: 'long', command: 'x', duration: '400days' }), /365 days/);
+});
+
+test('a hold keeps lower priorities from an agent, is named by mete why, and ends with its job', () => {
+  const on = clusterOf(1);
+  submit(on, 'running', 4);
+  submit(on, 'large', 8, { priority: 1 });
+  submit(on, 'small', 1);
+  assert.equal(why(on, 'small').summary, 'Job small waits: the free resources of a1 are held for job large.');
+  assert.ok(why(on, 'large').reasons.some(({ text }) => text === 'what becomes free on a1 is held for it'));
+  const { allocator } = on.cluster.master.state;
+  assert.deepEqual(allocator.fork().snapshot(), allocator.snapshot());
+  on.call({ type: 'STOP', name: 'large' });
+  on.advance(200);
+  assert.deepEqual([...on.tasks().keys()], ['running.0', 'small.0']);
+});
+
+test('nothing is held on an agent whose services leave too little', () => {
+  const on = clusterOf(1);
+  on.create();
+  submit(on, 'large', 8, { priority: 1 });
+  submit(on, 'small', 1);
+  assert.equal(on.job('small').running, 1);
+  assert.match(why(on, 'large').summary, /services leave too little/);
+});
+
+test('a large job starts on another agent if a task on the closest one never ends', () => {
+  const on = clusterOf(2);
+  submit(on, 'endless', 1);
+  submit(on, 'sweep', 1, { count: 8, user: 'ann', labels: ends('finish', 3000) });
+  for (const seconds of [5, 7]) {
+    submit(on, `sweep${seconds}`, 1, { count: 1000, user: `u${seconds}`, labels: ends('finish', 1000 * seconds) });
+  }
+  submit(on, 'large', 8, { user: 'bob' });
+  on.advance(60_000);
+  assert.equal(on.job('large').running, 1);
+});
+
+test('a crashed service gets its place back before an array of long tasks', () => {
+  const on = clusterOf(1);
+  on.create({ labels: ends('fail', 20_000) });
+  submit(on, 'sweep', 1, { count: 20 });
+  const before = on.tasks().get('web.0');
+  on.advance(23_000);
+  assert.deepEqual([on.job().running, on.job('sweep').running], [1, 7]);
+  assert.notDeepEqual(on.tasks().get('web.0'), before);
+});
+
+test('users take turns on a single slot, and a raised priority keeps the age of the job', () => {
+  const on = clusterOf(1);
+  const labels = ends('finish', 2000);
+  submit(on, 'ann', 8, { user: 'ann', count: 10, labels });
+  submit(on, 'bob', 8, { user: 'bob', count: 10, labels });
+  on.advance(12_000);
+  assert.ok(Math.abs(on.job('ann').succeeded - on.job('bob').succeeded) <= 1);
+  const old = { name: 'old', command: 'x', restart: 'never', resources: { cpus: 8, mem: 1 } } as const;
+  submit(on, 'first', 8, { priority: 9, labels: ends('finish', 5000) });
+  on.create(old);
+  submit(on, 'young', 8, { priority: 5 });
+  on.apply({ ...old, priority: 5 });
+  on.advance(10_000);
+  assert.deepEqual([[...on.tasks().keys()], shown(on, 'old').priority], [['old.0'], 5]);
+});
+
+test('a promised start is shown, and holds against later and smaller jobs', () => {
+  const on = clusterOf(1);
+  submit(on, 'running', 4, { duration: '1mins', labels: ends('finish', 55_000) });
+  submit(on, 'large', 8, { duration: '1hrs' });
+  on.advance(1500);
+  const { planned_start: start, promised } = shown(on, 'large');
+  assert.equal(promised, true);
+  for (let n = 0; on.world.nowMs < 1000 * start! + 1000; n++) {
+    submit(on, `small${n}`, 2, { duration: '30secs', labels: ends('finish', 25_000) });
+    on.advance(3000);
+  }
+  assert.deepEqual([on.job('large').running, on.job('small0').succeeded], [1, 1]);
+});
+
+test('an agent on which different jobs fail at once is named and avoided for a while; one bad job is no reason', () => {
+  const on = clusterOf(2);
+  const { state } = on.cluster.master;
+  const failing = (): string[] => [...state.agents.values()].flatMap((one) => viewAgent(state, one).failing ?? []);
+  submit(on, 'bad', 1, { count: 6, labels: ends('fail', 50) });
+  on.advance(1000);
+  assert.deepEqual(failing(), []);
+  for (let n = 0; n < 4; n++) submit(on, `job${n}`, 1, { labels: ends('fail', 50) });
+  assert.deepEqual(failing(), ['10 tasks in a row failed at once']);
+  submit(on, 'good', 8, { count: 2 });
+  assert.equal(on.job('good').running, 1);
+  assert.match(why(on, 'good').summary, /it avoids a\d, where tasks have failed/);
+  on.advance(61_000);
+  assert.deepEqual([failing(), on.job('good').running], [[], 2]);
+});
