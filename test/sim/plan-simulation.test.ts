@@ -37,10 +37,12 @@ test('small jobs fill the gap before a large one, and do not delay it', () => {
   assert.equal(neverStarted, 0);
 });
 
-test('short jobs come first, or the oldest', () => {
+test('short jobs come first, or the oldest; in the order fair not before one with a promise', () => {
   const jobs = workloadOf([[0, 4, 10], [1, 4, 100], [2, 4, 1]]);
   assert.equal(simulatePlan(jobs, 'short-first').longestWaitMs, 10 * MINUTE_MS);
-  assert.equal(simulatePlan(jobs, 'fair').longestWaitMs, 10 * MINUTE_MS);
+  assert.equal(simulatePlan(jobs, 'fair').longestWaitMs, 108 * MINUTE_MS);
+  const together = workloadOf([[0, 4, 10], [1, 4, 100], [1, 4, 1]]);
+  assert.equal(simulatePlan(together, 'fair').longestWaitMs, 10 * MINUTE_MS);
   assert.equal(simulatePlan(jobs, 'fifo').longestWaitMs, 108 * MINUTE_MS);
 });
 
@@ -83,7 +85,7 @@ test('prints a table of orders; rejects flags without effect', async () => {
   const plan = ['sim', 'trace', file, '--policy', 'plan'];
   const { out, code } = await mete(...plan, '--agents', '1*cpus:64;mem:65536');
   assert.equal(code, 0);
-  assert.match(out, /\norder +jobs +mean slowdown +mean wait +longest wait\n/);
+  assert.match(out, /\norder +jobs +mean slowdown +mean wait +longest wait +cpu utilisation\n/);
   assert.match(out, /\nfair +4 +1\.0 .*\nshort-first .*\nfifo /);
   const errors: readonly (readonly [args: readonly string[], error: RegExp])[] = [
     [[...plan, '--order', 'lifo'], /--order "?lifo"?: unknown order; use fair, short-first, fifo/],

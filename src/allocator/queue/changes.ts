@@ -130,6 +130,7 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, agentId:
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
   const { running, isService, keptOn } = record.queued;
+  if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
   const kept = isService ? [...keptOn, agentId] : keptOn;
   record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept };
   recount(state, record);

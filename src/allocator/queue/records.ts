@@ -49,7 +49,7 @@ export interface QueueUser {
   records: number;
   /** What its tasks hold, except services, in thousandths by name. */
   readonly held: Map<string, number>;
-  /** When its tasks were last offered. */
+  /** When one of its tasks was last offered, or has ended. */
   servedMs: number;
 }
 

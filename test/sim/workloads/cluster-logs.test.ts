@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { formatOf, TRACE_FORMATS, type TraceFormat } from '../../../src/sim/workloads/model/trace-formats.js';
 import { cellsOf, publishedHeader, readHeader } from '../../../src/sim/workloads/model/trace-line.js';
 import type { TraceTasks } from '../../../src/sim/workloads/model/trace-reader.js';
-import { fc } from '../../property.js';
+import fc from '../../property.js';
 
 function read(format: TraceFormat, lines: readonly string[]): { tasks: TraceTasks[]; skipped: string[] } {
   const found = { tasks: [] as TraceTasks[], skipped: [] as string[] };
@@ -45,6 +45,12 @@ test('sacct: a job is a gang with a task for each node; steps are ignored, and j
   ]);
   assert.deepEqual(skipped, ['that never ran']);
   assert.throws(() => read(TRACE_FORMATS.sacct, ['JobID|Start', '1|Mon 10:00']), /it is not a time/);
+});
+
+test('sacct: a constraint or a name may contain the separator', () => {
+  const header = 'Constraints|JobID|JobName|Submit|Elapsed|NCPUS';
+  const { tasks } = read(TRACE_FORMATS.sacct, [header, 'a|b|c|1|x|10|00:05|2', 'a|2|x|y|20|00:05|3']);
+  assert.deepEqual(tasks.map(({ job, submitMs, cpus }) => [job, submitMs, cpus]), [['1', 10_000, 2], ['2', 20_000, 3]]);
 });
 
 test('sacct: times are those of the calendar', () => {

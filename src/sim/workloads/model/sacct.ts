@@ -8,7 +8,11 @@ import type { TraceContext, TraceReader, TraceTasks } from './trace-reader.js';
 const TIME = 'a time such as 2026-03-01T09:00:00, or seconds since 1970';
 const LENGTH = 'a duration such as 1-02:00:00';
 
+/** sacct does not escape the separator in these. */
+const FREE_TEXTS = ['constraints', 'jobname', 'comment', 'admincomment', 'workdir', 'submitline'];
+
 export const SACCT_COLUMNS: readonly Column[] = [
+  ...FREE_TEXTS.map((name): Column => [name, 'any text']),
   ['jobid', 'the number of a job'],
   ['jobidraw', 'the number of a job'],
   ['submit', TIME],
@@ -94,8 +98,23 @@ function sizeIn(line: TraceLine, machineCpus: number): Pick<TraceTasks, 'count' 
   return { count, cpus: Math.floor((1000 * cpus) / count) / 1000, mem: mem / count, ...(gpus === 0 ? {} : { gpus }) };
 }
 
+/** Additional cells belong to a free text: to the first one that leaves a job id and times in their columns. */
+function aligned(line: TraceLine): TraceLine {
+  const { head: { positions, width = 0 }, cells } = line;
+  const extra = cells.length - width;
+  if (extra <= 0) return line;
+  const candidates = FREE_TEXTS.flatMap((name) => positions[name] ?? []).map((at) => {
+    return { ...line, cells: cells.toSpliced(at + 1, extra) };
+  });
+  const isPlausible = (one: TraceLine): boolean => ['jobid', 'jobidraw', 'submit', 'start', 'end'].every((column) => {
+    return /^\d/.test(textIn(one, column)) || NO_VALUE.test(textIn(one, column));
+  });
+  return candidates.find(isPlausible) ?? line;
+}
+
 export function sacctReader({ addTasks, skip, machine }: TraceContext): TraceReader {
-  const line = (row: TraceLine): void => {
+  const line = (given: TraceLine): void => {
+    const row = aligned(given);
     const job = textIn(row, 'jobid') || textIn(row, 'jobidraw');
     // Steps, such as 101.batch, are parts of their job. Exports of several periods repeat the header.
     if (job.includes('.') || /^jobid/i.test(job)) return;

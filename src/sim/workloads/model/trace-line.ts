@@ -12,6 +12,8 @@ export interface TraceHeader {
   readonly positions: Readonly<Record<string, number>>;
   readonly columns: readonly Column[];
   readonly numbers: NumberStyle;
+  /** The number of cells in the header line, if there is one. */
+  readonly width?: number;
 }
 
 export interface TraceLine {
@@ -149,7 +151,7 @@ export function readHeader(
     }
   }
   for (const [name] of namedColumns) if (names.includes(name)) positions[name] = names.indexOf(name);
-  return { file, positions, columns: [...columns, ...namedColumns], numbers };
+  return { file, positions, columns: [...columns, ...namedColumns], numbers, width: cells.length };
 }
 
 export function isNumber(cell: string): boolean {
