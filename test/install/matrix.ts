@@ -9,6 +9,7 @@ import { buildSync } from 'esbuild';
 import { ROOT } from '../../scripts/lib/process.mjs';
 import { PROGRAMS, SEEN } from './programs.js';
 import { Project, tool } from './project.js';
+import { TOOL_CHECKS } from './tools.js';
 import { TYPE_CHECKS } from './types.js';
 
 const PACKAGE = process.env['METE_INSTALL_PACKAGE'] ?? '';
@@ -170,6 +171,8 @@ slow('Jest', (t) => {
   assert.match(stderr, /Tests: +1 passed/);
   assert.doesNotMatch(stderr, /did not exit|Warning/);
 });
+
+for (const [name, check] of Object.entries(TOOL_CHECKS)) slow(`functions with ${name}`, (t) => check(installed(t)));
 
 for (const version of ['20.3.0', '20.18.3', '22.11.0', '24.21.0']) {
   slow(`Node ${version}`, (t) => {
