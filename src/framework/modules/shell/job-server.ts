@@ -28,8 +28,6 @@ export interface JobServerOptions extends ServerPlace {
 
 export interface JobServer extends FileServer {
   readonly codeUrl: string;
-  /** Serves further code and returns its URL. */
-  addCode(code: JobServerOptions['code']): string;
   inputUrl(index: number): string;
   resultUrl(taskId: string): string;
   /** Reads an uploaded result. Rejects with MeteError if it is missing or its checksum differs. */
@@ -42,7 +40,6 @@ export interface JobServer extends FileServer {
 export async function startJobServer(options: JobServerOptions): Promise<JobServer> {
   const { code, inputs, directory, expects } = options;
   const received = new Map<string, Received>();
-  const codes = new Map([[code.sha256, code.bytes]]);
   const fileOf = (taskId: string): string => join(directory, `result-${encodeURIComponent(taskId)}`);
 
   const putResult = async (exchange: Exchange, taskId: string): Promise<void> => {
@@ -57,9 +54,8 @@ export async function startJobServer(options: JobServerOptions): Promise<JobServ
     await respondFile(exchange, input.path);
   };
   const getCode = (exchange: Exchange, sha256: string): void => {
-    const bytes = codes.get(sha256);
-    if (bytes === undefined) throw notServed('code', sha256);
-    exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, bytes);
+    if (sha256 !== code.sha256) throw notServed('code', sha256);
+    exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, code.bytes);
   };
 
   const routes: Route[] = [
@@ -68,14 +64,9 @@ export async function startJobServer(options: JobServerOptions): Promise<JobServ
     { method: 'PUT', path: '/results/:id', handle: (exchange, { id = '' }) => putResult(exchange, id) },
   ];
   const server = await startFileServer(options, routes, MAX_RESULT_BYTES);
-  const codeUrl = (sha256: string): string => server.secretUrlOf(`/blobs/${sha256}`);
   return {
     ...server,
-    codeUrl: codeUrl(code.sha256),
-    addCode: ({ sha256, bytes }) => {
-      codes.set(sha256, bytes);
-      return codeUrl(sha256);
-    },
+    codeUrl: server.secretUrlOf(`/blobs/${code.sha256}`),
     inputUrl: (index) => server.secretUrlOf(`/inputs/${index}`),
     resultUrl: (taskId) => server.secretUrlOf(`/results/${encodeURIComponent(taskId)}`),
     takeResult: async (taskId, sha256) => {
