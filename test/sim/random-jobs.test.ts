@@ -15,6 +15,10 @@ test('a task that ends while its executor subscribes to a frozen agent is report
   for (const seed of [212_653, 224_108]) assert.equal(playJobs(seed, { engine }).failure, null, `seed ${seed}`);
 });
 
+test('an instance leaves its volume when its agent is marked gone while it still has a task there', () => {
+  for (const seed of [177, 249]) assert.equal(playJobs(seed, { engine }).failure, null, `seed ${seed}`);
+});
+
 test(`in ${RUNS} random plays the guarantees hold, and in the end what was asked for runs`, (t) => {
   const sums = new Map<string, number>();
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {

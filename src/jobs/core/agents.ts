@@ -3,7 +3,6 @@
  */
 import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn } from '../../framework/task/core/template.js';
-import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { AgentFacts, AgentList } from './agent-watch.js';
 import type { ControllerEffects } from './events.js';
@@ -39,7 +38,7 @@ function killUnknownTasks(state: ControllerState, { tasks }: AgentList, effects:
 export function chooseAgents({ agents }: ControllerState, job: Job): void {
   if (agents === null) return;
   const template = templateOf(job.stored.spec);
-  const isSuitable = (facts: AgentFacts): boolean => mayRunOn(template, facts as OfferMessage & AgentFacts);
+  const isSuitable = (facts: AgentFacts): boolean => mayRunOn(template, facts);
   const chosen = new Set<AgentId>();
   for (const [index, id] of job.agents) {
     const facts = agents.get(id);

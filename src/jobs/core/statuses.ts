@@ -197,7 +197,7 @@ export function backoffMs(backoffs: number): number {
   return backoffs === 0 ? 0 : Math.min(BACKOFF_MS * 2 ** (backoffs - 1), BACKOFF_MAX_MS);
 }
 
-export function startAgain(
+function startAgain(
   state: ControllerState,
   instance: Instance,
   backoffs: number,

@@ -100,9 +100,10 @@ export function checkVolumes(
     const found = facts?.volumes.includes(idOf(volume)) === true ? agentId : agentWith(idOf(volume));
     if (found === agentId && exists === true) return [volume];
     if (found !== undefined) return [{ ...volume, agentId: found, exists: true }];
-    const isMissing = gone.has(agentId) || (facts !== undefined && facts.status !== 'absent');
-    // The launch that creates it may be under way.
-    if (!isMissing || (job.instances.get(index)?.taskId ?? null) !== null) return [volume];
+    // While the instance has a task, the launch that creates the volume may be under way.
+    const isIdle = (job.instances.get(index)?.taskId ?? null) === null;
+    const isMissing = facts !== undefined && facts.status !== 'absent' && isIdle;
+    if (!isMissing && !gone.has(agentId)) return [volume];
     if (exists !== true || job.stored.stopped === true) return [];
     const message = `the volume of instance ${index} on agent ${agentId} is lost; the instance gets an empty one`;
     amend(state, job, { message });

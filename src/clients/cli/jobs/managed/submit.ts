@@ -114,11 +114,11 @@ async function createOrUpdate(request: MasterClient, spec: JobSpec, { err }: Com
 
 /** Passes on whole lines, so that those of different instances do not mix. */
 function lineWriter({ write, writeErr }: CommandContext, isAlone: boolean): Pick<FollowedJob, 'write' | 'onEnd'> {
-  const rests = { stdout: new Map<string, Uint8Array>(), stderr: new Map<string, Uint8Array>() };
-  const pass = (id: string, stream: keyof typeof rests, bytes: Uint8Array, isLast: boolean): void => {
-    const all = Buffer.concat([rests[stream].get(id) ?? NOTHING, bytes]);
+  const partialLines = { stdout: new Map<string, Uint8Array>(), stderr: new Map<string, Uint8Array>() };
+  const pass = (id: string, stream: keyof typeof partialLines, bytes: Uint8Array, isLast: boolean): void => {
+    const all = Buffer.concat([partialLines[stream].get(id) ?? NOTHING, bytes]);
     const end = isAlone || isLast || all.length > MAX_LINE_BYTES ? all.length : all.lastIndexOf(LINE_END) + 1;
-    rests[stream].set(id, all.subarray(end));
+    partialLines[stream].set(id, all.subarray(end));
     if (end > 0) (stream === 'stdout' ? write : writeErr)(all.subarray(0, end));
   };
   return {
