@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Comparison, Figures } from '../against/compare.js';
 import { summarize } from '../harness/statistics.js';
 import { startCommandCluster } from './cluster.js';
-import { timeProgram } from './peers/programs.js';
+import { outputOf, timeProgram } from './peers/programs.js';
 import { SPAWN_LOOP } from './spawn-loop.js';
 
 const SINGLE = 'a command in its own task';
@@ -28,6 +28,10 @@ async function medianOf(run: () => Promise<number>): Promise<number> {
   return summarize(samples).median;
 }
 
+function hasArrays(checkout: string): boolean {
+  return outputOf(process.execPath, [join(checkout, 'dist/bin/mete.js'), 'run', '--help']).includes('--count');
+}
+
 export async function measureHeadline(checkout: string, isQuick: boolean): Promise<Figures> {
   const { singles, indices } = SIZES[isQuick ? 'quick' : 'default'];
   const directory = await mkdtemp(join(tmpdir(), 'mete-headline-'));
@@ -38,11 +42,8 @@ export async function measureHeadline(checkout: string, isQuick: boolean): Promi
       await cluster.runSingles(singles * WARM_UP);
       figures.set(SINGLE, (await cluster.runSingles(singles)) / singles);
       figures.set(AGENTS, await medianOf(() => cluster.runClient('agents')));
-      // Older versions lack these commands, which is a usage error.
-      const isUnknown = (error: Error): boolean => error.message.includes('exited with code 64');
-      const skip = (error: Error): Promise<void> => (isUnknown(error) ? Promise.resolve() : Promise.reject(error));
-      await medianOf(() => cluster.runClient('run', '--', 'true')).then((ms) => void figures.set(RUN, ms), skip);
-      await cluster.runArray(indices).then((ms) => void figures.set(INDEX, ms / indices), skip);
+      figures.set(RUN, await medianOf(() => cluster.runClient('run', '--', 'true')));
+      if (hasArrays(checkout)) figures.set(INDEX, (await cluster.runArray(indices)) / indices);
     } finally {
       await cluster.stop();
     }
