@@ -19,7 +19,7 @@ function setAgent(p: Operands): void {
 function removeAgent(p: Operands): void {
   const agent = p.agent();
   const { agents, refusals } = p.tables;
-  if (refusals.of(agent).length > 0) p.fail('removes an agent that has refusals');
+  if (refusals.latest(agent) >= 0) p.fail('removes an agent that has refusals');
   agents.removeAgent(agent);
   p.cycle.quotaMoved = true;
 }

@@ -16,14 +16,14 @@ export interface RefusedLot {
   value: number;
 }
 
-const NONE: readonly number[] = [];
-
 export class RefusalTable {
   readonly kinds: number;
   agent = new Int32Array(0);
   plain = new Float64Array(0);
   lots: RefusedLot[][] = [];
-  private readonly ofAgent: (number[] | undefined)[] = [];
+  /** Dense chains by agent: visits read them in scattered order. The refusal before another one; -1: none. */
+  previous = new Int32Array(0);
+  private latestOf = new Int32Array(0);
   private readonly clients = new ClientSets();
 
   constructor(
@@ -38,9 +38,9 @@ export class RefusalTable {
     return this.agent.length;
   }
 
-  /** The refusals of an agent in order of addition. */
-  of(agent: number): readonly number[] {
-    return this.ofAgent[agent] ?? NONE;
+  /** The latest refusal of an agent; -1: none. */
+  latest(agent: number): number {
+    return agent < this.latestOf.length ? this.latestOf[agent]! : -1;
   }
 
   exists(refusal: number): boolean {
@@ -54,20 +54,28 @@ export class RefusalTable {
       this.agent = grown(Int32Array, this.agent, size);
       this.agent.fill(-1, old);
       this.plain = grown(Float64Array, this.plain, size * this.kinds);
+      this.previous = grown(Int32Array, this.previous, size);
       this.clients.reserve(size);
     }
     this.agent[refusal] = agent;
     for (let k = 0, i = refusal * this.kinds; k < this.kinds; k++, i++) this.plain[i] = vector[at + k]!;
     this.lots[refusal] = lots;
-    while (this.ofAgent.length < agent) this.ofAgent.push(undefined);
-    const list = this.ofAgent[agent];
-    if (list === undefined) this.ofAgent[agent] = [refusal];
-    else list.push(refusal);
+    const known = this.latestOf.length;
+    if (agent >= known) this.latestOf = grown(Int32Array, this.latestOf, Math.max(64, agent * 2)).fill(-1, known);
+    this.previous[refusal] = this.latestOf[agent]!;
+    this.latestOf[agent] = refusal;
   }
 
   remove(refusal: number): void {
-    const list = this.ofAgent[this.agent[refusal]!]!;
-    list.splice(list.indexOf(refusal), 1);
+    const { latestOf, previous } = this;
+    const agent = this.agent[refusal]!;
+    let later = latestOf[agent]!;
+    if (later === refusal) {
+      latestOf[agent] = previous[refusal]!;
+    } else {
+      while (previous[later] !== refusal) later = previous[later]!;
+      previous[later] = previous[refusal]!;
+    }
     this.agent[refusal] = -1;
     this.lots[refusal] = [];
     this.clients.clear(refusal);

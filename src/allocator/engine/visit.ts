@@ -197,9 +197,9 @@ export class Visit {
   /** Whether the client declined resources on this agent that cover all that is left. */
   protected refusesWhole(client: number): boolean {
     const { refusals } = this.tables;
-    const list = refusals.of(this.agent);
-    for (let i = 0; i < list.length; i++) {
-      if (refusals.isRefusedBy(list[i]!, client) && this.coversWhole(list[i]!, i)) return true;
+    let at = 0;
+    for (let refusal = refusals.latest(this.agent); refusal >= 0; refusal = refusals.previous[refusal]!, at++) {
+      if (refusals.isRefusedBy(refusal, client) && this.coversWhole(refusal, at)) return true;
     }
     return false;
   }
@@ -287,7 +287,7 @@ export class Visit {
   protected isRefused(client: number): boolean {
     const { agents, refusals } = this.tables;
     const { agent, offering } = this;
-    for (const refusal of refusals.of(agent)) {
+    for (let refusal = refusals.latest(agent); refusal >= 0; refusal = refusals.previous[refusal]!) {
       if (!refusals.isRefusedBy(refusal, client)) continue;
       if (refusals.contains(refusal, offering.plain, agents.lots[agent]!, offering.lots)) return true;
     }
