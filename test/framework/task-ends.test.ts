@@ -14,6 +14,8 @@ import { executeCommand } from '../../src/framework/task/shell/execute.js';
 import { interruptionOf } from '../../src/framework/task/shell/exit-code.js';
 import { launchDriver } from '../../src/framework/task/shell/launch-driver.js';
 import { connect, startMaster } from '../../src/index.js';
+import { fateOf } from '../../src/library/call-fate.js';
+import { Call, type CallSpec } from '../../src/library/call.js';
 import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { JobSummary } from '../../src/protocol/job-responses.js';
@@ -68,15 +70,15 @@ const SCHEDULERS = {
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 const NOT_ITS_FAULT = { command: 'interrupted', driver: 'UNAVAILABLE', module: AGAIN, job: AGAIN, call: AGAIN };
-const ITS_FAULT = { command: 'failed', driver: 'UNAVAILABLE', module: AGAIN, job: 'failed', call: 'UNAVAILABLE' };
+const ITS_FAULT = { command: 'failed', driver: 'UNAVAILABLE', module: AGAIN, job: 'failed', call: AGAIN };
 
-/** A module has three attempts for a piece; the job and the call have one. */
+/** A module has three attempts for a piece, the job has one. The lease ends before the call is sent to it. */
 const EXPECTED: Record<keyof typeof ENDS, [Outcome, Record<keyof typeof SCHEDULERS, string>]> = {
   preemption: ['evicted', NOT_ITS_FAULT],
   drain: ['evicted', NOT_ITS_FAULT],
   'silent agent': ['unreachable', NOT_ITS_FAULT],
   'failed launch': ['failed', ITS_FAULT],
-  'time limit': ['failed', { ...ITS_FAULT, call: 'TIMED_OUT' }],
+  'time limit': ['failed', ITS_FAULT],
   "operator's kill": ['failed', ITS_FAULT],
 };
 
@@ -135,3 +137,12 @@ for (const [name, end] of Object.entries(ENDS)) {
     assert.deepEqual(Object.fromEntries(results), expected);
   });
 }
+
+test('a call that is running when its lease ends runs again, unless the end is its fault', () => {
+  const fates = Object.values(ENDS).map((end) => {
+    const call = new Call({ name: 'f' } as CallSpec, new Uint8Array(), () => undefined);
+    const fate = fateOf(call, { ...end, taskId: 'lease' } as TaskStatus, true);
+    return typeof fate === 'string' ? fate : fate.code;
+  });
+  assert.deepEqual(fates, ['again', 'again', 'again', 'isolate', 'TIMED_OUT', 'UNAVAILABLE']);
+});
