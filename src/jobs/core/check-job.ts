@@ -11,6 +11,9 @@ import { templateOf } from './task.js';
 const MAX_COUNT = 100_000;
 /** The entry of a job in the registry lists its volumes. */
 const MAX_VOLUMES = 500;
+/** All tasks of a gang are in one message, and each has the addresses of all. */
+const MAX_GANG_COUNT = 256;
+const MAX_GANG_BYTES = 2 ** 22;
 /** Bounds an entry of the registry. */
 const MAX_BYTES = 262_144;
 
@@ -31,6 +34,7 @@ const CHECKS: readonly Check[] = [
   checkPortNumbers,
   checkVolume,
   checkPlacement,
+  checkGang,
   (spec) => taskFault(templateOf(spec)),
   checkDurations,
   checkNumbers,
@@ -115,6 +119,18 @@ function checkPlacement(spec: JobSpec): ErrorDetail | null {
   return fault('unreachable', unreachable, 'an instance cannot leave its volume', 'remove it');
 }
 
+function checkGang(spec: JobSpec): ErrorDetail | null {
+  const { gang = false, near, count = 1 } = spec;
+  if (!gang) return near === undefined ? null : fault('near', near, 'the job is not a gang', 'add `gang`');
+  if (near === '') return fault('near', near, 'it is empty', 'name an attribute of agents, such as rack');
+  const foreign = ['module', 'parallelism', 'everyAgent', 'volume', 'containerPorts', 'update'] as const;
+  const field = foreign.find((name) => spec[name] !== undefined);
+  if (field !== undefined) return fault(field, spec[field], 'the job is a gang', 'remove it, or `gang`');
+  const bytes = count * JSON.stringify(spec).length;
+  const reason = `its instances together have more than ${MAX_GANG_BYTES} characters`;
+  return bytes <= MAX_GANG_BYTES ? null : fault('gang', bytes, reason, 'give the `url` of large files');
+}
+
 function checkPortNumbers({ ports = [], hostPorts, containerPorts, image }: JobSpec): ErrorDetail | null {
   if (containerPorts !== undefined && image === undefined) {
     return fault('containerPorts', containerPorts, 'only a container has its own network', 'give an `image`');
@@ -147,8 +163,8 @@ function checkVolume({ volume, role = '*', image, files = [] }: JobSpec): ErrorD
   return fault('volume.path', path, `a file of the sandbox is called ${volumeNameOf(path)}`, 'rename one of them');
 }
 
-export function countFault({ count = 1, volume }: JobSpec): ErrorDetail | null {
-  const max = volume === undefined ? MAX_COUNT : MAX_VOLUMES;
+export function countFault({ count = 1, volume, gang = false }: JobSpec): ErrorDetail | null {
+  const max = gang ? MAX_GANG_COUNT : volume === undefined ? MAX_COUNT : MAX_VOLUMES;
   if (Number.isInteger(count) && count >= 0 && count <= max) return null;
   return fault('count', count, `it is not a whole number from 0 to ${max}`, 'give a number in this range');
 }

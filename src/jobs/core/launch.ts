@@ -8,6 +8,7 @@ import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import { stateDemand } from './demand.js';
 import type { ControllerEffects } from './events.js';
 import { exclude } from './failing-agents.js';
+import { gangVariables, placeGang } from './gang.js';
 import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
 import { type ControllerState, type Instance, isStartable, type Job, roleOf, setPhase, setTask } from './state.js';
@@ -27,16 +28,41 @@ export interface Launch {
 /** Uses or declines every offer. */
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {
   const unused: OfferId[] = [];
+  const gangs = new Map<string, OfferMessage[]>();
   for (const offer of offers) {
+    if (offer.gang !== undefined) {
+      gangs.set(offer.gang, [...(gangs.get(offer.gang) ?? []), offer]);
+      continue;
+    }
     const job = state.jobs.get(offer.request?.split('/')[0] ?? '');
-    const launches = job === undefined ? [] : tasksOn(state, job, offer, effects);
+    const launches = job === undefined || job.stored.spec.gang === true ? [] : tasksOn(state, job, offer, effects);
     if (launches.length === 0) unused.push(offer.id);
     else state.continuations.push({ type: 'launch', offerId: offer.id, launches });
   }
+  for (const own of gangs.values()) if (!launchGang(state, own, effects)) unused.push(...own.map(({ id }) => id));
   if (unused.length === 0) return;
   // First the agents that jobs could not use, so that they are not offered again.
   stateDemand(state, effects);
   call(state.scheduler, { type: 'DECLINE', offerIds: unused, filters: { refuseSeconds: 0 } }, effects);
+}
+
+/** Launches all instances of a job on the offers of a gang. Returns false if it launches none. */
+function launchGang(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): boolean {
+  const [{ request = '', allocationInfo }] = offers as [OfferMessage];
+  const job = state.jobs.get(request);
+  if (job?.stored.spec.gang !== true) return false;
+  state.changedDemand.add(job);
+  if (!isStartable(job) || roleOf(job) !== (allocationInfo?.role ?? '*')) return false;
+  const ranks = placeGang(job, offers, {
+    shareOf: ({ instance, offer }, left) => shareWithVolume(state, instance, offer.agentId, left),
+    unusable: (agentId) => exclude(state, job, agentId, effects),
+  });
+  if (ranks === null) return false;
+  const variablesOf = gangVariables(ranks);
+  const tasks = ranks.map(({ instance, offer, share }) =>
+    newTask(state, instance, offer, share, variablesOf(instance.index)));
+  state.continuations.push({ type: 'launch-gang', offerIds: offers.map(({ id }) => id), tasks });
+  return true;
 }
 
 /** How many more instances `maxPerAgent` allows. Those that stop count, and so does the old task of a `ready` one. */
@@ -67,7 +93,13 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
 }
 
 /** Its id is `NAME.INDEX.NUMBER`: the number is the time in milliseconds, or larger, so an id is never reused. */
-function newTask(state: ControllerState, instance: Instance, offer: OfferMessage, share: Share): TaskInfo {
+function newTask(
+  state: ControllerState,
+  instance: Instance,
+  offer: OfferMessage,
+  share: Share,
+  env?: Record<string, string>,
+): TaskInfo {
   const { job, index } = instance;
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
@@ -80,7 +112,7 @@ function newTask(state: ControllerState, instance: Instance, offer: OfferMessage
   }
   setPhase(state, instance, 'storing');
   state.changedInstances.add(instance);
-  return withRange(state, instance, taskOf(instance, share, state.master, offer.hostname));
+  return withRange(state, instance, taskOf(instance, share, state.master, offer.hostname, env));
 }
 
 /** The number in a task id. */

@@ -1,4 +1,5 @@
 /** What the instances of a job need of an agent. */
+import { defined } from '../../base/defined.js';
 import * as task from '../../framework/task/core/template.js';
 import type { DemandRequestMessage } from '../../protocol/messages/demand.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -13,4 +14,7 @@ export function needsOf(spec: JobSpec): Resources {
 /**
  * What the job needs for one instance, as the master understands it. A valid job needs something, and plain amounts.
  */
-export const requestOf = task.cached((spec: JobSpec): DemandRequestMessage => task.requestOf(templateOf(spec))!);
+export const requestOf = task.cached((spec: JobSpec): DemandRequestMessage => {
+  const { gang, near } = spec;
+  return { ...task.requestOf(templateOf(spec))!, ...(gang === true ? defined({ gang, near }) : {}) };
+});

@@ -18,8 +18,17 @@ export function isService({ restart }: JobSpec): boolean {
 
 /** Whether instances of unreachable agents wait for them. Otherwise, their index may run twice. */
 export function waitsForAgents(spec: JobSpec): boolean {
-  const isReplaced = spec.volume === undefined && (isService(spec) || spec.module !== undefined);
+  const { volume, module, gang = false } = spec;
+  const isReplaced = volume === undefined && (isService(spec) || module !== undefined || gang);
   return (spec.unreachable ?? (isReplaced ? 'replace' : 'wait')) === 'wait';
+}
+
+/** The port at which the other instances of a gang reach one. */
+const GANG_PORT = 'gang';
+
+/** The names of the ports of an instance. */
+export function portsOf({ ports = [], gang = false }: JobSpec): string[] {
+  return gang ? [...ports, GANG_PORT] : ports;
 }
 
 /** Whether each index belongs to an agent, so that no other instance can stand in for it. */
@@ -34,7 +43,7 @@ export function hasHealth(spec: JobSpec): boolean {
 
 /** Additional instances in an update. With a fixed port they would need further agents. */
 export function maxSurgeOf(spec: JobSpec): number {
-  const isInPlace = isBound(spec) || spec.hostPorts !== undefined;
+  const isInPlace = isBound(spec) || spec.hostPorts !== undefined || spec.gang === true;
   return spec.update?.maxSurge ?? (isInPlace ? 0 : Math.max(1, Math.floor(countOf(spec) / 4)));
 }
 

@@ -2,6 +2,7 @@
 import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
+import { gangStored } from './gang.js';
 import { killAfter } from './health.js';
 import { deliver } from './notify.js';
 import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
@@ -113,6 +114,9 @@ function proceed(state: ControllerState, continuation: Continuation, effects: Co
       if (job?.stored.notifications?.[0]?.id === continuation.id) deliver(job, effects);
       break;
     }
+    case 'launch-gang':
+      gangStored(state, continuation.offerIds, continuation.tasks, effects);
+      break;
     case 'launch':
       launchStored(state, continuation, effects);
       break;

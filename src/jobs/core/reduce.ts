@@ -12,6 +12,7 @@ import { restateDemand, stateDemand } from './demand.js';
 import { handleEnds } from './ends.js';
 import type { ControllerEffect, ControllerEffects, ControllerEvent } from './events.js';
 import { endAvoidance, expireAvoided } from './failing-agents.js';
+import { keepGangsTogether } from './gang.js';
 import { killIfDue, warmTimerFired } from './health.js';
 import { matchOffers } from './launch.js';
 import { forgetJob, stopJob } from './lifecycle.js';
@@ -51,6 +52,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
     const notices = isIdle ? [] : stepScheduler(state.scheduler, event, effects);
     for (const notice of notices) handleNotice(state, notice, effects);
   }
+  keepGangsTogether(state);
   handleEnds(state, effects);
   checkWaiting(state, effects);
   if (state.changedJobs.size > 0) {

@@ -5,7 +5,7 @@
 import type { TimeZones } from '../../base/cron.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { TaskStatus } from '../../protocol/messages/task.js';
+import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
 import type {
   Address, EndedTask, StoredJob, StoredRun, StoredVersion, StoredVolume,
@@ -18,9 +18,9 @@ import type { Launch } from './launch.js';
 import { countOf } from './policies.js';
 
 /**
- * `queued`, `ready` and `delayed` wait for their turn under `parallelism`, for an offer, or for the end of the backoff;
- * `storing` until their launch is stored. The task of `starting`, `running`, `unreachable` and `stopping` may run.
- * `succeeded` and `failed` do not start again.
+ * `queued`, `ready` and `delayed` wait for their turn under `parallelism` or in a gang, for an offer, or for the end of
+ * the backoff; `storing` until their launch is stored. The task of `starting`, `running`, `unreachable` and `stopping`
+ * may run. `succeeded` and `failed` do not start again.
  */
 export const PHASES = [
   'queued', 'ready', 'delayed', 'storing', 'starting', 'running', 'unreachable', 'stopping', 'succeeded', 'failed',
@@ -127,6 +127,7 @@ export interface Job {
 /** What happens when a write is stored. */
 export type Continuation =
   | { readonly type: 'launch'; readonly offerId: OfferId; readonly launches: readonly Launch[] }
+  | { readonly type: 'launch-gang'; readonly offerIds: readonly OfferId[]; readonly tasks: readonly TaskInfo[] }
   | { readonly type: 'acknowledge'; readonly status: TaskStatus }
   | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
@@ -336,10 +337,10 @@ export function isStartable({ refusal }: Job): boolean {
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */
 export function requestIdOf(instance: Instance): string {
-  const { job: { stored: { spec: { name } } }, failedOn } = instance;
+  const { job: { stored: { spec: { name, gang = false } } }, failedOn } = instance;
   const home = homeOf(instance);
   if (home !== null) return `${name}/on/${home}`;
-  return failedOn === null ? name : `${name}/not/${failedOn}`;
+  return failedOn === null || gang ? name : `${name}/not/${failedOn}`;
 }
 
 /** Puts an instance into the request in which it waits, or takes it out. */

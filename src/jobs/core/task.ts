@@ -6,7 +6,7 @@ import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
-import { isBound, isService, volumeNameOf } from './policies.js';
+import { isBound, isService, portsOf, volumeNameOf } from './policies.js';
 import { type Instance, lastRunOf, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
@@ -16,9 +16,9 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
   const { module, args = [], resources, labels } = spec;
   const own = {
     ...(isService(spec) && !isBound(spec) ? { [MOVES_LABEL.key]: MOVES_LABEL.value } : {}),
-    ...((spec.ports ?? []).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
+    ...(portsOf(spec).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
   };
-  const labelled = { ...spec, labels: { ...own, ...labels } };
+  const labelled = { ...spec, ports: portsOf(spec), labels: { ...own, ...labels } };
   if (module === undefined) return labelled;
   const meteArguments = ['driver', module, ...args];
   return { ...labelled, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
@@ -43,12 +43,19 @@ function environmentOf({ job, index }: Instance, master: string, hostname: strin
 
 type Discovery = NonNullable<TaskInfo['discovery']>;
 
-function discoveryOf({ name, ports: names = [] }: JobSpec, ports: readonly number[]): Discovery {
+function discoveryOf(spec: JobSpec, ports: readonly number[]): Discovery {
+  const [{ name }, names] = [spec, portsOf(spec)];
   return { visibility: 'CLUSTER', name, ports: ports.map((number, i) => ({ number, name: names[i]! })) };
 }
 
 /** REQUIRES: the instance has the ids of the task and its agent. */
-export function taskOf(instance: Instance, share: Share, master: string, hostname: string): TaskInfo {
+export function taskOf(
+  instance: Instance,
+  share: Share,
+  master: string,
+  hostname: string,
+  env: Record<string, string> = {},
+): TaskInfo {
   const { spec } = instance.job.stored;
   const { ports: names = [], containerPorts, volume } = spec;
   const inner = new Map(Object.entries(containerPorts ?? {}));
@@ -58,7 +65,7 @@ export function taskOf(instance: Instance, share: Share, master: string, hostnam
     taskId: instance.taskId!,
     agentId: instance.agentId!,
     share: { ...share, ports: mappings.map(({ containerPort }) => containerPort) },
-    env: environmentOf(instance, master, hostname),
+    env: { ...environmentOf(instance, master, hostname), ...env },
   });
   const { container } = task;
   const network = containerPorts === undefined ? {} : { networkInfos: [{ name: 'bridge', portMappings: mappings }] };

@@ -14,7 +14,7 @@ const UNPLACED_MS = 30_000;
 export function checkWaiting(state: ControllerState, effects: ControllerEffects): void {
   for (const job of state.touched) {
     if (isService(job.stored.spec)) watchPlacement(state, job, effects);
-    else limitParallelism(state, job);
+    else if (job.stored.spec.gang !== true) limitParallelism(state, job);
     if (hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
   }
   state.touched.clear();

@@ -52,6 +52,8 @@ export const jobSpec = object(
     ),
     count: optional(integer('Number of instances, each with an index from 0 in `METE_INDEX`; default: 1.')),
     parallelism: since(4, optional(integer('At most so many instances run at a time; default: no limit.'))),
+    gang: since(4, optional(flag('All instances start, end and restart together, and are told the addresses of all.'))),
+    near: since(4, optional(text('With `gang`: all on agents with the same value of this attribute, such as `rack`.'))),
     everyAgent: since(4, optional(flag('Instead of `count`: one instance of the service on each suitable agent.'))),
     suspend: since(4, optional(flag('Stop the job; false resumes it. Default in a file: it stays as it is.'))),
     restart: optional(

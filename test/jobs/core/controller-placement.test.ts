@@ -52,3 +52,16 @@ test('a preempted instance starts again without a failure; one that is not preem
   on.advance(30_000);
   assert.deepEqual([on.job('low').state, on.tasks().get('kept.0')], ['SUCCEEDED', before.get('kept.0')]);
 });
+
+test('work without GPUs takes an agent with GPUs last', () => {
+  const on = new ControlledCluster(0);
+  on.cluster.addAgent('gpu', 'cpus:8;mem:4096;gpus:1');
+  on.advance(3000);
+  on.cluster.addAgent('plain', 'cpus:8;mem:4096');
+  on.advance(3000);
+  on.create({ name: 'sweep', count: 8, restart: 'never' });
+  on.advance(1000);
+  on.create({ name: 'train', restart: 'never', resources: { cpus: 8, gpus: 1 } });
+  on.advance(1000);
+  assert.deepEqual([spreadOf(on, 'sweep'), spreadOf(on, 'train')], [[8], [1]]);
+});

@@ -20,10 +20,14 @@ const SMALL_CLUSTER = 1000;
 
 const NO_POOLS: readonly PoolRow[] = [];
 
+const hasGpus = ({ total }: AgentRecord): boolean => total.get('gpus') > 0;
+
 /** A cache with all running work and no request. `spare` agents follow those of the allocator, with nothing free. */
 export function newCache(state: AllocatorState, names: readonly string[], spare: readonly AgentRecord[]): PlanCache {
   const { plan } = state;
-  const agents = [...state.agents.values()];
+  const all = [...state.agents.values()];
+  const withGpus = all.filter(hasGpus);
+  const agents = withGpus.length === 0 ? all : [...all.filter((agent) => !hasGpus(agent)), ...withGpus];
   const quotas = quotasOf(state, names);
   const numbering = { names, quotas: new Map([...quotas.keys()].map((role, number) => [role, number])) };
   const places = new Int32Array(state.agents.capacity);
@@ -49,6 +53,7 @@ export function newCache(state: AllocatorState, names: readonly string[], spare:
     total: Float64Array.from(names, (name) => totals.get(name) ?? 0),
     agents: spare.length === 0 ? agents : [...agents, ...spare],
     places,
+    firstWithGpus: agents.length - withGpus.length,
     firstEndsMs,
     pools,
     usablePools: new Map(),
@@ -115,10 +120,11 @@ export function rowsOf({ pools }: PlanCache, agent: number): readonly PoolRow[] 
   return [...(pools.get(agent) ?? NO_POOLS), { pool: UNRESERVED, row: agent }];
 }
 
-/** Whether the changed agents still have the pools that the cache has rows for. */
-export function hasSamePools({ plan }: AllocatorState, { agents, places, pools }: PlanCache): boolean {
+/** Whether the changed agents still have the pools that the cache has rows for, and their part of its order. */
+export function hasSamePools({ plan }: AllocatorState, { agents, places, pools, firstWithGpus }: PlanCache): boolean {
   for (const index of plan.changedAgents) {
     const place = places[index]!;
+    if (hasGpus(agents[place]!) !== place >= firstWithGpus) return false;
     const own = poolsIn(agents[place]!.total);
     const rows = pools.get(place) ?? NO_POOLS;
     if (own.length !== rows.length + 1 || rows.some(({ pool }, i) => pool !== own[i + 1])) return false;

@@ -131,6 +131,8 @@ export interface PlanCache {
   readonly agents: readonly AgentRecord[];
   /** The place of each agent, by its index. */
   readonly places: Int32Array;
+  /** Agents with GPUs come last, from this place on: work without GPUs is to leave their cpus and memory free. */
+  readonly firstWithGpus: number;
   /** The earliest known end on each agent. */
   readonly firstEndsMs: Float64Array;
   /** The pools of reserved resources, by agent; and those that clients may use, by role and capability. */

@@ -148,7 +148,7 @@ function checkGpus(template: TaskTemplate): ErrorDetail | null {
   const gpus = needsOf(template).amount('gpus');
   if (!Number.isInteger(gpus)) return fault('resources.gpus', gpus, 'GPUs are not divided', 'give a whole number');
   if (gpuModel === undefined) return null;
-  if (gpus === 0) return fault('gpuModel', gpuModel, 'the task has no GPUs', 'give it `gpus`, too');
+  if (gpus === 0) return fault('gpuModel', gpuModel, 'the task has no GPUs', 'request GPUs, too, as with --gpus 1');
   try {
     modelPattern(gpuModel);
     return null;

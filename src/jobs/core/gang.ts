@@ -1,0 +1,131 @@
+/**
+ * Gangs: jobs whose instances start, end and restart together (docs/run/gangs.md).
+ *
+ * Invariants, after every event: either all instances wait for an offer, or none does. They are launched in one call,
+ * and only when every task of the former attempt has ended or is given up as unreachable. If an instance stops, waits
+ * or has failed, every task of the others is being stopped. All this follows from the phases of the instances, so a new
+ * leader continues it without further records. Progress: when the last task has ended and no backoff is left, all
+ * instances wait for an offer again, or all have ended.
+ */
+import { hostPort } from '../../base/host-port.js';
+import { call } from '../../framework/driver/core/calls.js';
+import { mayRunOn, type Share } from '../../framework/task/core/template.js';
+import type { OfferMessage } from '../../protocol/messages/offer.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
+import type { AgentId, OfferId } from '../../protocol/schema/schema.js';
+import { resourcesFromMessages } from '../../resources/message-form.js';
+import type { Resources } from '../../resources/resources.js';
+import type { ControllerEffects } from './events.js';
+import { stopTask } from './health.js';
+import { countOf } from './policies.js';
+import { type ControllerState, forgetTask, type Instance, type Job, mayRun, setPhase } from './state.js';
+import { templateOf } from './task.js';
+
+/** Call it after every event, before the ends of jobs are handled. */
+export function keepGangsTogether(state: ControllerState): void {
+  for (const job of state.touched) if (job.stored.spec.gang === true) keepTogether(state, job);
+}
+
+/** Makes the instances of a gang follow one that has ended, or is being stopped. */
+function keepTogether(state: ControllerState, job: Job): void {
+  const { counts, instances, stored } = job;
+  const all = [...instances.values()];
+  // A gang needs room for all instances at once, so none keeps a place.
+  for (const instance of all) instance.keptOn = null;
+  const { ready, delayed, queued, stopping } = counts;
+  const isWhole = ready === all.length || ready + delayed + queued + stopping + counts.failed === 0;
+  if (isWhole || stored.stopped === true) return;
+  const failed = all.find(({ phase }) => phase === 'failed');
+  for (const instance of all) {
+    if (mayRun(instance)) stopTask(state, instance);
+    else if (failed !== undefined) failWith(state, instance, failed);
+    else if (instance.phase !== 'delayed' && instance.phase !== 'queued') change(state, instance, 'queued');
+  }
+  if (counts.queued < all.length) return;
+  // The attempts of a gang count, whichever instance has failed.
+  const most = (name: 'retries' | 'backoffs'): number => Math.max(...all.map((instance) => instance[name]));
+  const attempts = { retries: most('retries'), backoffs: most('backoffs') };
+  for (const instance of all) change(state, Object.assign(instance, attempts), 'ready');
+}
+
+function change(state: ControllerState, instance: Instance, phase: 'queued' | 'ready' | 'failed'): void {
+  forgetTask(state, instance);
+  setPhase(state, instance, phase);
+  state.changedInstances.add(instance);
+}
+
+const ENDED_WITH = 'it was stopped with its gang, since instance';
+
+function failWith(state: ControllerState, instance: Instance, { index, message }: Instance): void {
+  if (instance.phase === 'failed' || instance.phase === 'succeeded') return;
+  instance.message = message.startsWith(ENDED_WITH) ? message : `${ENDED_WITH} ${index} failed: ${message}`;
+  change(state, instance, 'failed');
+}
+
+export interface Rank {
+  readonly instance: Instance;
+  readonly offer: OfferMessage;
+  readonly share: Share;
+}
+
+interface Placing {
+  readonly shareOf: (place: Omit<Rank, 'share'>, offered: Resources) => Share | null;
+  /** The offer of this agent is of no use for an instance. */
+  readonly unusable: (agentId: AgentId) => void;
+}
+
+/** Places all instances on the offers of a gang, neighbours on the same agent. Null if they do not all wait, or fit. */
+export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, unusable }: Placing): Rank[] | null {
+  const { spec } = job.stored;
+  const waiting = [...job.ready].sort((a, b) => a.index - b.index);
+  if (waiting.length !== countOf(spec) || waiting.length !== job.instances.size) return null;
+  const ranks: Rank[] = [];
+  for (const offer of offers) {
+    let left = resourcesFromMessages(offer.resources);
+    const room = mayRunOn(templateOf(spec), offer) ? (spec.maxPerAgent ?? Infinity) : 0;
+    const before = ranks.length;
+    for (const instance of waiting.slice(before, before + room)) {
+      const share = shareOf({ instance, offer }, left);
+      if (share === null) break;
+      left = left.minus(share.resources);
+      ranks.push({ instance, offer, share });
+    }
+    if (ranks.length === before && before < waiting.length) unusable(offer.agentId);
+  }
+  return ranks.length === waiting.length ? ranks : null;
+}
+
+/** What a rank is told about the others: in mete's variables, and in those of PyTorch and its `torchrun`. */
+export function gangVariables(ranks: readonly Rank[]): (index: number) => Record<string, string> {
+  const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
+  const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');
+  const [size, host, port] = [String(ranks.length), ranks[0]!.offer.hostname, String(portOf(ranks[0]!))];
+  return (index) => ({
+    METE_PEERS: peers,
+    // Each rank sees only its own GPUs, so it is the first on its machine.
+    ...{ RANK: String(index), LOCAL_RANK: '0', WORLD_SIZE: size, MASTER_ADDR: host, MASTER_PORT: port },
+    ...{ PET_NODE_RANK: String(index), PET_NNODES: size, PET_MASTER_ADDR: host, PET_MASTER_PORT: port },
+  });
+}
+
+/** The launch of a gang is stored. It is accepted only if all its tasks are still wanted, and all offers are open. */
+export function gangStored(
+  state: ControllerState,
+  offerIds: readonly OfferId[],
+  tasks: readonly TaskInfo[],
+  effects: ControllerEffects,
+): void {
+  const { scheduler } = state;
+  const known = tasks.flatMap(({ taskId }) => state.byTask.get(taskId) ?? []);
+  const storing = known.filter(({ phase }) => phase === 'storing');
+  const open = offerIds.filter((id) => scheduler.offers.has(id));
+  const filters = { refuseSeconds: 0 };
+  if (storing.length === tasks.length && open.length === offerIds.length) {
+    for (const instance of storing) setPhase(state, instance, 'starting');
+    const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos: [...tasks] } }];
+    call(scheduler, { type: 'ACCEPT', offerIds: open, operations, filters }, effects);
+    return;
+  }
+  for (const instance of storing) change(state, instance, 'ready');
+  if (open.length > 0) call(scheduler, { type: 'DECLINE', offerIds: open, filters }, effects);
+}

@@ -1,0 +1,109 @@
+/** Gangs on a simulated cluster, whose agents have 8 cpus each. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkJob } from '../../../src/jobs/core/check-job.js';
+import type { JobSpec } from '../../../src/protocol/messages/job.js';
+import type { TaskInfo } from '../../../src/protocol/messages/task.js';
+import fc from '../../property.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
+
+const GANG = { gang: true, count: 2, restart: 'never', resources: { cpus: 8 } } as const satisfies Partial<JobSpec>;
+
+const names = (on: ControlledCluster): string => [...on.tasks().keys()].join(' ');
+const ids = (on: ControlledCluster): string[] => [...on.tasks().values()].flat();
+
+function variablesOf({ command }: TaskInfo): Record<string, string | undefined> {
+  return Object.fromEntries((command?.environment?.variables ?? []).map(({ name, value }) => [name, value]));
+}
+
+test('two gangs that each need the cluster run one after the other, and none starts in part', () => {
+  const on = new ControlledCluster(2);
+  on.create({ ...GANG, name: 'other', gang: false, count: 1, labels: ends('finish', 5000) });
+  on.create({ ...GANG, name: 'a', labels: ends('finish', 10_000) });
+  on.create({ ...GANG, name: 'b', labels: ends('finish', 10_000) });
+  const seen = new Set<string>();
+  for (let second = 0; second < 40; second++) {
+    on.advance(1000);
+    seen.add(names(on));
+  }
+  seen.delete('');
+  assert.deepEqual([...seen], ['other.0', 'a.0 a.1', 'b.0 b.1']);
+  assert.deepEqual([on.job('a').state, on.job('b').state], ['SUCCEEDED', 'SUCCEEDED']);
+});
+
+test('each rank knows its number and the addresses of all; near keeps them in one rack', () => {
+  const on = new ControlledCluster(3, ['rack:x', 'rack:y', 'rack:y']);
+  on.create({ ...GANG, count: 4, near: 'rack', resources: { cpus: 4 }, ports: ['http'] });
+  on.advance(3000);
+  const ranks = on.infos().map(variablesOf).sort((a, b) => Number(a['RANK']) - Number(b['RANK']));
+  const peers = ranks[0]!['METE_PEERS']!.split(',');
+  assert.deepEqual(peers.map((peer) => peer.split(':')[0]).sort(), ['a2', 'a2', 'a3', 'a3']);
+  assert.equal(new Set(peers).size, 4);
+  for (const [rank, own] of ranks.entries()) {
+    assert.deepEqual([own['RANK'], own['WORLD_SIZE'], own['METE_PEERS']], [String(rank), '4', peers.join()]);
+    assert.equal(`${own['MASTER_ADDR']}:${own['MASTER_PORT']}`, peers[0]);
+    assert.equal(own['PORT_GANG'], peers[rank]!.split(':')[1]);
+    assert.notEqual(own['PORT_GANG'], own['PORT_HTTP']);
+  }
+});
+
+test('a cancelled rank ends its gang, also across a failover', () => {
+  const on = new ControlledCluster(2);
+  on.create(GANG);
+  on.advance(2000);
+  on.call({ type: 'CANCEL', name: 'web', first: 1, last: 1 });
+  on.failOver(100);
+  on.advance(30_000);
+  assert.deepEqual([names(on), on.job().state], ['', 'FAILED']);
+  assert.match(on.view().instances[0]!.message, /stopped with its gang, since instance 1 failed/);
+});
+
+test('retries count the attempts of the whole gang', () => {
+  const on = new ControlledCluster(2);
+  on.create({ ...GANG, restart: 'on-failure', retries: 2, labels: ends('fail', 1000) });
+  const started = new Set<string>();
+  for (let step = 0; step < 200; step++) {
+    on.advance(200);
+    for (const id of ids(on)) started.add(id);
+  }
+  assert.deepEqual([started.size, on.job().state], [6, 'FAILED']);
+});
+
+test('a gang with a mistake is rejected', () => {
+  const mistakes = [
+    [{ gang: false, near: 'rack' }, /near.*not a gang/], [{ count: 257 }, /count.*256/], [{ parallelism: 1 }, /parall/],
+    [{ ports: ['gang'] }, /PORT_GANG/], [{ count: 200, env: { A: 'a'.repeat(30_000) } }, /together/],
+  ] as const;
+  for (const [more, message] of mistakes) {
+    assert.throws(() => checkJob({ name: 'a', command: 'x', ...GANG, ...more }), { message });
+  }
+});
+
+test('after any losses, failovers and changes, exactly one whole attempt runs; after a stop, nothing', () => {
+  const step = fc.tuple(fc.constantFrom('partition', 'failover', 'scale', 'restart'), fc.nat(2), fc.nat(3000));
+  fc.assert(fc.property(fc.boolean(), fc.array(step, { maxLength: 5 }), (isService, steps) => {
+    const on = new ControlledCluster(4);
+    on.create({ ...GANG, restart: isService ? 'always' : 'on-failure' });
+    let count = 2;
+    for (const [what, n, ms] of steps) {
+      on.advance(ms);
+      if (what === 'partition') {
+        on.network.cut('master', `a${n + 1}`);
+        on.advance(3 * ms);
+        on.network.heal('master', `a${n + 1}`);
+      } else if (what === 'failover') {
+        on.failOver(ms);
+        on.advance(3000);
+      } else if (what === 'restart') on.call({ type: 'RESTART', name: 'web' });
+      else if (on.call({ type: 'SCALE', name: 'web', count: n + 1 }).status === 200) count = n + 1;
+    }
+    on.advance(120_000);
+    const ranks = on.infos().map(variablesOf);
+    assert.deepEqual(ranks.map((own) => Number(own['RANK'])).sort(), [...Array(count).keys()]);
+    assert.deepEqual([...new Set(ranks.map((own) => own['METE_PEERS']!.split(',').length))], [count]);
+    assert.equal(new Set(ranks.map((own) => own['METE_PEERS'])).size, 1);
+    on.call({ type: 'STOP', name: 'web' });
+    on.advance(30_000);
+    assert.deepEqual(ids(on), []);
+  }), { numRuns: 25 });
+});
