@@ -187,6 +187,7 @@ class World {
       subjects[3] = HierarchicalAllocator.restore(snapshot, this.options[3]!);
     }
     const [offers, ...others] = subjects.map((one) => one.allocate(this.nowMs).offers);
+    for (const one of subjects) one.queue.checkInvariants();
     for (const [i, own] of others.entries()) {
       assert.equal(JSON.stringify(own), JSON.stringify(offers), `${place}, subject ${i + 1}`);
     }

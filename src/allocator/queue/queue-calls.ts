@@ -15,11 +15,6 @@ import type { Queue, QueuedRequest } from './records.js';
 export class QueueCalls {
   constructor(private readonly state: AllocatorState) {}
 
-  /** Whether any framework has a queue. */
-  get isInUse(): boolean {
-    return this.state.plan.queues.byClient.size > 0;
-  }
-
   has(name: ClientName): boolean {
     return this.find(name) !== undefined;
   }

@@ -157,6 +157,30 @@ const checkGangs = objectOf({
   ),
 });
 
+const checkAgentIds = listOf(checkAnyId);
+const checkPairs = listOf(listOf(checkPresent));
+
+const checkQueue = objectOf({
+  frameworkId: checkAnyId,
+  role: checkText,
+  failing: checkPairs,
+  servedMs: checkPairs,
+  requests: listOf(objectOf({
+    count: checkCount,
+    wanted: checkCount,
+    ticket: checkIdentity,
+    offered: checkPairs,
+    heldSinceMs: orNull(checkMoment),
+    queued: objectOf({
+      running: checkCount,
+      runningOn: checkAgentIds,
+      keptOn: checkAgentIds,
+      avoided: checkAgentIds,
+      excluded: checkAgentIds,
+    }),
+  })),
+});
+
 const checkPlan = objectOf({
   nextSerial: checkPositive,
   plannedMs: orNull(checkMoment),
@@ -207,6 +231,7 @@ export function checkSnapshot(snapshot: AllocatorSnapshot): void {
   if (snapshot.usage !== undefined) checkRoleUsages('snapshot.usage', snapshot.usage);
   if (snapshot.gangs !== undefined) checkGangs('snapshot.gangs', snapshot.gangs);
   if (snapshot.plan !== undefined) checkPlan('snapshot.plan', snapshot.plan);
+  if (snapshot.plan?.queues !== undefined) listOf(checkQueue)('snapshot.plan.queues', snapshot.plan.queues);
   checkOrdinals(snapshot);
   checkReferences(snapshot);
 }

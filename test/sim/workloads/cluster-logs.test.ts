@@ -49,7 +49,7 @@ test('sacct: a job is a gang with a task for each node; steps are ignored, and j
 
 test('sacct: a constraint or a name may contain the separator', () => {
   const header = 'Constraints|JobID|JobName|Submit|Elapsed|NCPUS';
-  const { tasks } = read(TRACE_FORMATS.sacct, [header, 'a|b|c|1|x|10|00:05|2', 'a|2|x|y|20|00:05|3']);
+  const { tasks } = read(TRACE_FORMATS.sacct, [header, 'a|b|c|1|x|10|00:05|2', 'a|b|2|x|y|20|00:05|3', 'a|3|x']);
   assert.deepEqual(tasks.map(({ job, submitMs, cpus }) => [job, submitMs, cpus]), [['1', 10_000, 2], ['2', 20_000, 3]]);
 });
 

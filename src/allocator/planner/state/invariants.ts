@@ -89,11 +89,13 @@ function checkSubqueues({ plan: { queues } }: AllocatorState, cache: PlanCache):
 }
 
 /** The space has the loads of the agents and the slots of the later starts, and nothing else. */
-function checkSpace({ space, later, pools }: PlanCache): void {
+function checkSpace({ space, later, pools, numbering }: PlanCache): void {
   const { free, line } = space;
   const rows = [...pools.values()].reduce((sum, own) => sum + own.length, free.agents);
   const loads = Array.from({ length: rows }, (_, row) => free.loadOf(row));
-  const expected = new PlanSpace(new FreeAmounts(line, { kinds: free.kinds, agents: free.agents, loads, quotas: [] }));
+  const none = new Float64Array(free.kinds);
+  const quotas = [...numbering.quotas].map(() => ({ guarantees: none, limits: none }));
+  const expected = new PlanSpace(new FreeAmounts(line, { kinds: free.kinds, agents: free.agents, loads, quotas }));
   for (const { request, slots } of later) {
     expected.occupy({ ...request.work, quota: undefined, spread: undefined }, slots);
   }

@@ -39,6 +39,7 @@ export const SACCT_COLUMNS: readonly Column[] = [
 export const SACCT_HEADER = /^(?=(.*\|)?jobid(raw)?(\||\s*$))(?=.*\|)/i;
 
 const NO_VALUE = /^(|none|unknown|unlimited|partition_limit|invalid)$/i;
+const SHAPES = { jobid: /^\d/, submit: /^\d/, start: /^\d/, end: /^\d{4}/, elapsed: /:/, timelimit: /:/ };
 const MEGABYTES: Readonly<Record<string, number>> = { K: 1 / 1024, M: 1, G: 1024, T: 1024 ** 2, P: 1024 ** 3 };
 
 /** The time zone is not known; only differences of times are used. */
@@ -98,18 +99,27 @@ function sizeIn(line: TraceLine, machineCpus: number): Pick<TraceTasks, 'count' 
   return { count, cpus: Math.floor((1000 * cpus) / count) / 1000, mem: mem / count, ...(gpus === 0 ? {} : { gpus }) };
 }
 
-/** Additional cells belong to a free text: to the first one that leaves a job id and times in their columns. */
+/** Longer lines are not repaired. */
+const MAX_EXTRA_CELLS = 100;
+
+/** Additional cells belong to one or two free texts: to the first ones that leave ids and times in their columns. */
 function aligned(line: TraceLine): TraceLine {
   const { head: { positions, width = 0 }, cells } = line;
   const extra = cells.length - width;
-  if (extra <= 0) return line;
-  const candidates = FREE_TEXTS.flatMap((name) => positions[name] ?? []).map((at) => {
-    return { ...line, cells: cells.toSpliced(at + 1, extra) };
+  if (extra <= 0 || extra > MAX_EXTRA_CELLS) return line;
+  const isPlausible = (one: TraceLine): boolean => Object.entries(SHAPES).every(([column, shape]) => {
+    return shape.test(textIn(one, column)) || NO_VALUE.test(textIn(one, column));
   });
-  const isPlausible = (one: TraceLine): boolean => ['jobid', 'jobidraw', 'submit', 'start', 'end'].every((column) => {
-    return /^\d/.test(textIn(one, column)) || NO_VALUE.test(textIn(one, column));
-  });
-  return candidates.find(isPlausible) ?? line;
+  const texts = FREE_TEXTS.flatMap((name) => positions[name] ?? []);
+  for (const first of texts) {
+    for (const second of texts.filter((at) => at >= first)) {
+      for (let taken = extra; taken > 0; taken--) {
+        const candidate = { ...line, cells: cells.toSpliced(first + 1, taken).toSpliced(second + 1, extra - taken) };
+        if (isPlausible(candidate)) return candidate;
+      }
+    }
+  }
+  return line;
 }
 
 export function sacctReader({ addTasks, skip, machine }: TraceContext): TraceReader {
@@ -118,6 +128,7 @@ export function sacctReader({ addTasks, skip, machine }: TraceContext): TraceRea
     const job = textIn(row, 'jobid') || textIn(row, 'jobidraw');
     // Steps, such as 101.batch, are parts of their job. Exports of several periods repeat the header.
     if (job.includes('.') || /^jobid/i.test(job)) return;
+    if (row.cells.length < (row.head.width ?? 0) - 1) return skip('in an incomplete line');
     const startMs = timeIn(row, 'start');
     const endMs = timeIn(row, 'end');
     const state = textIn(row, 'state');
