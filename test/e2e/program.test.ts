@@ -140,7 +140,7 @@ test('[F3] one command: states, environment, exit code, and a timeout', async ()
   assert.match(failed.stdout, /^execute: TASK_FAILED, on .*7/m);
   const killed = await ground.run([...execute, '--command', 'sleep 1000', '--kill-after', '100ms']);
   assert.equal(killed.code, 143);
-  assert.match(killed.stdout, /^execute: TASK_KILLED.*REASON_MAX_COMPLETION_TIME_REACHED/m);
+  assert.match(killed.stdout, /^execute: TASK_FAILED.*REASON_MAX_COMPLETION_TIME_REACHED/m);
   assert.match(killed.stderr, /^mete: execute was killed: it exceeded its time limit \(--kill-after\)$/m);
   const misnamed = await ground.run([...execute, '--resources', 'cpu:1', '--command', 'true']);
   assert.equal(misnamed.code, 64);

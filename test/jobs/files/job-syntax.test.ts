@@ -71,11 +71,11 @@ test('any value is read back from JSON and from YAML', () => {
 });
 
 test('the example of the manual sends its local files, and matches the schema', async () => {
-  for (const name of ['public', 'scripts']) mkdirSync(join(directory, name));
+  for (const name of ['public', 'tools']) mkdirSync(join(directory, name));
   const page = '<p>'.repeat(5000);
   writeFileSync(join(directory, 'public/index.html'), page);
   writeFileSync(join(directory, 'server.js'), 'serve()');
-  writeFileSync(join(directory, 'scripts/backup.sh'), 'tar', { mode: 0o755 });
+  writeFileSync(join(directory, 'tools/backup.sh'), 'tar', { mode: 0o755 });
   const [example = ''] = blocksOf('run/job-files.md', 'Job files');
   const [web, backup] = await read(example);
   const [server, compressed] = web!.files!;
