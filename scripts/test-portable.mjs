@@ -11,10 +11,10 @@ import { ensureModules } from './lib/modules.mjs';
 import { ensureAddon } from './lib/native.mjs';
 import { ROOT } from './lib/process.mjs';
 
+/** Other files have tests that read /proc themselves, or need `ps`, which on Linux does not work without it. */
 const TESTS = [
-  'platform/system/', 'platform/http/files', 'platform/http/virtual-files', 'platform/storage/process-lock',
-  'agent/shell/agent.test', 'agent/shell/restart', 'agent/shell/runtime-dir', 'agent/executor/host/', 'e2e/commands',
-  'e2e/first-session', 'e2e/agent-restart', 'library/connect',
+  'platform/system/', 'platform/http/files', 'platform/storage/process-lock', 'agent/shell/runtime-dir',
+  'agent/executor/host/', 'e2e/first-session',
 ];
 /** As /var/folders/ab/0123456789abcdefghijklmnopqrst/T. */
 const TMPDIR_LENGTH = 48;
