@@ -55,7 +55,7 @@ test('all files of src, bench, scripts and test are used', () => {
   const testsReach = checkReach(files, [...tests, ...programs, ...manifestEntries(manifest)], importEdges);
   const shipped = files.filter((file) => /^(src|bench)\//.test(file.path));
   const benchEntryPoints = ['bench/run.ts', 'bench/cluster/no-op.ts', 'bench/command-tasks/peers/measure.ts'];
-  benchEntryPoints.push('bench/preemption/philly.ts', 'bench/against/run.ts');
+  benchEntryPoints.push('bench/figures.ts', 'bench/preemption/philly.ts', 'bench/against/run.ts');
   const shippedEntryPoints = [...entryPoints, 'src/index.ts', 'src/library/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));

@@ -1,0 +1,69 @@
+/**
+ * `npm run figures [-- WORD]`: measures the figures of docs/performance.md on this machine. It runs each command of the
+ * page's console blocks, or those that contain WORD, and replaces the output below it. An image after the block of a
+ * benchmark is drawn again.
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { splitLine } from '../src/clients/cli/completion/shell-words.js';
+import { barChart } from '../src/sim/report/bar-chart.js';
+import { escaped } from '../src/sim/report/markup.js';
+import { calibrate, describeMachine } from './harness/machine.js';
+import type { BenchRecord } from './harness/record.js';
+import { phaseMs } from './harness/report-overview.js';
+
+const PAGE = 'docs/performance.md';
+const BLOCK = /^```console\n\$ mete (.*)\n[^]*?^```\n(?:\n!\[(.*)\]\((.*)\)\n)?/gm;
+const MACHINE = /^Machine: .*$/m;
+const COLORS = ['#0067b0', '#d1570b', '#00875f', '#a23b8f', '#8a6d00'];
+const STYLE = 'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 }';
+
+/** The warm times of a benchmark's first case, as a picture that needs no page around it. */
+function chartOf(title: string, { runs }: BenchRecord): string {
+  const shown = runs.filter((run) => run.case === runs[0]?.case).slice(0, COLORS.length);
+  const groups = (shown[0]?.measurements ?? []).map(({ metric }) => ({
+    label: metric,
+    bars: shown.map((run, i) => {
+      return { label: run.contender, value: phaseMs(run, metric, 'warm') ?? 0, color: COLORS[i]! };
+    }),
+  }));
+  const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({ kind: 'bars', title, unit: 'ms', groups })) ?? [];
+  const key = shown.map(({ contender }, i) =>
+    `<text x="735" y="${34 + 14 * i}" text-anchor="end" fill="${COLORS[i]}">■ ${escaped(contender)}</text>`);
+  return `<svg xmlns="http://www.w3.org/2000/svg" ${inner}<style>${STYLE}</style>${key.join('')}</svg>\n`;
+}
+
+function mete(args: readonly string[]): string {
+  const stdio = ['ignore', 'pipe', 'inherit'] as const;
+  return execFileSync(process.execPath, ['dist/bin/mete.js', ...args], { encoding: 'utf8', stdio: [...stdio] });
+}
+
+/** Runs the command of a block, and returns the block with its output. */
+function measure(line: string, title: string | undefined, image: string | undefined): string {
+  const { words } = splitLine(`${line} `);
+  const block = (output: string): string => `\`\`\`console\n$ mete ${line}\n${output.trimEnd()}\n\`\`\`\n`;
+  if (title === undefined || image === undefined) return block(mete(words));
+  const directory = mkdtempSync(join(tmpdir(), 'mete-figures-'));
+  try {
+    const file = join(directory, 'record.json');
+    const output = mete([...words, '--json', file]);
+    writeFileSync(join('docs', image), chartOf(title, JSON.parse(readFileSync(file, 'utf8')) as BenchRecord));
+    return `${block(output)}\n![${title}](${image})\n`;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+const [word = ''] = process.argv.slice(2);
+const { cpu, cpus, system } = describeMachine();
+const speed = `it sorts 500,000 random doubles in ${Math.round(calibrate().sort500kMs)} ms`;
+const machine = `Machine: ${cpus} × ${cpu}, ${system}, Node ${process.version}; ${speed}.`;
+for (const [block, line = '', title, image] of readFileSync(PAGE, 'utf8').matchAll(BLOCK)) {
+  if (!line.includes(word)) continue;
+  console.error(`mete ${line}`);
+  const measured = measure(line, title, image);
+  // Written after each command, so that a later failure loses nothing.
+  writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(block, () => measured).replace(MACHINE, () => machine));
+}
