@@ -3,7 +3,8 @@
  * response, when the command can take more, has the position after the data, so that a client can repeat a request.
  * `last=true`: no data follows.
  */
-import { authorizeRequest, type Access } from '../../platform/http/access.js';
+import { mayViewPart } from '../../master/authorizer/viewing.js';
+import { REFUSED, type Access } from '../../platform/http/access.js';
 import { readBody } from '../../platform/http/body.js';
 import { respondJson, respondText } from '../../platform/http/responses.js';
 import type { Route } from '../../platform/http/router.js';
@@ -38,7 +39,11 @@ export function inputRoute({ state, access, take }: InputOptions): Route {
       const position = Number(query.get('position') ?? 0);
       if (!Number.isSafeInteger(position) || position < 0) return respondText(exchange, 400, 'Invalid position');
       if (executor === undefined) return respondText(exchange, 410, 'The command has ended');
-      if (!authorizeRequest(access, exchange, 'readwrite', 'ATTACH_CONTAINER_INPUT', userOf(executor))) return;
+      const subject = access.authenticate(exchange, 'readwrite');
+      if (subject === REFUSED) return;
+      if (!mayViewPart(access, subject, 'ATTACH_CONTAINER_INPUT', executor.framework.info, userOf(executor))) {
+        return respondText(exchange, 403, '403 Forbidden.');
+      }
       const data = await readBody(exchange, MAX_BYTES);
       const taken = await take(executor.containerId, { position, data, isLast: query.get('last') === 'true' });
       if (taken === null) respondText(exchange, 410, 'The command has ended, or has no input');

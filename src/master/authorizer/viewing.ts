@@ -1,6 +1,6 @@
 /**
- * Who may view a framework and its tasks, executors, containers and sandboxes: the one rule for masters and agents. As
- * in Mesos, ACLs decide by user. There are two additions (docs/operate/authorization.md):
+ * Who may view a framework and its tasks, executors, containers and sandboxes, or write to a task's input: the one rule
+ * for masters and agents. As in Mesos, ACLs decide by user. There are two additions (docs/operate/authorization.md):
  *
  * - `mete-task` in a rule stands for the principal's own work that runs as root, or as the user that replaces root.
  * - The framework of jobs has several users. A principal sees its own jobs; for others, each job counts as a framework.
@@ -10,7 +10,8 @@ import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { TASK_USER } from './actions.js';
 import type { Authorizer, Subject } from './authorizer.js';
 
-export type ViewAction = 'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX';
+export type ViewAction =
+  | 'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX' | 'ATTACH_CONTAINER_INPUT';
 
 export type ViewedFramework = Pick<FrameworkInfo, 'name' | 'user' | 'principal' | 'labels'>;
 
@@ -25,7 +26,7 @@ export function mayViewPart(
   const isOwn = subject === framework.principal;
   if (isJobsFramework(framework)) {
     if (isOwn) return true;
-    if (action !== 'ACCESS_SANDBOX' && !approves(subject, 'VIEW_FRAMEWORK', user)) return false;
+    if (action.startsWith('VIEW_') && !approves(subject, 'VIEW_FRAMEWORK', user)) return false;
   }
   if (approves(subject, action, user)) return true;
   return isOwn && (user === 'root' || user === '') && approves(subject, action, TASK_USER);

@@ -9,7 +9,11 @@ import type { LogFields } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 
 /** For lines that cannot be written. */
-const MAX_WAITING_BYTES = 2 ** 20;
+export const MAX_WAITING_BYTES = 2 ** 20;
+
+export function lossEntry(count: number): string {
+  return `${JSON.stringify({ time: new Date().toISOString(), action: 'ENTRIES_LOST', count })}\n`;
+}
 
 /** How often the file is checked for a rotation, and a failed write is repeated. */
 const CHECK_MS = 1000;
@@ -56,7 +60,7 @@ class AuditFile implements LineSink {
       while (this.waiting.length > 0) this.waiting = this.waiting.subarray(writeSync(this.file, this.waiting));
       if (this.lost > 0) {
         const [count] = [this.lost, (this.lost = 0)];
-        this.write(`${JSON.stringify({ time: new Date().toISOString(), action: 'ENTRIES_LOST', count })}\n`);
+        this.write(lossEntry(count));
       }
     } catch (error) {
       const fields = { path: this.path, error: (error as Error).message };

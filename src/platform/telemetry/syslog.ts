@@ -4,6 +4,7 @@ import type { Writable } from 'node:stream';
 import type { LineSink } from '../../base/audit.js';
 import type { LogFields } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
+import { lossEntry, MAX_WAITING_BYTES } from './audit-file.js';
 
 const PROGRAM = 'logger';
 
@@ -17,13 +18,6 @@ const UTIL_LINUX = ['--size', '8192', '--socket-errors=on'];
 const PAUSE_MS = 100;
 const RETRY_MS = 1000;
 const CLOSE_TIMEOUT_MS = 2000;
-
-/** For lines that have not arrived. */
-const MAX_WAITING_BYTES = 2 ** 20;
-
-function lossEntry(count: number): string {
-  return `${JSON.stringify({ time: new Date().toISOString(), action: 'ENTRIES_LOST', count })}\n`;
-}
 
 function unusable(reason: string, hint: string): never {
   throw new MeteError('INVALID_ARGUMENT', { field: '--audit-log', value: 'syslog', reason, hint });
