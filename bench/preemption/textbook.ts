@@ -60,7 +60,7 @@ export class Textbook {
 
   /** The tasks of one job. */
   private youngestOfLargest({ frameworks }: MasterState, ledger: Ledger, claim: Entitlement): Task[] | undefined {
-    const shareOf = (role: string): number => ledger.share(ledger.chainOf(role)[0]!.held);
+    const shareOf = (role: string): number => ledger.shareOf(ledger.chainOf(role)[0]!);
     const largest = [...frameworks.values()].sort((a, b) => shareOf(b.info.name) - shareOf(a.info.name));
     for (const { tasks } of largest) {
       const live = [...tasks.values()].filter((task) => isLive(task) && !this.killed.has(task.id));

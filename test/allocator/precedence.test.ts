@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import { createRandom } from '../../src/base/random.js';
-import { ShareTree } from '../../src/master/core/forecast/share-tree.js';
+import { ShareTree } from '../../src/master/core/share-tree.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import { World } from '../master/harness.js';
 import { ENGINES, type NamedEngine } from './engines.js';
@@ -107,7 +107,7 @@ for (const engine of ENGINES) {
       });
       const next = nextOffered(cluster);
       const best = leaves[clients.findIndex(({ frameworkId }) => frameworkId === next)]!;
-      const before = clients.filter((_, n) => tree.isBefore(tree.holdings(), leaves[n]!, best));
+      const before = clients.filter((_, n) => tree.isBefore(tree.holdings(), leaves[n]!, 0, best, 0));
       assert.deepEqual(before, [], `seed ${seed}: ${next} gets the offer`);
     }
   });

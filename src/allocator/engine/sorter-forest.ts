@@ -11,6 +11,7 @@ import { grown } from './grown.js';
 import { HierarchicalShares, ROLES } from './hierarchical-shares.js';
 import { mergeSort } from './merge-sort.js';
 import { NodeState } from './opcodes.js';
+import { compareSiblings, weightedShare } from './share-order.js';
 
 const NO_ORDER = new Int32Array(0);
 
@@ -237,7 +238,7 @@ export class SorterForest {
         if (ratio > share) share = ratio;
       }
     }
-    return (share + this.usage[node]!) / this.weight[node]!;
+    return weightedShare(share, this.usage[node]!, this.weight[node]!);
   }
 
   private rekey(node: number): void {
@@ -249,8 +250,8 @@ export class SorterForest {
   /** Whether `a` comes before `b`, by stored keys. */
   private before(a: number, b: number): boolean {
     const { share, keyGrants, keyLabel } = this;
-    if (share[a]! !== share[b]!) return share[a]! < share[b]!;
-    if (keyGrants[a]! !== keyGrants[b]!) return keyGrants[a]! < keyGrants[b]!;
+    const order = compareSiblings(share[a]!, keyGrants[a]!, share[b]!, keyGrants[b]!);
+    if (order !== 0) return order < 0;
     if (keyLabel[a]! !== keyLabel[b]!) return keyLabel[a]! < keyLabel[b]!;
     return a < b;
   }

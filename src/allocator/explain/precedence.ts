@@ -5,6 +5,7 @@
  */
 import { compareUtf8 } from '../../base/utf8.js';
 import { NodeState } from '../engine/opcodes.js';
+import { compareSiblings } from '../engine/share-order.js';
 import type { Client } from '../model.js';
 import { sendRanks, withoutRank } from '../demand/priorities.js';
 import { sendTotals } from '../program/send.js';
@@ -66,7 +67,7 @@ export function precedenceOf(state: AllocatorState, own: Client): Precedence {
 
 function siblingsBefore(node: TreeNode, rank: (node: TreeNode) => Ranked): Ranked[] {
   const siblings = node.parent!.children.map(rank).sort((a, b) => {
-    return a.share - b.share || a.grants - b.grants || compareUtf8(a.node.name, b.node.name);
+    return compareSiblings(a.share, a.grants, b.share, b.grants) || compareUtf8(a.node.name, b.node.name);
   });
   return siblings.slice(0, siblings.findIndex((one) => one.node === node));
 }

@@ -1,6 +1,7 @@
 /** How long jobs wait. A job is a batch of tasks; its wait ends when its last task is launched. */
+import { dominantShare } from '../../allocator/engine/share-order.js';
 import type { TaskBatch } from './model/workload.js';
-import { type Amounts, dominantShare } from './usage-ledger.js';
+import type { Amounts } from './usage-ledger.js';
 
 /** The slowdown of shorter jobs is that of a job of this length, as in the literature. */
 const SHORT_MS = 10_000;

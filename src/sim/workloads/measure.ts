@@ -2,6 +2,7 @@
  * Measures a simulated workload: waiting times, cluster utilization, shares of roles and frameworks, fairness, and
  * stranded resources.
  */
+import { dominantShare } from '../../allocator/engine/share-order.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { amountsOfMessages } from './model/amounts.js';
@@ -15,8 +16,7 @@ import {
 } from './model/duration-histogram.js';
 import type { Workload } from './model/workload.js';
 import {
-  type Amounts, createUsageLedger, dominantShare, fairness, KINDS, recordTask, strandedShares, type UsageLedger,
-  waitingNeeds,
+  type Amounts, createUsageLedger, fairness, KINDS, recordTask, strandedShares, type UsageLedger, waitingNeeds,
 } from './usage-ledger.js';
 import { type JobResults, JobTimes } from './job-times.js';
 import type { Simulation } from './simulation.js';

@@ -65,13 +65,6 @@ function add(amounts: Amounts, { cpus, mem, gpus = 0 }: Need, sign: number): voi
   amounts[2] = Math.round((amounts[2]! + sign * gpus) * 1000) / 1000;
 }
 
-/** The dominant share: the largest share of any resource. */
-export function dominantShare(amounts: Amounts, total: Amounts): number {
-  let most = 0;
-  for (let i = 0; i < total.length; i++) if (total[i]! > 0) most = Math.max(most, amounts[i]! / total[i]!);
-  return most;
-}
-
 /** Jain's fairness index: 1 if all shares are equal, 1/n if one has everything. Null for fewer than two. */
 export function fairness(shares: readonly number[]): number | null {
   if (shares.length < 2) return null;

@@ -188,10 +188,3 @@ export function startsById(later: readonly PlannedStart<WaitingTasks>[]): Starts
   }
   return ids;
 }
-
-/** The dominant share of amounts in a cluster with this total. */
-export function shareOf(amounts: Float64Array, total: Float64Array): number {
-  let most = 0;
-  for (let k = 0; k < amounts.length; k++) if (total[k]! > 0) most = Math.max(most, amounts[k]! / total[k]!);
-  return most;
-}

@@ -4,7 +4,8 @@
  *
  * Only +, *, / and square roots are used: they give the same result on every platform.
  */
-import { type PlanOrder, shareOf, type WaitingTasks } from './plan-model.js';
+import { dominantShare } from '../../engine/share-order.js';
+import type { PlanOrder, WaitingTasks } from './plan-model.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -68,6 +69,6 @@ function rankOf(request: WaitingTasks, { order, nowMs, total, promised }: Rankin
   if (ageMs === 0) return sinceMs;
   const age = (nowMs - sinceMs) / ageMs;
   const factor = 1 + age * age;
-  const share = shareOf(work.need, total) * count;
+  const share = dominantShare(work.need, total) * count;
   return (Math.min(work.lengthMs, LONGEST_MS) * Math.sqrt(share)) / (factor * factor * factor);
 }

@@ -1,8 +1,14 @@
 /** Whose turn it is in a plan: in each level of the role tree the role with the lowest share (docs/run/plan.md). */
-import { type PlanRole, shareOf, type WaitingTasks } from './plan-model.js';
+import { compareSiblings, dominantShare, weightedShare } from '../../engine/share-order.js';
+import type { PlanRole, WaitingTasks } from './plan-model.js';
 
 /** The part of the cluster that a role gets in a turn, unless one task or gang needs more. */
 const TURN_SHARE = 0.01;
+
+/** The share of a role in the engine, which includes its past use, with the amounts that are planned for it. */
+function shareWith({ share, weight }: PlanRole<WaitingTasks>, held: Float64Array, total: Float64Array): number {
+  return share + weightedShare(dominantShare(held, total), 0, weight);
+}
 
 /** A role in a plan, and how far its queue is planned. */
 export class RoleTurn<R extends WaitingTasks> {
@@ -25,7 +31,7 @@ export class RoleTurn<R extends WaitingTasks> {
     this.left = role.queue[0]?.count ?? 0;
     this.sinceMs = role.oldestMs;
     this.held = role.held?.slice() ?? null;
-    this.share = role.share + (this.held === null ? 0 : shareOf(this.held, total) / role.weight);
+    this.share = this.held === null ? role.share : shareWith(role, this.held, total);
   }
 
   /** REQUIRES: `left` is not 0. */
@@ -63,9 +69,10 @@ export class RoleTurns<R extends WaitingTasks> {
     while (siblings[0]?.role.tier !== undefined && siblings[0].left === 0) siblings.shift();
     for (const turn of siblings) {
       if (turn.role.tier !== siblings[0]!.role.tier) break;
-      if (turn.share > share) continue;
+      if (compareSiblings(turn.share, 0, share, 0) > 0) continue;
       const leaf = turn.left > 0 ? turn : turn.children === null ? null : this.next(turn.children);
-      if (leaf === null || (best !== null && turn.share === share && leaf.sinceMs >= best.sinceMs)) continue;
+      if (leaf === null) continue;
+      if (best !== null && compareSiblings(turn.share, leaf.sinceMs, share, best.sinceMs) >= 0) continue;
       best = leaf;
       ({ share } = turn);
     }
@@ -74,7 +81,8 @@ export class RoleTurns<R extends WaitingTasks> {
 
   /** The number of tasks of the current request that a turn plans. */
   portionOf({ request: { work }, left }: RoleTurn<R>): number {
-    return work.isGang ? left : Math.min(left, Math.max(1, Math.floor(TURN_SHARE / shareOf(work.need, this.total))));
+    if (work.isGang) return left;
+    return Math.min(left, Math.max(1, Math.floor(TURN_SHARE / dominantShare(work.need, this.total))));
   }
 
   /** Counts planned tasks of the current request towards the shares of a role and those above it. */
@@ -84,7 +92,7 @@ export class RoleTurns<R extends WaitingTasks> {
     for (let turn: RoleTurn<R> | null = leaf; turn !== null; turn = turn.parent) {
       const held = (turn.held ??= new Float64Array(need.length));
       for (let k = 0; k < need.length; k++) held[k]! += need[k]! * count;
-      turn.share = turn.role.share + shareOf(held, this.total) / turn.role.weight;
+      turn.share = shareWith(turn.role, held, this.total);
     }
   }
 }

@@ -9,7 +9,7 @@ import type { Resources } from '../../../resources/resources.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
 import type { Agent, Framework, MasterState, Task } from '../state.js';
 import { type Arrival, arrivalsOf } from './arrivals.js';
-import { type Amounts, ShareTree } from './share-tree.js';
+import { type Amounts, ShareTree } from '../share-tree.js';
 import { TaskLengths } from './task-lengths.js';
 import { assumedWants, type Need, statedWants, type Wants, withLater } from './wants.js';
 
@@ -143,7 +143,7 @@ class ClusterCopy {
     private readonly roles: readonly string[],
   ) {
     this.kinds = [...state.counters.total.nonRevocable.keys()];
-    this.shares = new ShareTree(state, this.kinds);
+    this.shares = new ShareTree(state, this.kinds, state.allocator.roleUsages());
   }
 
   addAgent(agent: Agent): void {

@@ -6,7 +6,7 @@
 import { Heap } from '../../../base/heap.js';
 import { mix32, uniform } from '../../../base/mix32.js';
 import type { Batch, Client, Cluster, Size } from './cluster.js';
-import type { Amounts, Holdings } from './share-tree.js';
+import type { Amounts, Holdings } from '../share-tree.js';
 
 /** Tasks of one kind often come from one job and run equally long; this share of them does. */
 const ALIKE = 0.8;
@@ -158,8 +158,7 @@ class Future {
   private isBefore(a: Client, b: Client): boolean {
     const { shares } = this.subject.cluster;
     if (a.role === b.role && a.priority !== b.priority) return a.priority > b.priority;
-    if (shares.isBefore(this.held, a.leaf, b.leaf)) return true;
-    return a.launches < b.launches && !shares.isBefore(this.held, b.leaf, a.leaf);
+    return shares.isBefore(this.held, a.leaf, a.launches, b.leaf, b.launches);
   }
 
   private fittingNeed(at: number, agent: number, atMs: number): number {

@@ -67,11 +67,11 @@ export function quotaClaim(ledger: Ledger, claimant: Claimant, request: WaitingR
 }
 
 /** The tasks that lift a node to `part` of its fair share, and not above the whole. */
-function tasksFor(ledger: Ledger, { held, fair }: ShareNode, request: WaitingRequest, part: number): number {
+function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part: number): number {
   const { resources, gang, wanted } = request;
   const mayAdd = (before: number, after: number): boolean =>
-    ledger.share(held, resources, before) < part * fair - EPSILON &&
-    ledger.share(held, resources, after) <= fair + EPSILON;
+    ledger.shareOf(node, resources, before) < part * node.fair - EPSILON &&
+    ledger.shareOf(node, resources, after) <= node.fair + EPSILON;
   if (gang === true) return mayAdd(0, wanted) ? wanted : 0;
   let tasks = 0;
   while (tasks < Math.min(wanted, MAX_TASKS) && mayAdd(tasks, tasks + 1)) tasks++;
@@ -98,7 +98,7 @@ export function shareClaim(
     const level = chain.findIndex((node, at) => node !== own[at]);
     return level < highest ? [] : chain.slice(level);
   };
-  const isAbove = ({ held, fair }: ShareNode): boolean => ledger.share(held) > fair + EPSILON;
+  const isAbove = (node: ShareNode): boolean => ledger.shareOf(node) > node.fair + EPSILON;
   const top = topLevelRole(claimant.role);
   return {
     ...claim,
@@ -107,7 +107,7 @@ export function shareClaim(
       if (topLevelRole(role) !== top && isGuaranteed(ledger, role, resources)) return false;
       const amounts = resources.scalarQuantities();
       return branchOf(role).every((node) => {
-        return isAbove(node) && ledger.share(node.held, amounts, -1) >= part * node.fair - EPSILON;
+        return isAbove(node) && ledger.shareOf(node, amounts, -1) >= part * node.fair - EPSILON;
       });
     },
   };

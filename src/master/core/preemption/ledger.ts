@@ -5,19 +5,17 @@
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
 import { governed } from '../../../allocator/preemption/loads.js';
-import { ancestors, topLevelRole } from '../../../resources/role-name.js';
+import { topLevelRole } from '../../../resources/role-name.js';
+import { ShareTree } from '../share-tree.js';
 import type { MasterState } from '../state.js';
 import { hasReleasedResources } from '../usage.js';
 import type { Preemption } from './model.js';
 
-type Amounts = Map<string, number>;
-
-/** A node of the role tree. The clients of a role itself are a leaf below it, as in the role sorter. */
+/** A node of the tree of shares, with its fair share. */
 export interface ShareNode {
-  readonly weight: number;
+  readonly id: number;
   readonly children: ShareNode[];
-  readonly held: Amounts;
-  /** With the stated demand. */
+  /** What it holds, with the stated demand. */
   wanted: Quantities;
   /** The dominant share that it would have if all nodes got the same by weight, but no more than they want. */
   fair: number;
@@ -27,17 +25,12 @@ export function scaled(amounts: Quantities, factor: number): Quantities {
   return new Map([...amounts].map(([name, milli]) => [name, milli * factor]));
 }
 
-function addTo(sum: Amounts, amounts: Quantities, sign: number): void {
-  for (const [name, milli] of amounts) sum.set(name, (sum.get(name) ?? 0) + sign * milli);
-}
-
 export class Ledger {
-  /** The totals of the resources that count for shares. */
-  private readonly totals: Quantities;
-  private readonly nodes = new Map<string, ShareNode>();
-  private readonly root: ShareNode = { weight: 1, children: [], held: new Map(), wanted: NO_QUANTITIES, fair: 1 };
+  private readonly kinds: readonly string[];
+  private readonly tree: ShareTree;
+  private readonly nodes: ShareNode[] = [];
   private readonly chains = new Map<string, readonly ShareNode[]>();
-  private readonly consumption = new Map<string, Amounts>();
+  private readonly consumption = new Map<string, Map<string, number>>();
 
   /** `waiting`: what the waiting requests of each role need; null if fair shares are not needed. */
   constructor(
@@ -46,9 +39,10 @@ export class Ledger {
     waiting: ReadonlyMap<string, Quantities> | null,
   ) {
     const calls = state.allocator.preemption;
-    const excluded = state.settings.allocator.fairSharingExcludedResourceNames ?? [];
     const totals = [...state.counters.total.nonRevocable];
-    this.totals = new Map(totals.filter(([name, milli]) => milli > 0 && !excluded.includes(name)));
+    this.kinds = totals.map(([name]) => name);
+    this.tree = new ShareTree(state, this.kinds);
+    this.tree.addTotal(totals.map(([, milli]) => milli));
     for (const [role, amounts] of calls.consumption()) this.consumption.set(role, new Map(amounts));
     if (waiting !== null) this.countShares(calls.heldByRoles(), waiting);
     for (const { claim, places, victims } of running) {
@@ -61,9 +55,11 @@ export class Ledger {
 
   /** Adds resources to a role, or subtracts them with -1. */
   change(role: string, resources: Resources, sign: 1 | -1): void {
-    for (const { held } of this.chainOf(role)) addTo(held, resources.scalarQuantities(), sign);
+    const leaf = this.chainOf(role).at(-1);
+    if (leaf !== undefined) this.tree.hold(leaf.id, this.vectorOf(resources.scalarQuantities()), sign);
     const consumed = this.consumption.get(topLevelRole(role));
-    if (consumed !== undefined) addTo(consumed, governed(resources), sign);
+    if (consumed === undefined) return;
+    for (const [name, milli] of governed(resources)) consumed.set(name, (consumed.get(name) ?? 0) + sign * milli);
   }
 
   /** By resource: how much the top-level role above this role consumes less than it is guaranteed. */
@@ -80,63 +76,66 @@ export class Ledger {
     return this.chains.get(role) ?? [];
   }
 
-  /** The dominant share of amounts, after `factor` times `more` are added. */
-  share(amounts: Quantities, more: Quantities = NO_QUANTITIES, factor = 1): number {
-    let most = 0;
-    for (const [name, total] of this.totals) {
-      most = Math.max(most, ((amounts.get(name) ?? 0) + factor * (more.get(name) ?? 0)) / total);
-    }
-    return most;
+  /** The dominant share of amounts. */
+  share(amounts: Quantities): number {
+    return this.tree.shareWith(this.vectorOf(amounts));
+  }
+
+  /** The dominant share of a node, after `factor` times `more` are added. */
+  shareOf({ id }: ShareNode, more: Quantities = NO_QUANTITIES, factor = 1): number {
+    return this.tree.shareWith(this.vectorOf(more, factor), id);
+  }
+
+  private vectorOf(amounts: Quantities, factor = 1): number[] {
+    return this.kinds.map((name) => factor * (amounts.get(name) ?? 0));
   }
 
   private countShares(held: ReadonlyMap<string, Quantities>, waiting: ReadonlyMap<string, Quantities>): void {
+    const tops = new Map<string, ShareNode>();
     for (const [role, amounts] of held) {
       const wanted = addQuantities(amounts, waiting.get(role) ?? NO_QUANTITIES);
-      let parent = this.root;
-      const paths = [...ancestors(role).reverse(), role, `${role}/.`];
-      const chain = paths.map((path) => (parent = this.nodeAt(path, parent)));
-      this.chains.set(role, chain);
-      for (const node of chain) {
-        addTo(node.held, amounts, 1);
-        node.wanted = addQuantities(node.wanted, wanted);
+      const chain: ShareNode[] = [];
+      for (const id of this.tree.pathOf(role)) {
+        if (this.nodes[id] === undefined) {
+          this.nodes[id] = { id, children: [], wanted: NO_QUANTITIES, fair: 0 };
+          chain.at(-1)?.children.push(this.nodes[id]);
+        }
+        chain.push(this.nodes[id]);
       }
+      for (const node of chain) node.wanted = addQuantities(node.wanted, wanted);
+      this.tree.hold(chain.at(-1)!.id, this.vectorOf(amounts));
+      this.chains.set(role, chain);
+      tops.set(topLevelRole(role), chain[0]!);
     }
     for (const role of this.state.quotas.keys()) {
-      const node = this.nodes.get(role);
+      const node = tops.get(role);
       if (node === undefined) continue;
       const { limits } = this.state.allocator.preemption.quota(role);
       const part = Math.min(1, ...[...limits].map(([name, limit]) => limit / (node.wanted.get(name) ?? 0) || 1));
       node.wanted = scaled(node.wanted, part);
     }
-    this.divide(this.root, Math.max(1, this.sumOfShares(this.root)));
+    this.divide([...tops.values()], Math.max(1, this.sumOfShares([...tops.values()])));
   }
 
-  private nodeAt(path: string, parent: ShareNode): ShareNode {
-    let node = this.nodes.get(path);
-    if (node !== undefined) return node;
-    const weight = this.state.weights.get(path) ?? 1;
-    this.nodes.set(path, (node = { weight, children: [], held: new Map(), wanted: NO_QUANTITIES, fair: 0 }));
-    parent.children.push(node);
-    return node;
+  /** More than the share of their parent if the siblings have different dominant resources. */
+  private sumOfShares(siblings: readonly ShareNode[]): number {
+    return siblings.reduce((sum, node) => sum + this.shareOf(node), 0);
   }
 
-  /** More than the node's own share if its children have different dominant resources. */
-  private sumOfShares({ children }: ShareNode): number {
-    return children.reduce((sum, { held }) => sum + this.share(held), 0);
-  }
-
-  /** Weighted max-min fairness among the children of a node. */
-  private divide({ children }: ShareNode, capacity: number): void {
-    const wants = children.map((node) => ({ node, share: this.share(node.wanted) }));
-    wants.sort((a, b) => a.share / a.node.weight - b.share / b.node.weight);
+  /** Weighted max-min fairness among siblings. */
+  private divide(siblings: readonly ShareNode[], capacity: number): void {
+    const wants = siblings.map((node) => {
+      return { node, share: this.share(node.wanted), weight: this.tree.weightOf(node.id) };
+    });
+    let weights = wants.reduce((sum, { weight }) => sum + weight, 0);
+    wants.sort((a, b) => a.share / a.weight - b.share / b.weight);
     let left = capacity;
-    let weights = children.reduce((sum, { weight }) => sum + weight, 0);
-    for (const { node, share } of wants) {
-      node.fair = Math.min(share, (left * node.weight) / Math.max(weights, node.weight));
+    for (const { node, share, weight } of wants) {
+      node.fair = Math.min(share, (left * weight) / Math.max(weights, weight));
       left -= node.fair;
-      weights -= node.weight;
-      const own = this.share(node.held);
-      this.divide(node, own === 0 ? node.fair : (node.fair * this.sumOfShares(node)) / own);
+      weights -= weight;
+      const own = this.shareOf(node);
+      this.divide(node.children, own === 0 ? node.fair : (node.fair * this.sumOfShares(node.children)) / own);
     }
   }
 }

@@ -1,13 +1,13 @@
 /**
- * Dominant shares of roles and frameworks in a simulated future. A client comes before another if, where their branches
- * of the role tree part, its branch has the smaller weighted share. The past use of roles counts with the role sorter
- * `usage`; it changes too slowly to be simulated. Quotas of top-level roles limit what they get.
+ * A copy of the role tree with what its nodes hold, for the forecast and for preemption, which change the amounts. A
+ * client comes before another if, where their branches part, its branch does. Quotas of top-level roles limit them.
  */
-import { topLevelRole } from '../../../resources/role-name.js';
-import { allocatorQuota } from '../allocator-quota.js';
-import type { Framework, MasterState } from '../state.js';
+import { compareSiblings, dominantShare, weightedShare } from '../../allocator/engine/share-order.js';
+import { ancestors, topLevelRole } from '../../resources/role-name.js';
+import { allocatorQuota } from './allocator-quota.js';
+import type { Framework, MasterState } from './state.js';
 
-/** Amounts in thousandths, in the order of `Cluster.kinds`. */
+/** Amounts in thousandths, in the order of the kinds of the tree. */
 export type Amounts = Float64Array;
 
 interface TopRole {
@@ -20,7 +20,7 @@ interface TopRole {
 export type Holdings = Float64Array;
 
 export class ShareTree {
-  /** The nodes from the top-level role to the framework, by leaf. */
+  /** The nodes from the top-level role down to a leaf, by leaf. */
   private readonly paths: (readonly number[])[] = [];
   private readonly nodes = new Map<string, number>();
   private readonly leaves = new Map<Framework, Map<string, number>>();
@@ -30,19 +30,17 @@ export class ShareTree {
   private readonly usageOf = new Map<string, number>();
   private readonly held: number[] = [];
   private readonly tops: TopRole[] = [];
+  /** 0 for kinds that are excluded from fair sharing. */
   private readonly totals: Amounts;
-  private readonly counts: boolean[];
 
+  /** `pastUse` changes too slowly to be simulated. */
   constructor(
     private readonly state: MasterState,
     private readonly kinds: readonly string[],
+    pastUse: Iterable<{ readonly role: string; readonly usage: number; readonly ownUsage: number }> = [],
   ) {
-    const { fairSharingExcludedResourceNames: excluded = [] } = state.settings.allocator;
     this.totals = new Float64Array(kinds.length);
-    this.counts = kinds.map((kind) => !excluded.includes(kind));
-    for (const { role, usage, ownUsage } of state.allocator.roleUsages()) {
-      this.usageOf.set(role, usage).set(ownNodeOf(role), ownUsage);
-    }
+    for (const { role, usage, ownUsage } of pastUse) this.usageOf.set(role, usage).set(ownNodeOf(role), ownUsage);
     for (const entry of state.quotas.values()) {
       const { guarantees, limits } = allocatorQuota(entry);
       this.tops.push({
@@ -53,8 +51,16 @@ export class ShareTree {
     }
   }
 
-  addTotal(amounts: Amounts): void {
-    amounts.forEach((amount, kind) => (this.totals[kind]! += amount));
+  addTotal(amounts: ArrayLike<number>): void {
+    const { fairSharingExcludedResourceNames: excluded = [] } = this.state.settings.allocator;
+    this.kinds.forEach((name, kind) => (this.totals[kind]! += excluded.includes(name) ? 0 : amounts[kind]!));
+  }
+
+  /** The nodes from the top-level role down to the one where the frameworks of a role compete with its child roles. */
+  pathOf(role: string): readonly number[] {
+    const path = [...ancestors(role).reverse(), role, ownNodeOf(role)].map((name) => this.nodeOf(name));
+    this.paths[path.at(-1)!] = path;
+    return path;
   }
 
   /** The node of a framework in a role. */
@@ -63,17 +69,24 @@ export class ShareTree {
     if (leaves === undefined) this.leaves.set(framework, (leaves = new Map<string, number>()));
     let leaf = leaves.get(role);
     if (leaf !== undefined) return leaf;
-    const names = role.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/'));
-    // The frameworks of a role compete together with its child roles.
-    const path = [...names, ownNodeOf(role)].map((name) => this.nodeOf(name));
     leaf = this.addNode(1);
-    this.paths[leaf] = [...path, leaf];
+    this.paths[leaf] = [...this.pathOf(role), leaf];
     leaves.set(role, leaf);
     return leaf;
   }
 
-  hold(leaf: number, amounts: Amounts): void {
-    this.move(this.held, leaf, amounts, 1);
+  hold(leaf: number, amounts: ArrayLike<number>, sign = 1): void {
+    this.move(this.held, leaf, amounts, sign);
+  }
+
+  weightOf(node: number): number {
+    return this.weights[node]!;
+  }
+
+  /** The dominant share of amounts, together with what a node holds. */
+  shareWith(amounts: readonly number[], node?: number): number {
+    if (node === undefined) return dominantShare(amounts, this.totals);
+    return dominantShare(amounts.map((amount, kind) => this.held[node * amounts.length + kind]! + amount), this.totals);
   }
 
   /** The current holdings, to be changed by a future. */
@@ -82,18 +95,19 @@ export class ShareTree {
   }
 
   /** Adds or removes the resources of tasks. */
-  move(held: Holdings | number[], leaf: number, amounts: Amounts, sign: number): void {
+  move(held: Holdings | number[], leaf: number, amounts: ArrayLike<number>, sign: number): void {
     const { length } = this.kinds;
     for (const node of this.paths[leaf]!) {
       for (let kind = 0; kind < length; kind++) held[node * length + kind]! += sign * amounts[kind]!;
     }
   }
 
-  isBefore(held: Holdings, a: number, b: number): boolean {
+  /** Whether leaf `a` comes before `b`. At equal shares, the one with fewer grants does. */
+  isBefore(held: Holdings, a: number, grantsA: number, b: number, grantsB: number): boolean {
     const [one, other] = [this.paths[a]!, this.paths[b]!];
     let level = 0;
-    while (one[level] === other[level]) if (++level >= one.length) return false;
-    return this.shareOf(held, one[level]!) < this.shareOf(held, other[level]!);
+    while (level < one.length - 1 && one[level] === other[level]) level++;
+    return compareSiblings(this.shareOf(held, one[level]!), grantsA, this.shareOf(held, other[level]!), grantsB) < 0;
   }
 
   /** Whether quotas allow the framework a task; `free` is what no task of the cluster uses. */
@@ -123,14 +137,8 @@ export class ShareTree {
   }
 
   private shareOf(held: Holdings, node: number): number {
-    const { length } = this.kinds;
-    let share = 0;
-    for (let kind = 0; kind < length; kind++) {
-      if (this.counts[kind]! && this.totals[kind]! > 0) {
-        share = Math.max(share, held[node * length + kind]! / this.totals[kind]!);
-      }
-    }
-    return (share + this.usages[node]!) / this.weights[node]!;
+    const dominant = dominantShare(held, this.totals, node * this.kinds.length);
+    return weightedShare(dominant, this.usages[node]!, this.weights[node]!);
   }
 
   private nodeOf(name: string): number {
