@@ -1,4 +1,4 @@
-/** The programs shown in docs/mesos/frameworks.md equal the files in docs/examples, and they run. */
+/** The frameworks in docs/examples run, and docs/mesos/driver.md shows the current one. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { startCluster } from '../agent/shell/cluster.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(`${ROOT}docs/mesos/frameworks.md`, 'utf8');
+const page = readFileSync(`${ROOT}docs/mesos/driver.md`, 'utf8');
 const run = promisify(execFile);
 
 /** The output of an example framework on a cluster of its own. */
@@ -24,15 +24,13 @@ async function printed(program: string, flags: readonly string[] = []): Promise<
   }
 }
 
-for (const name of ['scheduler.ts', 'demand.ts', 'mesos-framework.mjs']) {
-  test(`docs/mesos/frameworks.md shows the current ${name}`, () => {
-    const at = page.indexOf(`<!-- docs/examples/${name} -->`);
-    const start = page.indexOf('\n', page.indexOf('```', at)) + 1;
-    const source = readFileSync(`${ROOT}docs/examples/${name}`, 'utf8');
-    assert.ok(at > 0);
-    assert.equal(page.slice(start, page.indexOf('```', start)), source.slice(source.indexOf('*/\n') + 3).trimStart());
-  });
-}
+test('docs/mesos/driver.md shows the current scheduler.ts', () => {
+  const at = page.indexOf('<!-- docs/examples/scheduler.ts -->');
+  const start = page.indexOf('\n', page.indexOf('```', at)) + 1;
+  const source = readFileSync(`${ROOT}docs/examples/scheduler.ts`, 'utf8');
+  assert.ok(at > 0);
+  assert.equal(page.slice(start, page.indexOf('```', start)), source.slice(source.indexOf('*/\n') + 3).trimStart());
+});
 
 test("a framework on mete's own driver runs its commands", async () => {
   const lines = (await printed('scheduler.ts', ['--import', 'tsx'])).split('\n');

@@ -1,4 +1,4 @@
-/** The jobs shown in docs/run/modules.md equal the files in docs/examples, and they run. */
+/** The modules in docs/examples run, and docs/run/modules.md shows the current one. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -10,15 +10,13 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const NOVEL = `${ROOT}data/anna-karenina.txt`;
 const page = readFileSync(`${ROOT}docs/run/modules.md`, 'utf8');
 
-for (const name of ['longest-line.js', 'primes.ts']) {
-  test(`docs/run/modules.md shows the current ${name}`, () => {
-    const at = page.indexOf(`<!-- docs/examples/${name} -->`);
-    const start = page.indexOf('\n', page.indexOf('```', at)) + 1;
-    const source = readFileSync(`${ROOT}docs/examples/${name}`, 'utf8');
-    assert.ok(at > 0);
-    assert.equal(page.slice(start, page.indexOf('```', start)), source.slice(source.indexOf('\nimport ') + 1));
-  });
-}
+test('docs/run/modules.md shows the current longest-line.js', () => {
+  const at = page.indexOf('<!-- docs/examples/longest-line.js -->');
+  const start = page.indexOf('\n', page.indexOf('```', at)) + 1;
+  const source = readFileSync(`${ROOT}docs/examples/longest-line.js`, 'utf8');
+  assert.ok(at > 0);
+  assert.equal(page.slice(start, page.indexOf('```', start)), source.slice(source.indexOf('\nimport ') + 1));
+});
 
 test('a job in JavaScript runs: the longest line of the novel, twice', async () => {
   const cluster = await startInProcessCluster();

@@ -1,4 +1,4 @@
-/** The examples of docs/reference/resources.md have the documented results. */
+/** The examples of docs/node/resources.md and docs/reference/resources.md have the documented results. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -14,7 +14,9 @@ import * as quantities from '../../src/resources/quantities.js';
 import { Resources } from '../../src/resources/resources.js';
 import * as transform from '../../src/resources/transform.js';
 
-const page = readFileSync(new URL('../../docs/reference/resources.md', import.meta.url), 'utf8');
+const page = ['node', 'reference']
+  .map((folder) => readFileSync(new URL(`../../docs/${folder}/resources.md`, import.meta.url), 'utf8'))
+  .join('');
 const blocks = (tag: string): string[] =>
   [...page.matchAll(new RegExp(`^\`\`\`${tag}\\n(.*?)^\`\`\`$`, 'gms'))].map((match) => match[1] ?? '');
 

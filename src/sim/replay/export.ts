@@ -1,6 +1,6 @@
 /**
  * Exports a journal as a simulator scenario with the same agents, frameworks, timed calls, and task run times.
- * Unsupported events are counted and reported; docs/tools/simulator.md lists them.
+ * Unsupported events are counted and reported; docs/tools/journals.md lists them.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';

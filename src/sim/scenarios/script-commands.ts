@@ -1,6 +1,6 @@
 /**
  * The commands of scenarios, one function each. Commands take no virtual time; only `advance` does, and processes
- * everything that is scheduled until then. docs/tools/simulator.md lists them.
+ * everything that is scheduled until then. docs/tools/scenarios.md lists them.
  */
 import type { RemovalRate } from '../../master/core/config.js';
 import type { SchedulerCall } from '../../protocol/messages/messages.js';

@@ -48,7 +48,7 @@ const MAX_COMPARISONS = 1_000_000;
 /**
  * The share of the futures that are shorter than the interval, and longer; and the factor by which it is widened on
  * each side, because the future may differ from the past. So it has about nine of ten real waits
- * (docs/tools/workloads.md).
+ * (docs/comparisons.md).
  */
 const OUTSIDE = 0.05;
 const MARGIN = 1.5;

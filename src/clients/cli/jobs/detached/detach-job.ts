@@ -125,7 +125,7 @@ async function submitModule(
   const isAsked = Object.keys(fields).length > 0;
   // Masters of earlier releases give a driver no token.
   const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
-  if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/run/modules.md)' };
+  if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/run/detached.md)' };
   const client = await connectJobs(config, context);
   const own = fieldsOf(given, module, inputs.map(({ name }) => name));
   const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
