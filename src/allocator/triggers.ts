@@ -17,9 +17,13 @@ export function triggerAll(state: AllocatorState): void {
 }
 
 export function triggerAgent(state: AllocatorState, agent: AgentRef): void {
+  triggerAgents(state, [agent.index]);
+}
+
+export function triggerAgents(state: AllocatorState, indexes: readonly number[]): void {
   if (state.paused) return;
   state.pending = true;
-  state.pendingAgents.add(agent.index);
+  for (const index of indexes) state.pendingAgents.add(index);
   noteTrigger(state);
 }
 

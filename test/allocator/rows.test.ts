@@ -31,8 +31,10 @@ function play(allocator: HierarchicalAllocator, oracle: OracleAllocator, seed: n
   let recovered = 0;
   for (let round = 0; round < 12; round++) {
     const ids = [0, 1, 2, 3].filter(() => chance(0.6)).map((i) => `s${round}.${i}`);
+    const isAlike = chance(0.4);
     const used = ids.map(() => {
-      const holders = [...FRAMEWORKS, ['unknown', 'a'] as const].filter(() => chance(0.15));
+      const all = [...FRAMEWORKS, ['unknown', 'a'] as const];
+      const holders = isAlike ? [pick(all)] : all.filter(() => chance(0.15));
       return holders.map(([frameworkId, role]) => ({ frameworkId, role, resources: TASK }));
     });
     const common = { total: pick(TOTALS), active: chance(0.9), unavailability: chance(0.1) ? { startMs: 5 } : null };
@@ -40,7 +42,7 @@ function play(allocator: HierarchicalAllocator, oracle: OracleAllocator, seed: n
     ids.forEach((id, row) => oracle.addAgent({ id, used: used[row]!, ...common }));
     if (!common.active) for (const id of ids) oracle.deactivateAgent(id);
     agents.push(...ids);
-    const updated = agents.filter(() => chance(0.1));
+    const updated = chance(0.3) ? [...ids, ...ids] : agents.filter(() => chance(0.1));
     const update = { total: pick(TOTALS.slice(0, 2)), ...(chance(0.3) ? { hostname: `h${round}` } : {}) };
     allocator.updateAgents(updated, update);
     for (const id of updated) oracle.updateAgent(id, update);
@@ -72,6 +74,7 @@ onEngines('batches and rows have the effect of single calls on the oracle', (eng
     const [allocator, oracle] = [new HierarchicalAllocator({ engine, seed }), new OracleAllocator({ seed })];
     for (const subject of [allocator, oracle]) {
       if (seed % 3 === 0) subject.updateQuota('c', quota({ cpus: 3 }, { cpus: 5 }));
+      if (seed % 3 === 1) subject.recover(seed % 8, new Map([['c', quota({ cpus: 1 }, { cpus: 5 })]]));
       for (const [id, role] of FRAMEWORKS) {
         subject.addFramework({ id, roles: [role], capabilities: ['MULTI_ROLE', 'SHARED_RESOURCES'] });
       }
@@ -80,6 +83,29 @@ onEngines('batches and rows have the effect of single calls on the oracle', (eng
     allocator.close();
   }
   assert.ok(recovered > 1500, `${recovered} rows`);
+});
+
+scenario('a batch that fills the buffer of the engine several times has the effect of single calls', (make) => {
+  const ids = Array.from({ length: 7000 }, (_, i) => `s${i}`);
+  const used = ids.map((_, i) => [{ frameworkId: i % 3 === 0 ? 'f' : 'g', role: 'a', resources: TASK }]);
+  const total = TOTALS[0]!;
+  const update = { total: total.plus(res('cpus:1;gpus:1')) };
+  const [inBatch, single] = [true, false].map((isBatch) => {
+    const c = make();
+    const { allocator } = c;
+    for (const id of ['f', 'g']) c.framework(id, 'a');
+    if (isBatch) allocator.addAgents({ ids, used, total });
+    else ids.forEach((id, row) => allocator.addAgent({ id, used: used[row]!, total }));
+    const first = allocator.run(0);
+    allocator.recoverOffers(first.offers);
+    if (isBatch) allocator.updateAgents(ids.slice(1000), update);
+    else for (const id of ids.slice(1000)) allocator.updateAgent(id, update);
+    const second = allocator.allocate(1);
+    // Neither framework can use agents with GPUs.
+    assert.deepEqual([first.offers.length, second.offers.length], [7000, 1000]);
+    return [offeredText(first), offeredText(second)];
+  });
+  assert.deepEqual(inBatch, single);
 });
 
 scenario('a batch with one bad item changes nothing', (make) => {

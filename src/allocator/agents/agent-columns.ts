@@ -7,7 +7,7 @@
  */
 import { Resources } from '../../resources/resources.js';
 import { grown } from '../engine/grown.js';
-import type { Client } from '../model.js';
+import type { AgentBatch, Client } from '../model.js';
 import type { EncodedResources } from '../program/encoding.js';
 import { type AgentProfile, AgentRecord } from './agent-record.js';
 
@@ -15,6 +15,8 @@ import { type AgentProfile, AgentRecord } from './agent-record.js';
 export interface AgentRef {
   readonly index: number;
 }
+
+type AgentNames = Pick<AgentBatch, 'ids' | 'hostnames'>;
 
 /** Holdings of an agent that the columns have room for. */
 const LISTED = 2;
@@ -69,15 +71,15 @@ export class AgentColumns {
     return this.numbers.has(id);
   }
 
-  /** The number of an agent; -1 if it is unknown. */
-  indexOf(id: string): number {
+  /** The number of an agent; -1 if it is unknown. A right `guess` saves the lookup. */
+  indexOf(id: string, guess?: number): number {
+    if (guess !== undefined && id !== '' && (this.ids[guess] ?? '') === id) return guess;
     return this.numbers.get(id) ?? -1;
   }
 
   /** As `indexOf`, without a lookup if offers return in the order in which they were made. */
   indexOfOffered(id: string): number {
-    const next = this.offeredNext[this.lastFound] ?? 0;
-    const index = this.ids[next] === id && id !== '' ? next : this.indexOf(id);
+    const index = this.indexOf(id, this.offeredNext[this.lastFound]);
     if (index >= 0) this.lastFound = index;
     return index;
   }
@@ -131,14 +133,17 @@ export class AgentColumns {
 
   /** Makes room for the numbers below `count`. */
   private reserve(count: number): void {
-    if (count <= this.grantee.length) return;
-    const size = Math.max(64, this.grantee.length * 2, count);
+    const before = this.grantee.length;
+    if (count <= before) return;
+    const size = Math.max(64, before * 2, count);
     this.ordinals = grown(Float64Array, this.ordinals, size);
     const { ids, hostnames, profiles, records, available, granted, sent } = this;
     for (const column of [ids, hostnames, profiles, records, available, granted, sent]) column.length = size;
+    available.fill(Resources.EMPTY, before);
+    sent.fill(null, before);
     this.held.length = size * LISTED;
-    this.holders = grown(Int32Array, this.holders, size * LISTED);
-    this.grantee = grown(Int32Array, this.grantee, size);
+    this.holders = grown(Int32Array, this.holders, size * LISTED).fill(NO_CLIENT, before * LISTED);
+    this.grantee = grown(Int32Array, this.grantee, size).fill(NO_CLIENT, before);
     this.offeredRun = grown(Float64Array, this.offeredRun, size);
     this.overcommitted = grown(Uint8Array, this.overcommitted, size);
     this.offeredNext = grown(Int32Array, this.offeredNext, size);
@@ -146,28 +151,28 @@ export class AgentColumns {
     this.isAllGranted = grown(Uint8Array, this.isAllGranted, size);
   }
 
-  /** Fills the row of an agent without holdings and available resources. REQUIRES: `name`. */
-  add(index: number, id: string, hostname: string, ordinal: number, profile: AgentProfile): void {
-    this.ids[index] = id;
-    this.hostnames[index] = hostname;
-    this.profiles[index] = profile;
-    this.ordinals[index] = ordinal;
-    this.records[index] = undefined;
-    this.available[index] = Resources.EMPTY;
-    for (let at = index * LISTED; at < (index + 1) * LISTED; at++) this.holders[at] = NO_CLIENT;
-    this.grantee[index] = NO_CLIENT;
-    this.granted[index] = Resources.EMPTY;
-    this.sent[index] = null;
-    this.overcommitted[index] = 0;
-    this.offeredRun[index] = 0;
-    this.isAllGranted[index] = 0;
+  /** Fills the rows of agents without holdings and available resources. REQUIRES: `name`. */
+  add(indexes: readonly number[], { ids, hostnames = ids }: AgentNames, ordinal: number, profile: AgentProfile): void {
+    for (let row = 0; row < indexes.length; row++) {
+      const index = indexes[row]!;
+      this.ids[index] = ids[row]!;
+      this.hostnames[index] = hostnames[row]!;
+      this.profiles[index] = profile;
+      this.ordinals[index] = ordinal + row;
+    }
   }
 
+  /** Leaves the row as `reserve` makes it. */
   remove(index: number): void {
     this.numbers.delete(this.ids[index]!);
     this.removals++;
     this.ids[index] = '';
     this.records[index] = undefined;
+    this.available[index] = this.granted[index] = Resources.EMPTY;
+    this.holders.fill(NO_CLIENT, index * LISTED, (index + 1) * LISTED);
+    this.grantee[index] = NO_CLIENT;
+    this.sent[index] = null;
+    this.overcommitted[index] = this.offeredRun[index] = this.isAllGranted[index] = 0;
   }
 
   /** Agents that shared a profile and get the same total in a row share the new profile. */

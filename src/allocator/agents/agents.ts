@@ -7,12 +7,14 @@ import { dropPiece } from '../demand/gangs.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentUpdate, Unavailability, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
-import { bookUsed, countHeld, heldBy, recountAvailable, removeHeld, setAvailable } from '../offers/holdings.js';
+import {
+  bookUsed, copyAvailable, countHeld, heldBy, recountAvailable, removeHeld, setAvailable,
+} from '../offers/holdings.js';
 import { ensureKindsOf } from '../program/rebuild.js';
-import { isOfferable, sendAgent } from '../program/send.js';
+import { barsOf, isOfferable, sendAgent, sendAgents } from '../program/send.js';
 import { untrackClient } from '../roles/clients.js';
 import type { AllocatorState } from '../state.js';
-import { triggerAgent } from '../triggers.js';
+import { triggerAgent, triggerAgents } from '../triggers.js';
 import type { AgentRef } from './agent-columns.js';
 import { copyAttributes, copyDomain, maintenanceOf } from './agent-fields.js';
 import type { AgentRecord } from './agent-record.js';
@@ -102,11 +104,20 @@ function sameCapabilities(agent: AgentRecord, capabilities: readonly string[]): 
 
 /** Updates all agents or none. `field` names the ids in errors. */
 export function updateAgents(state: AllocatorState, ids: readonly string[], update: AgentUpdate, field: string): void {
-  const indexes = ids.map((id) => agentIndexOf(state, id, field));
+  // Callers often list agents in the order in which they added them.
+  const indexes = new Array<number>(ids.length);
+  for (let row = 0, last = -1; row < ids.length; row++) {
+    last = agentIndexOf(state, ids[row]!, field, last + 1);
+    indexes[row] = last;
+  }
   const total = update.total === undefined ? undefined : state.arithmetic.share(update.total);
   if (total !== undefined && indexes.length > 0) checkTotal(state, indexes, total);
   const { attributes, hostname, domain, capabilities } = update;
   const isDescribed = (attributes ?? hostname ?? capabilities ?? domain) !== undefined;
+  if (!isDescribed && total !== undefined) {
+    for (let row = 0; row < indexes.length; ) row = replaceTotals(state, indexes, row, total);
+    return;
+  }
   for (const index of indexes) {
     const agent = { index };
     let updated = isDescribed && applyDescription(state, state.agents.at(index), update);
@@ -115,15 +126,44 @@ export function updateAgents(state: AllocatorState, ids: readonly string[], upda
   }
 }
 
+/**
+ * Replaces the total of the agent in row `start`. If it grows, the next agents with the same profile and the same
+ * available resources get copies of the result. Returns the row after them.
+ */
+function replaceTotals(state: AllocatorState, indexes: readonly number[], start: number, total: Resources): number {
+  const { agents } = state;
+  const { profiles, overcommitted } = agents;
+  const first = indexes[start]!;
+  const before = profiles[first]!;
+  const available = agents.availableOf(first);
+  const { isGrowth, added } = state.arithmetic.change(before.total, total);
+  const canCopy = isGrowth && overcommitted[first] === 0 && added.reserved().isEmpty;
+  let end = start + 1;
+  if (!replaceTotal(state, { index: first }, total)) return end;
+  triggerAgent(state, { index: first });
+  const after = profiles[first]!;
+  for (; canCopy && end < indexes.length; end++) {
+    const index = indexes[end]!;
+    if (profiles[index] !== before || agents.availableOf(index) !== available || overcommitted[index] === 1) break;
+    profiles[index] = after;
+  }
+  if (end === start + 1) return end;
+  const others = indexes.slice(start + 1, end);
+  state.totals.change(scalarsOf([[before.total, others.length]]), scalarsOf([[total, others.length]]));
+  if (barsOf(state, before) !== barsOf(state, after)) sendAgents(state, others);
+  copyAvailable(state, first, others);
+  triggerAgents(state, others);
+  return end;
+}
+
 /** Checks that the cluster can have this total on all these agents. Throws MeteError (LIMIT_EXCEEDED). */
 function checkTotal(state: AllocatorState, indexes: readonly number[], total: Resources): void {
   const { profiles } = state.agents;
   const runs: [total: Resources, agents: number][] = [];
-  for (const index of indexes) {
-    const before = profiles[index]!.total;
-    const last = runs.at(-1);
-    if (last?.[0] === before) last[1]++;
-    else runs.push([before, 1]);
+  for (let start = 0, end = 0; start < indexes.length; start = end) {
+    const before = profiles[indexes[start]!]!.total;
+    while (end < indexes.length && profiles[indexes[end]!]!.total === before) end++;
+    runs.push([before, end - start]);
   }
   state.totals.check('total', scalarsOf(runs), scalarsOf([[total, indexes.length]]));
   ensureKindsOf(state, 'total', total);

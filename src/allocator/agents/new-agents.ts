@@ -3,14 +3,14 @@ import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
 import { alreadyExists, checkId, checkUnavailability } from '../checks/checks.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
-import type { AgentBatch, AgentOptions, Used } from '../model.js';
+import type { AgentBatch, AgentOptions, Client, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
-import { bookUsed, recountAvailable } from '../offers/holdings.js';
+import { bookUsed, copyAvailable, noteUnclaimed, recountAvailable } from '../offers/holdings.js';
 import { ensureKindsOf } from '../program/rebuild.js';
-import { sendAgent } from '../program/send.js';
+import { sendAgents } from '../program/send.js';
+import { trackClient } from '../roles/clients.js';
 import type { AllocatorState } from '../state.js';
-import { listPendingAgents, triggerAgent } from '../triggers.js';
-import type { AgentRef } from './agent-columns.js';
+import { listPendingAgents, triggerAgents } from '../triggers.js';
 import { copyAttributes, copyDomain, maintenanceOf } from './agent-fields.js';
 import type { AgentProfile, AgentRecord } from './agent-record.js';
 import { scalarsOf } from './totals.js';
@@ -34,15 +34,61 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
   if (batch.ids.length === 0) return;
   const profile = admit(state, batch);
   const indexes = takeNumbers(state, batch.ids, field);
-  listPendingAgents(state, state.agents.size - indexes.length);
-  countTotals(state, profile.total, indexes.length);
-  for (let row = 0; row < indexes.length; row++) {
-    const agent = { index: indexes[row]! };
-    fillRow(state, agent, batch, row, profile);
-    bookUsed(state, agent, batch.used?.[row] ?? NOTHING_USED);
+  const before = state.agents.size - indexes.length;
+  listPendingAgents(state, before);
+  fillRows(state, indexes, batch, profile);
+  const { used = [] } = batch;
+  for (let start = 0, end = 0; start < indexes.length; start = end) {
+    end = endOfEqualUse(used, start, indexes.length);
+    const agent = { index: indexes[start]! };
+    bookUsed(state, agent, used[start] ?? NOTHING_USED);
     recountAvailable(state, agent);
-    endHoldOffIfEnough(state, state.agents.size - indexes.length + row + 1);
-    triggerAgent(state, agent);
+    if (end === start + 1) continue;
+    const others = indexes.slice(start + 1, end);
+    if (used[start]?.length === 1) bookEqualUse(state, others, used.slice(start + 1, end));
+    copyAvailable(state, agent.index, others);
+  }
+  // The agents before the one that ends the wait after a failover trigger nothing.
+  const awaited = state.paused ? (state.expectedAgents ?? 0) - before : 0;
+  endHoldOffIfEnough(state);
+  triggerAgents(state, awaited > 1 ? indexes.slice(awaited - 1) : indexes);
+}
+
+/** The end of the rows from `start` on that use nothing, or have one use of the same value without shared lots. */
+function endOfEqualUse(used: readonly (readonly Used[])[], start: number, count: number): number {
+  const first = used[start];
+  if (first === undefined) return count;
+  const resources = first[0]?.resources;
+  let end = start + 1;
+  if (end === count || first.length > 1 || resources?.lots.some((lot) => lot.descriptor.shared) === true) return end;
+  while (end < count && used[end]!.length === first.length && used[end]![0]?.resources === resources) end++;
+  return end;
+}
+
+/** As `bookUsed` for agents with equal use: the engine gets one sum for each client. */
+function bookEqualUse(state: AllocatorState, indexes: readonly number[], used: readonly (readonly Used[])[]): void {
+  const { agents, frameworks } = state;
+  const resources = state.arithmetic.share(used[0]![0]!.resources);
+  if (resources.isEmpty) return;
+  const holders: Client[] = [];
+  /** By the number of the client. */
+  const counts: number[] = [];
+  for (let row = 0; row < indexes.length; row++) {
+    const entry = used[row]![0]!;
+    const framework = frameworks.get(entry.frameworkId);
+    if (framework === undefined) {
+      noteUnclaimed(state, agents.at(indexes[row]!), entry);
+      continue;
+    }
+    const client = trackClient(state, framework, entry.role);
+    agents.hold(indexes[row]!, client, resources);
+    const count = counts[client.index] ?? 0;
+    if (count === 0) holders.push(client);
+    counts[client.index] = count + 1;
+  }
+  const { all, governed } = state.encoding.sums(resources);
+  for (const client of holders) {
+    state.program.hold(client.index, counts[client.index]!, counts[client.index]!, all, governed);
   }
 }
 
@@ -50,10 +96,9 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
 export function insertAgent(state: AllocatorState, options: AgentOptions, used: readonly Used[]): AgentRecord {
   const batch = batchOf(options, used);
   const profile = admit(state, batch);
-  const index = takeNumbers(state, batch.ids, 'id')[0]!;
-  countTotals(state, profile.total, 1);
-  fillRow(state, { index }, batch, 0, profile);
-  return state.agents.at(index);
+  const indexes = takeNumbers(state, batch.ids, 'id');
+  fillRows(state, indexes, batch, profile);
+  return state.agents.at(indexes[0]!);
 }
 
 /** Checks a batch against the state, and returns its profile. */
@@ -84,36 +129,35 @@ function admit(state: AllocatorState, batch: AgentBatch): AgentProfile {
 
 /** Gives numbers to new ids. This is the last check. */
 function takeNumbers({ agents, agentIds }: AllocatorState, ids: readonly string[], field: string): number[] {
-  const indexes = ids.map(() => agentIds.take());
+  const indexes = new Array<number>(ids.length);
+  for (let row = 0; row < ids.length; row++) indexes[row] = agentIds.take();
   const repeated = agents.name(ids, indexes);
   if (repeated === undefined) return indexes;
   for (const taken of indexes.reverse()) agentIds.giveBack(taken);
   throw alreadyExists(field, repeated);
 }
 
-function countTotals(state: AllocatorState, total: Resources, agents: number): void {
-  state.totals.change(NO_QUANTITIES, scalarsOf([[total, agents]]));
-  if (total.reserved().isEmpty) return;
-  for (let i = 0; i < agents; i++) state.roleTree.trackReservations(total);
-}
-
-function fillRow(state: AllocatorState, agent: AgentRef, batch: AgentBatch, row: number, profile: AgentProfile): void {
+function fillRows(state: AllocatorState, indexes: readonly number[], batch: AgentBatch, profile: AgentProfile): void {
   const { agents } = state;
-  const id = batch.ids[row]!;
-  agents.add(agent.index, id, batch.hostnames?.[row] ?? id, state.nextOrdinal++, profile);
-  const maintenance = maintenanceOf(batch.unavailability ?? null);
-  if (maintenance !== null) {
-    const record = agents.at(agent.index);
-    record.maintenance = maintenance;
+  const { total } = profile;
+  const { unavailability = null } = batch;
+  state.totals.change(NO_QUANTITIES, scalarsOf([[total, indexes.length]]));
+  if (!total.reserved().isEmpty) for (let i = 0; i < indexes.length; i++) state.roleTree.trackReservations(total);
+  agents.add(indexes, batch, state.nextOrdinal, profile);
+  state.nextOrdinal += indexes.length;
+  sendAgents(state, indexes);
+  if (state.constraints.rows.length > 0) for (const index of indexes) sendConstraintsOn(state, agents.at(index));
+  if (unavailability === null) return;
+  for (const index of indexes) {
+    const record = agents.at(index);
+    record.maintenance = maintenanceOf(unavailability);
     state.inMaintenance.add(record);
   }
-  sendAgent(state, agent);
-  if (state.constraints.rows.length > 0) sendConstraintsOn(state, agents.at(agent.index));
 }
 
 /** Ends the wait after a failover when enough agents have reregistered. */
-function endHoldOffIfEnough(state: AllocatorState, agents: number): void {
-  if (!state.paused || state.expectedAgents === null || agents < state.expectedAgents) return;
+function endHoldOffIfEnough(state: AllocatorState): void {
+  if (!state.paused || state.expectedAgents === null || state.agents.size < state.expectedAgents) return;
   state.expectedAgents = null;
   state.resumeAtMs = Infinity;
   state.paused = false;

@@ -44,8 +44,8 @@ export function agentOf(state: AllocatorState, id: string): AgentRecord {
   return state.agents.at(agentIndexOf(state, id, 'agentId'));
 }
 
-export function agentIndexOf(state: AllocatorState, id: string, field: string): number {
-  const index = state.agents.indexOf(id);
+export function agentIndexOf(state: AllocatorState, id: string, field: string, guess?: number): number {
+  const index = state.agents.indexOf(id, guess);
   if (index >= 0) return index;
   throw new MeteError('UNKNOWN_AGENT', {
     field,

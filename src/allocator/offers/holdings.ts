@@ -93,6 +93,21 @@ export function setAvailable(state: AllocatorState, agent: AgentRef, available: 
   sendAvailable(state, agent);
 }
 
+/** Gives other agents the available resources that one agent has just been given. */
+export function copyAvailable(state: AllocatorState, from: number, indexes: readonly number[]): void {
+  const { agents, plan } = state;
+  const available = agents.availableOf(from);
+  const sent = agents.sent[from]!;
+  for (const index of indexes) {
+    agents.setAvailable(index, available);
+    agents.overcommitted[index] = agents.overcommitted[from]!;
+    agents.sent[index] = sent;
+    plan.touchAgent(index);
+  }
+  if (plan.withheld.size === 0) state.program.setAllAvailable(indexes, sent.plain, sent.programLots);
+  else for (const index of indexes) sendAvailable(state, { index });
+}
+
 /** Records the resources that frameworks use on an agent; those of unknown frameworks wait until they are added. */
 export function bookUsed(state: AllocatorState, agent: AgentRef, used: readonly Used[]): void {
   for (const entry of mergeUsed(used)) {

@@ -127,16 +127,16 @@ export class EngineProgram {
     this.nodeAmounts(Op.ADJUST_NODE, node, grants, vector);
   }
 
-  /** Adds `sign` times a client's holding; `governed` is the part under quota. */
-  hold(client: number, grants: number, sign: 1 | -1, vector: Vector, governed: Vector): void {
+  /** Adds a client's holding some times; `governed` is the part under quota. */
+  hold(client: number, grants: number, times: number, vector: Vector, governed: Vector): void {
     const ops = this.begin(3 + 2 * this.engine.kinds);
     ops[this.at++] = Op.HOLD;
     ops[this.at++] = client;
     ops[this.at++] = grants;
     const { at, engine: { kinds } } = this;
     for (let k = 0; k < kinds; k++) {
-      ops[at + k] = sign * vector[k]!;
-      ops[at + kinds + k] = sign * governed[k]!;
+      ops[at + k] = times * vector[k]!;
+      ops[at + kinds + k] = times * governed[k]!;
     }
     this.at = at + 2 * kinds;
   }
@@ -247,6 +247,20 @@ export class EngineProgram {
       ops[this.at++] = lot.role;
       ops[this.at++] = lot.amount;
       ops[this.at++] = lot.value;
+    }
+  }
+
+  /** As `setAvailable` for each agent. The operation is written once for each buffer, and copied. */
+  setAllAvailable(agents: readonly number[], plain: Vector, lots: readonly ProgramLot[]): void {
+    const { ops, kinds } = this.engine;
+    const length = 3 + kinds + 6 * lots.length;
+    for (let row = 0; row < agents.length; ) {
+      this.setAvailable(agents[row]!, plain, lots);
+      const start = this.at - length;
+      const end = start + length * Math.min(agents.length - row, Math.floor((ops.length - start) / length));
+      for (let at = this.at; at < end; at += at - start) ops.copyWithin(at, start, Math.min(at, start + end - at));
+      for (let at = start; at < end; at += length) ops[at + 1] = agents[row++]!;
+      this.at = end;
     }
   }
 

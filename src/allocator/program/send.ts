@@ -43,10 +43,19 @@ export function barsOf(state: AllocatorState, agent: AgentProfile): number {
 }
 
 export function sendAgent(state: AllocatorState, agent: AgentRef): void {
-  const { ordinals, profiles } = state.agents;
-  const { index } = agent;
+  sendAgents(state, [agent.index]);
+}
+
+/** REQUIRES: the agents have the same profile. */
+export function sendAgents(state: AllocatorState, indexes: readonly number[]): void {
+  const { agents: { ordinals, profiles }, program, whitelist } = state;
+  const profile = profiles[indexes[0]!]!;
+  const bars = barsOf(state, profile);
   state.plan.outdate();
-  state.program.setAgent(index, ordinals[index]!, isOfferable(state, agent), barsOf(state, profiles[index]!));
+  for (const index of indexes) {
+    const offerable = whitelist === null ? profile.active : isOfferable(state, { index });
+    program.setAgent(index, ordinals[index]!, offerable, bars);
+  }
 }
 
 /** Sends the totals of the cluster if they changed. */
