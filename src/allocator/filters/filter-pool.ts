@@ -3,7 +3,8 @@
  * and by deadline, so that each of these can be dropped without a search.
  *
  * Chains have one direction, so an addition writes to a single place. A filter that ends stays in its chains as an
- * ended row until the pool is full; then the caller adds the live ones to an empty pool.
+ * ended row until the pool is full; then the caller adds the live ones to an empty pool. Rows are in
+ * pages, so growth copies nothing.
  */
 
 /** Refusal, client, bucket, and the next row in each chain. */
@@ -13,6 +14,13 @@ const BUCKET = 2;
 const LINKS = 3;
 const ENDED = -1;
 const SMALLEST = 64;
+const PAGE_BITS = 10;
+const PAGE_ROWS = 1 << PAGE_BITS;
+
+/** The position of a row in its page. */
+function startOf(row: number): number {
+  return (row & (PAGE_ROWS - 1)) * COLUMNS;
+}
 
 /** The chains a row is part of. */
 export const Chain = { CLIENT: 0, REFUSAL: 1, BUCKET: 2 } as const;
@@ -24,13 +32,14 @@ export interface ChainHead {
 }
 
 export class FilterPool {
-  private cells = new Int32Array(SMALLEST * COLUMNS);
+  private pages: Int32Array[] = [];
+  private capacity = SMALLEST;
   /** Number of rows, with ended ones. */
   size = 0;
   live = 0;
 
   get isFull(): boolean {
-    return (this.size + 1) * COLUMNS > this.cells.length;
+    return this.size === this.capacity;
   }
 
   /**
@@ -44,9 +53,10 @@ export class FilterPool {
     ofRefusal: number,
     ofBucket: number,
   ): number {
-    const { cells } = this;
     const row = this.size++;
-    const at = row * COLUMNS;
+    const at = startOf(row);
+    if (at === 0) this.pages.push(new Int32Array(PAGE_ROWS * COLUMNS));
+    const cells = this.pageOf(row);
     cells[at] = refusal;
     cells[at + CLIENT] = client;
     cells[at + BUCKET] = bucket;
@@ -59,43 +69,46 @@ export class FilterPool {
 
   /** Makes room for half as many rows again. */
   grow(): void {
-    const wider = new Int32Array(Math.ceil(this.cells.length / 2 / COLUMNS) * 3 * COLUMNS);
-    wider.set(this.cells);
-    this.cells = wider;
+    this.capacity += this.capacity >> 1;
   }
 
   /** Empties the pool, with room for twice the live rows; returns the old one. */
   restart(): FilterPool {
     const old = new FilterPool();
-    old.cells = this.cells;
+    old.pages = this.pages;
     old.size = this.size;
-    this.cells = new Int32Array(Math.max(SMALLEST, this.live * 2) * COLUMNS);
+    this.pages = [];
+    this.capacity = Math.max(SMALLEST, this.live * 2);
     this.size = 0;
     this.live = 0;
     return old;
   }
 
+  private pageOf(row: number): Int32Array {
+    return this.pages[row >> PAGE_BITS]!;
+  }
+
   /** Ends a live row. */
   end(row: number): void {
-    this.cells[row * COLUMNS] = ENDED;
+    this.pageOf(row)[startOf(row)] = ENDED;
     this.live--;
   }
 
   isLive(row: number): boolean {
-    return this.cells[row * COLUMNS] !== ENDED;
+    return this.pageOf(row)[startOf(row)] !== ENDED;
   }
 
   /** REQUIRES: the row is live. */
   refusalOf(row: number): number {
-    return this.cells[row * COLUMNS]!;
+    return this.pageOf(row)[startOf(row)]!;
   }
 
   clientOf(row: number): number {
-    return this.cells[row * COLUMNS + CLIENT]!;
+    return this.pageOf(row)[startOf(row) + CLIENT]!;
   }
 
   bucketOf(row: number): number {
-    return this.cells[row * COLUMNS + BUCKET]!;
+    return this.pageOf(row)[startOf(row) + BUCKET]!;
   }
 
   /** The live rows of a chain that begins with `first`. */
@@ -104,6 +117,6 @@ export class FilterPool {
   }
 
   next(row: number, chain: ChainName): number {
-    return this.cells[row * COLUMNS + LINKS + chain]!;
+    return this.pageOf(row)[startOf(row) + LINKS + chain]!;
   }
 }
