@@ -18,6 +18,9 @@ const OTHER = -1;
 /** Offers of more than one in so many agents are recovered in the order of the columns. */
 const DENSE = 8;
 
+/** The columns of fewer agents stay in the cache in any order. */
+const MANY_AGENTS = 4096;
+
 /** Offers by their position in a call. */
 interface Returned {
   readonly field: string;
@@ -62,7 +65,8 @@ function recover(state: AllocatorState, returned: Returned, filters: Filters | n
   const slots = new Int32Array(2 * returned.count);
   const others = takeBack(state, returned, slots);
   const deadlineMs = filterDeadlineMs(state, filters);
-  if (returned.count * DENSE > state.agents.capacity) sortByAgent(slots, state.agents.capacity);
+  const { capacity } = state.agents;
+  if (capacity > MANY_AGENTS && returned.count * DENSE > capacity) sortByAgent(slots, capacity);
   for (let at = 0; at < slots.length; at += 2) {
     if (slots[at] !== OTHER) recoverUntouched(state, slots[at]!, state.clientsByIndex[slots[at + 1]!]!, deadlineMs);
   }
