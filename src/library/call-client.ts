@@ -5,7 +5,7 @@ import { noMasterError } from '../framework/task/shell/execute-errors.js';
 import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
 import { checkNames } from './check-options.js';
 import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
-import { mapCalls } from './map-calls.js';
+import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from './on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './remote-function.js';
 import { RoleClient, type RoleHost } from './role-client.js';
@@ -39,6 +39,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   private readonly clients = new Set<RoleClient>();
   /** By the options that they were made of: checking these takes longer than a call. */
   private readonly shapes = new Map<string, Shape>();
+  private readonly closer = new AbortController();
   private closing: Promise<void> | null = null;
 
   constructor(
@@ -94,10 +95,19 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     return this.start(client, spec, bytes, signal) as Promise<Awaited<R>>;
   }
 
-  async *map<A, R>(
+  map<A, R>(
     call: RemoteCall<A, R>,
     items: Iterable<A> | AsyncIterable<A>,
     options: MapOptions = {},
+  ): AsyncGenerator<Awaited<R>, void, undefined> {
+    return interruptible((left) => this.resultsOf(call, items, options, left));
+  }
+
+  private async *resultsOf<A, R>(
+    call: RemoteCall<A, R>,
+    items: Iterable<A> | AsyncIterable<A>,
+    options: MapOptions,
+    left: AbortSignal,
   ): AsyncGenerator<Awaited<R>, void, undefined> {
     checkNames(options, MAP_OPTIONS);
     const { concurrency = Infinity, ordered = true, signal } = options;
@@ -112,7 +122,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
       const batches = SPARE_BATCHES + HELD_BATCHES * client.leaseCount;
       return Math.min(limit, Math.max(batches, Math.min(batches / own.code.cost, MAX_BATCHED_ITEMS)));
     };
-    yield* mapCalls(items, runItem, { ordered, signal, most });
+    yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left });
   }
 
   private start(client: RoleClient, spec: CallSpec, argument: Uint8Array, signal?: AbortSignal): Promise<unknown> {
@@ -160,6 +170,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
 
   close(): Promise<void> {
     this.closing ??= Promise.all([...this.clients].map((client) => client.close())).then(() => undefined);
+    this.closer.abort(closed());
     return this.closing;
   }
 }

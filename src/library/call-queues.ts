@@ -79,13 +79,12 @@ export class CallQueue {
     while (this.first !== null) this.first.settle(false, errorOf(this.first));
   }
 
-  /** Removes the next batch. Progress is that of a task, so a call that reports it is alone. */
+  /** Removes the next batch. */
   take(isSingle: boolean): Call[] {
     const batch: Call[] = [];
     const most = isSingle ? 1 : this.size * BATCH_PART;
     for (let call = this.first, filled = 0; call !== null && batch.length < most; call = this.first) {
-      const { code, onProgress } = call.spec;
-      filled += onProgress === undefined ? Math.max(code.cost, call.argument.length / BATCH_BYTES) : 1;
+      filled += Math.max(call.spec.code.cost, call.argument.length / BATCH_BYTES);
       if (filled > 1 && batch.length > 0) break;
       this.remove(call);
       batch.push(call);

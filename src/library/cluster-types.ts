@@ -44,7 +44,7 @@ export interface CallOptions extends TaskOptions {
   readonly backoff?: number | string;
   /** Receives what the function writes, as with `console.log`. Default: the streams of this process. */
   readonly onOutput?: (stream: 'stdout' | 'stderr', bytes: Uint8Array) => void | Promise<void>;
-  /** Receives the numbers that the function passes to `context.progress`, at most twice a second. */
+  /** Receives the numbers that the function passes to `context.progress`: the first, the last, and two a second. */
   readonly onProgress?: (done: number) => void;
 }
 

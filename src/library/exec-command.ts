@@ -58,6 +58,9 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   if (words.length === 0 || words.some((word) => typeof word !== 'string')) {
     throw invalid('command', command, 'it is not a string or a list of strings', "write 'ls -l' or ['ls', '-l']");
   }
+  if (words[0] === '' || words.join().includes('\0')) {
+    throw invalid('command', command, 'it is empty or has a NUL character', "write 'ls -l' or ['ls', '-l']");
+  }
   const program = typeof command === 'string' ? { command } : { args: [...command] };
   const sent = await sentFiles(files);
   signal.throwIfAborted();
@@ -85,7 +88,10 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   if (last === null) throw errorOf('UNAVAILABLE', 'the connection was closed', 'run it again');
   const failure = failureOf(last, timeLimitMsOf(template));
   if (failure !== null) throw errorOf(...failure);
-  if (lost !== null) throw errorOf('UNAVAILABLE', `its output is missing: ${String(lost)}`, 'run it again');
+  if (lost !== null) {
+    const reason = `it exited with ${exitCodeOf(last)}, but its output is missing: ${String(lost)}`;
+    throw errorOf('UNAVAILABLE', reason, 'it must not remove the files stdout and stderr of its working directory');
+  }
   const text = (parts: readonly Uint8Array[]): string => Buffer.concat(parts).toString();
   return { stdout: text(output.stdout), stderr: text(output.stderr), exitCode: exitCodeOf(last) };
 }

@@ -33,6 +33,8 @@ export const Frame = {
   LATE_ERROR: 11,
   /** The worker ends the lease. No unanswered call is at fault. */
   BYE: 12,
+  /** Progress of the running call; the body is the number as text. */
+  PROGRESS: 13,
 } as const;
 
 export const STREAMS = ['stdout', 'stderr'] as const;

@@ -39,6 +39,7 @@ const CONNECT_MS = 10_000;
 const GRACE_MS = 3000;
 /** How long a call may go on after an exception of an earlier one, which may have broken what it waits for. */
 const TAINTED_MS = 10_000;
+const PROGRESS_MS = 500;
 
 /** The call from which the running code descends. */
 const origin = new AsyncLocalStorage<Waiting>();
@@ -73,6 +74,10 @@ class LeaseWorker {
   /** There was an uncaught exception, or a call was interrupted: the thread ends with the lease. */
   private isTainted = false;
   private readonly idle = setTimeout(() => this.batches > 0 || this.leave(), IDLE_MS);
+  /** The latest progress of the running call, if it is not sent yet. */
+  private unsent: number | null = null;
+  private nextProgressMs = 0;
+  private progressTimer: NodeJS.Timeout | undefined;
   private finish = (): void => undefined;
 
   constructor(
@@ -156,12 +161,15 @@ class LeaseWorker {
     let sawCancel = false;
     const isCancelled = (): boolean => (sawCancel ||= this.isClosed || this.job.cancelled);
     const context: RemoteContext = {
-      progress: (done) => this.job.progress(done),
+      progress: (done) => {
+        if (this.running === call && typeof done === 'number') this.progressed(done);
+      },
       get cancelled() {
         return isCancelled();
       },
     };
     this.running = call;
+    this.nextProgressMs = 0;
     let outcome: Outcome;
     if (typeof found === 'function') {
       const ended = origin.run(call, outcomeOfCall, found, call.argument!, context);
@@ -175,7 +183,23 @@ class LeaseWorker {
     else await new Promise<void>((done) => this.answer(outcome, performance.now() - startMs, done));
   }
 
+  private progressed(done: number): void {
+    this.unsent = done;
+    // The timer alone would not do: it cannot interrupt a function that computes.
+    const waitMs = this.nextProgressMs - performance.now();
+    if (waitMs <= 0) this.sendProgress();
+    else this.progressTimer ??= setTimeout(() => this.sendProgress(), waitMs);
+  }
+
+  private sendProgress(): void {
+    if (this.unsent === null) return;
+    this.send([Frame.PROGRESS, 0, Buffer.from(String(this.unsent))]);
+    clearTimeout(this.progressTimer);
+    [this.unsent, this.progressTimer, this.nextProgressMs] = [null, undefined, performance.now() + PROGRESS_MS];
+  }
+
   private answer([type, body]: Outcome, runMs: number, done: () => void): void {
+    this.sendProgress();
     this.totals.calls++;
     if (type !== Frame.RESULT) this.totals.failures++;
     this.send([type, Math.ceil(runMs * 1000), body], done);

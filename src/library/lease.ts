@@ -111,6 +111,7 @@ export class Lease {
     const { head, owner } = this;
     if (type === Frame.OUTPUT) return write(head, number, body);
     if (type === Frame.LATE_OUTPUT) return write(undefined, number, body);
+    if (type === Frame.PROGRESS) return report(head, Number(body.toString()));
     if (type === Frame.LATE_ERROR) return owner.lateError(body);
     this.sinceMs = owner.clock.now();
     if (type === Frame.HELLO) {
@@ -212,6 +213,14 @@ export class Lease {
     for (const call of this.batch.splice(0)) call.settle(false, error);
     this.alarm.clear();
     this.link.close();
+  }
+}
+
+function report(call: Call | undefined, done: number): void {
+  try {
+    if (call?.isSettled === false) call.spec.onProgress?.(done);
+  } catch {
+    // A listener that fails costs neither the call nor the lease.
   }
 }
 

@@ -9,8 +9,6 @@ import type { MeteError } from '../base/errors.js';
 import { outcomeOf } from '../framework/task/core/outcome.js';
 import { executorTaskOf } from '../framework/task/core/task-info.js';
 import { mayRunOn, type Share, shareOf } from '../framework/task/core/template.js';
-import { asTaskProgress } from '../modules/job-task.js';
-import { unpack } from '../protocol/codec/pack.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
 import type { TaskInfo, TaskStatus } from '../protocol/messages/task.js';
 import type { AgentId, TaskId } from '../protocol/schema/schema.js';
@@ -88,7 +86,6 @@ export class RoleClient implements LeaseOwner {
     this.framework = new RoleFramework(role, host.connection, {
       resourceOffers: (_driver, offers) => this.useOffers(offers),
       statusUpdate: (_driver, status) => this.updated(status),
-      frameworkMessage: (_driver, _executorId, _agentId, data) => this.progressed(data),
       othersWait: (_driver, areWaiting) => {
         this.terms.setContended(areWaiting, this.clock.now());
         if (areWaiting) this.releaseIdle();
@@ -174,7 +171,7 @@ export class RoleClient implements LeaseOwner {
       }
       const batch = queue.take(isSingle);
       queue.servedMs = nowMs;
-      lease.run(batch, isSingle || batch[0]!.spec.onProgress !== undefined);
+      lease.run(batch, isSingle);
     }
     if (queue.size > 0 || this.framework.hasDemand) this.alarm.set(nowMs + REVIEW_MS);
   }
@@ -229,15 +226,6 @@ export class RoleClient implements LeaseOwner {
       this.framework.driver.killTask(status.taskId, status.agentId);
     }
     lease?.updated(status, outcome !== 'running');
-  }
-
-  private progressed(data: Uint8Array): void {
-    try {
-      const progress = asTaskProgress(unpack(data));
-      if (progress !== null) this.byTask.get(progress.taskId)?.head?.spec.onProgress?.(progress.doneUnits);
-    } catch {
-      // Progress is best effort.
-    }
   }
 
   ended(lease: Lease, status: TaskStatus, head: Call | undefined): void {

@@ -23,8 +23,8 @@ function positive(field: string, value: number): number {
 
 /** 0: none. */
 export function durationMsOf(field: string, value: number | string = 0): number {
-  const ms = typeof value === 'number' ? value : parseDuration(value);
-  if (ms !== null && ms >= 0 && Number.isFinite(ms)) return Math.ceil(ms);
+  const ms = typeof value === 'string' ? parseDuration(value) : value;
+  if (ms !== null && Number.isFinite(ms) && ms >= 0) return Math.ceil(ms);
   throw invalid(field, value, 'it is not a duration', "give milliseconds, or text such as '2m'");
 }
 

@@ -20,7 +20,10 @@ import { EXEC_OPTIONS } from './task-options.js';
 
 export interface TestConnectOptions extends Pick<ConnectOptions, 'role' | 'onLog'> {
   /** Stands for the commands of `exec`. Default of what it leaves out: no output, exit code 0. */
-  readonly exec?: (command: Parameters<Cluster['exec']>[0], options: ExecOptions) => Partial<ExecResult>;
+  readonly exec?: (
+    command: Parameters<Cluster['exec']>[0],
+    options: ExecOptions,
+  ) => Partial<ExecResult> | Promise<Partial<ExecResult>>;
   /** The virtual time after which a call fails with TIMED_OUT, such as one for which no agent is left; default 1h. */
   readonly within?: number | string;
 }
@@ -166,7 +169,8 @@ export async function connectInTest(time: VirtualTime, options: TestConnectOptio
         throw invalid('command', command, 'a test cluster runs no commands', 'give connect the option exec');
       }
       const { files: _files, image: _image, onOutput, ...rest } = given;
-      const exec = (): ExecResult => ({ stdout: '', stderr: '', exitCode: 0, ...standIn(command, given) });
+      const exec = async (): Promise<ExecResult> =>
+        ({ stdout: '', stderr: '', exitCode: 0, ...(await standIn(command, given)) });
       standIns.add(exec);
       const result = await calls.run(exec, null, rest);
       if (onOutput === undefined) return result;

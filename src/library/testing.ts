@@ -2,7 +2,7 @@
  * `mete/testing`: a cluster in virtual time for unit tests of frameworks. Master and agents are the production cores;
  * executors, tasks and the network are models. An hour of the cluster takes milliseconds, and every run is the same.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import { startTimer } from '../base/long-timer.js';
 import { chooseEngine } from '../allocator/native/create-engine.js';
 import type { SchedulerEffect, SchedulerInput } from '../framework/driver/core/events.js';
@@ -14,8 +14,9 @@ import type { TaskInfo } from '../protocol/messages/task.js';
 import { Cluster as SimulatedCluster } from '../sim/cluster/cluster.js';
 import { Network } from '../sim/cluster/network.js';
 import { type Process, startProcess } from '../sim/cluster/process.js';
-import { type Ending, planLabels } from '../sim/cluster/task-behavior.js';
+import { type Ending, ENDINGS, planLabels } from '../sim/cluster/task-behavior.js';
 import { createWorld, type World } from '../sim/cluster/world.js';
+import { checkNames } from './check-options.js';
 import type { Cluster } from './cluster-types.js';
 import { durationMsOf } from './task-options.js';
 import { connectInTest, type TestConnectOptions, type VirtualTime } from './test-calls.js';
@@ -45,6 +46,8 @@ export interface Later {
   /** Virtual time from now; default: at once. */
   readonly after?: TestDuration;
 }
+
+type Condition = () => boolean | Promise<boolean>;
 
 interface Awaiting {
   readonly untilMs: number;
@@ -79,6 +82,7 @@ export class TestCluster {
   private readonly timed = new Set<string>();
 
   constructor(private readonly options: TestClusterOptions) {
+    checkNames(options, ['agents', 'resources', 'task']);
     const { agents = 1, resources = 'cpus:4;mem:4096' } = options;
     this.network = new Network({
       world: this.world,
@@ -113,7 +117,7 @@ export class TestCluster {
   }
 
   /** Lets time pass until the condition holds. Rejects with TIMED_OUT after `within` of virtual time, default 1h. */
-  async until(condition: () => boolean, options: { readonly within?: TestDuration } = {}): Promise<void> {
+  async until(condition: Condition, options: { readonly within?: TestDuration } = {}): Promise<void> {
     const { within = DEFAULT_LIMIT } = options;
     if (await this.advance(this.world.nowMs + durationMsOf('within', within), condition)) return;
     const detail = { field: 'condition', value: String(condition), hint: 'allow more time, or look for the fault' };
@@ -223,19 +227,30 @@ export class TestCluster {
   }
 
   /** Returns whether the condition holds. */
-  private async advance(untilMs: number, condition: () => boolean): Promise<boolean> {
+  private async advance(untilMs: number, condition: Condition): Promise<boolean> {
     this.advancing++;
     try {
       await this.settle(); // drivers that have just been created start
-      while (!condition()) {
+      for (;;) {
+        const holds = condition();
+        if (holds instanceof Object ? await this.answerOf(holds) : holds) return true;
         if (this.world.nextMs() > untilMs) return false;
         const hasNotified = this.step();
         if (this.defect !== null) throw this.defect as Error;
         if (hasNotified) await this.settle();
       }
-      return true;
     } finally {
       this.advancing--;
+    }
+  }
+
+  /** An async condition may wait for a call, so time passes by itself meanwhile. */
+  private async answerOf(condition: Promise<boolean>): Promise<boolean> {
+    this.advancing--;
+    try {
+      return await condition;
+    } finally {
+      this.advancing++;
     }
   }
 
@@ -299,13 +314,27 @@ export class TestCluster {
     });
   }
 
+  /** Asks the option `task`. Its fault is that of the test, not of the framework that launches. */
+  private behaviorOf(task: TaskInfo): { forMs: number; end: Ending; isTimed: boolean } {
+    try {
+      const given = this.options.task?.(task) ?? {};
+      if ('then' in given) throw invalid('task', 'a promise', 'it must answer at once', 'remove async');
+      checkNames(given, ['runs', 'end']);
+      const { runs, end = 'finish' } = given;
+      if (!ENDINGS.includes(end)) throw invalid('end', end, 'there is no such end', `use ${ENDINGS.join(', ')}`);
+      return { forMs: durationMsOf('runs', runs ?? 1000), end, isTimed: runs !== undefined || end === 'stay' };
+    } catch (error) {
+      this.defect ??= error;
+      throw error;
+    }
+  }
+
   /** Adds the behavior of launched tasks, which the model of the executor reads. */
   private planned(effect: SchedulerEffect): SchedulerEffect {
     if (effect.type !== 'Send' || effect.message.type !== 'ACCEPT') return effect;
     const plan = (task: TaskInfo): TaskInfo => {
-      const { runs, end = 'finish' } = this.options.task?.(task) ?? {};
-      const behavior = { forMs: durationMsOf('runs', runs ?? 1000), end };
-      if (task.data?.length === 0 && (runs !== undefined || end === 'stay')) this.timed.add(task.taskId);
+      const { isTimed, ...behavior } = this.behaviorOf(task);
+      if (task.data?.length === 0 && isTimed) this.timed.add(task.taskId);
       // The model reads the first label of a name, and the task may have its own.
       return { ...task, labels: [...planLabels({ ...behavior, kill: 'obey' }), ...(task.labels ?? [])] };
     };

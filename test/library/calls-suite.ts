@@ -1,7 +1,8 @@
 /** What a real cluster and a test cluster must agree on. */
 import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import type { Cluster } from '../../src/library/cluster-types.js';
+import type { Cluster, RemoteCall } from '../../src/library/cluster-types.js';
 import { fail, square, wait } from './functions.js';
 
 const echo = <T>(value: T): T => value;
@@ -66,6 +67,34 @@ function endTests(kind: string, cluster: () => Cluster): void {
     stop.abort(new Error('not wanted'));
     await assert.rejects(cluster().run(square, 1, { signal: stop.signal }), /not wanted/);
     assert.equal(await cluster().run(square, 3), 9);
+  });
+
+  test(`${kind}: the first and the last progress of each call arrive before its result`, async () => {
+    const counts: RemoteCall<number, void> = (from, { progress }) => [1, 2, 3].forEach((n) => progress(from + n));
+    const starts = Array.from({ length: 30 }, (_, i) => 10 * i);
+    await Promise.all(starts.map(async (from) => {
+      const seen: number[] = [];
+      await cluster().run(counts, from, { onProgress: (done) => seen.push(done) });
+      assert.deepEqual([seen[0], seen.at(-1)], [from + 1, from + 3]);
+    }));
+  });
+
+  test(`${kind}: a map ends at once when its reader leaves, and destroys its stream of items`, async () => {
+    const items = new PassThrough({ objectMode: true });
+    items.write(0);
+    let started!: () => void;
+    const results = cluster().map(wait, items, { onProgress: () => started() });
+    const pending = results.next();
+    await new Promise<void>((done) => (started = done));
+    await results.return();
+    assert.deepEqual([(await pending).done, items.destroyed], [true, true]);
+  });
+
+  test(`${kind}: options of the wrong kind are refused by name`, async () => {
+    for (const options of [{ signal: {} }, { backoff: { delay: 1 } }, { onProgress: 5 }]) {
+      const message = new RegExp(`INVALID_ARGUMENT: ${Object.keys(options)[0]}`);
+      await assert.rejects(cluster().run(square, 1, options as never), message);
+    }
   });
 
   test(`${kind}: a function that never ends times out, and does not delay other calls for good`, async () => {

@@ -76,6 +76,7 @@ test('exec runs commands with files, and returns output and exit code', async ()
   assert.deepEqual(ended, { stdout: 'hello\n{', stderr: 'oops\n', exitCode: 3 });
   assert.equal((await cluster.exec(['echo', '$HOME'])).stdout, '$HOME\n');
   await assert.rejects(cluster.exec('true', { files: ['nothing'] }), /files "nothing": it is not a file/);
+  for (const command of ['', 'a\0']) await assert.rejects(cluster.exec(command), { code: 'INVALID_ARGUMENT' });
   await assert.rejects(cluster.exec('sleep 60', { timeout: 100 }), { code: 'TIMED_OUT' });
 });
 

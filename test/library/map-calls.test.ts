@@ -66,6 +66,18 @@ test('results are yielded while the source waits for its next item', async () =>
   assert.deepEqual(seen, [1, 2, 3]);
 });
 
+test('no item starts after a call has failed, although an earlier one still runs', async () => {
+  const started: number[] = [];
+  const call = (item: number): Promise<number> => {
+    started.push(item);
+    return item === 1 ? Promise.reject(new Error('second')) : delay(1, item);
+  };
+  const results = mapCalls([0, 1, 2, 3], call, limits);
+  assert.equal((await results.next()).value, 0);
+  await assert.rejects(results.next(), /second/);
+  assert.deepEqual(started, [0, 1]);
+});
+
 test('an error of the source follows the results before it', async () => {
   function* items(): Generator<number> {
     yield 1;

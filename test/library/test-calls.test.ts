@@ -1,5 +1,6 @@
 /** The client of a test cluster. */
 import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { testCluster } from '../../src/library/testing.js';
@@ -61,6 +62,38 @@ test('the test stands in for commands', async () => {
   await assert.rejects((await cluster.connect()).exec('true'), /give connect the option exec/);
   const client = await cluster.connect({ exec: (command) => ({ stdout: `ran ${String(command)}` }) });
   assert.deepEqual(await client.exec('ffmpeg'), { stdout: 'ran ffmpeg', stderr: '', exitCode: 0 });
+});
+
+test('a stand-in and a condition may be async', async () => {
+  const cluster = await testCluster();
+  const client = await cluster.connect({ exec: () => Promise.resolve({ exitCode: 3 }) });
+  assert.equal((await client.exec('false')).exitCode, 3);
+  await assert.rejects(cluster.until(() => Promise.resolve(false), { within: '10s' }), { code: 'TIMED_OUT' });
+  let asked = 0;
+  await cluster.until(async () => (await client.run(square, ++asked)) === 9);
+  assert.equal(asked, 3);
+});
+
+test('mistakes in the options of a test cluster are errors', async () => {
+  await assert.rejects(testCluster({ agent: 2 } as never), /did you mean agents/);
+  const mistakes: [() => unknown, RegExp][] = [
+    [() => Promise.resolve({}), /remove async/],
+    [() => ({ end: 'failed' }), /no such end/],
+    [() => ({ run: '1m' }), /did you mean runs/],
+    [() => assert.fail('mine'), /mine/],
+  ];
+  for (const [task, message] of mistakes) {
+    await assert.rejects((await (await testCluster({ task } as never)).connect()).run(square, 1), message);
+  }
+});
+
+test('close ends a map that waits for its next item', async () => {
+  const client = await (await testCluster()).connect();
+  const items = new PassThrough({ objectMode: true });
+  items.write(2);
+  const results = client.map(square, items);
+  assert.equal((await results.next()).value, 4);
+  await Promise.all([assert.rejects(results.next(), { code: 'UNAVAILABLE' }), client.close()]);
 });
 
 const shared = await (await testCluster()).connect();
