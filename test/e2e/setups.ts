@@ -1,17 +1,17 @@
 /**
  * The two setups in which end-to-end tests run. The secured one follows the docs: `mete certs` makes certificates and
  * settings (deploy.md), the master runs under a service account (systemd.md), agents have `--task-users`, and the ACLs
- * are the example of authorization.md. Commands run as alice of the team `ads`, unless they get `as('bob')`.
+ * are docs/examples/acls.json. Commands run as alice of the team `ads`, unless they get `as('bob')`.
  */
 import {
   chmodSync, chownSync, cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
+import { ROOT } from '../../scripts/lib/process.mjs';
 import { canSwitchUser, findUser } from '../../src/containers/launch/users.js';
 import { Tls, type TlsIdentity } from '../../src/platform/tls/tls.js';
 import type { Ground, SpawnOptions } from './ground.js';
-import { blocksOf } from './page.js';
 
 export interface Setup {
   readonly name: 'open' | 'secured';
@@ -74,7 +74,7 @@ export async function prepareSite(ground: Ground, setup: Setup, masterFlags: rea
   const certs = join(ground.directory, 'mete-certs');
   const etc = join(ground.directory, 'etc');
   cpSync(join(certs, 'm1'), etc, { recursive: true });
-  writeFileSync(join(etc, 'acls.json'), blocksOf('operate/authorization.md', 'Example: two teams')[0]!);
+  cpSync(join(ROOT, 'docs/examples/acls.json'), join(etc, 'acls.json'));
   const config = join(etc, 'master.json');
   writeFileSync(config, JSON.stringify({ ...(JSON.parse(readFileSync(config, 'utf8')) as object), acls: 'acls.json' }));
   const { uid, gid } = findUser(SERVICE_ACCOUNT);

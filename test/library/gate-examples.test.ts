@@ -152,7 +152,7 @@ test('the ten lines with BullMQ and those with mete print the same', { skip: noR
 test('the photo service makes the right thumbnails with each backend', { skip: noRedis }, async () => {
   const printed = await outputOf('photo-service/compare.mjs', '--seconds', '0.5', '--backlog', '10', '--json');
   const rows = printed.trim().split('\n').map((line) => JSON.parse(line) as { name: string; requests: number });
-  const page = readFileSync(join(ROOT, 'docs/node/photo-service.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/comparisons.md'), 'utf8');
   assert.deepEqual(rows.map(({ requests }) => requests), [5, 5, 5, 5, 5]);
   for (const { name } of rows) assert.ok(page.includes(`| ${name} |`), name);
 });

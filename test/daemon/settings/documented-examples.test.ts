@@ -1,6 +1,6 @@
 /** The JSON examples of the pages about security and deployment are accepted as they stand there. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -52,6 +52,11 @@ test('the examples of ACLs and settings in the documentation are valid', () => {
   for (const [begin] of KINDS) {
     assert.ok(examples.some(({ json }) => begin.test(json)), `no example begins with ${begin}`);
   }
+});
+
+test('docs/examples/acls.json is valid', () => {
+  const text = readFileSync(new URL('../../../docs/examples/acls.json', import.meta.url), 'utf8');
+  assert.doesNotThrow(() => readAcls(JSON.parse(text)));
 });
 
 test('the rule for secrets in docs/operate/task-users.md is valid', () => {
