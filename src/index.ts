@@ -1,6 +1,6 @@
 /**
- * mete as a library: the allocator (library/allocator.ts), frameworks, jobs, the client of a cluster, services inside a
- * program, and FairGate.
+ * mete as a library: the allocator (library/allocator.ts), frameworks, modules, the client of a cluster, services
+ * inside a program, and FairGate.
  */
 export * from './library/allocator.js';
 export {
@@ -28,4 +28,4 @@ export type {
   AgentService, ClusterEvent, LogListener, MasterListeners, MasterService, RunningService, ServiceOptions,
   StartAgentOptions, StartMasterOptions,
 } from './library/service-types.js';
-export * from './modules/job-api.js';
+export * from './modules/module-api.js';

@@ -2,8 +2,8 @@
 import { availableParallelism } from 'node:os';
 import { compiled } from './compiled.js';
 import { type LocalCluster, startLocalCluster } from '../../src/daemon/local-cluster.js';
-import type { JobStats } from '../../src/framework/modules/shell/job-outcome.js';
-import { runJob, type RunJobOptions } from '../../src/framework/modules/shell/run-job.js';
+import type { ModuleStats } from '../../src/framework/modules/shell/module-outcome.js';
+import { runModule, type RunModuleOptions } from '../../src/framework/modules/shell/run-module.js';
 
 const AGENTS = 2;
 
@@ -23,8 +23,10 @@ export function startCluster(): Promise<LocalCluster> {
 }
 
 /** Runs a job to its end and returns its statistics, and its result as printed. */
-export async function runToEnd(options: RunJobOptions): Promise<{ stats: JobStats; printed: string; result: unknown }> {
-  const outcome = await runJob(options);
+export async function runToEnd(
+  options: RunModuleOptions,
+): Promise<{ stats: ModuleStats; printed: string; result: unknown }> {
+  const outcome = await runModule(options);
   if (outcome.status !== 'finished') throw new Error(`the job did not finish: ${JSON.stringify(outcome)}`);
   const printed = [...outcome.print()].map((piece) => Buffer.from(piece).toString('latin1')).join('');
   return { stats: outcome.stats, printed, result: outcome.result };

@@ -1,7 +1,7 @@
 /** A job whose tasks do nothing, to measure the overhead of a task. One unit of work is one task. */
-import { defineJob } from '../../src/modules/job.js';
+import { defineModule } from '../../src/modules/definition.js';
 
-export default defineJob({
+export default defineModule({
   name: 'no-op',
   needs: { cpus: 0.01, memMb: 8 },
   options: { tasks: { type: 'integer', default: 1000, min: 1, about: 'tasks' } },

@@ -13,7 +13,7 @@ const NO_OP = fileURLToPath(new URL(`./no-op${import.meta.url.endsWith('.ts') ? 
 const TURNS = [true, false, false, true];
 
 async function runAlternating(run: Run, tasks: number, master: string, agentPid: number): Promise<void> {
-  const job = { job: NO_OP, masters: [master], options: { tasks } };
+  const job = { module: NO_OP, masters: [master], options: { tasks } };
   // Warm-up of cold code.
   await runToEnd(job);
   for (const checkpoint of TURNS) {
@@ -37,7 +37,7 @@ export async function runNoOps(run: Run, tasks: number): Promise<void> {
     await runAlternating(run, tasks, master.address, agent.pid);
     const few = { tasks: Math.ceil(tasks / 20) };
     const task = { resources: { cpus: 1 } };
-    const single = await runToEnd({ job: NO_OP, masters: [master.address], options: few, task });
+    const single = await runToEnd({ module: NO_OP, masters: [master.address], options: few, task });
     run.addSample('task, one at a time', (single.stats.workSeconds * 1000) / single.stats.tasks);
     run.addSample('start, p50', single.stats.startMs?.p50 ?? NaN);
     run.addSample('start, p99', single.stats.startMs?.p99 ?? NaN);

@@ -18,7 +18,7 @@ export async function buildExecutorFiles(outdir) {
     ...NODE_BUNDLE,
     entryPoints: {
       main: 'src/bin/executor.ts',
-      'job-worker': 'src/agent/executor/jobs/job-worker.ts',
+      'module-worker': 'src/agent/executor/modules/module-worker.ts',
       worker: join(dirname(require.resolve('piscina')), 'worker.js'),
     },
     outdir,

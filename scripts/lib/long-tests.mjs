@@ -4,8 +4,8 @@
  */
 export const LONG = [
   'agent/core/random-plays',
-  'agent/executor/jobs/heap-probe',
-  'agent/executor/jobs/memory-limits',
+  'agent/executor/modules/heap-probe',
+  'agent/executor/modules/memory-limits',
   'agent/shell/command-hosts',
   'agent/shell/fault-points',
   'agent/shell/large-tasks',

@@ -7,14 +7,14 @@ import { dirname, join, sep } from 'node:path';
 import { invalid, MeteError } from '../base/errors.js';
 import { packageFolder } from '../base/package-folder.js';
 import { placeStatement } from '../framework/modules/shell/bundle-plugins.js';
-import { bundleText, type JobBundle } from '../framework/modules/shell/bundle.js';
+import { bundleText, type ModuleBundle } from '../framework/modules/shell/bundle.js';
 import { changedFile, type Export, exportOf } from './function-export.js';
 import { type AnyFunction, fileOf, type Place, placeOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
 import type { SentCode } from './lease-wire.js';
 import { nameOfFunction } from './remote-function.js';
 
-export interface FunctionCode extends Pick<JobBundle, 'code' | 'sha256' | 'mapStack'>, Pick<SentCode, 'packages'> {
+export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack'>, Pick<SentCode, 'packages'> {
   /** False: it is sent as text. */
   readonly isExport: boolean;
 }

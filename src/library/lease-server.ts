@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { modulePath } from '../base/package-folder.js';
 import { bundleText } from '../framework/modules/shell/bundle.js';
 import { type FileServer, notServed, type ServerPlace, startFileServer } from '../framework/task/shell/file-server.js';
-import type { JobCode, JobTask } from '../modules/job-task.js';
+import type { ModuleCode, ModuleTask } from '../modules/module-task.js';
 import { pinOptions } from '../platform/tls/pinned.js';
 import { pack } from '../protocol/codec/pack.js';
 import type { Call } from './call.js';
@@ -98,7 +98,7 @@ function bundleWorker(): Promise<Worker> {
 
 export class LeaseServer {
   files: FileServer | undefined;
-  private job: JobCode | undefined;
+  private job: ModuleCode | undefined;
   private code: Uint8Array | undefined;
   /** The links whose workers have not connected, by their path, which is a secret. */
   private readonly expected = new Map<string, SocketLink>();
@@ -133,7 +133,7 @@ export class LeaseServer {
     // The result of a lease is small, so it is never uploaded.
     const resultUrl = piece.url;
     const task = { job, options: {}, piece, inputs: [], limits, resultUrl, runningAfterMs: RUNNING_AFTER_MS };
-    const link = new SocketLink(lease, pack(task satisfies JobTask), () => this.expected.delete(path));
+    const link = new SocketLink(lease, pack(task satisfies ModuleTask), () => this.expected.delete(path));
     this.expected.set(path, link);
     lease.attach(link);
   }

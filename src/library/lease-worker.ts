@@ -6,7 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { request as httpRequest } from 'node:http';
 import type { Socket } from 'node:net';
-import type { RunContext } from '../modules/job.js';
+import type { RunContext } from '../modules/definition.js';
 import {
   BATCH_MS, type Failure, Frame, frameReader, type SentCode, type SentFrame, writeFrames,
 } from './lease-wire.js';

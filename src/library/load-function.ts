@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { isClosed, OWN_DIRECTORY } from '../agent/executor/jobs/closed-directory.js';
+import { isClosed, OWN_DIRECTORY } from '../agent/executor/modules/closed-directory.js';
 import type { Failure, SentCode } from './lease-wire.js';
 import type { RemoteFunction } from './remote-function.js';
 

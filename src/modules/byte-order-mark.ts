@@ -3,7 +3,7 @@
  * files are converted before, unless they are compressed.
  */
 import { MeteError } from '../base/errors.js';
-import type { RunContext } from './job.js';
+import type { RunContext } from './definition.js';
 
 type Read = RunContext<unknown>['read'];
 

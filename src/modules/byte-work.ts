@@ -1,9 +1,9 @@
 /**
- * Splits files for jobs. The inputs are concatenated into one range of bytes, and a piece is a list of byte ranges. The
- * job decides what belongs to a range (word count: a word belongs to the range in which it starts).
+ * Splits files for modules. The inputs are concatenated into one range of bytes, and a piece is a list of byte ranges.
+ * The module decides what belongs to a range (word count: a word belongs to the range in which it starts).
  */
 import { MeteError } from '../base/errors.js';
-import type { InputFile, Work } from './job.js';
+import type { InputFile, Work } from './definition.js';
 
 type Encoding = NonNullable<InputFile['encoding']>;
 

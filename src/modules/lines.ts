@@ -1,9 +1,9 @@
 /**
- * Reads lines of text for jobs over files. A line belongs to the range in which it starts, so each line is read once
+ * Reads lines of text for modules over files. A line belongs to the range in which it starts, so each line is read once
  * however the files are split.
  */
 import { type ByteRange, notText, WHOLE_FILE } from './byte-work.js';
-import type { RunContext } from './job.js';
+import type { RunContext } from './definition.js';
 
 const NEWLINE = 10;
 const RETURN = 13;

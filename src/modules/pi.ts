@@ -5,7 +5,7 @@
  * generators (Chris Doty-Humphrey's sfc32, one per coordinate), seeded with a hash of the seed and the block number.
  */
 import { mix32 } from '../base/mix32.js';
-import { defineJob, type RunContext } from './job.js';
+import { defineModule, type RunContext } from './definition.js';
 
 /** Points per pair of generators. */
 const BLOCK_POINTS = 16_384;
@@ -94,7 +94,7 @@ function run(points: Points, context: RunContext<{ readonly seed: number }>): Co
   return { inside, points: points.to - points.from };
 }
 
-const pi = defineJob({
+const pi = defineModule({
   name: 'pi',
   about: 'estimates π by Monte Carlo sampling',
   needs: { cpus: 1, memMb: 32 },

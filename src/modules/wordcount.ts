@@ -4,7 +4,7 @@
  * the files are split. A word also ends at the end of its file.
  */
 import { type BytePiece, type ByteRange, byteWork, rangesOf } from './byte-work.js';
-import { defineJob, type RunContext } from './job.js';
+import { defineModule, type RunContext } from './definition.js';
 import { skipByteOrderMark } from './byte-order-mark.js';
 import { lowerCase } from './word-case.js';
 import { wordCounts } from './word-order.js';
@@ -80,7 +80,7 @@ function run(piece: BytePiece, context: RunContext<{ readonly ignoreCase: boolea
   return writer.part();
 }
 
-const wordcount = defineJob({
+const wordcount = defineModule({
   name: 'wordcount',
   about: 'counts how often each word occurs in files',
   needs: { cpus: 1, memMb: 128 },

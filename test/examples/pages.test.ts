@@ -1,6 +1,6 @@
 /**
  * The programs shown in the documentation equal the files in docs/examples and print the documented output. (Those of
- * docs/run/modules.md are tested in test/framework/job-docs.test.ts.)
+ * docs/run/modules.md are tested in test/framework/module-docs.test.ts.)
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

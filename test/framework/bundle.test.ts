@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { SAVED_FORMS, WINDOWS_1252 } from '../base/saved-forms.js';
-import { builtInJobs, bundleJob } from '../../src/framework/modules/shell/bundle.js';
+import { builtInModules, bundleModule } from '../../src/framework/modules/shell/bundle.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-bundle-'));
 after(() => rmSync(root, { recursive: true, force: true }));
@@ -24,11 +24,11 @@ export const run = () => helper();
 export const merge = (a, b) => a + b;`;
 
 test('the built-in jobs have small, reproducible bundles named by their hash', async () => {
-  for (const name of builtInJobs()) {
-    const bundle = await bundleJob(name, root);
-    assert.equal(bundle.job.name, name);
+  for (const name of builtInModules()) {
+    const bundle = await bundleModule(name, root);
+    assert.equal(bundle.module.name, name);
     assert.equal(bundle.sha256, createHash('sha256').update(bundle.code).digest('hex'));
-    assert.equal((await bundleJob(name, root)).sha256, bundle.sha256);
+    assert.equal((await bundleModule(name, root)).sha256, bundle.sha256);
     assert.ok(bundle.code.length < 60_000, `${name}: ${bundle.code.length} bytes`);
   }
 });
@@ -38,7 +38,7 @@ test('a module with named exports gets a default export; its imports are bundled
   const helper = "const { basename } = require('node:path'); exports.helper = () => basename('/x/imported');";
   module('lib/helper.cjs', helper);
   const job = module('parts.mjs', `import { helper } from './lib/helper.cjs';\n${PARTS}`);
-  const { sha256 } = await bundleJob(job, root);
+  const { sha256 } = await bundleModule(job, root);
   const loaded = (await import(pathToFileURL(join(root, `${sha256}.mjs`)).href)) as { default: { run: () => string } };
   assert.equal(loaded.default.run(), 'imported');
 });
@@ -48,8 +48,8 @@ test('TypeScript modules work, and the import of mete adds only the API for jobs
     interface Piece { ranges: readonly number[] }
     export default defineJob({ name: 'typed', needs: { cpus: 1, memMb: 1 }, split: (inputs) => byteWork(inputs),
       run: (piece: Piece): number => piece.ranges.length, merge: (a, b: number) => a + b });`);
-  const bundle = await bundleJob(job, root);
-  assert.equal(bundle.job.name, 'typed');
+  const bundle = await bundleModule(job, root);
+  assert.equal(bundle.module.name, 'typed');
   assert.ok(bundle.code.length < 20_000);
 });
 
@@ -59,12 +59,12 @@ test('modules and their imports are read in the encodings in which they are save
   for (const [form, save] of Object.entries(saved)) {
     writeFileSync(join(root, 'word.js'), save("export const word = 'größer';"));
     writeFileSync(join(root, 'saved.mjs'), save(text));
-    const { job } = await bundleJob(join(root, 'saved.mjs'), root);
+    const { module: job } = await bundleModule(join(root, 'saved.mjs'), root);
     assert.equal(job.run(0, {} as never), 'zählt größer', form);
   }
   writeFileSync(join(root, 'saved.mjs'), WINDOWS_1252(`${PARTS}\nexport const other = 'ñandú';`));
   const message = /^INVALID_ARGUMENT: job ".*saved\.mjs": line 6 is not UTF-8.*Windows-1252.*iconv/;
-  await assert.rejects(bundleJob(join(root, 'saved.mjs'), root), { message });
+  await assert.rejects(bundleModule(join(root, 'saved.mjs'), root), { message });
 });
 
 test('a module that fails to bundle or load is an error with file, line and reason', async () => {
@@ -75,6 +75,6 @@ test('a module that fails to bundle or load is an error with file, line and reas
     ['empty.mjs', '', /job export name/],
   ];
   for (const [name, text, message] of bad) {
-    await assert.rejects(bundleJob(module(name, text), root), { code: 'INVALID_ARGUMENT', message });
+    await assert.rejects(bundleModule(module(name, text), root), { code: 'INVALID_ARGUMENT', message });
   }
 });

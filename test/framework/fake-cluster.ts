@@ -10,19 +10,19 @@ import type { SchedulerCall, SchedulerEvent } from '../../src/protocol/messages/
 import type { OfferMessage } from '../../src/protocol/messages/offer.js';
 import type { AgentId, FrameworkId, OfferId, TaskId } from '../../src/protocol/schema/schema.js';
 import type { Reason, TaskInfo, TaskState, TaskStatus } from '../../src/protocol/messages/task.js';
-import type { JobEffect, JobEnd, JobInput } from '../../src/framework/modules/core/job-events.js';
-import type { JobState } from '../../src/framework/modules/core/job-state.js';
-import { reduceJob } from '../../src/framework/modules/core/reduce-job.js';
+import type { ModuleEffect, ModuleEnd, ModuleInput } from '../../src/framework/modules/core/module-events.js';
+import type { ModuleState } from '../../src/framework/modules/core/module-state.js';
+import { reduceModule } from '../../src/framework/modules/core/reduce-module.js';
 import {
   type AgentRun, EXECUTOR_MEM, type FakeAgent, type FakeJob, fakeJob, type Faults, type RunningTask, type Tally,
 } from './fake-setup.js';
 
 export class FakeCluster {
-  readonly state: JobState;
+  readonly state: ModuleState;
   readonly tally: Tally = {
     offers: 0, accepted: 0, declined: 0, launched: 0, calls: new Map(), merged: 0, pieces: [], most: 0,
   };
-  end: JobEnd | null = null;
+  end: ModuleEnd | null = null;
   nowMs = 1_000_000;
   readonly logs: string[] = [];
   private readonly agents: AgentRun[];
@@ -52,7 +52,7 @@ export class FakeCluster {
   }
 
   /** Runs until the job has ended or the time limit is reached. */
-  run(limitMs = 3_600_000): JobEnd | null {
+  run(limitMs = 3_600_000): ModuleEnd | null {
     const untilMs = this.nowMs + limitMs;
     this.give({ type: 'Started', at: this.nowMs });
     while (this.end === null && this.nowMs < untilMs) if (!this.step()) break;
@@ -86,13 +86,13 @@ export class FakeCluster {
     return share !== undefined && uniform(mix32(this.seed), this.draws++) < share;
   }
 
-  give(event: JobInput): void {
-    const effects: JobEffect[] = [];
-    reduceJob(this.state, event, effects);
+  give(event: ModuleInput): void {
+    const effects: ModuleEffect[] = [];
+    reduceModule(this.state, event, effects);
     for (const effect of effects) this.perform(effect);
   }
 
-  private perform(effect: JobEffect): void {
+  private perform(effect: ModuleEffect): void {
     switch (effect.type) {
       case 'SetTimer':
         this.timers.set(effect.timer, effect.atMs);
@@ -124,7 +124,7 @@ export class FakeCluster {
     }
   }
 
-  private merge({ piece, data, from, to, agentId }: Extract<JobEffect, { type: 'MergeResult' }>): void {
+  private merge({ piece, data, from, to, agentId }: Extract<ModuleEffect, { type: 'MergeResult' }>): void {
     if (data.length === 0 || this.chance(this.faults.resultIsBroken)) {
       this.give({ type: 'ResultRejected', at: this.nowMs, piece, reason: 'broken' });
       return;

@@ -1,7 +1,7 @@
 /** Configuration, injected faults and counters of a fake cluster. */
 import type { OfferId } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';
-import { createJob, type JobConfig, type JobState } from '../../src/framework/modules/core/job-state.js';
+import { createModule, type ModuleConfig, type ModuleState } from '../../src/framework/modules/core/module-state.js';
 
 export interface FakeAgent {
   readonly id: string;
@@ -59,11 +59,11 @@ export interface Tally {
 
 export const EXECUTOR_MEM = 32;
 
-export type FakeJob = Omit<JobConfig, 'scheduler' | 'executor' | 'encodeTask' | 'name'>;
+export type FakeJob = Omit<ModuleConfig, 'scheduler' | 'executor' | 'encodeTask' | 'name'>;
 
 /** A job core whose tasks carry their span as JSON. */
-export function fakeJob(config: FakeJob, seed: number): JobState {
-  return createJob({
+export function fakeJob(config: FakeJob, seed: number): ModuleState {
+  return createModule({
     name: 'fake',
     scheduler: {
       frameworkInfo: { user: 'nobody', name: 'fake', roles: ['*'], capabilities: [{ type: 'MULTI_ROLE' }] },

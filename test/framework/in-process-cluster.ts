@@ -10,8 +10,10 @@ import { pathToFileURL } from 'node:url';
 import type { Link } from '../../src/base/link.js';
 import { pack, unpack } from '../../src/protocol/codec/pack.js';
 import { sendable } from '../../src/protocol/codec/sendable.js';
-import type { AnyJob } from '../../src/modules/job.js';
-import { checkJobTask, INLINE_RESULT_BYTES, type JobTask, type TaskInput } from '../../src/modules/job-task.js';
+import type { AnyModule } from '../../src/modules/definition.js';
+import {
+  checkModuleTask, INLINE_RESULT_BYTES, type ModuleTask, type TaskInput,
+} from '../../src/modules/module-task.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { Message, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import type { AgentId, FrameworkId, OfferId } from '../../src/protocol/schema/schema.js';
@@ -21,7 +23,7 @@ import { chooseTransport } from '../../src/platform/transport/choose-transport.j
 export interface InProcessCluster {
   readonly address: string;
   readonly calls: SchedulerCall['type'][];
-  readonly tasks: JobTask[];
+  readonly tasks: ModuleTask[];
   readonly agents: Set<string>;
   /** The FrameworkInfo of the last subscription. */
   readonly frameworkName: string;
@@ -48,16 +50,16 @@ async function fetched(url: string, range?: string): Promise<Buffer> {
   return Buffer.from(await answer.arrayBuffer());
 }
 
-async function loadJob(task: JobTask, directory: string): Promise<AnyJob> {
+async function loadJob(task: ModuleTask, directory: string): Promise<AnyModule> {
   const code = await fetched(task.job.url);
   if (createHash('sha256').update(code).digest('hex') !== task.job.sha256) throw new Error('code of another hash');
   const file = join(directory, `${task.job.sha256}.mjs`);
   await writeFile(file, code);
-  return ((await import(pathToFileURL(file).href)) as { default: AnyJob }).default;
+  return ((await import(pathToFileURL(file).href)) as { default: AnyModule }).default;
 }
 
 /** Runs one task like an executor; inputs are read over HTTP in ranges. */
-async function runTask(task: JobTask, job: AnyJob, corrupt: boolean): Promise<Uint8Array> {
+async function runTask(task: ModuleTask, job: AnyModule, corrupt: boolean): Promise<Uint8Array> {
   const texts = new Map<number, Buffer>();
   for (const input of task.inputs) texts.set(input.index, await wholeInput(input));
   const given = await job.run(task.piece, {
@@ -93,11 +95,11 @@ export async function startInProcessCluster(options: ClusterOptions = {}): Promi
   const { transport } = await chooseTransport(options.transport ?? 'ws');
   const directory = await mkdtemp(join(tmpdir(), 'mete-pocket-'));
   const calls: SchedulerCall['type'][] = [];
-  const tasks: JobTask[] = [];
+  const tasks: ModuleTask[] = [];
   const used = new Set<string>();
   /** The latest status of each task until it is acknowledged. */
   const pending = new Map<string, TaskStatus>();
-  let job: Promise<AnyJob> | null = null;
+  let job: Promise<AnyModule> | null = null;
   const free = new Map<string, number>();
   for (let i = 0; i < (options.agents ?? 2); i++) free.set(`agent-${i}`, options.cpus ?? 2);
   const offered = new Set<string>();
@@ -132,7 +134,7 @@ export async function startInProcessCluster(options: ClusterOptions = {}): Promi
   };
   const run = async (info: TaskInfo): Promise<void> => {
     const number = ++numbers;
-    const task = checkJobTask(unpack(info.data!));
+    const task = checkModuleTask(unpack(info.data!));
     tasks.push(task);
     used.add(info.agentId);
     update(info, 'TASK_RUNNING');

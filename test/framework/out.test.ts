@@ -4,14 +4,14 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { runJob } from '../../src/framework/modules/shell/run-job.js';
+import { runModule } from '../../src/framework/modules/shell/run-module.js';
 
 const UNREACHABLE = ['127.0.0.1:1'];
 
 test('an unwritable output file is an error before anything runs', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-out-'));
   for (const out of [join(directory, 'no', 'such', 'file.txt'), directory]) {
-    const job = runJob({ job: 'pi', masters: UNREACHABLE, out });
+    const job = runModule({ module: 'pi', masters: UNREACHABLE, out });
     await assert.rejects(job, { code: 'INVALID_ARGUMENT', field: 'out', value: out });
   }
 });

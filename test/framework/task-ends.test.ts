@@ -8,7 +8,7 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MeteError } from '../../src/base/errors.js';
 import { OWN_CAPABILITIES } from '../../src/framework/driver/core/calls.js';
-import { runJob } from '../../src/framework/modules/shell/run-job.js';
+import { runModule } from '../../src/framework/modules/shell/run-module.js';
 import { type Outcome, outcomeOf } from '../../src/framework/task/core/outcome.js';
 import { executeCommand } from '../../src/framework/task/shell/execute.js';
 import { interruptionOf } from '../../src/framework/task/shell/exit-code.js';
@@ -49,7 +49,7 @@ const SCHEDULERS = {
     return String(await launchDriver({ ...options, frameworkInfo, name: 'd', template: { command: 'true' } }));
   },
   async module(master: string, signal: AbortSignal) {
-    return (await runJob({ job: 'pi', options: { tasks: 1, points: 1 }, masters: [master], signal })).status;
+    return (await runModule({ module: 'pi', options: { tasks: 1, points: 1 }, masters: [master], signal })).status;
   },
   async job(master: string, signal: AbortSignal) {
     const body = JSON.stringify({ name: 'j', command: 'true', unreachable: 'replace' });

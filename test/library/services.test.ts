@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { runJob } from '../../src/framework/modules/shell/run-job.js';
+import { runModule } from '../../src/framework/modules/shell/run-module.js';
 import { MeteError } from '../../src/base/errors.js';
 import { startAgent, startMaster } from '../../src/library/services.js';
 import { parseResources } from '../../src/resources/parse-text.js';
@@ -25,7 +25,9 @@ test('two clusters in one process run jobs, and leave nothing behind', async () 
     return { master, agent, cpus };
   }));
   for (const { master, agent, cpus } of clusters) {
-    const { status } = await runJob({ job: 'pi', masters: [master.address], options: { tasks: 2, points: 1000 } });
+    const { status } = await runModule({
+      module: 'pi', masters: [master.address], options: { tasks: 2, points: 1000 },
+    });
     assert.equal(status, 'finished');
     const { slaves } = (await (await fetch(`${master.url}/slaves`)).json()) as {
       slaves: { resources: { cpus: number } }[];

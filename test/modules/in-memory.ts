@@ -1,5 +1,7 @@
 /** Runs a job on inputs in memory, split as given: split, run on each piece, merge, finish. */
-import type { FinishInfo, InputFile, Job, OptionsOf, OptionTable, RunContext } from '../../src/modules/job.js';
+import type {
+  FinishInfo, InputFile, ModuleDefinition, OptionsOf, OptionTable, RunContext,
+} from '../../src/modules/definition.js';
 
 export interface Cutting {
   /** Split points of the work, ascending, without 0 and the end. */
@@ -34,7 +36,7 @@ export function contextOver<O>(texts: readonly Uint8Array[], options: O, chunkBy
 
 /** The result of a job over texts with the given split points. */
 export function runInMemory<T extends OptionTable, Piece, Part, Sum, Result>(
-  job: Job<T, Piece, Part, Sum, Result>,
+  job: ModuleDefinition<T, Piece, Part, Sum, Result>,
   texts: readonly Uint8Array[],
   options: OptionsOf<T>,
   { cuts, chunkBytes, order = (parts) => parts }: Cutting,

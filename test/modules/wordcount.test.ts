@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import fc from '../property.js';
-import type { Printed } from '../../src/modules/job.js';
+import type { Printed } from '../../src/modules/definition.js';
 import { addWords, PartWriter } from '../../src/modules/word-part.js';
 import { MAX_WORD_BYTES, WordScanner } from '../../src/modules/word-scanner.js';
 import { WordTable } from '../../src/modules/word-table.js';

@@ -10,15 +10,15 @@ import { openAgentLink, type AgentLink } from './agent-link.js';
 import { startCommandTask } from './command-task.js';
 import { readEnvironment, TOKEN_VARIABLE, type Variables, variablesForTasks } from './environment.js';
 import { createExecutor } from './executor.js';
-import { isClosed, OWN_DIRECTORY } from './jobs/closed-directory.js';
-import { createJobCodeCache } from './jobs/job-code.js';
-import type { JobPool } from './jobs/job-pool.js';
+import { isClosed, OWN_DIRECTORY } from './modules/closed-directory.js';
+import { createModuleCodeCache } from './modules/module-code.js';
+import type { ModulePool } from './modules/module-pool.js';
 import { limiterOf } from './soft-limit.js';
 import { sandboxCommands } from './sandbox-commands.js';
 import { isRemoved, onStopSignals } from './stop-signals.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 
-type OpenPool = Pick<JobPool, 'start' | 'warm' | 'close'>;
+type OpenPool = Pick<ModulePool, 'start' | 'warm' | 'close'>;
 
 export interface ExecutorRunOptions {
   /** Expect job tasks: starts a worker thread at once, in parallel to the connection to the agent. */
@@ -34,13 +34,13 @@ function log(text: string): void {
 
 /** Piscina and its threads are loaded with the first job task; executors of commands do not need them. */
 async function openPool(cacheDirectory: string, link: () => AgentLink): Promise<OpenPool> {
-  const [{ createJobPool }, { createHttpClient }] = await Promise.all([
-    import('./jobs/job-pool.js'),
+  const [{ createModulePool }, { createHttpClient }] = await Promise.all([
+    import('./modules/module-pool.js'),
     import('../../platform/http/client.js'),
   ]);
   const http = createHttpClient();
-  const pool = createJobPool({
-    code: createJobCodeCache(cacheDirectory, http),
+  const pool = createModulePool({
+    code: createModuleCodeCache(cacheDirectory, http),
     http,
     progress: (taskId, doneUnits) =>
       link().send({ type: 'EXECUTOR_SEND', data: pack({ type: 'progress', taskId, doneUnits }) }),
@@ -53,7 +53,7 @@ async function openPool(cacheDirectory: string, link: () => AgentLink): Promise<
 }
 
 /** Starts job tasks in a pool that is created with the first one. */
-function createJobStarter(open: () => Promise<OpenPool>): {
+function createModuleStarter(open: () => Promise<OpenPool>): {
   start: (info: TaskInfo, events: TaskEvents) => TaskHandle;
   /** Creates the pool and its first thread ahead of the first task. */
   warm: () => void;
@@ -127,7 +127,7 @@ export async function runExecutor(
   const sessions = openSessionRecords(place, (error) => log(error.message));
   // The shared directory is beside the sandboxes.
   const cacheDirectory = isOutOfReach ? join(OWN_DIRECTORY, 'cache') : environment.cacheDirectory;
-  const jobs = createJobStarter(() => openPool(cacheDirectory, () => link));
+  const jobs = createModuleStarter(() => openPool(cacheDirectory, () => link));
   const launcher = new SpawnLauncher();
   const forTasks = { environment: variablesForTasks(variables), openFiles: limiterOf(environment.openFiles) };
   const commands = { ...forTasks, launcher, directory, place, containerId, sessions };

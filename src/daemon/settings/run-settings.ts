@@ -1,4 +1,4 @@
-/** Settings of `mete run`: the cluster, and the framework that runs the job. Jobs have their own options. */
+/** Settings of `mete run`: the cluster, and the framework that runs the module. Modules have their own options. */
 import { CLIENT_ACCESS } from './access-settings.js';
 import { MASTERS, PRIORITY } from './cluster-types.js';
 import { ELECTION_SETTINGS, LOG_SETTINGS, TRANSPORT_SETTINGS } from './common-settings.js';
@@ -15,24 +15,24 @@ export const RUN_SETTINGS = {
     'master',
   ),
   ...ELECTION_SETTINGS,
-  local: setting(FLAG, false, 'run the job on a temporary cluster on this machine'),
+  local: setting(FLAG, false, 'run the module on a temporary cluster on this machine'),
   role: setting(TEXT, '*', 'role of the framework'),
   priority: optional(PRIORITY, 'priority of the tasks within the role; the highest first; default: 0'),
   preemptible: optional(FLAG, 'the master may preempt the tasks; default: true'),
   user: optional(TEXT, 'user to run tasks as; default: the current user'),
-  name: optional(TEXT, 'name of the framework; default: `mete` and the name of the job'),
+  name: optional(TEXT, 'name of the framework; default: `mete` and the name of the module'),
   image: optional(TEXT, 'container image to run a command in, as in docker pull'),
   healthcheck: setting(FLAG, true, 'kill the command if it fails HEALTHCHECK of the image too often'),
   ...CLIENT_ACCESS,
   advertiseIp: optional(TEXT, 'address at which agents reach this process', 'advertise_ip'),
   port: setting(PORT, 0, 'port that serves code and inputs to agents and receives results; 0: any free port'),
   failoverTimeoutMs: setting(duration(), 0, 'how long tasks keep running after this process disconnects'),
-  cpus: optional(number({ min: 0.001 }), 'cpus per task; default: that of the job'),
-  memBytes: optional(MEMORY, 'memory per task, as 512MB or 1.5G; a plain number is MB; default: that of the job'),
+  cpus: optional(number({ min: 0.001 }), 'cpus per task; default: that of the module'),
+  memBytes: optional(MEMORY, 'memory per task, as 512MB or 1.5G; a plain number is MB; default: that of the module'),
   maxAttempts: setting(
     integer({ min: 1, max: 100 }),
     3,
-    'attempts to run each part of the work; the job fails after the last one',
+    'attempts to run each part of the work; the module fails after the last one',
   ),
   taskTimeoutMs: optional(duration({ min: 1 }), 'fail a task that runs longer than this'),
   taskDurationMs: optional(duration({ min: 1 }), 'the same, and the master plans with it; --duration sets it, too'),

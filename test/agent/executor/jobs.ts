@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { JobTask, TaskInput, TaskResult } from '../../../src/modules/job-task.js';
+import type { ModuleTask, TaskInput, TaskResult } from '../../../src/modules/module-task.js';
 import type { AgentId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { pack, unpack } from '../../../src/protocol/codec/pack.js';
@@ -128,7 +128,7 @@ export function jobTask(framework: TestFramework, piece: unknown, options: TaskO
   const taskId = `t${counter++}` as TaskId;
   const code = options.code ?? CODE;
   const hash = sha256(code);
-  const task: JobTask = {
+  const task: ModuleTask = {
     job: { name: 'test', sha256: hash, bytes: Buffer.byteLength(code), url: `${framework.url}/blobs/${hash}` },
     options: {},
     piece,

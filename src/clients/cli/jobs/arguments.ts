@@ -1,11 +1,11 @@
 /**
- * Parses the options of the job in the arguments of `mete run`: `--top 20`, `--top=20`, `--ignore-case`. The job
+ * Parses the options of the module in the arguments of `mete run`: `--top 20`, `--top=20`, `--ignore-case`. The module
  * validates them after its module is loaded. Options without a value are true.
  */
 import { MeteError } from '../../../base/errors.js';
 
 /** Values by camelCase name. Throws MeteError INVALID_ARGUMENT for positional arguments and duplicate options. */
-export function jobArguments(args: readonly string[]): Record<string, string | true> {
+export function moduleArguments(args: readonly string[]): Record<string, string | true> {
   const values: Record<string, string | true> = {};
   for (let i = 0; i < args.length; i++) {
     const arg = args[i]!;

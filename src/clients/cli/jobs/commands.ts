@@ -1,4 +1,4 @@
-/** `mete run`, `mete execute` and `mete start`: jobs and commands on a cluster. */
+/** `mete run`, `mete execute` and `mete start`: modules and commands on a cluster. */
 import { type Command, Option } from 'commander';
 import { EXECUTE_SETTINGS } from '../../../daemon/settings/execute-settings.js';
 import { RUN_SETTINGS } from '../../../daemon/settings/run-settings.js';
@@ -19,20 +19,20 @@ function withDetach(command: Command): Command {
 
 export function addJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withSettings(program.command('start'), UP_SETTINGS)
-    .summary('start a local cluster and run example jobs')
-    .description('start a cluster on this machine and run two example jobs; the cluster runs until Ctrl-C')
-    .option('--once', 'stop the cluster when the jobs are done')
+    .summary('start a local cluster and run example modules')
+    .description('start a cluster on this machine and run two example modules; the cluster runs until Ctrl-C')
+    .option('--once', 'stop the cluster when the modules are done')
     .action(async (flags: Flags) => {
       const { startDemonstration } = await import('./start.js');
       done(await startDemonstration(flags, context));
     });
   withDetach(withSettings(program.command('run'), RUN_SETTINGS))
-    .usage('[options] <job> [job options...]\n       mete run [options] -- <command> [arguments...]')
-    .summary('run a job or a command on a cluster')
-    .description('run a job or a command on a cluster; print its output, exit with its status')
+    .usage('[options] <module> [module options...]\n       mete run [options] -- <command> [arguments...]')
+    .summary('run a module or a command on a cluster')
+    .description('run a module or a command on a cluster; print its output, exit with its status')
     .addOption(new Option(AS_COMMAND).hideHelp())
-    .argument('<job>', 'pi, wordcount, or the path of a job module (docs/run/modules.md)')
-    .argument('[options...]', 'options of the job')
+    .argument('<module>', 'pi, wordcount, or the path of a module (docs/run/modules.md)')
+    .argument('[options...]', 'options of the module')
     .option(...CONTEXT_FLAG)
     .option('--input <path>', 'input file, directory or glob pattern; repeatable', collect)
     .option('--copies <n>', 'process each input n times, for load tests')
@@ -41,14 +41,14 @@ export function addJobCommands(program: Command, context: CommandContext, done: 
     .option('--resources <text>', 'with --local: resources of each agent')
     .allowUnknownOption()
     .addHelpText('after', () => `\n${HELP}`)
-    .action(async (job: string, rest: string[], { asCommand, ...flags }: Flags) => {
+    .action(async (module: string, rest: string[], { asCommand, ...flags }: Flags) => {
       if (asCommand === true) {
         const { runAsCommand } = await import('./execute.js');
-        done(await runAsCommand([job, ...rest], flags, context));
+        done(await runAsCommand([module, ...rest], flags, context));
         return;
       }
       const { runCommand } = await import('./run.js');
-      done(await runCommand(job, rest, flags, context));
+      done(await runCommand(module, rest, flags, context));
     });
   const execute = withDetach(withSettings(program.command('execute'), EXECUTE_SETTINGS))
     .summary('run a shell command and print its task states')
@@ -61,7 +61,7 @@ export function addJobCommands(program: Command, context: CommandContext, done: 
   addCommandFlags(execute);
   program.command('driver', { hidden: true })
     .description('run the driver of a detached job (started by --detach)')
-    .argument('[module...]', 'a job module with its options')
+    .argument('[module...]', 'a module with its options')
     .allowUnknownOption()
     .action(async (words: string[]) => {
       const { runDriver, runModuleDriver } = await import('./detached/driver.js');
@@ -69,10 +69,10 @@ export function addJobCommands(program: Command, context: CommandContext, done: 
     });
 }
 
-const HELP = `Jobs:
+const HELP = `Modules:
   pi         --tasks 20 --points 2000000 --seed 0     estimate π by the Monte Carlo method
   wordcount  --input FILE [--top 20] [--ignore-case]  count words
-  mete run <job> --describe                           print the options of a job
+  mete run <module> --describe                        print the options of a module
 
 Examples:
   mete run pi --local
@@ -81,4 +81,4 @@ Examples:
   mete run --name backup --schedule '0 2 * * *' -- ./backup.sh
   mete run wordcount --input book.txt --copies 50 --out counts.tsv
   mete run wordcount --input book.txt --detach
-  mete run ./my-job.js --input 'logs/*.gz' --master 10.0.0.1:5050`;
+  mete run ./my-module.js --input 'logs/*.gz' --master 10.0.0.1:5050`;

@@ -1,14 +1,14 @@
 /**
- * Progress of concurrent jobs: progress bars on a terminal, otherwise one line per job for every 10 %. Uses standard
- * error, so that results can be piped.
+ * Progress of concurrent modules: progress bars on a terminal, otherwise one line per module for every 10 %. Uses
+ * standard error, so that results can be piped.
  */
 import { counted } from '../../../base/counted.js';
-import type { JobProgress } from '../../../framework/modules/core/job-state.js';
+import type { ModuleProgress } from '../../../framework/modules/core/module-state.js';
 import { createLiveDisplay } from '../live-display.js';
 import type { CommandContext } from '../context.js';
 
-export interface JobProgressDisplay {
-  update(job: string, progress: JobProgress): void;
+export interface ModuleProgressDisplay {
+  update(module: string, progress: ModuleProgress): void;
   /** Prints a permanent line. */
   say(line: string): void;
   close(): void;
@@ -21,7 +21,7 @@ function bar(fraction: number): string {
   return '█'.repeat(full) + '░'.repeat(BAR_CELLS - full);
 }
 
-function describe(progress: JobProgress): string {
+function describe(progress: ModuleProgress): string {
   const done = `${counted(progress.finishedTasks, 'task')} done`;
   if (progress.doneUnits >= progress.totalUnits) return done;
   if (!progress.subscribed) return progress.blockedReason === '' ? 'waiting for a master' : progress.blockedReason;
@@ -32,30 +32,30 @@ function describe(progress: JobProgress): string {
   return parts.join(', ');
 }
 
-function fractionOf({ doneUnits, totalUnits }: JobProgress): number {
+function fractionOf({ doneUnits, totalUnits }: ModuleProgress): number {
   return totalUnits === 0 ? 1 : Math.min(1, doneUnits / totalUnits);
 }
 
-/** The progress display of the named jobs. */
-export function createJobProgress(jobs: readonly string[], context: CommandContext): JobProgressDisplay {
-  const latest = new Map<string, JobProgress>();
+/** The progress display of the named modules. */
+export function createModuleProgress(modules: readonly string[], context: CommandContext): ModuleProgressDisplay {
+  const latest = new Map<string, ModuleProgress>();
   const tenths = new Map<string, number>();
-  const width = Math.max(...jobs.map((job) => job.length));
+  const width = Math.max(...modules.map((module) => module.length));
   const live = createLiveDisplay();
-  const line = (job: string, progress: JobProgress): string => {
+  const line = (module: string, progress: ModuleProgress): string => {
     const percent = `${Math.floor(fractionOf(progress) * 100)}%`.padStart(4);
-    return `${job.padEnd(width)} ${bar(fractionOf(progress))} ${percent}  ${describe(progress)}`;
+    return `${module.padEnd(width)} ${bar(fractionOf(progress))} ${percent}  ${describe(progress)}`;
   };
-  const plain = (job: string, progress: JobProgress): void => {
+  const plain = (module: string, progress: ModuleProgress): void => {
     const tenth = progress.subscribed ? Math.floor(fractionOf(progress) * 10) : -1;
-    if (tenths.get(job) === tenth) return;
-    tenths.set(job, tenth);
-    context.err(`${job}: ${Math.floor(fractionOf(progress) * 100)}%, ${describe(progress)}`);
+    if (tenths.get(module) === tenth) return;
+    tenths.set(module, tenth);
+    context.err(`${module}: ${Math.floor(fractionOf(progress) * 100)}%, ${describe(progress)}`);
   };
   return {
-    update(job, progress) {
-      latest.set(job, progress);
-      if (!live.redraws) plain(job, progress);
+    update(module, progress) {
+      latest.set(module, progress);
+      if (!live.redraws) plain(module, progress);
       else live.show([...latest].map(([name, state]) => line(name, state)));
     },
     say: (text) => live.say(text),

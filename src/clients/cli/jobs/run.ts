@@ -1,27 +1,27 @@
-/** `mete run`: runs a job on an existing cluster, or with `--local` on a temporary one. */
+/** `mete run`: runs a module on an existing cluster, or with `--local` on a temporary one. */
 import { MeteError } from '../../../base/errors.js';
 import { startTimer } from '../../../base/long-timer.js';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../../daemon/settings/run-settings.js';
 import { UP_SETTINGS } from '../../../daemon/settings/up-settings.js';
-import type { JobOutcome } from '../../../framework/modules/shell/job-outcome.js';
+import type { ModuleOutcome } from '../../../framework/modules/shell/module-outcome.js';
 import type { Masters } from '../../../framework/driver/shell/master-source.js';
-import { runJob, type RunJobOptions } from '../../../framework/modules/shell/run-job.js';
-import type { JobProgress } from '../../../framework/modules/core/job-state.js';
+import { runModule, type RunModuleOptions } from '../../../framework/modules/shell/run-module.js';
+import type { ModuleProgress } from '../../../framework/modules/core/module-state.js';
 import { WaitNotice } from '../../../framework/driver/shell/wait-notice.js';
 import { msOf } from '../../../framework/task/core/template.js';
 import { clientLog } from '../client-log.js';
 import { inContext } from '../contexts/choose-cluster.js';
 import { splitFlags } from './command-flags.js';
-import { describeJob } from './describe-job.js';
+import { describeModule } from './describe-module.js';
 import { moduleFlagsOf } from './module-flags.js';
-import { createJobProgress } from './progress.js';
-import { jobArguments } from './arguments.js';
+import { createModuleProgress } from './progress.js';
+import { moduleArguments } from './arguments.js';
 import { cancellable } from '../interrupts.js';
 import { withReachableMaster } from '../reach-master.js';
 import { explainsWaiting } from './waiting.js';
-import { jobOptions, type JobRequest, report } from './run-job.js';
+import { moduleOptions, type ModuleRequest, report } from './run-module.js';
 import { configOf } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { hasCredentials, ownEnvironment } from '../../../daemon/local-cluster.js';
@@ -29,12 +29,12 @@ import { startCluster } from '../daemons/up.js';
 
 type Flags = Readonly<Record<string, unknown>>;
 
-/** The job request from the flags that are not settings of the framework. */
-function requestOf(job: string, rest: readonly string[], flags: Flags, { driver }: CommandContext): JobRequest {
+/** The module request from the flags that are not settings of the framework. */
+function requestOf(module: string, rest: readonly string[], flags: Flags, { driver }: CommandContext): ModuleRequest {
   const { input, copies, out } = flags;
   return {
-    job,
-    options: jobArguments(rest),
+    module,
+    options: moduleArguments(rest),
     inputs: driver?.inputs ?? (input as string[] | undefined),
     copies: copies === undefined ? undefined : wholeNumber('--copies', copies),
     out: out as string | undefined,
@@ -52,15 +52,15 @@ function wholeNumber(field: string, value: unknown): number {
   });
 }
 
-/** Returns the exit code of the job. */
+/** Returns the exit code of the module. */
 export async function runCommand(
-  job: string,
+  module: string,
   rest: readonly string[],
   flags: Flags,
   context: CommandContext,
 ): Promise<number> {
   if (rest.includes('--describe')) {
-    context.out(await describeJob(job));
+    context.out(await describeModule(module));
     return 0;
   }
   const { input: _input, copies: _copies, out: _out, agents, resources, ...others } = flags;
@@ -80,10 +80,10 @@ export async function runCommand(
       hint: 'write mete run --image IMAGE -- COMMAND',
     });
   }
-  const request = { ...requestOf(job, rest, flags, context), flags: own };
+  const request = { ...requestOf(module, rest, flags, context), flags: own };
   if (hasDriver) {
-    const { detachJob } = await import('./detached/detach-job.js');
-    return detachJob({ request, rest, config, driverResources, isDetached, fields, agents, resources }, context);
+    const { detachModule } = await import('./detached/detach-module.js');
+    return detachModule({ request, rest, config, driverResources, isDetached, fields, agents, resources }, context);
   }
   return cancellable((cancel) =>
     config.local
@@ -91,10 +91,10 @@ export async function runCommand(
       : runOn(config.master ?? [DEFAULT_MASTER], request, config, context, cancel));
 }
 
-/** Runs a job on a temporary cluster with agents of this `size`. */
+/** Runs a module on a temporary cluster with agents of this `size`. */
 async function runLocally(
   size: { readonly agents: unknown; readonly resources: unknown },
-  request: JobRequest,
+  request: ModuleRequest,
   config: RunConfiguration,
   context: CommandContext,
   cancel: AbortController,
@@ -113,15 +113,18 @@ async function runLocally(
   }
 }
 
-/** Options of the driver of a detached job, which delivers the outcome itself. */
-function driverOptions({ driver }: CommandContext, deliver: (outcome: JobOutcome) => void): Partial<RunJobOptions> {
+/** Options of the driver of a detached module, which delivers the outcome itself. */
+function driverOptions(
+  { driver }: CommandContext,
+  deliver: (outcome: ModuleOutcome) => void,
+): Partial<RunModuleOptions> {
   if (driver === undefined) return {};
   const { credential } = driver;
   return { driver: { ...driver, deliver }, ...(credential === null ? {} : { credential }) };
 }
 
-/** A job waits while none of its tasks runs; its log has told the reason if no agent is large enough. */
-function noteWaiting(notice: WaitNotice, state: JobProgress): void {
+/** A module waits while none of its tasks runs; its log has told the reason if no agent is large enough. */
+function noteWaiting(notice: WaitNotice, state: ModuleProgress): void {
   const { frameworkId, subscribed, blockedReason, runningTasks, doneUnits, totalUnits } = state;
   if (blockedReason !== '' || doneUnits >= totalUnits) notice.end();
   else if (frameworkId === null || !subscribed || runningTasks > 0) notice.stop();
@@ -131,8 +134,8 @@ function noteWaiting(notice: WaitNotice, state: JobProgress): void {
 interface TimeLimit {
   /** Only the first call counts. */
   start(): void;
-  /** A job that the limit has cancelled has failed. */
-  end(outcome: JobOutcome): JobOutcome;
+  /** A module that the limit has cancelled has failed. */
+  end(outcome: ModuleOutcome): ModuleOutcome;
 }
 
 function timeLimit(timeout: string | undefined, cancel: AbortController): TimeLimit {
@@ -150,30 +153,30 @@ function timeLimit(timeout: string | undefined, cancel: AbortController): TimeLi
   };
 }
 
-/** Runs a job on a cluster; aborting `cancel` cancels it. */
+/** Runs a module on a cluster; aborting `cancel` cancels it. */
 async function runOn(
   masters: Masters,
-  request: JobRequest,
+  request: ModuleRequest,
   config: RunConfiguration,
   context: CommandContext,
   cancel: AbortController,
 ): Promise<number> {
-  const progress = createJobProgress([request.job], context);
+  const progress = createModuleProgress([request.module], context);
   const log = await clientLog('run', config, (line) => progress.say(line));
   let code = null as number | null;
   let notice = new WaitNotice(undefined);
   const limit = timeLimit(request.flags?.timeout, cancel);
-  const deliver = (outcome: JobOutcome): number => {
+  const deliver = (outcome: ModuleOutcome): number => {
     progress.close();
-    return (code = report(request.job, limit.end(outcome), context));
+    return (code = report(request.module, limit.end(outcome), context));
   };
   try {
-    const options: RunJobOptions = {
-      ...jobOptions(request, config, masters, context, (text) => progress.say(`mete: ${text}`)),
+    const options: RunModuleOptions = {
+      ...moduleOptions(request, config, masters, context, (text) => progress.say(`mete: ${text}`)),
       ...driverOptions(context, deliver),
       signal: cancel.signal,
       onProgress: (state) => {
-        progress.update(request.job, state);
+        progress.update(request.module, state);
         noteWaiting(notice, state);
         if (state.runningTasks + state.finishedTasks > 0) limit.start();
       },
@@ -182,8 +185,8 @@ async function runOn(
     const { credential = null, tls = null } = options;
     notice = new WaitNotice(explainsWaiting(masters, credential, tls, (line) => progress.say(line)));
     const outcome = await (config.connectTimeoutMs === undefined
-      ? withReachableMaster(masters, cancel, () => runJob(options))
-      : runJob(options));
+      ? withReachableMaster(masters, cancel, () => runModule(options))
+      : runModule(options));
     return code ?? deliver(outcome);
   } finally {
     notice.end();

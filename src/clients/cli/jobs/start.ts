@@ -9,11 +9,11 @@ import { packageFolder } from '../../../base/package-folder.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { RUN_SETTINGS } from '../../../daemon/settings/run-settings.js';
 import type { UpConfiguration } from '../../../daemon/settings/up-settings.js';
-import type { JobOutcome } from '../../../framework/modules/shell/job-outcome.js';
-import { runJob } from '../../../framework/modules/shell/run-job.js';
-import { createJobProgress } from './progress.js';
+import type { ModuleOutcome } from '../../../framework/modules/shell/module-outcome.js';
+import { runModule } from '../../../framework/modules/shell/run-module.js';
+import { createModuleProgress } from './progress.js';
 import { cancellable } from '../interrupts.js';
-import { jobOptions, type JobRequest, report } from './run-job.js';
+import { moduleOptions, type ModuleRequest, report } from './run-module.js';
 import { untilStopped, urlOf } from '../../../daemon/lifecycle.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { startCluster, upConfigOf } from '../daemons/up.js';
@@ -24,27 +24,27 @@ const COPIES = 50;
 
 const NOVEL = join(packageFolder(), 'data/anna-karenina.txt');
 
-const JOBS: readonly JobRequest[] = [
-  { job: 'pi', options: { tasks: 20, points: 2_000_000 }, inputs: undefined, copies: undefined, out: undefined },
-  { job: 'wordcount', options: { top: 10 }, inputs: [NOVEL], copies: COPIES, out: undefined },
+const MODULES: readonly ModuleRequest[] = [
+  { module: 'pi', options: { tasks: 20, points: 2_000_000 }, inputs: undefined, copies: undefined, out: undefined },
+  { module: 'wordcount', options: { top: 10 }, inputs: [NOVEL], copies: COPIES, out: undefined },
 ];
 
-async function runJobs(
-  jobs: readonly JobRequest[],
+async function runModules(
+  modules: readonly ModuleRequest[],
   master: string,
   { tlsCert, tlsKey, tlsCa, tlsVerify, tlsCurves }: UpConfiguration,
   signal: AbortSignal,
   context: CommandContext,
-): Promise<JobOutcome[]> {
+): Promise<ModuleOutcome[]> {
   const config = loadConfig(RUN_SETTINGS, { tlsCert, tlsKey, tlsCa, tlsVerify, tlsCurves }, {}, undefined);
-  const progress = createJobProgress(jobs.map(({ job }) => job), context);
+  const progress = createModuleProgress(modules.map(({ module }) => module), context);
   try {
     return await Promise.all(
-      jobs.map((request) =>
-        runJob({
-          ...jobOptions(request, config, [master], { environment: {} }),
+      modules.map((request) =>
+        runModule({
+          ...moduleOptions(request, config, [master], { environment: {} }),
           signal,
-          onProgress: (state) => progress.update(request.job, state),
+          onProgress: (state) => progress.update(request.module, state),
         }),
       ),
     );
@@ -68,10 +68,10 @@ export async function startDemonstration(flags: Flags, context: CommandContext):
   try {
     out(`Started a master at ${url} and ${counted(config.agents, 'agent')}.`);
     out(`Running two frameworks: π from 20 × 2,000,000 random points, and a word count of ${COPIES} novels.\n`);
-    const outcomes = await runJobs(JOBS, isSecure ? url : cluster.master, config, stop.signal, context);
+    const outcomes = await runModules(MODULES, isSecure ? url : cluster.master, config, stop.signal, context);
     let worst: number = ExitCode.OK;
     outcomes.forEach((outcome, i) => {
-      worst = Math.max(worst, report(JOBS[i]!.job, outcome, context));
+      worst = Math.max(worst, report(MODULES[i]!.module, outcome, context));
       out('');
     });
     if (once === true || worst !== ExitCode.OK) return worst;

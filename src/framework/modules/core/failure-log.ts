@@ -1,6 +1,6 @@
 /** Logs the failures of pieces. Equal failures are summarized with a count. */
-import type { JobEffects } from './job-events.js';
-import type { JobState, Piece, TaskFailure } from './job-state.js';
+import type { ModuleEffects } from './module-events.js';
+import type { ModuleState, Piece, TaskFailure } from './module-state.js';
 
 /** One text for each distinct failure, keyed by the failure. */
 function summarize(failureLog: readonly TaskFailure[]): Map<string, string> {
@@ -17,26 +17,26 @@ export function failureTexts(failureLog: readonly TaskFailure[]): string[] {
   return [...summarize(failureLog).values()];
 }
 
-/** Records a failure. It becomes a warning when the job ends, or when the piece succeeds. */
-export function recordFailure(piece: Piece, failure: TaskFailure, effects: JobEffects): void {
+/** Records a failure. It becomes a warning when the module ends, or when the piece succeeds. */
+export function recordFailure(piece: Piece, failure: TaskFailure, effects: ModuleEffects): void {
   piece.failureLog.push(failure);
   effects.push({ type: 'Log', level: 'info', text: `${failure.where}: ${failure.what}` });
 }
 
 /** Records the loss of a task and warns at once, since an executor or agent may be gone for long. */
-export function recordLoss(state: JobState, piece: Piece, failure: TaskFailure, effects: JobEffects): void {
+export function recordLoss(state: ModuleState, piece: Piece, failure: TaskFailure, effects: ModuleEffects): void {
   piece.failureLog.push(failure);
   logOnce(state, failure.what, `${failure.where}: ${failure.what}`, effects);
 }
 
 /** The piece succeeded: logs its earlier failures. */
-export function logRecovered(state: JobState, piece: Piece, effects: JobEffects): void {
+export function logRecovered(state: ModuleState, piece: Piece, effects: ModuleEffects): void {
   for (const [what, text] of summarize(piece.failureLog)) {
     logOnce(state, what, `succeeded after a retry: ${text}`, effects);
   }
 }
 
-function logOnce(state: JobState, what: string, text: string, effects: JobEffects): void {
+function logOnce(state: ModuleState, what: string, text: string, effects: ModuleEffects): void {
   effects.push({ type: 'Log', level: state.loggedFailures.has(what) ? 'info' : 'warn', text });
   state.loggedFailures.add(what);
 }

@@ -1,6 +1,6 @@
 /**
  * Matches pieces to offers. Each offer is filled with as many tasks as fit, round-robin over all offers so that work
- * spreads. The rest is returned at once; no offer is held. With nothing to launch the job suppresses offers; when a
+ * spreads. The rest is returned at once; no offer is held. With nothing to launch the module suppresses offers; when a
  * piece must be relaunched it revives them.
  */
 import { REFUSE_SECONDS } from '../../../base/mesos-defaults.js';
@@ -13,9 +13,11 @@ import type { Resources } from '../../../resources/resources.js';
 import { executorTaskOf } from '../../task/core/task-info.js';
 import * as template from '../../task/core/template.js';
 import { call } from '../../driver/core/calls.js';
-import { jobDemand } from './job-demand.js';
-import type { JobEffects } from './job-events.js';
-import { agentOf, JOB_TIMERS, type JobState, newPiece, type Piece, setSpeculation, wantsOffers } from './job-state.js';
+import { moduleDemand } from './module-demand.js';
+import type { ModuleEffects } from './module-events.js';
+import {
+  agentOf, MODULE_TIMERS, type ModuleState, newPiece, type Piece, setSpeculation, wantsOffers,
+} from './module-state.js';
 import { nextSpan } from './work-splitter.js';
 
 /** Most tasks of one ACCEPT, which bounds the message size. */
@@ -35,9 +37,9 @@ interface OpenOffer {
 }
 
 /** Accepts or declines every offer. */
-export function matchOffers(state: JobState, offers: readonly OfferMessage[], effects: JobEffects): void {
+export function matchOffers(state: ModuleState, offers: readonly OfferMessage[], effects: ModuleEffects): void {
   const { scheduler, config } = state;
-  if (state.awaitsOffers) effects.push({ type: 'ClearTimer', timer: JOB_TIMERS.offers });
+  if (state.awaitsOffers) effects.push({ type: 'ClearTimer', timer: MODULE_TIMERS.offers });
   state.awaitsOffers = false;
   const suitable = wantsOffers(state) ? offers.filter((offer) => template.mayRunOn(config.task, offer)) : [];
   const openOffers = suitable.map((offer) => toOpenOffer(state, offer));
@@ -59,7 +61,7 @@ export function matchOffers(state: JobState, offers: readonly OfferMessage[], ef
 }
 
 /** Sends SUPPRESS or REVIVE if the demand for offers has changed. */
-export function updateSuppression(state: JobState, effects: JobEffects): void {
+export function updateSuppression(state: ModuleState, effects: ModuleEffects): void {
   if (state.ended) return;
   const suppressed = state.scheduler.suppressedRoles.length > 0;
   const wanted = wantsOffers(state);
@@ -68,12 +70,12 @@ export function updateSuppression(state: JobState, effects: JobEffects): void {
   else call(state.scheduler, { type: 'SUPPRESS' }, effects);
 }
 
-function revive(state: JobState, effects: JobEffects): void {
-  call(state.scheduler, { type: 'REVIVE', demand: jobDemand(state) }, effects);
+function revive(state: ModuleState, effects: ModuleEffects): void {
+  call(state.scheduler, { type: 'REVIVE', demand: moduleDemand(state) }, effects);
 }
 
 /** No agent can run a task. The first request is a task that starts its executor. */
-export function demandUnmet(state: JobState, requests: readonly UnmetRequest[], effects: JobEffects): void {
+export function demandUnmet(state: ModuleState, requests: readonly UnmetRequest[], effects: ModuleEffects): void {
   const found = requests.find(({ request }) => request === 0);
   if (found !== undefined) setBlockedReason(state, `no agent can run a task: it ${found.message}`, effects);
 }
@@ -90,14 +92,14 @@ const NO_OFFERS_MS = 5000;
  * Sets a timer for the next offer after resources were released. Mesos allocates in batches, up to a second apart;
  * REVIVE triggers an allocation at once. A master that offers in time gets no REVIVE.
  */
-export function awaitOffers(state: JobState, effects: JobEffects): void {
+export function awaitOffers(state: ModuleState, effects: ModuleEffects): void {
   if (state.awaitsOffers || !wantsOffers(state)) return;
   state.awaitsOffers = true;
   const waitMs = state.attempts.size === 0 && state.launchedTasks === 0 ? NO_OFFERS_MS : PROMPT_MS;
-  effects.push({ type: 'SetTimer', timer: JOB_TIMERS.offers, atMs: state.scheduler.nowMs + waitMs });
+  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.offers, atMs: state.scheduler.nowMs + waitMs });
 }
 
-export function offersTimerFired(state: JobState, effects: JobEffects): void {
+export function offersTimerFired(state: ModuleState, effects: ModuleEffects): void {
   state.awaitsOffers = false;
   if (state.scheduler.phase !== 'SUBSCRIBED' || !wantsOffers(state)) return;
   if (state.attempts.size === 0 && state.launchedTasks === 0 && state.blockedReason === '') {
@@ -106,21 +108,21 @@ export function offersTimerFired(state: JobState, effects: JobEffects): void {
   revive(state, effects);
 }
 
-function needsText({ config: { task } }: JobState): string {
+function needsText({ config: { task } }: ModuleState): string {
   const attributes = Object.entries(task.constraints ?? {}).map(([name, value]) => `; ${name}=${value}`);
   return template.needsOf(task).toString() + attributes.join('');
 }
 
-function setBlockedReason(state: JobState, text: string, effects: JobEffects): void {
+function setBlockedReason(state: ModuleState, text: string, effects: ModuleEffects): void {
   if (text !== '' && text !== state.blockedReason) effects.push({ type: 'Log', level: 'warn', text });
   state.blockedReason = text;
 }
 
-function executorNeeds(state: JobState): Resources {
+function executorNeeds(state: ModuleState): Resources {
   return resourcesFromMessages(state.config.executor.resources ?? []);
 }
 
-function toOpenOffer(state: JobState, offer: OfferMessage): OpenOffer {
+function toOpenOffer(state: ModuleState, offer: OfferMessage): OpenOffer {
   const agent = agentOf(state, offer.agentId);
   const { executorId } = state.config.executor;
   // The offer lists the executors that run. An executor launched by a rejected ACCEPT is not among them.
@@ -135,7 +137,7 @@ function toOpenOffer(state: JobState, offer: OfferMessage): OpenOffer {
 }
 
 /** Logs once why no task can start: every offer is too small for one task. */
-function updateBlockedReason(state: JobState, openOffers: readonly OpenOffer[], effects: JobEffects): void {
+function updateBlockedReason(state: ModuleState, openOffers: readonly OpenOffer[], effects: ModuleEffects): void {
   const [first] = openOffers;
   if (first === undefined) return;
   const stuck = state.attempts.size === 0 && openOffers.every((openOffer) => openOffer.freeSlots === 0);
@@ -147,7 +149,7 @@ function updateBlockedReason(state: JobState, openOffers: readonly OpenOffer[], 
 }
 
 /** Adds one task to each offer in turn until nothing fits or nothing is left. */
-function fill(state: JobState, openOffers: readonly OpenOffer[]): void {
+function fill(state: ModuleState, openOffers: readonly OpenOffer[]): void {
   let slots = openOffers.reduce((sum, openOffer) => sum + openOffer.freeSlots, 0);
   // A task whose result waits to be merged has ended.
   for (const { piece } of state.attempts.values()) if (piece.state !== 'merging') slots++;
@@ -167,7 +169,7 @@ function fill(state: JobState, openOffers: readonly OpenOffer[]): void {
 }
 
 /** The next piece for an agent: first one to relaunch, then a new one, then a speculative attempt. */
-function pickPiece(state: JobState, agentId: AgentId, slots: number): Piece | null {
+function pickPiece(state: ModuleState, agentId: AgentId, slots: number): Piece | null {
   if (isAvoided(state, agentId)) return null;
   const again = state.waiting.findIndex((piece) => mayRunOn(state, piece, agentId));
   if (again >= 0) return state.waiting.splice(again, 1)[0]!;
@@ -176,7 +178,7 @@ function pickPiece(state: JobState, agentId: AgentId, slots: number): Piece | nu
   return state.speculationWanted > 0 ? speculateOn(state, agentId) : null;
 }
 
-function speculateOn(state: JobState, agentId: AgentId): Piece | null {
+function speculateOn(state: ModuleState, agentId: AgentId): Piece | null {
   for (const piece of state.pieces.values()) {
     if (piece.speculation !== 'wanted' || runsOn(state, piece, agentId)) continue;
     setSpeculation(state, piece, 'launched');
@@ -186,7 +188,7 @@ function speculateOn(state: JobState, agentId: AgentId): Piece | null {
 }
 
 /** Whether to skip an agent: tasks keep failing there and another agent is available. */
-function isAvoided(state: JobState, agentId: AgentId): boolean {
+function isAvoided(state: ModuleState, agentId: AgentId): boolean {
   const { avoidUntilMs, unusableUntilMs } = agentOf(state, agentId);
   if (unusableUntilMs > state.scheduler.nowMs) return true;
   if (avoidUntilMs <= state.scheduler.nowMs) return false;
@@ -195,18 +197,18 @@ function isAvoided(state: JobState, agentId: AgentId): boolean {
 }
 
 /** A piece returns to an agent on which it failed only if it failed on all, or has waited too long. */
-function mayRunOn(state: JobState, piece: Piece, agentId: AgentId): boolean {
+function mayRunOn(state: ModuleState, piece: Piece, agentId: AgentId): boolean {
   if (!piece.avoid.has(agentId) || state.scheduler.nowMs - piece.waitingMs > OTHER_AGENT_WAIT_MS) return true;
   for (const id of state.agents.keys()) if (!piece.avoid.has(id)) return false;
   return true;
 }
 
-function runsOn(state: JobState, piece: Piece, agentId: AgentId): boolean {
+function runsOn(state: ModuleState, piece: Piece, agentId: AgentId): boolean {
   for (const taskId of piece.attempts) if (state.attempts.get(taskId)?.agentId === agentId) return true;
   return false;
 }
 
-function launch(state: JobState, piece: Piece, openOffer: OpenOffer): TaskInfo {
+function launch(state: ModuleState, piece: Piece, openOffer: OpenOffer): TaskInfo {
   const { agentId } = openOffer.offer;
   piece.launches++;
   piece.state = 'running';

@@ -1,13 +1,13 @@
 /**
- * Handles the end of a job's tasks. The result of a finished task is merged, once per piece. A piece whose task failed
- * or was lost is relaunched on another agent, up to a limit; then the job fails with the reasons.
+ * Handles the end of a module's tasks. The result of a finished task is merged, once per piece. A piece whose task
+ * failed or was lost is relaunched on another agent, up to a limit; then the module fails with the reasons.
  */
 import type { AgentId, ExecutorId } from '../../../protocol/schema/schema.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { call, stop } from '../../driver/core/calls.js';
 import { hasFailedToStart, needsKill, outcomeOf } from '../../task/core/outcome.js';
-import type { JobEffects, JobEnd } from './job-events.js';
-import { agentOf, type Attempt, isDone, type JobState, type Piece, setSpeculation } from './job-state.js';
+import type { ModuleEffects, ModuleEnd } from './module-events.js';
+import { agentOf, type Attempt, isDone, type ModuleState, type Piece, setSpeculation } from './module-state.js';
 import { awaitOffers, updateSuppression } from './match-offers.js';
 import { watchStragglers } from './stragglers.js';
 import { failureTexts, logRecovered, recordFailure, recordLoss } from './failure-log.js';
@@ -21,7 +21,7 @@ const EXECUTOR_END_MS = 2_000;
 /** Start latencies kept for percentiles. */
 const START_TIMES_KEPT = 1024;
 
-export function handleStatus(state: JobState, status: TaskStatus, effects: JobEffects): void {
+export function handleStatus(state: ModuleState, status: TaskStatus, effects: ModuleEffects): void {
   if (status.taskId === state.config.ownTaskId) return;
   const attempt = state.attempts.get(status.taskId);
   if (attempt === undefined) {
@@ -44,7 +44,7 @@ export function handleStatus(state: JobState, status: TaskStatus, effects: JobEf
 }
 
 /** A task reached TASK_RUNNING, possibly not for the first time. */
-function noteStart(state: JobState, attempt: Attempt): void {
+function noteStart(state: ModuleState, attempt: Attempt): void {
   const agent = agentOf(state, attempt.agentId);
   if (attempt.runningMs === null && agent.hasExecutor) {
     if (state.startTimesMs.length === START_TIMES_KEPT) state.startTimesMs.shift();
@@ -55,14 +55,14 @@ function noteStart(state: JobState, attempt: Attempt): void {
   agent.hasExecutor = true;
 }
 
-/** Kills a task that this job does not track: one of an earlier run, or of a completed piece. */
-function killUnknownTask(state: JobState, status: TaskStatus, effects: JobEffects): void {
+/** Kills a task that this module does not track: one of an earlier run, or of a completed piece. */
+function killUnknownTask(state: ModuleState, status: TaskStatus, effects: ModuleEffects): void {
   const { taskId, agentId } = status;
   if (!needsKill(status)) return;
   call(state.scheduler, { type: 'KILL', taskId, ...(agentId === undefined ? {} : { agentId }) }, effects);
 }
 
-function finished(state: JobState, attempt: Attempt, status: TaskStatus, effects: JobEffects): void {
+function finished(state: ModuleState, attempt: Attempt, status: TaskStatus, effects: ModuleEffects): void {
   const { piece, taskId, agentId } = attempt;
   // A status from reconciliation has no data. The executor repeats its own status until it is acknowledged.
   if (status.data === undefined && status.reason === 'REASON_RECONCILIATION') return;
@@ -79,7 +79,7 @@ function finished(state: JobState, attempt: Attempt, status: TaskStatus, effects
   effects.push({ type: 'MergeResult', piece: piece.id, taskId, agentId, from: piece.from, to: piece.to, data });
 }
 
-function ended(state: JobState, attempt: Attempt, status: TaskStatus, effects: JobEffects): void {
+function ended(state: ModuleState, attempt: Attempt, status: TaskStatus, effects: ModuleEffects): void {
   const end = outcomeOf(status);
   const { piece, agentId } = attempt;
   removeAttempt(state, attempt);
@@ -111,14 +111,14 @@ function ended(state: JobState, attempt: Attempt, status: TaskStatus, effects: J
   if (++agent.failuresInRow >= FAILURES_IN_ROW) agent.avoidUntilMs = state.scheduler.nowMs + AVOID_MS;
   const { maxFailures, maxLosses } = state.config;
   if (piece.state !== 'merging' && (piece.failures >= maxFailures || piece.losses >= maxLosses)) {
-    endJob(state, { type: 'failed', unavailable: false, reasons: failureTexts(piece.failureLog) }, effects);
+    endModule(state, { type: 'failed', unavailable: false, reasons: failureTexts(piece.failureLog) }, effects);
     return;
   }
   launchAgain(state, piece, agentId);
 }
 
 /** The work of an evicted piece is split anew, for the slots that are left. Neither piece nor agent has failed. */
-function splitAgain(state: JobState, piece: Piece): void {
+function splitAgain(state: ModuleState, piece: Piece): void {
   if (piece.state !== 'running' || piece.attempts.size > 0 || piece.failures + piece.losses > 0) {
     launchAgain(state, piece, null);
     return;
@@ -129,7 +129,7 @@ function splitAgain(state: JobState, piece: Piece): void {
 }
 
 /** Queues a piece again, unless another attempt is running or its result is being merged. */
-function launchAgain(state: JobState, piece: Piece, avoid: AgentId | null): void {
+function launchAgain(state: ModuleState, piece: Piece, avoid: AgentId | null): void {
   if (avoid !== null) piece.avoid.add(avoid);
   if (piece.state !== 'running') return;
   for (const taskId of piece.attempts) if (state.attempts.get(taskId)?.unreachable === false) return;
@@ -139,19 +139,19 @@ function launchAgain(state: JobState, piece: Piece, avoid: AgentId | null): void
   state.waiting.push(piece);
 }
 
-function dequeue(state: JobState, piece: Piece): void {
+function dequeue(state: ModuleState, piece: Piece): void {
   if (piece.state !== 'waiting') return;
   const at = state.waiting.indexOf(piece);
   if (at >= 0) state.waiting.splice(at, 1);
 }
 
-function removeAttempt(state: JobState, attempt: Attempt): void {
+function removeAttempt(state: ModuleState, attempt: Attempt): void {
   state.attempts.delete(attempt.taskId);
   attempt.piece.attempts.delete(attempt.taskId);
 }
 
 /** The part of a piece is merged. Its other attempts are killed. */
-export function resultMerged(state: JobState, id: number, runMs: number, effects: JobEffects): void {
+export function resultMerged(state: ModuleState, id: number, runMs: number, effects: ModuleEffects): void {
   const piece = state.pieces.get(id);
   if (piece === undefined || state.ended) return;
   state.pieces.delete(id);
@@ -167,12 +167,12 @@ export function resultMerged(state: JobState, id: number, runMs: number, effects
   state.finishedTasks++;
   state.lastResultMs = state.scheduler.nowMs;
   measure(state.splitter, piece.to - piece.from, runMs);
-  if (isDone(state)) endJob(state, { type: 'finished' }, effects);
+  if (isDone(state)) endModule(state, { type: 'finished' }, effects);
   else watchStragglers(state, effects);
 }
 
 /** An unusable result counts as a failure of the task. */
-export function resultRejected(state: JobState, id: number, reason: string, effects: JobEffects): void {
+export function resultRejected(state: ModuleState, id: number, reason: string, effects: ModuleEffects): void {
   const piece = state.pieces.get(id);
   if (piece === undefined || state.ended) return;
   piece.state = 'running';
@@ -186,7 +186,7 @@ export function resultRejected(state: JobState, id: number, reason: string, effe
     piece.avoid.add(attempt.agentId);
   }
   if (piece.failures >= state.config.maxFailures) {
-    endJob(state, { type: 'failed', unavailable: false, reasons: failureTexts(piece.failureLog) }, effects);
+    endModule(state, { type: 'failed', unavailable: false, reasons: failureTexts(piece.failureLog) }, effects);
     return;
   }
   launchAgain(state, piece, null);
@@ -194,17 +194,21 @@ export function resultRejected(state: JobState, id: number, reason: string, effe
 }
 
 /** An executor terminated, or an agent was lost. The master sends separate statuses for the tasks. */
-export function handleFailure(state: JobState, agentId: AgentId | undefined, executorId: ExecutorId | undefined): void {
+export function handleFailure(
+  state: ModuleState,
+  agentId: AgentId | undefined,
+  executorId: ExecutorId | undefined,
+): void {
   if (agentId === undefined) return;
   if (executorId === undefined) state.agents.delete(agentId);
   else if (executorId === state.config.executor.executorId) agentOf(state, agentId).hasExecutor = false;
 }
 
 /**
- * Ends the job: reports the result and ends the framework. A scheduler that runs as a task of its framework keeps it
+ * Ends the module: reports the result and ends the framework. A scheduler that runs as a task of its framework keeps it
  * until `ResultDelivered`, because the master kills the tasks of a framework that has ended.
  */
-export function endJob(state: JobState, end: JobEnd, effects: JobEffects): void {
+export function endModule(state: ModuleState, end: ModuleEnd, effects: ModuleEffects): void {
   if (!state.ended) effects.push({ type: 'JobEnded', end });
   state.ended = true;
   if (state.config.ownTaskId === undefined || end.type === 'cancelled') stop(state.scheduler, false, null, effects);

@@ -2,8 +2,8 @@
  * Speculative execution of stragglers. When everything is launched and a piece takes far longer than its size explains,
  * a second attempt starts on another agent, and the first result wins. A piece has at most one speculative attempt.
  */
-import type { JobEffects } from './job-events.js';
-import { JOB_TIMERS, type JobState, type Piece, setSpeculation } from './job-state.js';
+import type { ModuleEffects } from './module-events.js';
+import { MODULE_TIMERS, type ModuleState, type Piece, setSpeculation } from './module-state.js';
 import { updateSuppression } from './match-offers.js';
 import { speedOf } from './work-splitter.js';
 
@@ -12,19 +12,19 @@ const LATE_FACTOR = 3;
 const LATE_MS = 1000;
 
 /** Sets the timer of the straggler check if there is nothing else to launch. */
-export function watchStragglers(state: JobState, effects: JobEffects): void {
+export function watchStragglers(state: ModuleState, effects: ModuleEffects): void {
   if (state.ended || state.splitter.unassignedUnits > 0 || state.waiting.length > 0 || state.agents.size < 2) return;
-  effects.push({ type: 'SetTimer', timer: JOB_TIMERS.stragglers, atMs: state.scheduler.nowMs + LATE_MS });
+  effects.push({ type: 'SetTimer', timer: MODULE_TIMERS.stragglers, atMs: state.scheduler.nowMs + LATE_MS });
 }
 
-export function stragglerTimerFired(state: JobState, effects: JobEffects): void {
+export function stragglerTimerFired(state: ModuleState, effects: ModuleEffects): void {
   if (state.ended || state.splitter.unassignedUnits > 0 || state.waiting.length > 0) return;
   for (const piece of state.pieces.values()) if (isLate(state, piece)) setSpeculation(state, piece, 'wanted');
   updateSuppression(state, effects);
   watchStragglers(state, effects);
 }
 
-function isLate(state: JobState, piece: Piece): boolean {
+function isLate(state: ModuleState, piece: Piece): boolean {
   const { splitter, scheduler } = state;
   const speed = speedOf(splitter);
   if (piece.state !== 'running' || piece.speculation !== 'none') return false;

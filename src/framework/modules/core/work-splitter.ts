@@ -5,7 +5,7 @@
  * upper bound limits the loss when a task fails and lets other frameworks get resources.
  */
 
-/** The parts of a job's `Work` used by the scheduler. */
+/** The parts of a module's `Work` used by the scheduler. */
 export interface WorkShape {
   readonly units: number;
   readonly unit: string;
@@ -52,7 +52,7 @@ export function createWorkSplitter(shape: WorkShape, done: readonly Span[] = [])
   return { shape, unassigned, unassignedUnits, measuredUnits: 0, measuredMs: 0 };
 }
 
-/** Units per millisecond of one slot: measured, else estimated by the job; null if unknown. */
+/** Units per millisecond of one slot: measured, else estimated by the module; null if unknown. */
 export function speedOf(splitter: WorkSplitter): number | null {
   if (splitter.measuredMs > 0) return splitter.measuredUnits / splitter.measuredMs;
   const { unitsPerSecond } = splitter.shape;
@@ -91,7 +91,7 @@ export function returnSpan(splitter: WorkSplitter, { from, to }: Span): void {
   splitter.unassignedUnits += to - from;
 }
 
-/** The end of a piece. The job can move it with `boundary`. */
+/** The end of a piece. The module can move it with `boundary`. */
 function endOf(shape: WorkShape, { from, to: end }: Span, to: number): number {
   const wanted = shape.boundary?.(from, to) ?? to;
   return wanted > from ? Math.min(wanted, end) : to;
@@ -103,7 +103,7 @@ function pieceUnits(splitter: WorkSplitter, slots: number): number {
   const guided = splitter.unassignedUnits / (2 * Math.max(1, slots));
   const speed = speedOf(splitter);
   const most = speed === null ? (splitter.shape.units / Math.max(1, slots)) * FIRST_SHARE : speed * MAX_TASK_MS;
-  // Only a measured speed sets a lower bound: the job's estimate may be far too high.
+  // Only a measured speed sets a lower bound: the module's estimate may be far too high.
   const least = speed === null || splitter.measuredMs === 0 ? 0 : speed * MIN_TASK_MS;
   const steps = Math.round(Math.max(Math.min(guided, most), least) / stepUnits);
   return Math.max(1, Math.min(steps, Math.floor(maxUnits / stepUnits))) * stepUnits;

@@ -1,8 +1,8 @@
 /**
- * Bundles a job into one file: esbuild compiles the user's module and its imports into one ES module, whose default
- * export is the job and whose name is its SHA-256. The framework loads this file for `split`, `merge` and `finish`;
- * executors load it for `run`. The import `mete` is replaced by the small part that jobs need (src/modules/job-api.ts),
- * so that agents do not download the whole package.
+ * Bundles a module into one file: esbuild compiles it and its imports into one ES module, whose default
+ * export is its definition and whose name is its SHA-256. The framework loads this file for `split`, `merge` and
+ * `finish`; executors load it for `run`. The import `mete` is replaced by the small part that modules need
+ * (src/modules/module-api.ts), so that agents do not download the whole package.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -12,13 +12,13 @@ import { pathToFileURL } from 'node:url';
 import { build, type BuildFailure, type Message, type Plugin, type StdinOptions } from 'esbuild';
 import { MeteError } from '../../../base/errors.js';
 import { modulePath } from '../../../base/package-folder.js';
-import type { AnyJob } from '../../../modules/job.js';
-import { jobOf } from '../../../modules/job-module.js';
+import type { AnyModule } from '../../../modules/definition.js';
+import { definitionOf } from '../../../modules/check-module.js';
 import { importRules, OWN_PLACE, type Packages, SOURCE_FILES } from './bundle-plugins.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 
-export interface JobBundle {
-  readonly job: AnyJob;
+export interface ModuleBundle {
+  readonly module: AnyModule;
   readonly sha256: string;
   readonly code: Uint8Array;
   /** Its source map. */
@@ -29,17 +29,17 @@ export interface JobBundle {
   readonly mapStack: StackMapper;
 }
 
-/** Built-in jobs by name. */
+/** Built-in modules by name. */
 const BUILT_IN: Readonly<Record<string, string>> = { pi: 'modules/pi', wordcount: 'modules/wordcount' };
 
-/** The module that jobs get for `import 'mete'`. */
-const JOB_API = 'modules/job-api';
+/** What modules get for `import 'mete'`. */
+const MODULE_API = 'modules/module-api';
 
 /** The largest bundle, in bytes. */
 const MAX_CODE_BYTES = 64 * 1024 * 1024;
 
-/** The names of the built-in jobs. */
-export function builtInJobs(): string[] {
+/** The names of the built-in modules. */
+export function builtInModules(): string[] {
   return Object.keys(BUILT_IN);
 }
 
@@ -51,42 +51,42 @@ function isProgram(path: string): boolean {
   return interpreter !== undefined && !/\b(?:node|tsx|ts-node|bun|deno)\b/.test(interpreter);
 }
 
-/** Path of a job's module. `job` is the name of a built-in job or a file. Throws MeteError INVALID_ARGUMENT. */
-export function jobPath(job: string): string {
-  if (Object.hasOwn(BUILT_IN, job)) return modulePath(BUILT_IN[job]!);
-  const path = resolve(job);
+/** Path of a module. `module` is the name of a built-in module or a file. Throws MeteError INVALID_ARGUMENT. */
+export function entryPath(module: string): string {
+  if (Object.hasOwn(BUILT_IN, module)) return modulePath(BUILT_IN[module]!);
+  const path = resolve(module);
   if (existsSync(path)) {
     if (!isProgram(path)) return path;
-    const hint = `mete run -- ${job} runs it as a command, if the agents have it`;
-    throw refusal(job, 'it is a program, not a JavaScript or TypeScript module', hint);
+    const hint = `mete run -- ${module} runs it as a command, if the agents have it`;
+    throw refusal(module, 'it is a program, not a JavaScript or TypeScript module', hint);
   }
-  const jobs = builtInJobs().join(', ');
-  const hint = `give one of ${jobs}, or the path of a job module; mete run -- ${job} runs a command`;
-  throw refusal(job, 'no such job or file', hint);
+  const modules = builtInModules().join(', ');
+  const hint = `give one of ${modules}, or the path of a job module; mete run -- ${module} runs a command`;
+  throw refusal(module, 'no such job or file', hint);
 }
 
-/** Bundles a job, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
-export async function bundleJob(job: string, directory: string): Promise<JobBundle> {
-  const path = jobPath(job);
-  const { code, map, sources } = await bundleModule(path, !Object.hasOwn(BUILT_IN, job));
-  checkSize(job, code);
+/** Bundles a module, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
+export async function bundleModule(module: string, directory: string): Promise<ModuleBundle> {
+  const path = entryPath(module);
+  const { code, map, sources } = await bundleFile(path, !Object.hasOwn(BUILT_IN, module));
+  checkSize(module, code);
   const sha256 = createHash('sha256').update(code).digest('hex');
   const file = join(directory, `${sha256}.mjs`);
   await writeFile(file, code);
   const mapStack = createStackMapper(`${sha256}.mjs`, map, process.cwd());
-  return { job: await load(file, job, mapStack), sha256, code, map, sources, mapStack };
+  return { module: await load(file, module, mapStack), sha256, code, map, sources, mapStack };
 }
 
-function checkSize(job: string, code: Uint8Array): void {
+function checkSize(module: string, code: Uint8Array): void {
   if (code.length <= MAX_CODE_BYTES) return;
   const reason = `its bundle has ${code.length} bytes, more than ${MAX_CODE_BYTES}`;
-  throw refusal(job, reason, 'pass data as input files instead');
+  throw refusal(module, reason, 'pass data as input files instead');
 }
 
-type Bundled = Pick<JobBundle, 'code' | 'map' | 'sources'>;
+type Bundled = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
 
-function bundleModule(path: string, keepNames: boolean): Promise<Bundled> {
-  // The job is the default export or the module itself. Executors always find it in the default export.
+function bundleFile(path: string, keepNames: boolean): Promise<Bundled> {
+  // The definition is the default export or the module itself. Executors always find it in the default export.
   const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
   const stdin = { contents, resolveDir: process.cwd(), loader: 'js' } as const;
   return bundleSource(path, stdin, { keepNames, plugins: [OWN_IMPORTS, importRules(null)] });
@@ -100,7 +100,7 @@ export async function bundleText(
   name: string,
   source: StdinOptions,
   packages: Packages,
-): Promise<Pick<JobBundle, 'code' | 'sha256' | 'sources' | 'mapStack'>> {
+): Promise<Pick<ModuleBundle, 'code' | 'sha256' | 'sources' | 'mapStack'>> {
   const plugins = [importRules(packages)];
   const { code, map, sources } = await bundleSource(name, source, { keepNames: true, plugins });
   checkSize(name, code);
@@ -153,7 +153,7 @@ const REQUIRE_FOR_CJS =
   'const require = meteCreateRequire(import.meta.url);';
 
 /** A bundle as a module that can be bundled again, with its source map. */
-export function asModule({ code, map }: JobBundle): string {
+export function asModule({ code, map }: ModuleBundle): string {
   const text = Buffer.from(code).toString();
   const body = text.startsWith(REQUIRE_FOR_CJS) ? text.slice(REQUIRE_FOR_CJS.length) : text;
   const parsed = JSON.parse(map) as { readonly sources: readonly string[] };
@@ -165,7 +165,7 @@ export function asModule({ code, map }: JobBundle): string {
 const OWN_IMPORTS: Plugin = {
   name: 'mete',
   setup(set) {
-    set.onResolve({ filter: /^mete(\/jobs)?$/ }, () => ({ path: modulePath(JOB_API) }));
+    set.onResolve({ filter: /^mete(\/jobs)?$/ }, () => ({ path: modulePath(MODULE_API) }));
   },
 };
 
@@ -173,14 +173,14 @@ function messageText({ text, location }: Message): string {
   return location === null ? text : `${location.file}:${location.line}: ${text}`;
 }
 
-async function load(file: string, job: string, mapStack: StackMapper): Promise<AnyJob> {
+async function load(file: string, module: string, mapStack: StackMapper): Promise<AnyModule> {
   let exports: unknown;
   try {
     exports = await import(pathToFileURL(file).href);
   } catch (cause) {
-    throw refusal(job, `import failed: ${mapStack(thrownText(cause))}`, 'fix the module', cause);
+    throw refusal(module, `import failed: ${mapStack(thrownText(cause))}`, 'fix the module', cause);
   }
-  return jobOf(exports, job);
+  return definitionOf(exports, module);
 }
 
 function refusal(value: string, reason: string, hint: string, cause?: unknown): MeteError {

@@ -1,6 +1,7 @@
 /**
- * Resolves the inputs of a job: files, directories and glob patterns become a list of files with size and modification
- * time, sorted by path and without duplicates. Unreadable files and directories are errors before anything is launched.
+ * Resolves the inputs of a module: files, directories and glob patterns become a list of files with size and
+ * modification time, sorted by path and without duplicates. Unreadable files and directories are errors before anything
+ * is launched.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -11,7 +12,7 @@ import { glob, isDynamicPattern } from 'tinyglobby';
 import { pathOf } from '../../../base/file-names.js';
 import { compareUtf8 } from '../../../base/utf8.js';
 import { MeteError } from '../../../base/errors.js';
-import type { InputFile } from '../../../modules/job.js';
+import type { InputFile } from '../../../modules/definition.js';
 import { completeReads } from './complete-reads.js';
 import { withoutLinkLoops } from './link-loops.js';
 

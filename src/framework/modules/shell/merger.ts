@@ -1,31 +1,31 @@
 /**
  * Merges results as they arrive. Small results are part of the status. Large ones are read from files one at a time, so
  * that at most one part is in memory beside the sum. An invalid result is rejected before it changes the sum. An error
- * in the job's `start` or `merge` ends the job, since the sum is then unreliable.
+ * in the module's `start` or `merge` ends the module, since the sum is then unreliable.
  */
 import { MeteError } from '../../../base/errors.js';
-import { checkTaskResult } from '../../../modules/job-task.js';
-import type { AnyJob } from '../../../modules/job.js';
+import { checkTaskResult } from '../../../modules/module-task.js';
+import type { AnyModule } from '../../../modules/definition.js';
 import { unpackInPlace } from '../../../protocol/codec/pack.js';
-import type { JobInput, MergeResult } from '../core/job-events.js';
-import type { JobServer } from './job-server.js';
+import type { ModuleInput, MergeResult } from '../core/module-events.js';
+import type { ModuleServer } from './module-server.js';
 import { type StackMapper, thrownText } from './stack-mapper.js';
 
 export interface MergerOptions {
-  readonly job: AnyJob;
+  readonly module: AnyModule;
   readonly options: never;
   /** Server with the large results. */
-  readonly server: Pick<JobServer, 'takeResult' | 'dropResult'>;
+  readonly server: Pick<ModuleServer, 'takeResult' | 'dropResult'>;
   readonly now: () => number;
-  /** Maps error stacks to the job's source files. */
+  /** Maps error stacks to the module's source files. */
   readonly mapStack: StackMapper;
   /** Receives ResultMerged and ResultRejected, and JobStopped if `start` or `merge` threw. */
-  readonly push: (event: JobInput) => unknown;
+  readonly push: (event: ModuleInput) => unknown;
 }
 
 export interface Merger {
   take(result: MergeResult): void;
-  /** The sum, or a promise of the initial one: undefined if the job has no `start`. */
+  /** The sum, or a promise of the initial one: undefined if the module has no `start`. */
   readonly sum: unknown;
   /** Time spent in `merge`, in milliseconds. */
   readonly mergeMs: number;
@@ -39,8 +39,8 @@ function messageOf(error: unknown): string {
  * Merges a part and returns the new sum. Throws MeteError if `merge` returned undefined: it may or may not have changed
  * the sum in place.
  */
-async function mergeInto(job: AnyJob, sum: unknown, part: unknown): Promise<unknown> {
-  const merged: unknown = await job.merge(sum, part);
+async function mergeInto(module: AnyModule, sum: unknown, part: unknown): Promise<unknown> {
+  const merged: unknown = await module.merge(sum, part);
   if (merged !== undefined) return merged;
   throw new MeteError('INVALID_ARGUMENT', {
     field: 'merge of the job',
@@ -51,10 +51,10 @@ async function mergeInto(job: AnyJob, sum: unknown, part: unknown): Promise<unkn
 }
 
 export function createMerger(options: MergerOptions): Merger {
-  const { job, server, now, push, mapStack } = options;
+  const { module, server, now, push, mapStack } = options;
   const waiting: MergeResult[] = [];
-  /** The job's `start` may be async, and may throw. */
-  const started = new Promise<unknown>((resolve) => resolve(job.start?.(options.options)));
+  /** The module's `start` may be async, and may throw. */
+  const started = new Promise<unknown>((resolve) => resolve(module.start?.(options.options)));
   let sum: unknown = started;
   let mergeMs = 0;
   let busy = false;
@@ -71,7 +71,7 @@ export function createMerger(options: MergerOptions): Merger {
     const startMs = performance.now();
     try {
       const before = await sum;
-      sum = before === undefined ? part : await mergeInto(job, before, part);
+      sum = before === undefined ? part : await mergeInto(module, before, part);
     } catch (error) {
       return stop('merge', error);
     }

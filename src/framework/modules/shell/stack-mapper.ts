@@ -1,5 +1,5 @@
 /**
- * Maps error stacks of a job's bundle to the user's source files and removes the frames of mete and Node. Executors
+ * Maps error stacks of a module's bundle to the user's source files and removes the frames of mete and Node. Executors
  * send stacks as text, so text is mapped; the source map stays in the framework process.
  */
 import { SourceMap, type SourceMapPayload } from 'node:module';

@@ -9,7 +9,7 @@ import { MeteError } from '../../../../base/errors.js';
 import { basicAuthorization } from '../../../../daemon/settings/credentials.js';
 import { download } from '../../../../containers/sandbox/download.js';
 import { DRIVER_FAILOVER_SECONDS } from '../../../../framework/driver/core/calls.js';
-import { builtInJobs } from '../../../../framework/modules/shell/bundle.js';
+import { builtInModules } from '../../../../framework/modules/shell/bundle.js';
 import type { FrameworkId, TaskId } from '../../../../protocol/schema/schema.js';
 import type { CommandContext } from '../../context.js';
 import { type HttpResponse, sendRequest } from '../../../../platform/tls/fetch.js';
@@ -122,7 +122,7 @@ async function listedInputs(): Promise<string[]> {
  */
 export async function runModuleDriver(words: readonly string[], context: CommandContext): Promise<number> {
   const [module = '', ...args] = words;
-  const path = builtInJobs().includes(module) ? module : resolve(module);
+  const path = builtInModules().includes(module) ? module : resolve(module);
   const environment = { METE_FAILOVER_TIMEOUT: `${DRIVER_FAILOVER_SECONDS}secs`, ...context.environment };
   const end = args.indexOf(END_OF_FLAGS);
   const [leading, rest] = [args.slice(0, Math.max(0, end)), args.slice(end + 1)];

@@ -1,0 +1,32 @@
+/** `mete run MODULE --describe`: prints the description, resources and options of a module. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { bundleModule } from '../../../framework/modules/shell/bundle.js';
+import type { AnyModule } from '../../../modules/definition.js';
+
+function flagOf(name: string): string {
+  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+function describe(module: AnyModule): string {
+  const needs = `resources per task: ${module.needs.cpus} cpus, ${module.needs.memMb} MB`;
+  const lines = [`${module.name}: ${module.about ?? 'a job'}`, needs];
+  if (module.takesInput === true) lines.push('reads input files: --input');
+  for (const [name, option] of Object.entries(module.options ?? {})) {
+    const form = option.type === 'flag' ? '' : ` <${option.type}>`;
+    const fallback = option.type === 'flag' || option.default === '' ? '' : ` (default: ${option.default})`;
+    lines.push(`  ${`${flagOf(name)}${form}`.padEnd(24)} ${option.about}${fallback}`);
+  }
+  return lines.join('\n');
+}
+
+/** Throws MeteError INVALID_ARGUMENT if the module does not exist or is invalid. */
+export async function describeModule(module: string): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
+  try {
+    return describe((await bundleModule(module, directory)).module);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}

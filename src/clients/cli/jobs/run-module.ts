@@ -1,0 +1,98 @@
+/** Options and output of a module that the command line runs. */
+import { counted } from '../../../base/counted.js';
+import { defined } from '../../../base/defined.js';
+import { printDuration } from '../../../base/duration.js';
+import { MIB } from '../../../base/size.js';
+import { credentialOfClient } from '../../../daemon/settings/credentials.js';
+import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
+import type { RunConfiguration } from '../../../daemon/settings/run-settings.js';
+import type { ModuleOutcome, ModuleStats } from '../../../framework/modules/shell/module-outcome.js';
+import type { Masters } from '../../../framework/driver/shell/master-source.js';
+import { runModule, type RunModuleOptions } from '../../../framework/modules/shell/run-module.js';
+import { DRIVER_TOKEN_VARIABLE } from '../../../protocol/job-identity.js';
+import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
+import { DEFAULT_CONNECT_MS } from '../reach-master.js';
+import { ExitCode, type CommandContext } from '../context.js';
+import { taskOfSettings } from './command-flags.js';
+
+/** A module with its options, inputs and output file. */
+export interface ModuleRequest {
+  readonly module: string;
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly inputs: readonly string[] | undefined;
+  readonly copies: number | undefined;
+  readonly out: string | undefined;
+  /** See `moduleFlagsOf`. */
+  readonly flags?: TaskSpec;
+}
+
+/** The tasks of a module; its own needs apply unless the settings give others. */
+function taskOf({ flags = {} }: ModuleRequest, config: RunConfiguration): TaskSpec {
+  const { timeout: _ofJob, resources, ...rest } = flags;
+  const { cpus, memBytes, taskTimeoutMs, taskDurationMs } = config;
+  const mem = memBytes === undefined ? undefined : memBytes / MIB;
+  return {
+    ...taskOfSettings(config),
+    ...(taskTimeoutMs === undefined ? {} : { timeout: printDuration(taskTimeoutMs) }),
+    ...(taskDurationMs === undefined ? {} : { duration: printDuration(taskDurationMs) }),
+    ...rest,
+    resources: { ...defined({ cpus, mem }), ...resources },
+  };
+}
+
+/** Converts a request and a configuration to the options of `runJob`. */
+export function moduleOptions(
+  request: ModuleRequest,
+  config: RunConfiguration,
+  masters: Masters,
+  { environment, driver }: Pick<CommandContext, 'environment' | 'driver'>,
+  warn: (text: string) => void = () => undefined,
+): RunModuleOptions {
+  const given = {
+    inputs: request.inputs,
+    copies: request.copies,
+    out: request.out,
+    task: taskOf(request, config),
+    name: config.name,
+    maxAttempts: config.maxAttempts,
+    principal: config.principal,
+    credential: credentialOfClient(config, warn) ?? undefined,
+    token: environment[DRIVER_TOKEN_VARIABLE],
+    failoverTimeoutSeconds: config.failoverTimeoutMs / 1000,
+    masterTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+    reconnectTimeoutMs: config.reconnectTimeoutMs,
+    sessionTimeoutMs: config.zkSessionTimeoutMs,
+    advertisedHost: config.advertiseIp,
+    port: config.port,
+    transport: config.transport,
+    tls: tlsOfClient(config, environment, warn, driver?.certificate) ?? undefined,
+  };
+  return { module: request.module, options: request.options, masters, ...defined(given) };
+}
+
+/** Statistics of a module in one line. */
+export function describeStats(module: string, stats: ModuleStats): string {
+  const { units, unit, runSeconds, failed, lost } = stats;
+  const rate = runSeconds > 0 ? `${Math.round(units / runSeconds).toLocaleString('en')} ${unit}/s` : '';
+  const trouble = failed + lost === 0 ? '' : `, ${failed} failed and ${lost} lost tasks retried`;
+  const where = `${counted(stats.tasks, 'task')} on ${counted(stats.agents, 'agent')}`;
+  return `${module}: ${where} in ${runSeconds.toFixed(2)} s${rate === '' ? '' : `, ${rate}`}${trouble}`;
+}
+
+/** Prints the result of a module; returns the exit code. */
+export function report(module: string, outcome: ModuleOutcome, context: CommandContext): number {
+  switch (outcome.status) {
+    case 'finished':
+      for (const piece of outcome.print()) context.write(piece);
+      context.err(describeStats(module, outcome.stats));
+      return ExitCode.OK;
+    case 'cancelled':
+      context.err(`mete: ${module} was cancelled`);
+      return ExitCode.CANCELLED;
+    case 'failed':
+      for (const reason of outcome.reasons) context.err(`mete: ${module} failed: ${reason}`);
+      return outcome.unavailable ? ExitCode.TRY_AGAIN : ExitCode.FAILED;
+  }
+}
+
+export { runModule };

@@ -1,0 +1,270 @@
+/**
+ * Runs a module on a cluster: bundles its code, resolves its inputs, subscribes as a framework, serves code and inputs
+ * to agents, launches tasks on offers, merges the results, and tears the framework down. All decisions are in ../core;
+ * this folder has sockets, files and the clock.
+ */
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { LogFunction } from '../../../base/core.js';
+import { defined } from '../../../base/defined.js';
+import { MeteError } from '../../../base/errors.js';
+import { ownUser } from '../../../base/own-user.js';
+import type { AnyModule, InputFile, OptionValue, Work } from '../../../modules/definition.js';
+import { readOptions } from '../../../modules/check-module.js';
+import type { ModuleTask } from '../../../modules/module-task.js';
+import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
+import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
+import { executorOf } from '../../task/core/task-info.js';
+import { needsOf, roleOf } from '../../task/core/template.js';
+import { placeTowards } from '../../task/shell/file-server.js';
+import { createMasterSource, type Masters } from '../../driver/shell/master-source.js';
+import { pack } from '../../../protocol/codec/pack.js';
+import { sendable } from '../../../protocol/codec/sendable.js';
+import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
+import { checkOutputs } from '../../../platform/storage/output-file.js';
+import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import { withCredential } from '../../../platform/transport/credentialed-transport.js';
+import type { TransportChoice } from '../../../platform/transport/choose-transport.js';
+import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
+import { createModule, type ModuleConfig, type ModuleProgress, type ModuleState } from '../core/module-state.js';
+import { type Transport, withTls } from '../../../platform/transport/transport.js';
+import { bundleModule, type ModuleBundle } from './bundle.js';
+import { gatherInputs } from './inputs.js';
+import { type ModuleOutcome, threwError } from './module-outcome.js';
+import { executeModule } from './drive-module.js';
+import { type ModuleServer, startModuleServer } from './module-server.js';
+import { thrownText } from './stack-mapper.js';
+
+export interface RunModuleOptions {
+  /** A built-in module ('pi', 'wordcount') or the path of a module. */
+  readonly module: string;
+  /**
+   * `host:port` of the masters, tried in turn; or one URL `zk://…/path` or `etcd://…/path` of the election's servers.
+   */
+  readonly masters: Masters;
+  /** Session timeout of the election. */
+  readonly sessionTimeoutMs?: number;
+  /** Options of the module, as values or strings. */
+  readonly options?: Readonly<Record<string, unknown>>;
+  /** Files, directories, glob patterns. */
+  readonly inputs?: readonly string[];
+  /** Repeats each input so many times, as separate files. */
+  readonly copies?: number;
+  /** Also writes the result to this file. */
+  readonly out?: string;
+  /** Its tasks. Their cpus and memory default to those in the module, their user to that of this process. */
+  readonly task?: TaskSpec;
+  /** The module fails after so many failures of one piece; default 3. */
+  readonly maxAttempts?: number;
+  /** Name of the framework; default `mete JOB`. */
+  readonly name?: string;
+  readonly principal?: string;
+  /** Whether tasks survive a restart of their agent; default true. */
+  readonly checkpoint?: boolean;
+  /** Failover timeout: how long the master keeps the tasks after a disconnect. */
+  readonly failoverTimeoutSeconds?: number;
+  /** The module fails without a master within this time at first … */
+  readonly masterTimeoutMs?: number;
+  /** … and after this time when the master was lost. */
+  readonly reconnectTimeoutMs?: number;
+  /** The host at which agents reach this process; default: determined from the route to the master. */
+  readonly advertisedHost?: string;
+  /** Listen port for agents; 0 selects a free port. */
+  readonly port?: number;
+  readonly transport?: TransportChoice;
+  /** Certificates for connections to the cluster; absent: clear text, unless the masters have `https://`. */
+  readonly tls?: TlsIdentity;
+  /** Credentials for the master. */
+  readonly credential?: { readonly principal: string; readonly secret: string };
+  /** Used without `credential`: the master's token for the driver of a module. */
+  readonly token?: string;
+  /** Memory of the executor in MB, in addition to its tasks. */
+  readonly executorMemMb?: number;
+  readonly onProgress?: (progress: ModuleProgress) => void;
+  readonly progressMs?: number;
+  readonly onLog?: LogFunction;
+  /** Aborting it cancels the module. */
+  readonly signal?: AbortSignal;
+  /** Takes over this framework, of which this process is a task. */
+  readonly driver?: {
+    readonly frameworkId: FrameworkId;
+    readonly taskId: TaskId;
+    /** Receives the outcome. Afterwards the framework ends, and the master kills what is left of its tasks. */
+    readonly deliver?: (outcome: ModuleOutcome) => void;
+  };
+}
+
+type GivenConfig = Pick<ModuleConfig, 'maxFailures' | 'masterTimeoutMs' | 'reconnectTimeoutMs' | 'ownTaskId'>;
+
+const DEFAULT_EXECUTOR_MEM_MB = 32;
+const DEFAULT_FAILOVER_SECONDS = 60;
+
+/**
+ * Runs a module to its end. Throws MeteError for errors found before the first launch: in the module, its options,
+ * inputs or addresses. Later errors are in the outcome.
+ */
+export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome> {
+  const startMs = performance.now();
+  const masters = createMasterSource(given.masters, given.sessionTimeoutMs, given.tls);
+  checkOutputs({ out: given.out });
+  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
+  let server: ModuleServer | null = null;
+  try {
+    const [bundle, inputs, place] = await Promise.all([
+      bundleModule(given.module, directory),
+      gatherInputs(given.inputs ?? [], given.copies),
+      placeTowards(masters.towards, masters.tls !== null, given),
+    ]);
+    const { module } = bundle;
+    if (module.takesInput === true && given.inputs === undefined) throw missing('input', 'pass the input files');
+    // Checked again with all sources known: the result must not overwrite them.
+    checkOutputs({ out: given.out }, new Set([...bundle.sources, ...inputs.map(({ path }) => path)]));
+    const options = readOptions(module.options ?? {}, given.options ?? {});
+    const work = splitWork(bundle, inputs, options);
+    let state: ModuleState | null = null;
+    server = await startModuleServer({
+      ...place,
+      code: { sha256: bundle.sha256, bytes: bundle.code },
+      inputs,
+      directory,
+      expects: (taskId) => state?.attempts.has(taskId as TaskId) === true,
+    });
+    const { cpus, memMb: mem } = module.needs;
+    // The user is that of the framework.
+    const { user: _user, ...spec } = given.task ?? {};
+    const task = { ...spec, resources: { cpus, mem, ...spec.resources } };
+    const encode = taskEncoder(bundle, options, work, inputs, server, { memoryMb: task.resources.mem, timeoutMs: 0 });
+    state = createModule({
+      scheduler: {
+        frameworkInfo: frameworkInfo(given, module, task),
+        masters: masters.addresses,
+        seed: randomBytes(4).readUInt32LE(),
+      },
+      name: module.name,
+      task,
+      executor: executorOf(task, module.name, given.executorMemMb ?? DEFAULT_EXECUTOR_MEM_MB),
+      work,
+      encodeTask: encode,
+      mapMessage: bundle.mapStack,
+      ...givenConfig(given),
+    });
+    return await executeModule(state, {
+      module,
+      mapStack: bundle.mapStack,
+      options,
+      inputs,
+      server,
+      masters,
+      transport: transportToMaster(place.transport, masters.tls, given),
+      startMs,
+      out: given.out,
+      signal: given.signal,
+      deliver: given.driver?.deliver,
+      onProgress: given.onProgress,
+      progressMs: given.progressMs ?? 100,
+      onLog: given.onLog ?? (() => undefined),
+    });
+  } finally {
+    await masters.close();
+    await server?.close();
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+function transportToMaster(
+  transport: Transport,
+  tls: TlsIdentity | null,
+  { credential: password, token }: RunModuleOptions,
+): Transport {
+  const credential = password ?? (token === undefined ? undefined : { token });
+  const secure = withTls(transport, tls);
+  return credential === undefined ? secure : withCredential(secure, credential);
+}
+
+/** The limits after which a module fails, and the task of its scheduler. */
+function givenConfig({ maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver }: RunModuleOptions): GivenConfig {
+  return defined({ maxFailures: maxAttempts, masterTimeoutMs, reconnectTimeoutMs, ownTaskId: driver?.taskId });
+}
+
+function missing(field: string, hint: string): MeteError {
+  return new MeteError('INVALID_ARGUMENT', { field, value: undefined, reason: 'it is missing', hint });
+}
+
+/** Calls the module's `split` and validates its result. */
+function splitWork(
+  { module, mapStack }: ModuleBundle,
+  inputs: readonly InputFile[],
+  options: Record<string, OptionValue>,
+): Work<unknown> {
+  let work: Work<unknown>;
+  try {
+    work = module.split(inputs, options as never);
+  } catch (cause) {
+    if (cause instanceof MeteError) throw cause;
+    throw threwError('split', module, mapStack(thrownText(cause)), cause);
+  }
+  if (!Number.isSafeInteger(work?.units) || work.units < 0) throw badSplit(work?.units, 'units is not a whole number');
+  if (typeof (work as { piece?: unknown }).piece !== 'function') throw badSplit(undefined, 'piece is not a function');
+  if (typeof work.unit !== 'string') throw badSplit(work.unit, 'unit is not a string');
+  for (const name of ['stepUnits', 'maxUnits', 'unitsPerSecond'] as const) {
+    const value = work[name];
+    if (value !== undefined && !(Number.isFinite(value) && value > 0)) throw badSplit(value, `${name} is not positive`);
+  }
+  return work;
+}
+
+function badSplit(value: unknown, reason: string): MeteError {
+  const hint = 'return { units, unit, piece(from, to) }';
+  return new MeteError('INVALID_ARGUMENT', { field: 'split of the job', value, reason, hint });
+}
+
+function failoverSecondsOf({ failoverTimeoutSeconds: given, driver }: RunModuleOptions): number {
+  return driver === undefined ? (given ?? DEFAULT_FAILOVER_SECONDS) : given || DRIVER_FAILOVER_SECONDS;
+}
+
+function frameworkInfo(given: RunModuleOptions, module: AnyModule, task: TaskSpec): FrameworkInfo {
+  const role = roleOf(task);
+  // Offers too small for one task are not useful.
+  const least = { quantities: quantitiesToRecord(needsOf(task).scalarQuantities()) };
+  const principal = given.principal ?? given.credential?.principal;
+  return {
+    user: given.task?.user ?? ownUser(),
+    name: given.name ?? `mete ${module.name}`,
+    failoverTimeoutSeconds: failoverSecondsOf(given),
+    checkpoint: given.checkpoint ?? true,
+    roles: [role],
+    offerFilters: { [role]: { minAllocatableResources: [least] } },
+    hostname: hostname(),
+    capabilities: OWN_CAPABILITIES,
+    ...(principal === undefined ? {} : { principal }),
+    ...(given.driver === undefined ? {} : { id: given.driver.frameworkId }),
+  };
+}
+
+function taskEncoder(
+  bundle: ModuleBundle,
+  options: Readonly<Record<string, OptionValue>>,
+  work: Work<unknown>,
+  inputs: readonly InputFile[],
+  server: ModuleServer,
+  limits: ModuleTask['limits'],
+): (span: { readonly from: number; readonly to: number }, taskId: string) => Uint8Array {
+  const { module, sha256, code } = bundle;
+  const moduleCode = { name: module.name, sha256, bytes: code.length, url: server.codeUrl };
+  const urlOf = ({ index, compression, encoding }: InputFile): string => {
+    const compressed = work.decompress === true ? compression : undefined;
+    const conversion = compressed ?? (work.utf8 === true ? encoding : undefined);
+    return `${conversion === undefined ? '' : `${conversion}+`}${server.inputUrl(index)}`;
+  };
+  return ({ from, to }, taskId) => {
+    const piece = work.piece(from, to);
+    const used = work.inputsOf === undefined ? inputs.map((input) => input.index) : work.inputsOf(piece);
+    const taskInputs = used.map((index) => ({ ...inputs[index]!, url: urlOf(inputs[index]!) }));
+    const resultUrl = server.resultUrl(taskId);
+    const sent = sendable(piece, 'piece');
+    return pack({ job: moduleCode, options, piece: sent, inputs: taskInputs, resultUrl, limits } satisfies ModuleTask);
+  };
+}
