@@ -34,7 +34,7 @@ import { hostnameOf } from './hostname.js';
 import { openAgentImages } from './image-store.js';
 import { Opened } from './opened.js';
 import { openTransport } from './server-transport.js';
-import type { Service } from './lifecycle.js';
+import type { Daemon } from './lifecycle.js';
 import { workDirOf } from './work-dir.js';
 
 /** Watches the master of an agent. Throws MeteError INVALID_ARGUMENT for several addresses. */
@@ -165,7 +165,7 @@ export interface AgentPlace extends Host {
 }
 
 /** Tasks of other users can read its files only if the umask of the process allows it. */
-export function startAgentProcess(config: AgentConfiguration, place: AgentPlace): Promise<Service> {
+export function startAgentProcess(config: AgentConfiguration, place: AgentPlace): Promise<Daemon> {
   checkAgentPlatform();
   const opened = new Opened();
   return opened.orClose(() => startIn(opened, config, place));
@@ -175,7 +175,7 @@ async function startIn(
   opened: Opened,
   config: AgentConfiguration,
   { self, logger, environment, stop, handlesSignals }: AgentPlace,
-): Promise<Service> {
+): Promise<Daemon> {
   const log: Logger['log'] = (level, text, fields) => logger.log(level, text, fields);
   const warn = (text: string): void => log('warn', text);
   const tls = tlsOfServer(config, environment, warn);

@@ -20,7 +20,7 @@ const STOP_MS = 15_000;
 const BUSY_FLAGS = ['--max-semi-space-size=64'];
 const BUSY_COMMANDS: readonly (string | undefined)[] = ['master', 'load-part'];
 
-export interface ChildService {
+export interface ChildDaemon {
   readonly name: string;
   readonly child: ChildProcess;
   readonly log: string;
@@ -37,7 +37,7 @@ export function startChild(
   workDir: string,
   self: Host['self'],
   environment: NodeJS.ProcessEnv = process.env,
-): ChildService {
+): ChildDaemon {
   const log = logPath(workDir, name);
   const file = openSync(log, 'a');
   // In a process group of its own, so that Ctrl-C reaches only the parent, which stops its children in order.
@@ -59,7 +59,7 @@ export function lastLine(path: string): string {
  * Waits until a child is ready; returns its address. Throws MeteError if it exits or times out, and the reason of
  * `signal` if that is aborted.
  */
-export function waitUntilReady({ name, child, log }: ChildService, signal?: AbortSignal): Promise<string> {
+export function waitUntilReady({ name, child, log }: ChildDaemon, signal?: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
     let isSettled = false;
     const settle = (report: () => void): void => {
@@ -94,11 +94,11 @@ export function waitUntilReady({ name, child, log }: ChildService, signal?: Abor
   });
 }
 
-function hasEnded({ child }: ChildService): boolean {
+function hasEnded({ child }: ChildDaemon): boolean {
   return child.exitCode !== null || child.signalCode !== null;
 }
 
-export async function stopChild(member: ChildService): Promise<void> {
+export async function stopChild(member: ChildDaemon): Promise<void> {
   if (hasEnded(member)) return;
   const ended = new Promise<void>((resolve) => member.child.once('exit', () => resolve()));
   member.child.kill('SIGTERM');

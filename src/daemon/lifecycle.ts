@@ -1,21 +1,21 @@
 /**
  * Lifecycle of the long-running commands: report the address, run until stopped, shut down cleanly. SIGINT and SIGTERM
- * stop the service; a second signal exits immediately. A service started by another process of this program reports its
+ * stop the daemon; a second signal exits immediately. A daemon started by another process of this program reports its
  * address over the IPC channel, and stops when the channel closes, so that no child survives a killed parent.
  */
 import { MeteError } from '../base/errors.js';
 
-export interface Service {
+export interface Daemon {
   /** `host:port`. */
   readonly address: string;
   /** It uses TLS. */
   readonly isSecure?: boolean;
   close(): Promise<void>;
-  /** Resolves when the service ends by itself, with the reason and exit code; a reason alone means exit code 1. */
+  /** Resolves when the daemon ends by itself, with the reason and exit code; a reason alone means exit code 1. */
   readonly ended?: Promise<string | { readonly reason: string; readonly code: number }>;
 }
 
-export function urlOf({ address, isSecure }: Pick<Service, 'address' | 'isSecure'>): string {
+export function urlOf({ address, isSecure }: Pick<Daemon, 'address' | 'isSecure'>): string {
   return `${isSecure === true ? 'https' : 'http'}://${address}`;
 }
 
@@ -37,7 +37,7 @@ export function isStartFailedMessage(message: unknown): message is StartFailedMe
   return typeof message === 'object' && message !== null && 'failed' in message;
 }
 
-/** Runs a service command; also reports a failure to the parent process. */
+/** Runs a daemon command; also reports a failure to the parent process. */
 export async function reportFailure(command: Promise<number>): Promise<number> {
   try {
     return await command;
@@ -65,14 +65,14 @@ export function untilStopped(): Promise<string> {
   });
 }
 
-/** Runs a started service until it is stopped or ends. Returns the exit code. */
-export async function serve(service: Service, out: (line: string) => void): Promise<number> {
-  process.send?.({ ready: service.address } satisfies ReadyMessage);
+/** Runs a started daemon until it is stopped or ends. Returns the exit code. */
+export async function serve(daemon: Daemon, out: (line: string) => void): Promise<number> {
+  process.send?.({ ready: daemon.address } satisfies ReadyMessage);
   const stopped = untilStopped().then((reason) => ({ reason, code: 0 }));
-  const end = await Promise.race([stopped, ...(service.ended === undefined ? [] : [service.ended])]);
+  const end = await Promise.race([stopped, ...(daemon.ended === undefined ? [] : [daemon.ended])]);
   const { reason, code } = typeof end === 'string' ? { reason: end, code: 1 } : end;
   out(`stopping: ${reason}`);
-  await service.close();
+  await daemon.close();
   // An open IPC channel would keep the process alive.
   if (process.connected) process.disconnect();
   return code;

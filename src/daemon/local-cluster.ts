@@ -9,7 +9,7 @@ import { MeteError } from '../base/errors.js';
 import { checkAgentPlatform } from '../platform/system/system.js';
 import type { Host } from './host.js';
 import { withoutTls } from './settings/tls-settings.js';
-import { lastLine, logPath, type ChildService, waitUntilReady, startChild, stopChild } from './child-process.js';
+import { lastLine, logPath, type ChildDaemon, waitUntilReady, startChild, stopChild } from './child-process.js';
 
 export interface LocalClusterOptions {
   readonly agents: number;
@@ -63,7 +63,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
   if (options.agents > 0) checkAgentPlatform();
   const workDir = options.workDir ?? mkdtempSync(join(tmpdir(), 'mete-'));
   mkdirSync(workDir, { recursive: true });
-  const children: ChildService[] = [];
+  const children: ChildDaemon[] = [];
   // The web UI shows the log that `startChild` writes.
   const logFlags = (name: string): string[] => ['--external-log-file', logPath(workDir, name)];
   const close = async (): Promise<void> => {

@@ -23,7 +23,7 @@ import { hostnameOf } from './hostname.js';
 import { registrarOpener } from './open-registry.js';
 import { Opened } from './opened.js';
 import { openTransport } from './server-transport.js';
-import type { Service } from './lifecycle.js';
+import type { Daemon } from './lifecycle.js';
 
 function coreOptions(config: MasterConfiguration): MasterOptions['core'] {
   return defined({
@@ -95,7 +95,7 @@ export function startMasterProcess(
   config: MasterConfiguration,
   engine: ChosenEngine,
   place: MasterPlace,
-): Promise<Service> {
+): Promise<Daemon> {
   const opened = new Opened();
   return opened.orClose(() => startIn(opened, config, engine, place));
 }
@@ -105,7 +105,7 @@ async function startIn(
   config: MasterConfiguration,
   engine: ChosenEngine,
   { logger, environment, exit, onEvent }: MasterPlace,
-): Promise<Service> {
+): Promise<Daemon> {
   const warning = loopbackWarning('master', config.ip);
   if (warning !== null) logger.log('warn', warning);
   const exposure = masterExposure(config);

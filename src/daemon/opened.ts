@@ -1,4 +1,4 @@
-/** What a service has opened, so that a service that fails to start, or ends, leaves nothing behind. */
+/** What a daemon has opened, so that a daemon that fails to start, or ends, leaves nothing behind. */
 export class Opened {
   private readonly closers: (() => unknown)[] = [];
 

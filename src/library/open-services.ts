@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { modulePath, packageFolder } from '../base/package-folder.js';
 import { startAgentProcess } from '../daemon/agent.js';
 import { startMasterProcess } from '../daemon/master.js';
-import { type Service, urlOf } from '../daemon/lifecycle.js';
+import { type Daemon, urlOf } from '../daemon/lifecycle.js';
 import { AGENT_SETTINGS } from '../daemon/settings/agent-settings.js';
 import { LOG_LEVELS } from '../daemon/settings/common-settings.js';
 import { readSettings } from '../daemon/settings/given-settings.js';
@@ -42,7 +42,7 @@ function loggerOf(
 
 /** A service that is closed once, also if it ends by itself. */
 function running(
-  service: Service,
+  service: Daemon,
   early: Promise<string>,
   clearUp: () => void,
 ): RunningService & { readonly close: () => Promise<void> } {

@@ -62,7 +62,7 @@ export const GROUPS: readonly Group[] = [
   {
     heading: OPERATORS,
     commands: ['up', 'master', 'agent', 'executor'],
-    load: async () => (await import('./daemons/commands.js')).addServiceCommands,
+    load: async () => (await import('./daemons/commands.js')).addDaemonCommands,
   },
   {
     heading: CLUSTER,

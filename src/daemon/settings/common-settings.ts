@@ -15,7 +15,7 @@ export const LOG_SETTINGS = {
   ),
 };
 
-/** For services whose log is collected by their supervisor, such as systemd or a container runtime. */
+/** For daemons whose log is collected by their supervisor, such as systemd or a container runtime. */
 export const EXTERNAL_LOG_SETTINGS = {
   externalLogFile: optional(
     PATH,

@@ -12,7 +12,7 @@ import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import { isStartable, type Job } from '../core/state.js';
-import type { JobService } from './job-service.js';
+import type { JobControllers } from './job-controllers.js';
 import type { Trust } from './policy.js';
 
 /** A key that other masters have, too, if there is one; otherwise one that outlasts a restart of this master. */
@@ -28,7 +28,7 @@ export class DriverTokens {
 
   constructor(
     private readonly trust: Trust,
-    private readonly jobs: () => Pick<JobService, 'find'> | null,
+    private readonly jobs: () => Pick<JobControllers, 'find'> | null,
   ) {}
 
   /** A call of a job controller, with a token in each task that is the driver of a principal's module. */

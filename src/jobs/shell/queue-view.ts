@@ -9,7 +9,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { requestOf } from '../core/needs.js';
 import { isOver, roleOf } from '../core/state.js';
-import type { FoundJob } from './job-service.js';
+import type { FoundJob } from './job-controllers.js';
 
 /** For one response: it keeps what it has looked up. */
 export class QueueView {

@@ -19,7 +19,7 @@ import type { MasterState } from '../../master/core/state.js';
 import { visibilityOf } from '../../master/core/views/visibility.js';
 import { viewDrain } from '../../master/shell/drain-view.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
-import type { FoundJob, JobService } from './job-service.js';
+import type { FoundJob, JobControllers } from './job-controllers.js';
 import { hasAddresses } from './names.js';
 import { QueueView } from './queue-view.js';
 import { createServiceStreams } from './service-streams.js';
@@ -36,7 +36,7 @@ export interface JobRouteOptions {
   readonly access: Access;
   readonly leadershipStatus: () => LeadershipStatus;
   /** Null: the master runs no jobs (`--no-jobs`). */
-  readonly jobs: JobService | null;
+  readonly jobs: JobControllers | null;
 }
 
 const NO_JOBS = 'This master was started with --no-jobs';

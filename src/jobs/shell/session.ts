@@ -8,7 +8,7 @@ import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../master/authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
-import type { FoundJob, JobCallback, JobService } from './job-service.js';
+import type { FoundJob, JobCallback, JobControllers } from './job-controllers.js';
 import type { JobPolicy, Submitter } from './policy.js';
 
 function ownerOf({ job }: FoundJob): string | null {
@@ -19,7 +19,7 @@ export class JobSession {
   private readonly policy: JobPolicy;
 
   constructor(
-    private readonly jobs: JobService,
+    private readonly jobs: JobControllers,
     private readonly authorizer: Authorizer | null,
     private readonly client: Submitter,
   ) {

@@ -4,9 +4,9 @@ import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { isKnownAgent, moveDeadlineMs, movesItself } from '../core/agents/drain.js';
 import type { MasterState, Task } from '../core/state.js';
-import type { JobService } from '../../jobs/shell/job-service.js';
+import type { JobControllers } from '../../jobs/shell/job-controllers.js';
 
-type Jobs = Pick<JobService, 'find'> | null;
+type Jobs = Pick<JobControllers, 'find'> | null;
 
 function viewTask(task: Task, jobs: Jobs): DrainedTask {
   const found = jobs?.find(task.id.split('.')[0]!);

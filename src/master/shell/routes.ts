@@ -23,7 +23,7 @@ import type { MasterDriver } from './drive-master.js';
 import type { TaskHistory } from './history/history.js';
 import { historyRoutes } from './history/routes.js';
 import { createOperatorRequests } from './operator-requests.js';
-import type { JobService } from '../../jobs/shell/job-service.js';
+import type { JobControllers } from '../../jobs/shell/job-controllers.js';
 import type { RecentUse } from './recent-use.js';
 import { jobRoutes } from '../../jobs/shell/routes.js';
 import { readRoutes } from './routes-read.js';
@@ -43,7 +43,7 @@ export interface RouteOptions {
   /** Samples of the last hour, for /history. */
   readonly recentUse: Pick<RecentUse, 'view'>;
   /** Null or absent: the master runs no jobs. */
-  readonly jobs?: JobService | null;
+  readonly jobs?: JobControllers | null;
   /** Absent: the master keeps no history. */
   readonly history?: TaskHistory | undefined;
   /** The leadership status; absent: a master without an election. */

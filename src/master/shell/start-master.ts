@@ -35,7 +35,7 @@ import { ipNumber } from '../../protocol/stored/master-znode.js';
 import { externalAddress } from '../../platform/transport/external-address.js';
 import { driveMaster, type MasterDriver, type MasterRegistrar } from './drive-master.js';
 import { DriverTokens } from '../../jobs/shell/driver-tokens.js';
-import { createJobService, type JobServiceOptions } from '../../jobs/shell/job-service.js';
+import { createJobControllers, type JobControllersOptions } from '../../jobs/shell/job-controllers.js';
 import { JobPolicy, type Trust } from '../../jobs/shell/policy.js';
 import { createWebhooks } from '../../jobs/shell/webhooks.js';
 import { type HistorySettings, TaskHistory } from './history/history.js';
@@ -201,7 +201,7 @@ function jobOptions(
   options: MasterOptions,
   info: MasterInfo,
   state: MasterState,
-): Pick<JobServiceOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs'> {
+): Pick<JobControllersOptions, 'policy' | 'address' | 'webhooks' | 'timeOfDayMs'> {
   const { host, advertise, notifyHosts = isLoopback(host) ? ['*'] : [] } = options;
   const address = hostPort(advertise?.ip ?? info.hostname ?? host, info.port);
   const timeOfDayMs = options.clock === undefined ? Date.now : undefined;
@@ -237,7 +237,7 @@ export async function startMaster(options: MasterOptions): Promise<RunningMaster
 }
 
 /** The master as the job controllers use it. */
-function withTokens(driver: MasterDriver, tokens: DriverTokens): JobServiceOptions['driver'] {
+function withTokens(driver: MasterDriver, tokens: DriverTokens): JobControllersOptions['driver'] {
   return { ...driver, receive: (link, call) => driver.receive(link, tokens.addTo(call as SchedulerCall)) };
 }
 
@@ -294,7 +294,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const common = { state, driver: withTokens(driver, tokens), clock, log, onDefect, mayAct };
   const jobs = options.jobs === false
     ? null
-    : createJobService({ ...common, ...jobOptions(options, masterInfo, state) });
+    : createJobControllers({ ...common, ...jobOptions(options, masterInfo, state) });
   let registrar: MasterRegistrar | null = null;
   const leadership = createLeadership({
     election: options.election ?? createStandaloneElection(),

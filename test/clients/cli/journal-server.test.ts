@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { startJournalServer } from '../../../src/clients/cli/replay/serve-journal.js';
-import type { Service } from '../../../src/daemon/lifecycle.js';
+import type { Daemon } from '../../../src/daemon/lifecycle.js';
 import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
 
 const path = fileURLToPath(new URL('../../journals/two-jobs.journal', import.meta.url));
@@ -17,7 +17,7 @@ interface Position {
 }
 
 describe('the server of a journal', () => {
-  let server: Service;
+  let server: Daemon;
   before(async () => {
     const engine = chooseEngine('typescript').factory;
     server = await startJournalServer({ path, engine, host: '127.0.0.1', port: 0 });

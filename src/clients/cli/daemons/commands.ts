@@ -24,14 +24,14 @@ async function runMaster(flags: Flags, context: CommandContext): Promise<number>
   const config = configOf(MASTER_SETTINGS, flags, context);
   const logger = createLogger('master', config);
   const { startMasterProcess } = await import('../../../daemon/master.js');
-  const service = await startMasterProcess(config, engineOf(config.engine, context), {
+  const daemon = await startMasterProcess(config, engineOf(config.engine, context), {
     logger,
     environment: context.environment,
     // At once: a master that lost its leadership must not send anything.
     exit: (_reason, code) => process.exit(code),
   });
-  context.out(`mete master on ${urlOf(service)}`);
-  return serve(service, (line) => logger.log('info', line));
+  context.out(`mete master on ${urlOf(daemon)}`);
+  return serve(daemon, (line) => logger.log('info', line));
 }
 
 async function runAgent(flags: Flags, context: CommandContext): Promise<number> {
@@ -46,9 +46,9 @@ async function runAgent(flags: Flags, context: CommandContext): Promise<number> 
   const { startAgentProcess } = await import('../../../daemon/agent.js');
   const stop = endTasks === true ? 'end' : 'leave';
   process.umask(READABLE);
-  const service = await startAgentProcess(config, { ...context, logger, stop: () => stop, handlesSignals: true });
-  context.out(`mete agent on ${urlOf(service)}`);
-  return serve(service, (line) => logger.log('info', line));
+  const daemon = await startAgentProcess(config, { ...context, logger, stop: () => stop, handlesSignals: true });
+  context.out(`mete agent on ${urlOf(daemon)}`);
+  return serve(daemon, (line) => logger.log('info', line));
 }
 
 async function runUp(flags: Flags, context: CommandContext): Promise<number> {
@@ -58,7 +58,7 @@ async function runUp(flags: Flags, context: CommandContext): Promise<number> {
   return serve(cluster, context.out);
 }
 
-export function addServiceCommands(program: Command, context: CommandContext, done: Done): void {
+export function addDaemonCommands(program: Command, context: CommandContext, done: Done): void {
   withSettings(program.command('up'), UP_SETTINGS)
     .description('start a master and agents on this machine')
     .action(async (flags: Flags) => done(await runUp(flags, context)));

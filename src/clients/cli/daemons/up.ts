@@ -12,7 +12,7 @@ import { printLot } from '../../../resources/print-text.js';
 import { countRanges, type Ranges } from '../../../resources/ranges.js';
 import type { Resources } from '../../../resources/resources.js';
 import { type LocalCluster, startLocalCluster } from '../../../daemon/local-cluster.js';
-import { type Service, urlOf } from '../../../daemon/lifecycle.js';
+import { type Daemon, urlOf } from '../../../daemon/lifecycle.js';
 import { configOf } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 
@@ -134,12 +134,12 @@ export async function startCluster(
   });
 }
 
-/** Starts the cluster as a service and prints its address. */
+/** Starts the cluster as a daemon and prints its address. */
 export async function startUp(
   config: UpConfiguration,
   context: CommandContext,
   signal: AbortSignal,
-): Promise<Service> {
+): Promise<Daemon> {
   const { out, err } = context;
   const exposure = clusterExposure(config);
   if (exposure !== null) err(`mete: warning: ${exposure}`);

@@ -30,7 +30,7 @@ import { comparisonText, resultText, rowLine, rowTable } from './output.js';
 import { openWorkload, type OpenWorkload, setupOf, traceSetup } from './setup.js';
 import { type LoadedMaster, openMaster, type TestProcesses } from './master-under-test.js';
 import { type MasterClient, clientAt } from '../master-client.js';
-import { type ChildService, waitUntilReady, startChild, stopChild } from '../../../daemon/child-process.js';
+import { type ChildDaemon, waitUntilReady, startChild, stopChild } from '../../../daemon/child-process.js';
 import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { CancelledError } from '../report-error.js';
@@ -209,7 +209,7 @@ function withoutSettings(environment: CommandContext['environment']): Record<str
 function createProcesses({ self, environment }: CommandContext, start: AbortSignal): Processes {
   const inherited = withoutSettings(environment);
   const workDir = mkdtempSync(join(tmpdir(), 'mete-load-'));
-  const children: ChildService[] = [];
+  const children: ChildDaemon[] = [];
   const cleaners: (() => Promise<void>)[] = [];
   return {
     workDir,

@@ -16,9 +16,9 @@ import { findScenario, type Setup } from '../../../sim/load/scenarios.js';
 import { masterHostPort } from '../../../protocol/stored/master-znode.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { clientAt, type MasterClient } from '../master-client.js';
-import { lastLine, type ChildService } from '../../../daemon/child-process.js';
+import { lastLine, type ChildDaemon } from '../../../daemon/child-process.js';
 
-export type ServingMember = ChildService & { readonly address: string };
+export type ServingMember = ChildDaemon & { readonly address: string };
 
 /** Child processes of the test. */
 export interface TestProcesses {
@@ -95,7 +95,7 @@ function flagsOf(
   return ['master', ...common, ...certificates, ...curves, ...offerTimeout, ...preemption, ...own];
 }
 
-async function killed({ child }: ChildService): Promise<void> {
+async function killed({ child }: ChildDaemon): Promise<void> {
   const gone = new Promise((resolve) => child.once('exit', resolve));
   child.kill('SIGKILL');
   await gone;
@@ -103,7 +103,7 @@ async function killed({ child }: ChildService): Promise<void> {
 
 const REPORT = 'report it, with the scenario and its parameters';
 
-function checkAlive({ child, log }: ChildService, hint = REPORT): void {
+function checkAlive({ child, log }: ChildDaemon, hint = REPORT): void {
   if (child.exitCode === null && child.signalCode === null) return;
   const reason = `the master exited with ${child.signalCode ?? `exit code ${child.exitCode}`}`;
   throw new MeteError('UNAVAILABLE', { field: 'master', value: lastLine(log), reason, hint });

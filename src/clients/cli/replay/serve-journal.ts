@@ -25,7 +25,7 @@ import { openReplay } from '../../../sim/replay/journal-replay.js';
 import { createLoggingLevel } from '../../../platform/telemetry/logging-level.js';
 import { chooseTransport } from '../../../platform/transport/choose-transport.js';
 import { hostPort } from '../../../platform/transport/transport.js';
-import type { Service } from '../../../daemon/lifecycle.js';
+import type { Daemon } from '../../../daemon/lifecycle.js';
 import {
   createPosition, type JournalExtent, type JournalPosition, measureJournal, type Target,
 } from './journal-position.js';
@@ -128,7 +128,7 @@ export async function startJournalServer({
   engine,
   host,
   port,
-}: JournalServerOptions): Promise<Service & { readonly position: JournalPosition }> {
+}: JournalServerOptions): Promise<Daemon & { readonly position: JournalPosition }> {
   const reader = openJournal<MasterEvent>(path);
   const extent = await measureJournal(reader).finally(() => reader.close());
   const position = await createPosition(() => openReplay(path, engine));

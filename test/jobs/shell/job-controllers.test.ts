@@ -1,7 +1,7 @@
 /** Calls for jobs are always answered, also by a master that stops or fails. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createJobService, type JobService } from '../../../src/jobs/shell/job-service.js';
+import { createJobControllers, type JobControllers } from '../../../src/jobs/shell/job-controllers.js';
 import type { MasterRegistrar } from '../../../src/master/shell/drive-master.js';
 import { JobPolicy } from '../../../src/jobs/shell/policy.js';
 import { createWebhooks } from '../../../src/jobs/shell/webhooks.js';
@@ -11,7 +11,7 @@ import { World } from '../../master/harness.js';
 import { createHandClock, type HandClock } from '../../platform/runner/fixtures.js';
 
 interface Served {
-  readonly jobs: JobService;
+  readonly jobs: JobControllers;
   readonly clock: HandClock;
   readonly defects: unknown[];
   /** Adds the job `web`; returns the statuses of the responses so far. */
@@ -25,7 +25,7 @@ function serve(registrar: MasterRegistrar): Served {
   const onDefect = (error: unknown): void => void defects.push(error);
   const { state } = new World();
   const own = { state, policy: new JobPolicy(state, {}), address: 'master:5050', webhooks: createWebhooks([]) };
-  const jobs = createJobService({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
+  const jobs = createJobControllers({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
   jobs.recover(registrar);
   return {
     jobs,

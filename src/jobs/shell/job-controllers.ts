@@ -28,7 +28,7 @@ import type { Webhooks } from './webhooks.js';
 /** `status` is an HTTP status; with an error, `message` is the reason. */
 export type JobCallback = (status: number, message: string, applied?: readonly AppliedJob[]) => void;
 
-export interface JobServiceOptions {
+export interface JobControllersOptions {
   readonly driver: Pick<MasterDriver, 'open' | 'receive' | 'gone' | 'operate'>;
   readonly state: MasterState;
   readonly clock: Clock;
@@ -50,7 +50,7 @@ export interface FoundJob {
   readonly job: Job;
 }
 
-export interface JobService {
+export interface JobControllers {
   readonly policy: JobPolicy;
   /** Starts the jobs of the registry; this master leads. */
   recover(registrar: MasterRegistrar): void;
@@ -83,11 +83,11 @@ const POLICY_CHECK_MS = 1_000;
 /** The registry may have the change already. */
 const STOPPED = 'This master has stopped before it could confirm the change; look at the job before you repeat it';
 
-export function createJobService(options: JobServiceOptions): JobService {
+export function createJobControllers(options: JobControllersOptions): JobControllers {
   return new Controllers(options);
 }
 
-class Controllers implements JobService {
+class Controllers implements JobControllers {
   private readonly controllers = new Map<string | null, Controller>();
   private readonly waiting = new Map<number, WaitingCall>();
   private readonly listeners = new Set<(name: string) => void>();
@@ -101,7 +101,7 @@ class Controllers implements JobService {
   private cancelAgentCheck: (() => void) | null = null;
   private readonly listAgents: (isForced: boolean) => AgentList | null;
 
-  constructor(private readonly options: JobServiceOptions) {
+  constructor(private readonly options: JobControllersOptions) {
     this.listAgents = watchAgents(options.state);
   }
 
