@@ -14,7 +14,7 @@ import type { TaskInfo } from '../protocol/messages/task.js';
 import { Cluster as SimulatedCluster } from '../sim/cluster/cluster.js';
 import { Network } from '../sim/cluster/network.js';
 import { type Process, startProcess } from '../sim/cluster/process.js';
-import { type Ending, ENDINGS, planLabels } from '../sim/cluster/task-behavior.js';
+import { type Ending, ENDINGS, behaviorLabels } from '../sim/cluster/task-behavior.js';
 import { createWorld, type World } from '../sim/cluster/world.js';
 import { checkNames } from './check-options.js';
 import type { Cluster } from './cluster-types.js';
@@ -287,7 +287,7 @@ export class TestCluster {
         reduce: (current, event, effects) => {
           const from = effects.length;
           reduceScheduler(current, event, effects);
-          for (let i = from; i < effects.length; i++) effects[i] = this.planned(effects[i]!);
+          for (let i = from; i < effects.length; i++) effects[i] = this.withBehaviors(effects[i]!);
         },
       },
       perform: (effect, self) => {
@@ -330,19 +330,19 @@ export class TestCluster {
   }
 
   /** Adds the behavior of launched tasks, which the model of the executor reads. */
-  private planned(effect: SchedulerEffect): SchedulerEffect {
+  private withBehaviors(effect: SchedulerEffect): SchedulerEffect {
     if (effect.type !== 'Send' || effect.message.type !== 'ACCEPT') return effect;
-    const plan = (task: TaskInfo): TaskInfo => {
+    const labelled = (task: TaskInfo): TaskInfo => {
       const { isTimed, ...behavior } = this.behaviorOf(task);
       if (task.data?.length === 0 && isTimed) this.timed.add(task.taskId);
       // The model reads the first label of a name, and the task may have its own.
-      return { ...task, labels: [...planLabels({ ...behavior, kill: 'obey' }), ...(task.labels ?? [])] };
+      return { ...task, labels: [...behaviorLabels({ ...behavior, kill: 'obey' }), ...(task.labels ?? [])] };
     };
     const operations = (effect.message.operations ?? []).map((operation) => {
       const { launch, launchGroup } = operation;
-      if (launch !== undefined) return { ...operation, launch: { taskInfos: launch.taskInfos.map(plan) } };
+      if (launch !== undefined) return { ...operation, launch: { taskInfos: launch.taskInfos.map(labelled) } };
       if (launchGroup === undefined) return operation;
-      const taskGroup = { tasks: launchGroup.taskGroup.tasks.map(plan) };
+      const taskGroup = { tasks: launchGroup.taskGroup.tasks.map(labelled) };
       return { ...operation, launchGroup: { ...launchGroup, taskGroup } };
     });
     return { ...effect, message: { ...effect.message, operations } as SchedulerCall };

@@ -14,8 +14,8 @@ import type { MasterEvent } from '../../src/master/core/events.js';
 import { createJournal } from '../../src/platform/runner/journal.js';
 import { masterConfigOf } from '../../src/sim/cluster/cluster.js';
 import { openReplay } from '../../src/sim/replay/journal-replay.js';
-import { createPlan } from '../../src/sim/faults/plan.js';
-import { runPlan } from '../../src/sim/faults/run-plan.js';
+import { createPlay } from '../../src/sim/faults/play.js';
+import { runPlay } from '../../src/sim/faults/run-play.js';
 import { recordableConfig } from '../../src/sim/replay/replay-cores.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 
@@ -79,12 +79,12 @@ test('an explanation has the same offers as the run, with a framework for each',
   let offers = 0;
   try {
     for (const seed of [3, 5, 14]) {
-      const plan = createPlan(seed);
+      const plan = createPlay(seed);
       const path = join(folder, String(seed));
       const config = masterConfigOf({ engine: factory, seed, master: plan.master }, createWorld().nowMs);
       const header = { program: 'test', core: 'master', config: recordableConfig(config), engine: 'auto', seed };
       const journal = createJournal<MasterEvent>({ path, header, sync: 'never' });
-      runPlan(plan, { engine: factory, journal });
+      runPlay(plan, { engine: factory, journal });
       journal.close();
       const track = openReplay(path, factory);
       for (let event = track.peek(); event !== null; event = track.peek()) {

@@ -3,7 +3,7 @@ import type { Random } from '../../src/base/random.js';
 import { checkJob } from '../../src/jobs/core/check-job.js';
 import type { JobCall } from '../../src/jobs/core/events.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
-import { HEALTHS, planLabels } from '../../src/sim/cluster/task-behavior.js';
+import { HEALTHS, behaviorLabels } from '../../src/sim/cluster/task-behavior.js';
 
 export const NAMES = ['web', 'sweep', 'db', 'report', 'cron', 'app', 'store', 'node'] as const;
 export type Name = (typeof NAMES)[number];
@@ -61,7 +61,7 @@ export function randomSpec(random: Random, name: Name): JobSpec {
     end: fields.restart === 'always' ? ofService : ofOther,
     kill: random.pick(['obey', 'slow'] as const),
   } as const;
-  const labels = Object.fromEntries(planLabels(plan).map(({ key, value = '' }) => [key, value]));
+  const labels = Object.fromEntries(behaviorLabels(plan).map(({ key, value = '' }) => [key, value]));
   const health = fields.health === undefined ? 'good' : random.pick(['good', 'good', ...HEALTHS]);
   return checkJob({
     name,

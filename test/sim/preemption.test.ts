@@ -7,7 +7,7 @@ import { MAX_PREEMPTIONS } from '../../src/master/core/preemption/candidates.js'
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { JOBS_FRAMEWORK } from '../../src/protocol/messages/job.js';
 import { checkMaster } from '../../src/sim/faults/invariants.js';
-import { createPreemptionPlan } from '../../src/sim/faults/preemption-plan.js';
+import { createPreemptionPlay } from '../../src/sim/faults/preemption-play.js';
 import { describeBreach, runSeeds } from '../../src/sim/faults/seeds.js';
 import type { Preempted } from '../../src/sim/workloads/preemption-preview.js';
 import { simulateWorkload } from '../../src/sim/workloads/simulate-workload.js';
@@ -80,7 +80,7 @@ test(`in ${RUNS} random workloads all work ends, and no job is preempted twice f
 
 test(`${RUNS} runs with random faults and preemption violate no invariant`, () => {
   let preempted = 0;
-  const options = { firstSeed: 1, runs: RUNS, engine, planOf: createPreemptionPlan };
+  const options = { firstSeed: 1, runs: RUNS, engine, planOf: createPreemptionPlay };
   const { breach } = runSeeds({ ...options, progress: (_, run) => (preempted += run.preempted) });
   assert.equal(breach && describeBreach(breach), null);
   assert.ok(preempted > 0);

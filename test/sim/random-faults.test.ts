@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chooseEngine } from '../../src/allocator/native/create-engine.js';
-import { createPlan, type FaultType } from '../../src/sim/faults/plan.js';
-import { runPlan } from '../../src/sim/faults/run-plan.js';
-import { describeBreach, failureKind, runSeeds, shrinkPlan, traceRun } from '../../src/sim/faults/seeds.js';
+import { createPlay, type FaultType } from '../../src/sim/faults/play.js';
+import { runPlay } from '../../src/sim/faults/run-play.js';
+import { describeBreach, failureKind, runSeeds, shrinkPlay, traceRun } from '../../src/sim/faults/seeds.js';
 
 const { factory: typescript } = chooseEngine('typescript');
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
@@ -20,7 +20,7 @@ test(`[B171, B20, C67] ${RUNS} random runs, with crashing masters and agents, vi
     runs: RUNS,
     engine: typescript,
     progress: (seed) => {
-      for (const { type } of createPlan(seed).faults) faults.add(type);
+      for (const { type } of createPlay(seed).faults) faults.add(type);
     },
   });
   assert.equal(result.breach, null, result.breach === null ? '' : describeBreach(result.breach));
@@ -31,7 +31,7 @@ test(`[B171, B20, C67] ${RUNS} random runs, with crashing masters and agents, vi
   }
 });
 
-/** Each of them has violated an invariant once; the first ones when no plan let agents leave for good. */
+/** Each of them has violated an invariant once; the first ones when no play let agents leave for good. */
 const SEEDS: Readonly<Record<number, string>> = {
   880050: 'an agent is removed by the write that drains it',
   883083: 'an agent is removed by the write that deactivates it',
@@ -47,16 +47,16 @@ const SEEDS: Readonly<Record<number, string>> = {
 
 for (const [seed, what] of Object.entries(SEEDS)) {
   test(`seed ${seed} violates no invariant: ${what}`, () => {
-    const plan = createPlan(Number(seed));
-    const faults = plan.faults.filter(({ type }) => type !== 'unregister-agent' && type !== 'retire-agent');
-    for (const each of [plan, { ...plan, faults, storeMs: 30 }]) {
-      assert.equal(runPlan(each, { engine: typescript }).failure, null);
+    const play = createPlay(Number(seed));
+    const faults = play.faults.filter(({ type }) => type !== 'unregister-agent' && type !== 'retire-agent');
+    for (const each of [play, { ...play, faults, storeMs: 30 }]) {
+      assert.equal(runPlay(each, { engine: typescript }).failure, null);
     }
   });
 }
 
 test('a run is a function of its seed', () => {
-  const [first, second, other] = [11, 11, 12].map((seed) => runPlan(createPlan(seed), { engine: typescript }));
+  const [first, second, other] = [11, 11, 12].map((seed) => runPlay(createPlay(seed), { engine: typescript }));
   assert.deepEqual(first, second);
   assert.notEqual(first?.digest, other?.digest);
 });
@@ -68,7 +68,7 @@ test('[both engines] runs have the same digest on both engines', (t) => {
     return;
   }
   for (let seed = 100; seed < 130; seed++) {
-    const [a, b] = [typescript, auto.factory].map((engine) => runPlan(createPlan(seed), { engine }));
+    const [a, b] = [typescript, auto.factory].map((engine) => runPlay(createPlay(seed), { engine }));
     assert.deepEqual(a, b, `seed ${seed}`);
   }
 });
@@ -85,16 +85,16 @@ test('a run can be traced message by message', () => {
 });
 
 test('a violation is found, reported with its seed, and minimized', () => {
-  const plan = createPlan(15);
-  const broken = { ...plan, master: { ...plan.master, agentPingTimeoutMs: -1 } };
-  assert.throws(() => runPlan(broken, { engine: typescript }), /agentPingTimeoutMs/);
+  const play = createPlay(15);
+  const broken = { ...play, master: { ...play.master, agentPingTimeoutMs: -1 } };
+  assert.throws(() => runPlay(broken, { engine: typescript }), /agentPingTimeoutMs/);
   // Frameworks that do not reconnect: the cluster cannot become quiet.
-  const deaf = { ...plan, frameworks: plan.frameworks.map((framework) => ({ ...framework, reconnects: false })) };
-  const cut = { ...deaf, faults: [{ type: 'break-link', atMs: 9000, forMs: 0, target: 0 } as const, ...plan.faults] };
-  const { failure } = runPlan(cut, { engine: typescript });
+  const deaf = { ...play, frameworks: play.frameworks.map((framework) => ({ ...framework, reconnects: false })) };
+  const cut = { ...deaf, faults: [{ type: 'break-link', atMs: 9000, forMs: 0, target: 0 } as const, ...play.faults] };
+  const { failure } = runPlay(cut, { engine: typescript });
   assert.match(failure ?? '', /did not settle: .*is not subscribed/);
-  const small = shrinkPlan(cut, failure!, typescript);
+  const small = shrinkPlay(cut, failure!, typescript);
   assert.equal(small.agents.length, 0, 'agents have nothing to do with it');
   assert.ok(small.faults.length <= small.frameworks.length, JSON.stringify(small.faults));
-  assert.equal(failureKind(runPlan(small, { engine: typescript }).failure ?? ''), failureKind(failure!));
+  assert.equal(failureKind(runPlay(small, { engine: typescript }).failure ?? ''), failureKind(failure!));
 });

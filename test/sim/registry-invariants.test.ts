@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import { applyToRegistry, emptyRegistry, type RegistryOperation } from '../../src/protocol/stored/registry.js';
 import type { AgentId } from '../../src/protocol/schema/schema.js';
-import { createPlan, type Plan } from '../../src/sim/faults/plan.js';
-import { runPlan } from '../../src/sim/faults/run-plan.js';
-import { missingOnDisk } from '../../src/sim/faults/operator-plan.js';
+import { createPlay, type Play } from '../../src/sim/faults/play.js';
+import { runPlay } from '../../src/sim/faults/run-play.js';
+import { missingOnDisk } from '../../src/sim/faults/operator-play.js';
 import { DiskRegistrar, RegistryDisk } from '../../src/sim/cluster/registry-disk.js';
 import { checkAdmissions, checkRegistry } from '../../src/sim/faults/registry-invariants.js';
 import { runScript } from '../../src/sim/scenarios/script.js';
@@ -54,9 +54,9 @@ test('random runs find a disk that loses acknowledged writes', () => {
       return super.write(expected, forgets ? emptyRegistry() : registry, fate);
     }
   }
-  const plan: Plan = { ...createPlan(1), faults: [] };
-  assert.equal(runPlan(plan, { engine }).failure, null);
-  assert.match(runPlan(plan, { engine, disk: new Forgetful() }).failure ?? '', /admitted/);
+  const play: Play = { ...createPlay(1), faults: [] };
+  assert.equal(runPlay(play, { engine }).failure, null);
+  assert.match(runPlay(play, { engine, disk: new Forgetful() }).failure ?? '', /admitted/);
 });
 
 test('a torn or lost write leaves the previous version; only one master can write', () => {

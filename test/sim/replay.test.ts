@@ -13,8 +13,8 @@ import { createJournal, type Journal } from '../../src/platform/runner/journal.j
 import { openJournal } from '../../src/platform/runner/journal-reader.js';
 import { type Replay, replay } from '../../src/platform/runner/replay.js';
 import { masterConfigOf } from '../../src/sim/cluster/cluster.js';
-import { createPlan } from '../../src/sim/faults/plan.js';
-import { runPlan } from '../../src/sim/faults/run-plan.js';
+import { createPlay } from '../../src/sim/faults/play.js';
+import { runPlay } from '../../src/sim/faults/run-play.js';
 import { masterTarget, recordableConfig } from '../../src/sim/replay/replay-cores.js';
 import { runScript } from '../../src/sim/scenarios/script.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
@@ -45,9 +45,9 @@ function replayWith(path: string, engine: EngineFactory): Replay {
 
 for (const seed of [21, 22, 23, 24, 25]) {
   test(`[both engines test] the journal of run ${seed} gives the same digest again, on both engines`, (t) => {
-    const plan = createPlan(seed);
+    const plan = createPlay(seed);
     const [path, journal] = record(seed, plan.master);
-    const result = runPlan(plan, { engine: typescript, journal });
+    const result = runPlay(plan, { engine: typescript, journal });
     journal.close();
     const again = replayWith(path, typescript);
     assert.equal(again.events, journal.counters.events);

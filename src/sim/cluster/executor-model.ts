@@ -1,6 +1,6 @@
 /**
  * A model of an executor: a pure core that implements the executor protocol and simulates tasks according to their
- * plans. After a reconnect it resends unacknowledged updates, as executors must.
+ * behaviors. After a reconnect it resends unacknowledged updates, as executors must.
  */
 import type { DriverEffect, DriverEvent, LinkId } from '../../base/core.js';
 import { nameSalt } from '../../base/mix32.js';
@@ -10,14 +10,14 @@ import type { ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/sche
 import {
   isTerminal, type Reason, type TaskInfo, type TaskState, type TaskStatus,
 } from '../../protocol/messages/task.js';
-import { healthOf, planOf, type TaskPlan } from './task-behavior.js';
+import { healthOf, behaviorOf, type TaskBehavior } from './task-behavior.js';
 import { makeUuid } from './uuid.js';
 
 export type ExecutorModelEvent =
   | DriverEvent<ExecutorEvent>
   /** The connection requested by `Connect`; null: it failed. */
   | { readonly type: 'Connected'; readonly at: number; readonly link: LinkId | null }
-  /** A script sets the state of a task, overriding its plan. */
+  /** A script sets the state of a task, overriding its behavior. */
   | { readonly type: 'TaskUpdateRequested'; readonly at: number; readonly taskId: TaskId; readonly state: TaskState }
   | { readonly type: 'HangRequested'; readonly at: number };
 
@@ -41,7 +41,7 @@ export interface ExecutorModelConfig {
 
 interface ModelTask {
   readonly info: TaskInfo;
-  readonly plan: TaskPlan;
+  readonly behavior: TaskBehavior;
   state: TaskState;
   /** With a health check: how often its result has changed, and the latest one. */
   checks?: number;
@@ -172,8 +172,8 @@ function received(state: ExecutorModelState, at: number, message: ExecutorEvent,
 }
 
 function launch(state: ExecutorModelState, at: number, info: TaskInfo, effects: Effects): void {
-  const plan = planOf(info);
-  const task: ModelTask = { info, plan, state: 'TASK_STAGING' };
+  const behavior = behaviorOf(info);
+  const task: ModelTask = { info, behavior, state: 'TASK_STAGING' };
   state.tasks.set(info.taskId, task);
   state.unacknowledgedTasks.set(info.taskId, info);
   update(state, at, task, 'TASK_RUNNING', effects);
@@ -182,15 +182,15 @@ function launch(state: ExecutorModelState, at: number, info: TaskInfo, effects: 
     const atMs = at + (healthOf(info) === 'never' ? gracePeriodSeconds * 1000 : CHECK_MS);
     effects.push({ type: 'SetTimer', timer: `check ${info.taskId}`, atMs });
   }
-  if (plan.end !== 'stay') {
-    effects.push({ type: 'SetTimer', timer: `end ${info.taskId}`, atMs: at + plan.forMs });
+  if (behavior.end !== 'stay') {
+    effects.push({ type: 'SetTimer', timer: `end ${info.taskId}`, atMs: at + behavior.forMs });
   }
 }
 
 function kill(state: ExecutorModelState, at: number, taskId: TaskId, effects: Effects): void {
   const task = state.tasks.get(taskId);
-  if (task === undefined || task.plan.kill === 'deaf') return;
-  if (task.plan.kill === 'obey') endTask(state, at, taskId, 'TASK_KILLED', effects);
+  if (task === undefined || task.behavior.kill === 'deaf') return;
+  if (task.behavior.kill === 'obey') endTask(state, at, taskId, 'TASK_KILLED', effects);
   else effects.push({ type: 'SetTimer', timer: `kill ${taskId}`, atMs: at + SLOW_KILL_MS });
 }
 
@@ -208,8 +208,8 @@ function fired(state: ExecutorModelState, at: number, timer: string, effects: Ef
   if (task === undefined) return;
   if (what === 'check') check(state, at, task, effects);
   else if (what === 'kill') endTask(state, at, task.info.taskId, 'TASK_KILLED', effects);
-  else if (task.plan.end === 'crash') exit(state, 139, effects);
-  else endTask(state, at, task.info.taskId, task.plan.end === 'fail' ? 'TASK_FAILED' : 'TASK_FINISHED', effects);
+  else if (task.behavior.end === 'crash') exit(state, 139, effects);
+  else endTask(state, at, task.info.taskId, task.behavior.end === 'fail' ? 'TASK_FAILED' : 'TASK_FINISHED', effects);
 }
 
 /** The next change of the health of a task. */
@@ -234,8 +234,8 @@ function endTask(state: ExecutorModelState, at: number, taskId: TaskId, end: Tas
 }
 
 /**
- * How many indices of a range succeed at once, before the one that follows the plan of the task. Null: the first index
- * runs alone, as on an older agent.
+ * How many indices of a range succeed at once, before the one that follows the behavior of the task. Null: the first
+ * index runs alone, as on an older agent.
  */
 export function succeededInRange(info: TaskInfo): number | null {
   const range = rangeOf(info);
@@ -278,7 +278,7 @@ function update(
 /** Ends all tasks; the process exits after the agent had time to receive the updates. */
 function shutDown(state: ExecutorModelState, at: number, effects: Effects): void {
   for (const task of [...state.tasks.values()]) {
-    if (task.plan.kill !== 'deaf') endTask(state, at, task.info.taskId, 'TASK_KILLED', effects);
+    if (task.behavior.kill !== 'deaf') endTask(state, at, task.info.taskId, 'TASK_KILLED', effects);
   }
   if (state.tasks.size === 0) effects.push({ type: 'SetTimer', timer: 'exit', atMs: at + 100 });
 }

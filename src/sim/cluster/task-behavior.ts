@@ -24,23 +24,23 @@ export function healthOf({ labels = [] }: TaskInfo): Health {
   return HEALTHS.find((health) => labels.some(({ key, value }) => key === 'health' && value === health)) ?? 'good';
 }
 
-export interface TaskPlan {
+export interface TaskBehavior {
   readonly forMs: number;
   readonly end: Ending;
   readonly kill: KillManner;
 }
 
-export const PLAIN_PLAN: TaskPlan = { forMs: 0, end: 'stay', kill: 'obey' };
+export const PLAIN_BEHAVIOR: TaskBehavior = { forMs: 0, end: 'stay', kill: 'obey' };
 
-export function planLabels(plan: TaskPlan): Label[] {
+export function behaviorLabels(behavior: TaskBehavior): Label[] {
   return [
-    { key: 'for', value: String(plan.forMs) },
-    { key: 'end', value: plan.end },
-    { key: 'kill', value: plan.kill },
+    { key: 'for', value: String(behavior.forMs) },
+    { key: 'end', value: behavior.end },
+    { key: 'kill', value: behavior.kill },
   ];
 }
 
-export function planOf(task: TaskInfo): TaskPlan {
+export function behaviorOf(task: TaskInfo): TaskBehavior {
   const valueOf = (key: string): string | undefined => task.labels?.find((label) => label.key === key)?.value;
   return {
     forMs: Number(valueOf('for') ?? 0),

@@ -13,7 +13,7 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import {
   accept, call, type FrameworkEffects, type FrameworkModelConfig, type FrameworkModelState,
 } from './framework-state.js';
-import { KILL_MANNERS, planLabels } from '../cluster/task-behavior.js';
+import { KILL_MANNERS, behaviorLabels } from '../cluster/task-behavior.js';
 
 interface Job {
   readonly name: string;
@@ -40,14 +40,14 @@ function createJobs({ name, seed, backlog = 0 }: FrameworkModelConfig): Job[] {
     const kill = random.chance(0.8) ? 'obey' : random.pick(KILL_MANNERS);
     const round = random.whole(0, 4);
     // Early jobs are long and fill the agents; later ones are mostly more urgent.
-    const plan = planLabels({ forMs: random.whole(1, 10_000) + (4 - round) * 6000, end: 'finish', kill });
+    const behavior = behaviorLabels({ forMs: random.whole(1, 10_000) + (4 - round) * 6000, end: 'finish', kill });
     return {
       name: `${name}-j${n}`,
       round,
       cpus: random.pick([0.5, 1, 1, 1.5, 2, 2]),
       count: random.chance(0.2) ? random.whole(2, 3) : 1,
       priority: round + random.whole(-1, 0),
-      labels: [...plan, ...(random.chance(0.2) ? [random.pick(PROTECTIONS)] : [])],
+      labels: [...behavior, ...(random.chance(0.2) ? [random.pick(PROTECTIONS)] : [])],
     };
   });
   return jobs.sort((a, b) => b.priority - a.priority);

@@ -9,7 +9,7 @@ import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.j
 import type { ExecutorInfo, TaskInfo } from '../../protocol/messages/task.js';
 import { nextRound, useOffers } from './demanding-policy.js';
 import { accept, call, type FrameworkEffects, type FrameworkModelState, type PolicyName } from './framework-state.js';
-import { ENDINGS, KILL_MANNERS, planLabels, type TaskPlan } from '../cluster/task-behavior.js';
+import { ENDINGS, KILL_MANNERS, behaviorLabels, type TaskBehavior } from '../cluster/task-behavior.js';
 
 interface Policy {
   offers(state: FrameworkModelState, at: number, effects: FrameworkEffects): void;
@@ -91,7 +91,7 @@ function makeTask(state: FrameworkModelState, agentId: AgentId, need: Amounts, s
     taskId: `${name}-${n}` as TaskId,
     agentId,
     resources: scalars(need),
-    labels: planLabels(randomPlan(state)),
+    labels: behaviorLabels(randomPlay(state)),
     ...(shared ? { executor: sharedExecutor(name) } : { command: { value: 'sleep' } }),
   };
 }
@@ -107,7 +107,7 @@ export function sharedExecutor(name: string): ExecutorInfo {
   };
 }
 
-function randomPlan(state: FrameworkModelState): TaskPlan {
+function randomPlay(state: FrameworkModelState): TaskBehavior {
   const { random } = state;
   const end = random.chance(0.7) ? 'finish' : random.pick(ENDINGS);
   const kill = random.chance(0.7) ? 'obey' : random.pick(KILL_MANNERS);
@@ -138,7 +138,7 @@ function subtract(a: Amounts, b: Amounts): Amounts {
 }
 
 /** Schedules early kills for some of the tasks just launched, partly before they can run. */
-function planKills(state: FrameworkModelState, at: number, effects: FrameworkEffects): void {
+function drawKills(state: FrameworkModelState, at: number, effects: FrameworkEffects): void {
   const { random } = state;
   for (const record of state.tasks.values()) {
     if (record.launchedMs !== at || !random.chance(0.5)) continue;
@@ -180,7 +180,7 @@ const POLICIES: Readonly<Record<PolicyName, Policy>> = {
   churning: {
     offers(state, at, effects) {
       fillAll(state, at, effects);
-      planKills(state, at, effects);
+      drawKills(state, at, effects);
     },
     timer(state, at, timer, effects) {
       if (timer.startsWith('kill ')) {

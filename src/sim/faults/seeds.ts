@@ -1,18 +1,18 @@
 /**
- * Runs many seeds and reports the first violation: its seed, how to reproduce it, and a minimal plan that still fails.
+ * Runs many seeds and reports the first violation: its seed, how to reproduce it, and a minimal play that still fails.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { Names } from '../scenarios/names.js';
-import { createPlan, type Plan } from './plan.js';
-import { runPlan, type RunResult } from './run-plan.js';
+import { createPlay, type Play } from './play.js';
+import { runPlay, type RunResult } from './run-play.js';
 import { summarize } from '../scenarios/summaries.js';
 
 export interface SeedsOptions {
   readonly firstSeed: number;
   readonly runs: number;
   readonly engine: EngineFactory;
-  /** Makes the plan of a seed; default: `createPlan`. */
-  readonly planOf?: (seed: number) => Plan;
+  /** Makes the play of a seed; default: `createPlay`. */
+  readonly playOf?: (seed: number) => Play;
   /** Called after each run: whether to continue. */
   readonly goesOn?: () => boolean;
   /** Called after each run. */
@@ -22,8 +22,8 @@ export interface SeedsOptions {
 export interface Breach {
   readonly seed: number;
   readonly failure: string;
-  /** The plan without parts that are not needed for the failure. */
-  readonly plan: Plan;
+  /** The play without parts that are not needed for the failure. */
+  readonly play: Play;
   readonly shrunkFailure: string;
 }
 
@@ -37,7 +37,7 @@ export interface SeedsResult {
 }
 
 export function runSeeds(options: SeedsOptions): SeedsResult {
-  const { firstSeed, runs, engine, planOf = createPlan } = options;
+  const { firstSeed, runs, engine, playOf = createPlay } = options;
   const ends: Record<string, number> = {};
   let events = 0;
   let tasks = 0;
@@ -45,17 +45,17 @@ export function runSeeds(options: SeedsOptions): SeedsResult {
   let run = 0;
   do {
     const seed = firstSeed + run++;
-    const plan = planOf(seed);
-    const result = runPlan(plan, { engine });
+    const play = playOf(seed);
+    const result = runPlay(play, { engine });
     options.progress?.(seed, result);
     events += result.events;
     tasks += result.tasks;
     virtualMs += result.virtualMs;
     for (const [state, count] of Object.entries(result.ends)) ends[state] = (ends[state] ?? 0) + count;
     if (result.failure === null) continue;
-    const small = shrinkPlan(plan, result.failure, engine);
-    const shrunkFailure = runPlan(small, { engine }).failure ?? '';
-    const breach = { seed, failure: result.failure, plan: small, shrunkFailure };
+    const small = shrinkPlay(play, result.failure, engine);
+    const shrunkFailure = runPlay(small, { engine }).failure ?? '';
+    const breach = { seed, failure: result.failure, play: small, shrunkFailure };
     return { runs: run, events, tasks, virtualMs, ends, breach };
   } while (run < runs && options.goesOn?.() !== false);
   return { runs: run, events, tasks, virtualMs, ends, breach: null };
@@ -63,13 +63,13 @@ export function runSeeds(options: SeedsOptions): SeedsResult {
 
 /** Describes a violation for the terminal. */
 export function describeBreach(breach: Breach): string {
-  const { plan } = breach;
-  const faults = plan.faults.map(({ type, atMs, forMs, target }) => `${type}@${atMs}ms/${forMs}ms#${target}`);
-  const command = `mete sim${plan.master.preemption === undefined ? '' : ' --preemption'} --seed ${breach.seed}`;
+  const { play } = breach;
+  const faults = play.faults.map(({ type, atMs, forMs, target }) => `${type}@${atMs}ms/${forMs}ms#${target}`);
+  const command = `mete sim${play.master.preemption === undefined ? '' : ' --preemption'} --seed ${breach.seed}`;
   return [
     `seed ${breach.seed}: ${breach.failure}`,
     `  reproduce: ${command} --runs 1; with all messages: ${command} --trace`,
-    `  minimal: ${plan.agents.length} agents, ${plan.frameworks.map((f) => `${f.name} (${f.policy})`).join(', ')},`,
+    `  minimal: ${play.agents.length} agents, ${play.frameworks.map((f) => `${f.name} (${f.policy})`).join(', ')},`,
     `  faults: ${faults.length === 0 ? 'none' : faults.join(', ')}`,
     `  its failure: ${breach.shrunkFailure}`,
   ].join('\n');
@@ -84,19 +84,19 @@ const RAW_NAMES: Names = {
 
 /**
  * Runs one seed and prints every message, fault and closed connection; if an invariant is violated, of the minimal
- * plan. Returns the violation, or null.
+ * play. Returns the violation, or null.
  */
 export function traceRun(
   seed: number,
   engine: EngineFactory,
   print: (line: string) => void,
-  planOf = createPlan,
+  playOf = createPlay,
 ): string | null {
-  const plan = planOf(seed);
-  const { failure } = runPlan(plan, { engine });
-  const traced = failure === null ? plan : shrinkPlan(plan, failure, engine);
+  const play = playOf(seed);
+  const { failure } = runPlay(play, { engine });
+  const traced = failure === null ? play : shrinkPlay(play, failure, engine);
   const lines: string[] = [];
-  const result = runPlan(traced, {
+  const result = runPlay(traced, {
     engine,
     log: (line) => lines.push(`*** ${line}`),
     watch: {
@@ -120,15 +120,15 @@ export function failureKind(failure: string): string {
 }
 
 /**
- * Minimizes a plan: removes faults, frameworks, agents and tasks one after the other while the failure stays the same.
+ * Minimizes a play: removes faults, frameworks, agents and tasks one after the other while the failure stays the same.
  */
-export function shrinkPlan(plan: Plan, failure: string, engine: EngineFactory): Plan {
+export function shrinkPlay(play: Play, failure: string, engine: EngineFactory): Play {
   const kind = failureKind(failure);
-  let best = plan;
+  let best = play;
   let runs = 0;
-  const keep = (candidate: Plan): boolean => {
+  const keep = (candidate: Play): boolean => {
     if (runs++ >= MAX_SHRINK_RUNS) return false;
-    const { failure: other } = runPlan(candidate, { engine });
+    const { failure: other } = runPlay(candidate, { engine });
     if (other === null || failureKind(other) !== kind) return false;
     best = candidate;
     return true;

@@ -7,7 +7,7 @@ import type { TaskInfo } from '../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { type Command, invalid, oneOf, parseMs } from './script-parse.js';
-import { ENDINGS, KILL_MANNERS, PLAIN_PLAN, planLabels, type TaskPlan } from '../cluster/task-behavior.js';
+import { ENDINGS, KILL_MANNERS, PLAIN_BEHAVIOR, behaviorLabels, type TaskBehavior } from '../cluster/task-behavior.js';
 
 const BUILT_IN = { shell: false, value: 'mete', arguments: ['mete', 'executor'] };
 
@@ -22,20 +22,20 @@ export function parseTask(command: Command, text: string, agentId: AgentId): Tas
     taskId: id as TaskId,
     agentId,
     ...(resources === '' ? {} : { resources: resourcesToMessages(parseResources(resources)) }),
-    labels: planLabels(parsePlan(command, fields)),
+    labels: behaviorLabels(parseBehavior(command, fields)),
     ...(executorId === undefined
       ? { command: { value: 'run' } }
       : { executor: { executorId, type: 'CUSTOM', command: BUILT_IN } }),
   };
 }
 
-function parsePlan(command: Command, fields: ReadonlyMap<string, string>): TaskPlan {
+function parseBehavior(command: Command, fields: ReadonlyMap<string, string>): TaskBehavior {
   const forText = fields.get('for');
   const end = oneOf(command, 'end', fields.get('end'), ENDINGS);
   const kill = oneOf(command, 'kill', fields.get('kill'), KILL_MANNERS);
   return {
     forMs: forText === undefined ? 0 : parseMs(command, forText),
-    end: end ?? (forText === undefined ? PLAIN_PLAN.end : 'finish'),
-    kill: kill ?? PLAIN_PLAN.kill,
+    end: end ?? (forText === undefined ? PLAIN_BEHAVIOR.end : 'finish'),
+    kill: kill ?? PLAIN_BEHAVIOR.kill,
   };
 }

@@ -19,7 +19,7 @@ after(() => rmSync(root, { recursive: true, force: true }));
 test('the files import only built-in modules of Node and list the licenses of their contents', () => {
   const builtIn = new Set(builtinModules.flatMap((name) => [name, `node:${name}`]));
   const scripts = readdirSync(files).filter((name) => name.endsWith('.js'));
-  assert.deepEqual(scripts.sort(), ['module-worker.js', 'main.js', 'worker.js']);
+  assert.deepEqual(scripts.sort(), ['main.js', 'module-worker.js', 'worker.js']);
   for (const script of scripts) {
     const text = readFileSync(join(files, script), 'utf8');
     const imported = [...text.matchAll(/\bfrom\s?["']([^"']+)["']/g)].map(([, name]) => name!);

@@ -13,7 +13,7 @@ import type { MasterClient } from '../master-client.js';
 import { nameOfAgent } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { searchTasks, taskTable } from '../tasks/task-table.js';
-import { planText, progressPrinter, readDrain } from './drain-plan.js';
+import { previewText, progressPrinter, readDrain } from './drain-preview.js';
 
 export interface AgentFlags extends ClientFlags, ChangeFlags {}
 
@@ -125,9 +125,10 @@ export async function drainAgents(texts: readonly string[], flags: DrainFlags, c
   const start = async (agent: Agent, report: ReportChange): Promise<void> => {
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
     const what = `${nameOfAgent(agent.record)} with ${counted(tasks.total, 'task')}`;
-    const plan = await readDrain(request, agent.id);
-    const change = { ...changeOf('drain', agent), tasks: tasks.total, ...(plan === null ? {} : { fates: plan.tasks }) };
-    const fates = plan === null ? null : planText(plan, context);
+    const preview = await readDrain(request, agent.id);
+    const change =
+      { ...changeOf('drain', agent), tasks: tasks.total, ...(preview === null ? {} : { fates: preview.tasks }) };
+    const fates = preview === null ? null : previewText(preview, context);
     if (flags.dryRun === true) {
       return report(`would drain ${what}${fates ?? taskTable('Tasks that would be killed', tasks, context)}`, change);
     }

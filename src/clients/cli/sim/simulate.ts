@@ -1,7 +1,7 @@
 /** `mete sim faults` and `mete sim scenario`. */
 import { writeFileSync } from 'node:fs';
 import { readTextFile } from '../../../daemon/settings/text-file.js';
-import type { Plan } from '../../../sim/faults/plan.js';
+import type { Play } from '../../../sim/faults/play.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';
 
@@ -10,11 +10,11 @@ type SeedFlags = Flags & { readonly seed: number; readonly runs?: number; readon
 
 const DEFAULT_RUNS = 100;
 
-async function plannerOf(flags: SeedFlags): Promise<(seed: number) => Plan> {
+async function playMakerOf(flags: SeedFlags): Promise<(seed: number) => Play> {
   if (flags['preemption'] === true) {
-    return (await import('../../../sim/faults/preemption-plan.js')).createPreemptionPlan;
+    return (await import('../../../sim/faults/preemption-play.js')).createPreemptionPlay;
   }
-  return (await import('../../../sim/faults/plan.js')).createPlan;
+  return (await import('../../../sim/faults/play.js')).createPlay;
 }
 
 export async function simulateSeeds(flags: SeedFlags, context: CommandContext): Promise<number> {
@@ -24,7 +24,7 @@ export async function simulateSeeds(flags: SeedFlags, context: CommandContext): 
   const forMs = flags.for ?? Infinity;
   let preempted = 0;
   const result = runSeeds({
-    planOf: await plannerOf(flags),
+    playOf: await playMakerOf(flags),
     progress: (_, run) => (preempted += run.preempted),
     firstSeed: flags.seed,
     runs: flags.runs ?? (flags.for === undefined ? DEFAULT_RUNS : Infinity),
@@ -47,7 +47,7 @@ export async function simulateSeeds(flags: SeedFlags, context: CommandContext): 
 
 export async function traceSeed(flags: SeedFlags, context: CommandContext): Promise<number> {
   const { traceRun } = await import('../../../sim/faults/seeds.js');
-  const breach = traceRun(flags.seed, engineOfFlags(flags, context).factory, context.out, await plannerOf(flags));
+  const breach = traceRun(flags.seed, engineOfFlags(flags, context).factory, context.out, await playMakerOf(flags));
   if (breach === null) return ExitCode.OK;
   context.err(`seed ${flags.seed}: ${breach}`);
   return ExitCode.FAILED;

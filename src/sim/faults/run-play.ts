@@ -1,5 +1,5 @@
 /**
- * Runs a plan and checks the invariants: those of the master's state after every event, those of frameworks and agents
+ * Runs a play and checks the invariants: those of the master's state after every event, those of frameworks and agents
  * continuously, and at the end that all work has finished. The first violation ends the run.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
@@ -13,8 +13,8 @@ import type { ExecutorFate } from '../cluster/hosts.js';
 import { createRandom, type Random } from '../../base/random.js';
 import { checkAgents, checkFrameworks, checkMaster, pendingWork } from './invariants.js';
 import { Network, type NetworkWatch } from '../cluster/network.js';
-import { missingOnDisk, operatorCall } from './operator-plan.js';
-import type { Fault, FaultType, Plan } from './plan.js';
+import { missingOnDisk, operatorCall } from './operator-play.js';
+import type { Fault, FaultType, Play } from './play.js';
 import { PreemptionChecks } from './preemption-invariants.js';
 import type { RegistryDisk } from '../cluster/registry-disk.js';
 import { checkAdmissions, checkRegistry } from './registry-invariants.js';
@@ -52,12 +52,12 @@ const QUIET_STEP_MS = 5_000;
 /** A run with more events than this is an endless loop. */
 const EVENT_LIMIT = 200_000;
 
-export function runPlan(plan: Plan, options: RunOptions): RunResult {
-  return new PlanRun(plan, options).run();
+export function runPlay(play: Play, options: RunOptions): RunResult {
+  return new PlayRun(play, options).run();
 }
 
-class PlanRun {
-  private readonly plan: Plan;
+class PlayRun {
+  private readonly play: Play;
   private readonly world: World;
   private readonly network: Network;
   private readonly cluster: Cluster;
@@ -71,10 +71,10 @@ class PlanRun {
   /** Operator calls by request, with the number of registry operations before each. */
   private readonly operatorCalls = new Map<number, { readonly call: OperatorCall; readonly written: number }>();
 
-  constructor(plan: Plan, options: RunOptions) {
-    this.plan = plan;
+  constructor(play: Play, options: RunOptions) {
+    this.play = play;
     this.world = createWorld();
-    this.random = createRandom(plan.seed).split('play');
+    this.random = createRandom(play.seed).split('play');
     this.log = options.log ?? (() => undefined);
     const network = this.random.split('network');
     this.network = new Network({
@@ -89,14 +89,14 @@ class PlanRun {
       world: this.world,
       network: this.network,
       engine: options.engine,
-      seed: plan.seed,
-      master: plan.master,
-      agent: plan.agent,
-      masters: plan.masters,
+      seed: play.seed,
+      master: play.master,
+      agent: play.agent,
+      masters: play.masters,
       ...(options.disk === undefined ? {} : { disk: options.disk }),
-      sessionMs: plan.sessionMs,
+      sessionMs: play.sessionMs,
       restartMs: 1000,
-      storeMs: () => network.whole(0, plan.storeMs),
+      storeMs: () => network.whole(0, play.storeMs),
       syncMs: () => network.whole(0, 10),
       detectMs: () => network.whole(0, 300),
       writeFate: () => network.pick(['lost', 'made', 'torn'] as const),
@@ -122,17 +122,17 @@ class PlanRun {
   }
 
   run(): RunResult {
-    const { plan, world, cluster } = this;
+    const { play, world, cluster } = this;
     const startMs = world.nowMs;
-    for (const agent of plan.agents) this.at(agent.atMs, () => void cluster.addAgent(agent.name, agent.resources));
-    for (const framework of plan.frameworks) this.at(framework.atMs, () => void cluster.addFramework(framework));
-    for (const fault of plan.faults) {
+    for (const agent of play.agents) this.at(agent.atMs, () => void cluster.addAgent(agent.name, agent.resources));
+    for (const framework of play.frameworks) this.at(framework.atMs, () => void cluster.addFramework(framework));
+    for (const fault of play.faults) {
       this.at(fault.atMs, () => {
         this.log(`${fault.type} for ${fault.forMs}`);
         FAULTS[fault.type](this, fault);
       });
     }
-    this.runUntil(startMs + Math.max(plan.chaosMs, 6000));
+    this.runUntil(startMs + Math.max(play.chaosMs, 6000));
     this.waitUntilQuiet();
     const first = digestOf(snapshotMaster(cluster.masters.first.state));
     const masterDigests = { effects: this.digest.end(), state: first };
@@ -235,7 +235,7 @@ class PlanRun {
   }
 
   private delayMs(random: Random, from: string, to: string): number {
-    const { slowMs } = this.plan;
+    const { slowMs } = this.play;
     if (from === to) return random.whole(0, 1);
     return slowMs > 0 && random.chance(0.1) ? random.whole(0, slowMs) : random.whole(0, 3);
   }
@@ -344,7 +344,7 @@ class PlanRun {
   };
 }
 
-const FAULTS: Readonly<Record<FaultType, (run: PlanRun, fault: Fault) => void>> = {
+const FAULTS: Readonly<Record<FaultType, (run: PlayRun, fault: Fault) => void>> = {
   'break-link': (on, { target }) => on.actions.breakLink(target),
   'cut-host': (on, { target, forMs }) => on.actions.cutHost(target, forMs),
   'crash-agent': (on, { target, forMs }) => on.actions.crashAgent(target, forMs),

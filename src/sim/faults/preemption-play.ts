@@ -1,6 +1,6 @@
-/** Random fault injection with preemption: a plan whose master preempts, and whose frameworks give it cause. */
+/** Random fault injection with preemption: a play whose master preempts, and whose frameworks give it cause. */
 import { createRandom } from '../../base/random.js';
-import { createPlan, type Fault, type Plan } from './plan.js';
+import { createPlay, type Fault, type Play } from './play.js';
 
 /** Numbers for which `operatorCall` guarantees resources to `ads` and `eng`. */
 const QUOTA_CALLS = [8, 1];
@@ -10,8 +10,8 @@ function faster(fault: Fault): Fault {
   return { ...fault, atMs: fault.atMs >> 1, forMs: fault.forMs >> 1 };
 }
 
-export function createPreemptionPlan(seed: number): Plan {
-  const plan = createPlan(seed);
+export function createPreemptionPlay(seed: number): Play {
+  const play = createPlay(seed);
   const random = createRandom(seed).split('preemption');
   const preemption = {
     waitMs: random.pick([0, 0, 2000]),
@@ -26,18 +26,18 @@ export function createPreemptionPlan(seed: number): Plan {
   });
   const reoffer = random.chance(0.5) ? { reofferIntervalMs: 5 } : {};
   // Most short intervals pass without an offer, and only cost time.
-  const allocator = { ...plan.master.allocator!, allocationIntervalMs: random.chance(0.15) ? 100 : 1000 };
-  const share = Math.ceil((3 * plan.agents.length) / plan.frameworks.length);
+  const allocator = { ...play.master.allocator!, allocationIntervalMs: random.chance(0.15) ? 100 : 1000 };
+  const share = Math.ceil((3 * play.agents.length) / play.frameworks.length);
   return {
-    ...plan,
-    chaosMs: 10_000 + plan.chaosMs / 2,
+    ...play,
+    chaosMs: 10_000 + play.chaosMs / 2,
     // Small agents are soon full.
-    agents: plan.agents.map((agent) => ({ ...agent, resources: `cpus:2;mem:1024` })),
-    frameworks: plan.frameworks.map((framework, n) => {
+    agents: play.agents.map((agent) => ({ ...agent, resources: `cpus:2;mem:1024` })),
+    frameworks: play.frameworks.map((framework, n) => {
       if (n > 0 && random.chance(0.2)) return framework;
       return { ...framework, policy: 'demanding', backlog: share + random.whole(2, 5) };
     }),
-    faults: [...plan.faults.map(faster), ...quotas],
-    master: { ...plan.master, allocator, preemption, ...reoffer },
+    faults: [...play.faults.map(faster), ...quotas],
+    master: { ...play.master, allocator, preemption, ...reoffer },
   };
 }

@@ -24,7 +24,7 @@ export async function readDrain(request: MasterClient, agentId: string): Promise
 }
 
 /** The lines that follow the name of the agent; tasks that are lost come first. */
-export function planText({ tasks }: DrainView, { terminal }: CommandContext): string {
+export function previewText({ tasks }: DrainView, { terminal }: CommandContext): string {
   if (tasks.length === 0) return '';
   const sorted = FATES.flatMap(([fate]) => tasks.filter((task) => task.fate === fate));
   const rows = sorted.slice(0, MAX_TASKS).map(({ task_id: id, name, fate }) =>

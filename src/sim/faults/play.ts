@@ -1,13 +1,13 @@
 /**
- * A random fault injection run as data: cluster, frameworks and the time of each fault. A plan is a function of its
- * seed. A failing plan can be run again without some of its parts.
+ * A random fault injection run as data: cluster, frameworks and the time of each fault. A play is a function of its
+ * seed. A failing play can be run again without some of its parts.
  */
 import type { AgentConfig } from '../../agent/core/config.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import { createRandom, type Random } from '../../base/random.js';
 import type { FrameworkModelConfig, PolicyName } from './framework-state.js';
 
-export interface PlannedAgent {
+export interface PlayAgent {
   readonly name: string;
   readonly resources: string;
   readonly atMs: number;
@@ -40,9 +40,9 @@ export interface Fault {
   readonly target: number;
 }
 
-export interface Plan {
+export interface Play {
   readonly seed: number;
-  readonly agents: readonly PlannedAgent[];
+  readonly agents: readonly PlayAgent[];
   readonly frameworks: readonly (FrameworkModelConfig & { readonly atMs: number })[];
   readonly faults: readonly Fault[];
   /** End of fault injection; afterwards all work must finish. */
@@ -58,7 +58,7 @@ export interface Plan {
   readonly agent: Partial<AgentConfig>;
 }
 
-/** Relative frequency of each fault; agents that leave for good are planned separately. */
+/** Relative frequency of each fault; agents that leave for good are drawn separately. */
 const FAULTS: readonly (readonly [FaultType, number])[] = [
   ['break-link', 8],
   ['cut-host', 4],
@@ -80,9 +80,9 @@ const FAULTS: readonly (readonly [FaultType, number])[] = [
 const POLICIES: readonly PolicyName[] = ['greedy', 'picky', 'holder', 'churning'];
 const ROLES: readonly (readonly string[])[] = [['*'], ['ads'], ['eng'], ['eng/web'], ['ads', 'eng']];
 
-export function createPlan(seed: number): Plan {
+export function createPlay(seed: number): Play {
   const random = createRandom(seed).split('plan');
-  const departures = planDepartures(createRandom(seed).split('departures'));
+  const departures = drawDepartures(createRandom(seed).split('departures'));
   const chaosMs = random.whole(20, 90) * 1000;
   return {
     seed,
@@ -91,9 +91,9 @@ export function createPlan(seed: number): Plan {
       resources: `cpus:${random.whole(2, 8)};mem:${random.whole(4, 16) * 256}`,
       atMs: random.whole(0, 3000),
     })),
-    frameworks: times(random.whole(1, 4), (n) => planFramework(random, n)),
+    frameworks: times(random.whole(1, 4), (n) => drawFramework(random, n)),
     faults: [
-      ...(random.chance(0.1) ? [] : times(random.whole(1, 14), () => planFault(random, chaosMs))),
+      ...(random.chance(0.1) ? [] : times(random.whole(1, 14), () => drawFault(random, chaosMs))),
       ...departures,
     ],
     chaosMs,
@@ -124,7 +124,7 @@ export function createPlan(seed: number): Plan {
   };
 }
 
-function planFramework(random: Random, n: number): Plan['frameworks'][number] {
+function drawFramework(random: Random, n: number): Play['frameworks'][number] {
   const roles = random.pick(ROLES);
   const capabilities = ['MULTI_ROLE', ...(random.chance(0.7) ? ['PARTITION_AWARE'] : [])];
   if (random.chance(0.3)) capabilities.push('TASK_KILLING_STATE');
@@ -145,7 +145,7 @@ function planFramework(random: Random, n: number): Plan['frameworks'][number] {
   };
 }
 
-function planFault(random: Random, chaosMs: number): Fault {
+function drawFault(random: Random, chaosMs: number): Fault {
   const sum = FAULTS.reduce((total, [, weight]) => total + weight, 0);
   let left = random.unit() * sum;
   const type = FAULTS.find(([, weight]) => (left -= weight) < 0)?.[0] ?? 'break-link';
@@ -154,7 +154,7 @@ function planFault(random: Random, chaosMs: number): Fault {
 }
 
 /** Agents that unregister, or that are drained to be marked gone and often unregister before that is done. */
-function planDepartures(random: Random): Fault[] {
+function drawDepartures(random: Random): Fault[] {
   return times(random.pick([0, 0, 1, 2]), () => ({
     type: random.pick(['unregister-agent', 'retire-agent'] as const),
     atMs: random.whole(0, 20_000),
