@@ -17,9 +17,7 @@ import { ROOT } from '../../scripts/lib/process.mjs';
 import { hasProgram, missing } from '../platform/ha/server-process.js';
 
 const PAGES = {
-  'gate-express.mjs': 'node/fair-gate.md',
   'gate-bullmq.mjs': 'node/fair-gate.md',
-  'gate-piscina.mjs': 'node/fair-gate.md',
   'with-bullmq.mjs': 'node/from-bullmq.md',
   'with-mete.mjs': 'node/from-bullmq.md',
 };
