@@ -1,8 +1,8 @@
 /**
- * A job in JavaScript: the longest line of any number of files.
+ * A module in JavaScript: the longest line of any number of files.
  * Run it with: mete run docs/examples/longest-line.js --input 'docs/*.md' --local
  */
-import { byteWork, defineJob, linesOf, rangesOf } from 'mete';
+import { byteWork, defineModule, linesOf, rangesOf } from 'mete';
 
 /**
  * The longer of two lines. Ties are resolved by order, because parts are merged in any order.
@@ -11,7 +11,7 @@ import { byteWork, defineJob, linesOf, rangesOf } from 'mete';
  */
 const longer = (a, b) => (b.length > a.length || (b.length === a.length && b < a) ? b : a);
 
-export default defineJob({
+export default defineModule({
   name: 'longest-line',
   about: 'finds the longest line of the input files',
   needs: { cpus: 1, memMb: 64 },

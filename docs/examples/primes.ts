@@ -1,8 +1,8 @@
 /**
- * A job in TypeScript, without files: the number of primes below a limit.
+ * A module in TypeScript, without files: the number of primes below a limit.
  * Run it with: mete run docs/examples/primes.ts --below 10000000 --local
  */
-import { defineJob } from 'mete';
+import { defineModule } from 'mete';
 
 interface Span {
   from: number;
@@ -21,7 +21,7 @@ function countPrimes({ from, to }: Span): number {
   return primes;
 }
 
-export default defineJob({
+export default defineModule({
   name: 'primes',
   about: 'counts the primes below a limit',
   needs: { cpus: 1, memMb: 64 },
