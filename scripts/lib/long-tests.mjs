@@ -8,6 +8,7 @@ export const LONG = [
   'agent/executor/modules/memory-limits',
   'agent/shell/command-hosts',
   'agent/shell/fault-points',
+  'agent/shell/isolation',
   'agent/shell/large-tasks',
   'agent/shell/recovery',
   'agent/shell/restart',

@@ -3,9 +3,10 @@
  * tasks write as the kernel would when it kills a process. Their format: cgroup-v2 in the kernel documentation.
  */
 import assert from 'node:assert/strict';
-import { type FSWatcher, mkdirSync, readdirSync, symlinkSync, watch, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { type FSWatcher, mkdirSync, symlinkSync, watch, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { agentRuntimeDir } from '../../../src/agent/shell/runtime-dir.js';
 import { findLauncher } from '../../../src/containers/launch/program.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskState, TaskStatus } from '../../../src/protocol/messages/task.js';
@@ -18,19 +19,21 @@ const skip = process.getuid?.() !== 0 ? 'only root can use control groups' : fin
 let cluster: TestCluster;
 let scheduler: TestScheduler;
 let groups: string;
-let watcher: FSWatcher;
+let watcher: FSWatcher | undefined;
 
 before(async () => {
   if (skip !== false) return;
   cluster = await startCluster();
   const tree = join(cluster.root, 'cgroup');
-  mkdirSync(tree);
+  const workDir = join(cluster.root, 'agent');
+  groups = join(tree, 'mete', basename(agentRuntimeDir(undefined, workDir)));
+  mkdirSync(groups, { recursive: true });
+  // The kernel creates this file with each group; the agent reads which controllers it has to enable.
+  for (const group of [tree, join(tree, 'mete'), groups]) writeFileSync(join(group, 'cgroup.subtree_control'), '');
   writeFileSync(join(tree, 'cgroup.controllers'), 'cpu memory\n');
   const mountInfo = `30 23 0:26 / ${tree} rw - cgroup2 cgroup2 rw`;
   const rules = { enforcesCpus: false, limitsSwap: false };
-  await cluster.addAgent({ isolation: { controllers: ['memory'], directory: 'mete', mountInfo, ...rules } });
-  const [own] = readdirSync(join(tree, 'mete'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  groups = join(tree, 'mete', own!.name);
+  await cluster.addAgent({ workDir, isolation: { controllers: ['memory'], directory: 'mete', mountInfo, ...rules } });
   // The kernel creates this file with each group; processes write their ids to it.
   watcher = watch(groups, (_event, name) => {
     try {
@@ -43,7 +46,7 @@ before(async () => {
 });
 after(async () => {
   if (skip !== false) return;
-  watcher.close();
+  watcher?.close();
   await cluster.close();
 });
 
