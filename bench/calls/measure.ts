@@ -7,10 +7,10 @@ const WARM_MS = 1000;
 /** The useful time of one step in the search for the shortest efficient call, for each processor. */
 const STEP_MS = 300;
 
-/** The last of some runs of `measure`, which returns a time that `calls` multiplies to its duration. */
-async function warm(calls: number, measure: () => Promise<number>): Promise<number> {
-  let ms = await measure();
-  for (let spentMs = calls * ms; spentMs < WARM_MS; spentMs += calls * ms) ms = await measure();
+/** The last of some runs of `once`, which returns a time that `calls` multiplies to its duration. */
+async function warm(calls: number, once: () => Promise<number>): Promise<number> {
+  let ms = await once();
+  for (let spentMs = calls * ms; spentMs < WARM_MS; spentMs += calls * ms) ms = await once();
   return ms;
 }
 

@@ -51,7 +51,8 @@ function keysOf(code: AnyFunction, value: unknown, depth: number): string[] | nu
   if (value === code) return [];
   if (depth === 0 || Object(value) !== value || ArrayBuffer.isView(value) || Array.isArray(value)) return null;
   for (const key of Object.getOwnPropertyNames(value)) {
-    const { value: member, enumerable } = Object.getOwnPropertyDescriptor(value, key)!;
+    const { value: member, enumerable } =
+      Object.getOwnPropertyDescriptor(value, key) as TypedPropertyDescriptor<unknown>;
     // Compilers export through getters. Those of other objects may do anything.
     const isRead = member === undefined && enumerable === true && (depth === 2 || key === code.name);
     const keys = keysOf(code, isRead ? (value as Fields)[key] : member, depth - 1);

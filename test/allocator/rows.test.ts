@@ -1,7 +1,7 @@
 /** The batch interface: it has the effect of the single calls, as the oracle makes them, or no effect. */
 import assert from 'node:assert/strict';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
-import type { AgentBatch, Filters, OfferRows } from '../../src/allocator/model.js';
+import type { Filters, OfferRows } from '../../src/allocator/model.js';
 import { uniform } from '../../src/base/mix32.js';
 import { OracleAllocator } from '../oracle/allocator.js';
 import { onEngines, quota, res, reserved, scenario, volume } from './fixtures.js';
@@ -116,7 +116,7 @@ scenario('a batch with one bad item changes nothing', (make) => {
   allocator.addAgents({ ids: ['a', 'b'], total });
   const offers = allocator.runRows(0);
   const before = JSON.stringify(allocator.snapshot());
-  const add = (batch: object) => (): void => allocator.addAgents({ ids: ['x', 'y'], total, ...batch } as AgentBatch);
+  const add = (batch: object) => (): void => allocator.addAgents({ ids: ['x', 'y'], total, ...batch });
   const use = { frameworkId: 'f', role: 'a', resources: TASK };
   const cases: [call: () => unknown, code: string, field: string][] = [
     [add({ ids: ['x', 'a'] }), 'ALREADY_EXISTS', 'ids'],

@@ -15,9 +15,9 @@ const POSIX = { skip: process.platform === 'win32' && 'there is no cache on Wind
 const AS_ROOT = { skip: process.getuid?.() !== 0 && 'only root can give files to other users' };
 
 test('the cache is in XDG_CACHE_HOME or HOME, and can be turned off', POSIX, () => {
-  assert.equal(cacheDirectory({ HOME: '/home/a', XDG_CACHE_HOME: '/caches' }), '/caches/mete');
-  assert.equal(cacheDirectory({ HOME: '/home/a', XDG_CACHE_HOME: 'relative' }), '/home/a/.cache/mete');
-  assert.equal(cacheDirectory({ HOME: '/home/a', METE_CODE_CACHE: 'off' }), null);
+  assert.equal(cacheDirectory({ HOME: '/people/a', XDG_CACHE_HOME: '/caches' }), '/caches/mete');
+  assert.equal(cacheDirectory({ HOME: '/people/a', XDG_CACHE_HOME: 'relative' }), '/people/a/.cache/mete');
+  assert.equal(cacheDirectory({ HOME: '/people/a', METE_CODE_CACHE: 'off' }), null);
   assert.equal(cacheDirectory({}), null);
 });
 

@@ -53,8 +53,8 @@ test('does not mix versions of an input that is changed while the job runs', asy
 
 test('serves only the code and the inputs, and nothing without the secret', async () => {
   const { origin, pathname } = new URL(server.codeUrl);
-  for (const path of [`/blobs/${sha256(CODE)}`, '/inputs/0', '/files/0']) {
-    assert.equal((await fetch(origin + path)).status, 401, path);
+  for (const open of [`/blobs/${sha256(CODE)}`, '/inputs/0', '/files/0']) {
+    assert.equal((await fetch(origin + open)).status, 401, open);
   }
   const others = [
     server.inputUrl(1), `${server.inputUrl(0)}x`,

@@ -72,7 +72,7 @@ test('another role gets resources during an endless flood', async () => {
 
 test('a call that ends its thread or its executor fails with CRASHED; its neighbour succeeds', async () => {
   await assert.rejects(cluster.run(() => process.exit(3)), { code: 'CRASHED', message: /process.exit\(3\)/ });
-  const throwsLater = (): Promise<void> => new Promise(() => setTimeout(() => JSON.parse('{')));
+  const throwsLater = (): Promise<void> => new Promise(() => setTimeout(() => void JSON.parse('{')));
   await assert.rejects(cluster.run(throwsLater), { code: 'CRASHED', message: /uncaught exception: SyntaxError/ });
   const neighbour = cluster.run(() => new Promise((done) => setTimeout(done, 1000, 'fine')));
   await assert.rejects(cluster.run(() => process.kill(process.pid, 'SIGKILL')), { code: 'CRASHED' });
@@ -81,7 +81,7 @@ test('a call that ends its thread or its executor fails with CRASHED; its neighb
 
 test('an exception after the end of a call is a warning, and the next call goes on', async () => {
   const work = async (isFirst: boolean): Promise<string> => {
-    if (isFirst) setTimeout(() => JSON.parse('{'), 30);
+    if (isFirst) setTimeout(() => void JSON.parse('{'), 30);
     else await new Promise((done) => setTimeout(done, 200));
     return 'fine';
   };

@@ -27,7 +27,7 @@ export interface QueuePlay {
 
 function specOf({ name, role, user, count, cpus, gpus, priority, host, ...job }: Submitted): JobSpec {
   return {
-    ...{ name, role, user, count, priority, command: 'x' },
+    name, role, user, count, priority, command: 'x',
     resources: { cpus, mem: 16, ...(gpus === 0 ? {} : { gpus }) },
     labels: { for: String(job.runMs), end: job.isService || job.fails ? 'fail' : 'finish' },
     ...(host === null ? {} : { constraints: { hostname: host } }),
@@ -60,7 +60,7 @@ class Play {
     });
     const times = { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
     this.cluster = new Cluster({
-      ...{ world, engine, seed },
+      world, engine, seed,
       network: new Network({ world, delayMs: () => 1, timeoutMs: () => 5000, deliveredOnBreak: () => 0 }),
       master: preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {},
       storeMs: () => 2,
@@ -97,7 +97,7 @@ class Play {
       count: isService ? 1 : random.pick([1, 1, 1, 2, 6]),
       host: random.chance(0.15) ? random.pick([...machines.map(({ name }) => name), 'away']) : null,
       durationMs: has.durations && !isService && random.chance(0.75) ? runMs + 1000 * random.whole(2, 20) : null,
-      ...{ runMs, isService, fails: !isService && random.chance(0.08) },
+      runMs, isService, fails: !isService && random.chance(0.08),
     };
   }
 

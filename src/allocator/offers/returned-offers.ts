@@ -100,7 +100,7 @@ function takeBack(state: AllocatorState, returned: Returned, slots: Int32Array):
       slots[2 * at] = index;
       if (index === OTHER) {
         const offer = returned.offer(at);
-        checkOther(state, `${returned.field}[${at}]`, offer, (earlier ??= new Map()));
+        checkOther(state, `${returned.field}[${at}]`, offer, (earlier ??= new Map() as Earlier));
         others.push(offer as ReturnedOffer);
       } else {
         const client = agents.grantee[index]!;

@@ -31,7 +31,12 @@ export function restoreQueue(state: AllocatorState, client: Client, snapshot: Qu
     const given = { ...request, count: 1, resources: quantitiesFromRecord(resources, 'plan.queues') };
     const record: QueuedRecord = {
       ...checkRequest('plan.queues', given, compile),
-      ...{ id: request.id, client, count, wanted, heldSinceMs, charged: 0 },
+      id: request.id,
+      client,
+      count,
+      wanted,
+      heldSinceMs,
+      charged: 0,
       identity: { ...ticket },
       queued: { ...queued, runningOn: [] },
       offered: new Map(offered),

@@ -33,7 +33,12 @@ export function findAmdGpus(machine: MachineFiles): Device[] {
     const bytes = propertiesIn(machine.text(`${path}/mem_banks/0/properties`))('size_in_bytes');
     const nodes = [`/dev/dri/${render}`].filter((node) => machine.has(node));
     return {
-      ...{ resource: 'gpus', id: uuid ?? render, uuid, index, nodes, driverNodes: ['/dev/kfd'] },
+      resource: 'gpus',
+      id: uuid ?? render,
+      uuid,
+      index,
+      nodes,
+      driverNodes: ['/dev/kfd'],
       model: version === 0n ? name : `${name} ${targetOf(version)}`,
       memoryMb: bytes === 0n ? undefined : Math.floor(Number(bytes) / MIB),
       variable: 'ROCR_VISIBLE_DEVICES',

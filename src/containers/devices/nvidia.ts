@@ -114,7 +114,13 @@ export async function findNvidiaGpus(machine: MachineFiles): Promise<Device[]> {
     const { uuid, bus, model, memoryMb } = gpu;
     const nodes = nodesOf(gpu);
     const whole: Device = {
-      ...{ resource: 'gpus', id: uuid ?? bus, uuid, model, memoryMb, nodes, dockerDriver: 'nvidia' },
+      resource: 'gpus',
+      id: uuid ?? bus,
+      uuid,
+      model,
+      memoryMb,
+      nodes,
+      dockerDriver: 'nvidia',
       isLost: gpu.isLost || (hasNodes && nodes.length === 0),
       variable: CUDA_VARIABLE,
       // With MIG, the numbers of CUDA are not those of the GPUs.

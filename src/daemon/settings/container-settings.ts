@@ -74,7 +74,7 @@ export const CONTAINER_SETTINGS = {
   devices: setting(
     { ...TEXT, form: '<auto|none|file>' },
     'auto',
-    'GPUs to assign to tasks: auto finds those of NVIDIA and AMD; a file in YAML or JSON lists devices of any kind',
+    'devices to assign to tasks: auto finds GPUs of NVIDIA and AMD; a file in YAML or JSON lists any kind',
   ),
   deviceCheckIntervalMs: setting(duration({ min: 1 }), MINUTE, 'interval between checks for lost devices'),
   gpuKind: setting(TEXT, 'nvidia.com/gpu', 'kind of CDI devices to offer as gpus; read from /etc/cdi and /var/run/cdi'),

@@ -103,8 +103,15 @@ export function gangVariables(ranks: readonly Rank[]): (index: number) => Record
   return (index) => ({
     METE_PEERS: peers,
     // Each rank sees only its own GPUs, so it is the first on its machine.
-    ...{ RANK: String(index), LOCAL_RANK: '0', WORLD_SIZE: size, MASTER_ADDR: host, MASTER_PORT: port },
-    ...{ PET_NODE_RANK: String(index), PET_NNODES: size, PET_MASTER_ADDR: host, PET_MASTER_PORT: port },
+    RANK: String(index),
+    LOCAL_RANK: '0',
+    WORLD_SIZE: size,
+    MASTER_ADDR: host,
+    MASTER_PORT: port,
+    PET_NODE_RANK: String(index),
+    PET_NNODES: size,
+    PET_MASTER_ADDR: host,
+    PET_MASTER_PORT: port,
   });
 }
 

@@ -12,7 +12,6 @@ import type { ExchangeHandler } from '../../base/exchange.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { domainOf } from '../../protocol/messages/common.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
-import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
 import { type Clock, createRealClock } from '../../platform/runner/clock.js';
 import { createMemoryRegistrar } from '../../platform/storage/memory-registrar.js';
@@ -238,7 +237,7 @@ export async function startMaster(options: MasterOptions): Promise<RunningMaster
 
 /** The master as the job controllers use it. */
 function withTokens(driver: MasterDriver, tokens: DriverTokens): JobControllersOptions['driver'] {
-  return { ...driver, receive: (link, call) => driver.receive(link, tokens.addTo(call as SchedulerCall)) };
+  return { ...driver, receive: (link, call) => driver.receive(link, tokens.addTo(call)) };
 }
 
 /** With a listener, events are published even while no client subscribes to them. */
@@ -250,8 +249,20 @@ function publishing(onEvent: MasterOptions['onEvent'], driver: MasterDriver): Ma
   return { ...driver, operate: (call, answer) => driver.operate(call.type === 'WATCH' ? watching : call, answer) };
 }
 
+type ConnectionRules = Pick<
+  Parameters<typeof driveMaster>[0],
+  'credentials' | 'authenticationTimeoutMs' | 'failures' | 'audit' | 'messageLimit'
+>;
+
+/** How connections are authenticated and limited. */
+function connectionRulesOf({ access, authenticationTimeoutMs, rateLimits }: MasterOptions): ConnectionRules {
+  const limit = rateLimits === undefined ? {} : { messageLimit: new MessageLimit(rateLimits, () => performance.now()) };
+  const { credentials, failures, audit } = access ?? {};
+  return { credentials, authenticationTimeoutMs, failures, audit, ...limit };
+}
+
 async function start(options: MasterOptions, opened: { listener?: Listener }): Promise<RunningMaster> {
-  const { onDefect, version, journal, rateLimits, onExit = (reason) => onDefect(new Error(reason)) } = options;
+  const { onDefect, version, journal, onExit = (reason) => onDefect(new Error(reason)) } = options;
   const level = createLoggingLevel(options.log);
   const log = raisedLog(options.log, () => level.current);
   const onFault = (error: unknown): void => log('error', 'request handler failed', { error: stackText(error) });
@@ -284,12 +295,8 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     onExit: leave,
     mayAct,
     onTurn: () => history?.take(),
-    credentials: options.access?.credentials,
     readToken: tokens.read,
-    authenticationTimeoutMs: options.authenticationTimeoutMs,
-    failures: options.access?.failures,
-    audit: options.access?.audit,
-    ...(rateLimits === undefined ? {} : { messageLimit: new MessageLimit(rateLimits, () => performance.now()) }),
+    ...connectionRulesOf(options),
   }));
   const common = { state, driver: withTokens(driver, tokens), clock, log, onDefect, mayAct };
   const jobs = options.jobs === false

@@ -77,7 +77,11 @@ function secondsIn(time: string): number {
 export function parsePs(text: string): ProcessEntry[] {
   const lines = text.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S)\S* +(\d+) +([\d:.-]+) +(.+)$/gm);
   return [...lines].map(([, pid, parent, group, state = '', rssKb, time = '', start]) => ({
-    ...{ pid: Number(pid), parent: Number(parent), group: Number(group), session: Number(group), state },
+    pid: Number(pid),
+    parent: Number(parent),
+    group: Number(group),
+    session: Number(group),
+    state,
     startTicks: (Date.parse(`${start} UTC`) / 1000) * TICKS_PER_SECOND || 0,
     userSeconds: secondsIn(time),
     systemSeconds: 0,

@@ -28,7 +28,7 @@ function parsed(add: AddCommands, path: readonly string[], words: readonly strin
   const event = `option:${command.options.find(({ long }) => long === words[0])!.name()}`;
   let received: unknown;
   const emitter = command as unknown as NodeJS.EventEmitter;
-  emitter.removeAllListeners(event).on(event, (value) => (received = value));
+  emitter.removeAllListeners(event).on(event, (value: unknown) => void (received = value));
   const { operands, unknown } = command.parseOptions(args.slice(path.length));
   return [received, ...operands, ...unknown];
 }

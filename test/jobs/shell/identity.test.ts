@@ -92,7 +92,7 @@ test("the token of a module's driver subscribes a framework of its principal whi
   const agent = await TestAgent.join(t, port);
   await ask('ann', '/jobs', { name: 'pi', module: 'pi' });
   const { task, frameworkInfo } = await agent.next('RUN_TASK');
-  const variable = task.command!.environment!.variables!.find(({ name }) => name === DRIVER_TOKEN_VARIABLE)!;
+  const variable = task.command!.environment!.variables.find(({ name }) => name === DRIVER_TOKEN_VARIABLE)!;
   const token = Buffer.from(variable.secret!.value!.data).toString();
   assert.ok(!(await ask('ann', '/state')).includes(token));
   const connectWith = async (given: string): Promise<NativePeer> => {

@@ -35,12 +35,12 @@ test('sacct: a job is a gang with a task for each node; steps are ignored, and j
   ]);
   assert.deepEqual(tasks, [
     {
-      ...{ job: '7_1', user: 'lab/ann', submitMs: 86_400_000, lengthMs: 7_200_000, statedMs: 86_400_000 },
-      ...{ isGang: true, count: 2, cpus: 4, mem: 8192 },
+      job: '7_1', user: 'lab/ann', submitMs: 86_400_000, lengthMs: 7_200_000, statedMs: 86_400_000,
+      isGang: true, count: 2, cpus: 4, mem: 8192,
     },
     {
-      ...{ job: '8', user: 'bob', submitMs: 100_000, lengthMs: 30_000, statedMs: 30_000 },
-      ...{ isGang: true, count: 2, cpus: 8, mem: 512, gpus: 1 },
+      job: '8', user: 'bob', submitMs: 100_000, lengthMs: 30_000, statedMs: 30_000,
+      isGang: true, count: 2, cpus: 8, mem: 512, gpus: 1,
     },
   ]);
   assert.deepEqual(skipped, ['that never ran']);

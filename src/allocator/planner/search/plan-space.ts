@@ -125,7 +125,10 @@ export class PlanSpace {
    * Takes up to these amounts from the rows in each step, as far as they are free. Returns what it has taken in the
    * first step, by row and kind.
    */
-  holdBack(rows: readonly number[], wanted: readonly number[]): { amounts: Map<number, number[]>; release(): void } {
+  holdBack(
+    rows: readonly number[],
+    wanted: readonly number[],
+  ): { amounts: Map<number, number[]>; release: () => void } {
     const { free, line } = this;
     const amounts = new Map(rows.map((row) => [row, wanted.map(() => 0)]));
     const taken: [row: number, kind: number, amount: number, step: number][] = [];

@@ -57,7 +57,7 @@ async function findUnreachable(request: MasterClient, texts: readonly string[]):
 
 async function markGone(request: MasterClient, change: Change, flags: AgentFlags, report: ReportChange): Promise<void> {
   if (flags.dryRun !== true) await operatorCall(request, 'MARK_AGENT_GONE', { agent_id: { value: change.id } });
-  report(`${flags.dryRun === true ? 'would mark' : 'marked'} agent ${change.id} as gone`, change);
+  report(`${flags.dryRun === true ? 'would mark' : 'marked'} agent ${String(change.id)} as gone`, change);
 }
 
 /** Gives up agents, whether they are registered or not. */

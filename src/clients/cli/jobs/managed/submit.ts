@@ -40,7 +40,7 @@ const START_MS: Partial<Record<JobSummary['state'], number>> = { WAITING: 1_500,
 export type ClientSettings = Pick<
   RunConfiguration,
   | 'master' | 'connectTimeoutMs' | 'principal' | 'secretFile' | 'credential' | 'tlsCa' | 'tlsCert' | 'tlsKey'
-  | 'tlsVerify'
+  | 'tlsVerify' | 'tlsCurves' | 'tlsRequirePurpose' | 'tlsSupportDowngrade'
 >;
 
 export interface JobClient {
