@@ -2,7 +2,7 @@
 import type { Attribute } from '../../resources/attributes.js';
 import type { Resources } from '../../resources/resources.js';
 import type { Client, FaultDomain, Maintenance, Used } from '../model.js';
-import type { AgentColumns } from './agent-columns.js';
+import type { EncodedResources } from '../program/encoding.js';
 
 const NOTHING_USED: readonly Used[] = [];
 
@@ -19,6 +19,21 @@ export interface AgentProfile {
   readonly active: boolean;
 }
 
+/** The part of `AgentColumns` that is reached through a record. */
+interface RecordColumns {
+  readonly ids: readonly string[];
+  readonly hostnames: readonly string[];
+  readonly ordinals: Float64Array;
+  readonly profiles: AgentProfile[];
+  readonly sent: readonly (EncodedResources | null)[];
+  readonly overcommitted: Uint8Array;
+  availableOf(index: number): Resources;
+  emptySlot(index: number): void;
+  hold(index: number, client: Client, resources: Resources): void;
+  hasGranted(index: number, client: Client, resources: Resources): boolean;
+  takeBack(index: number, client: Client, resources: Resources): boolean;
+}
+
 export class AgentRecord implements AgentProfile {
   readonly id: string;
   readonly ordinal: number;
@@ -29,7 +44,7 @@ export class AgentRecord implements AgentProfile {
   private listedHoldings = NO_HOLDINGS;
 
   constructor(
-    readonly columns: AgentColumns,
+    readonly columns: RecordColumns,
     readonly index: number,
   ) {
     this.id = columns.ids[index]!;

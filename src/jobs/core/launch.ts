@@ -1,5 +1,5 @@
 /** Launches waiting instances on offers. Each offer names its request. A launch is stored before it is accepted. */
-import type { OfferMessage, OperationMessage } from '../../protocol/messages/offer.js';
+import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { OfferId, TaskId } from '../../protocol/schema/schema.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
@@ -9,6 +9,7 @@ import { stateDemand } from './demand.js';
 import type { ControllerEffects } from './events.js';
 import { exclude } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
+import type { Launch } from './placement.js';
 import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
 import { type ControllerState, type Instance, isStartable, type Job, roleOf, setPhase, setTask } from './state.js';
@@ -18,12 +19,6 @@ import { shareWithVolume, withVolume } from './volumes.js';
 /** Bounds of one ACCEPT: its tasks, and the characters of their descriptions. The rest is offered again. */
 const TASKS_PER_OFFER = 500;
 const SIZE_PER_OFFER = 2 ** 23;
-
-export interface Launch {
-  readonly task: TaskInfo;
-  /** The operations that create its volume. */
-  readonly before: readonly OperationMessage[];
-}
 
 /** Uses or declines every offer. */
 export function matchOffers(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): void {

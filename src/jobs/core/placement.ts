@@ -1,4 +1,6 @@
 /** What the controller knows of where the instances of jobs should start (demand.ts, failing-agents.ts). */
+import type { OperationMessage } from '../../protocol/messages/offer.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 
 export interface Placement<Instance> {
@@ -19,6 +21,13 @@ export interface Placement<Instance> {
 export function newPlacement<Instance>(): Placement<Instance> {
   const avoided = { failures: new Map(), excluded: new Map(), succeededOn: null, expiryMs: Infinity };
   return { waiting: new Map(), stated: [], ...avoided };
+}
+
+/** A task that is placed on an offer. */
+export interface Launch {
+  readonly task: TaskInfo;
+  /** The operations that create its volume. */
+  readonly before: readonly OperationMessage[];
 }
 
 /** The tasks that have failed at once on an agent since the last one that has not. */

@@ -5,7 +5,7 @@
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type { Notice } from '../../framework/driver/core/events.js';
 import { stepScheduler } from '../../framework/driver/core/reduce-scheduler.js';
-import { agentsChanged } from './agents.js';
+import { agentsChanged } from './agent-changes.js';
 import { handleCall } from './calls.js';
 import { reconcileTasks, schedulerFor } from './create.js';
 import { restateDemand, stateDemand } from './demand.js';

@@ -13,8 +13,7 @@ import type {
 import type { Resources } from '../../resources/resources.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
-import type { FailingAgents, Placement } from './placement.js';
-import type { Launch } from './launch.js';
+import type { FailingAgents, Launch, Placement } from './placement.js';
 import { countOf } from './policies.js';
 
 /**
