@@ -7,7 +7,7 @@
  * callbacks and no clock: `run` and `allocate` return the offers, and time is an argument. Invalid arguments throw a
  * MeteError and leave the state unchanged.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type { Conversion, Operation } from '../resources/operations.js';
 import type { Resources } from '../resources/resources.js';
 import {
@@ -18,7 +18,7 @@ import { addAgent, addAgents } from './agents/new-agents.js';
 import * as operations from './offers/allocated-resources.js';
 import { AllocatorQueries } from './allocator-queries.js';
 import { CallChecks } from './checks/call-checks.js';
-import { checkId, checkTime, invalid } from './checks/checks.js';
+import { checkId, checkTime } from './checks/checks.js';
 import type { Verdict } from './engine/explaining-visit.js';
 import { explainingEngine, type Explanation, nameVerdicts } from './explain/explain.js';
 import * as frameworks from './roles/frameworks.js';

@@ -4,10 +4,11 @@
  * Timers fire by deadline, then by creation. A batch timer is set again after its run, relative to the time then. A
  * pending event-driven run was triggered before the clock moved, so it runs first, at the old time.
  */
+import { invalid } from '../base/errors.js';
 import { type Lot, scalarLot } from '../resources/lot.js';
 import { Resources } from '../resources/resources.js';
 import type { AgentSet } from './agents/agent-set.js';
-import { checkTime, invalid } from './checks/checks.js';
+import { checkTime } from './checks/checks.js';
 import { countOffered, sendAwaiting, sendDemand } from './demand/demand.js';
 import { thingsIn } from './program/encoding.js';
 import { GRANT_STRIDE, GRANT_WHOLE } from './engine/engine.js';

@@ -1,5 +1,5 @@
 /** The state of the allocator: records by name, an engine with integers, and the mapping between them. */
-import { MeteError } from '../base/errors.js';
+import { invalid } from '../base/errors.js';
 import { quantitiesFromRecord, type Quantities } from '../resources/quantities.js';
 import { CapabilitySets } from './agents/agent-fields.js';
 import { AgentColumns } from './agents/agent-columns.js';
@@ -164,10 +164,6 @@ export interface ConstraintTable {
 
 export function noConstraints(): ConstraintTable {
   return { ids: new Ids(), rows: [], numbers: new Map(), shared: new Map(), keys: new Map() };
-}
-
-function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
 }
 
 function checkSorter(field: string, value: string, known: readonly string[]): void {

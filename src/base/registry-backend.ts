@@ -22,9 +22,7 @@ export type RegistryEntry = readonly [key: string, value: Uint8Array];
 /** The new value of a key; null removes it. */
 export type RegistryWrite = readonly [key: string, value: Uint8Array | null];
 
-/** Maximum length of a key, in UTF-8 bytes. Keys are not empty and have no control characters. */
-export const MAX_REGISTRY_KEY_BYTES = 480;
-
+/** Keys are not empty, have no control characters, and at most 480 bytes in UTF-8. */
 export interface RegistryBackend {
   /** Name for error messages: `lmdb at /var/lib/mete/registry`. */
   readonly location: string;

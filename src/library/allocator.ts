@@ -6,7 +6,7 @@ import { HierarchicalAllocator as Core } from '../allocator/hierarchical-allocat
 import type {
   AllocatorOffer, Client as OwnClient, FrameworkRecord as OwnFrameworkRecord, Gang as OwnGang,
   InverseFilter as OwnInverseFilter, Maintenance as OwnMaintenance, RequestRecord as OwnRequestRecord,
-  RoleClients as OwnRoleClients,
+  RequestIdentity, RoleClients as OwnRoleClients,
 } from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
 import {
@@ -21,6 +21,8 @@ import type { EngineChoice } from '../allocator/native/create-engine.js';
 import { engineOfProgram } from './engine-of-program.js';
 
 export * from '../allocator/model.js';
+/** @deprecated Use `RequestIdentity`. */
+export type Ticket = RequestIdentity;
 export { compileOfferConstraints, type OfferConstraintLimits } from '../allocator/filters/offer-constraints.js';
 export type { OfferConstraintsFilter } from '../allocator/filters/offer-constraints.js';
 export { RoleTree, type Quota } from '../allocator/roles/role-tree.js';

@@ -38,7 +38,6 @@ export const Frame = {
 } as const;
 
 export const STREAMS = ['stdout', 'stderr'] as const;
-export type Stream = (typeof STREAMS)[number];
 
 export interface SentCode {
   readonly sha256: string;

@@ -1,7 +1,7 @@
 /**
  * The cpus, mem and gpus of an offer, and the part that tasks use. Amounts are counted in thousandths, so there are no
- * rounding errors. Resources reserved for the role are used first, each under its own reservation; executors use
- * unreserved ones. Revocable and shared resources and disks are not used.
+ * rounding errors. Resources reserved for the role are used first, each under its own reservation.
+ * Revocable and shared resources and disks are not used.
  */
 import type { Resource } from '../protocol/messages/common.js';
 import type { OfferMessage } from '../protocol/messages/offer.js';
@@ -67,21 +67,6 @@ export function roomFor(offered: Offered, needs: MilliNeeds): number {
   return room;
 }
 
-/**
- * Subtracts the needs of an executor from the unreserved part; returns false, and changes nothing, if they do not fit.
- */
-export function takeExecutor(offered: Offered, needs: MilliNeeds): boolean {
-  const lots: Lot[] = [];
-  for (const kind of KINDS) {
-    if (needs[kind] === 0) continue;
-    const lot = offered[kind].find(({ resource, leftMilli }) => !isReserved(resource) && leftMilli >= needs[kind]);
-    if (lot === undefined) return false;
-    lots.push(lot);
-  }
-  for (const lot of lots) lot.leftMilli -= needs[lot.resource.name as Kind];
-  return true;
-}
-
 /** Subtracts the needs of one task, which must fit, and returns them as resources. Equal tasks share the list. */
 export function takeTask(offered: Offered, needs: MilliNeeds): Resource[] {
   const { latest } = offered;
@@ -114,9 +99,4 @@ function take(lots: readonly Lot[], amountMilli: number, taken: Resource[], part
       ...(reservations === undefined ? {} : { reservations }),
     });
   }
-}
-
-/** `cpus:1; mem:512`, for people. */
-export function offeredText(offered: Offered): string {
-  return `cpus:${left(offered.cpus) / 1000}; mem:${left(offered.mem) / 1000}`;
 }

@@ -1,4 +1,5 @@
 /** Resource usage and limits of executor containers as Mesos' ResourceStatistics, in seconds and bytes. */
+import { MIB } from '../../base/size.js';
 import {
   type AgentContainer, type ResourceStatistics, resourceStatistics,
 } from '../../protocol/messages/agent-operator.js';
@@ -15,8 +16,6 @@ export interface FiguresOptions {
   readonly driver: AgentDriver;
   readonly nowMs: () => number;
 }
-
-const MIB = 2 ** 20;
 
 /** The statistics of a container's running processes. */
 function statisticsOf(executor: Executor, usage: Usage | undefined, nowMs: number): ResourceStatistics {

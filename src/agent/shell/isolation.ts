@@ -5,6 +5,7 @@
 import { basename, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
+import { MIB } from '../../base/size.js';
 import {
   type Cgroups,
   type CgroupsOptions,
@@ -45,7 +46,6 @@ export interface IsolationOptions {
   readonly warn: (text: string, error: Error) => void;
 }
 
-const MIB = 2 ** 20;
 /**
  * Interval for checks of memory limits, and the maximum number of containers per check; the next checks continue with
  * the others. The containers of tasks that end are checked at once.

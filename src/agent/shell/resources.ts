@@ -4,6 +4,7 @@
  */
 import { statfsSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
+import { MIB } from '../../base/size.js';
 import { type Cpuset, numbersIn } from '../../containers/cgroups/cpuset.js';
 import { allowedCpus, readOwnLimits } from '../../containers/cgroups/own-limits.js';
 import type { Resources } from '../../resources/resources.js';
@@ -23,7 +24,6 @@ export interface NamedResources {
   readonly names: ReadonlySet<string>;
 }
 
-const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 
 const DEFAULT_CPUS = 1;

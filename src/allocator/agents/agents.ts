@@ -1,8 +1,9 @@
 /** Agents that exist: updating and removing them, whitelist and maintenance windows. */
+import { invalid } from '../../base/errors.js';
 import type { Attribute } from '../../resources/attributes.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { agentIndexOf, agentOf, checkResources, checkUnavailability, invalid } from '../checks/checks.js';
+import { agentIndexOf, agentOf, checkResources, checkUnavailability } from '../checks/checks.js';
 import { dropPiece } from '../demand/gangs.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentUpdate, Unavailability, Used } from '../model.js';

@@ -2,8 +2,8 @@
  * Checks of the arguments that describe agents. They read each field by name: thousands of agents may be added at once,
  * and the tables of fields that other arguments use take several times as long.
  */
+import { invalid } from '../../base/errors.js';
 import type { Used } from '../model.js';
-import { invalid } from './basic-checks.js';
 import {
   type Check, checkAttribute, checkDomain, checkFlag, checkIdOf, checkList, checkObject, checkResourcesOf, checkRole,
   checkText, checkTexts, checkWindow, type Fields,

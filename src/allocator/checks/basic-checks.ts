@@ -1,10 +1,6 @@
 /** Basic checks of arguments, independent of the allocator's state. */
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { Resources } from '../../resources/resources.js';
-
-export function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
-}
 
 export function checkId(field: string, id: string): void {
   if (typeof id === 'string' && id !== '') return;

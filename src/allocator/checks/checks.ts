@@ -1,12 +1,12 @@
 /** Checks of arguments. Each throws a MeteError with field, value and hint before anything changes. */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { validateRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import { checkTime, isList, invalid } from './basic-checks.js';
+import { checkTime, isList } from './basic-checks.js';
 import type { FrameworkRecord, Unavailability } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
-export { checkId, checkResources, checkTime, isList, invalid } from './basic-checks.js';
+export { checkId, checkResources, checkTime, isList } from './basic-checks.js';
 
 /** Checks names that may be repeated, as frameworks may do when they suppress or revive offers. */
 export function checkRoleNames(field: string, roles: readonly string[]): void {

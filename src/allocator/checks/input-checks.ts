@@ -2,11 +2,11 @@
  * Checks of the shape of arguments. Callers may not be type-checked, and invalid input must be rejected before anything
  * changes. Other modules check the content.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { MAX_MILLI } from '../../resources/amount.js';
 import type { Resources } from '../../resources/resources.js';
 import { validateRole } from '../../resources/role-name.js';
-import { checkId, checkResources, checkTime, invalid } from './basic-checks.js';
+import { checkId, checkResources, checkTime } from './basic-checks.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 /** Checks of stated demand. An error names the request, its field and the fix, before anything changes. */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { quantitiesFromRecord } from '../../resources/quantities.js';
-import { checkId, invalid } from '../checks/basic-checks.js';
+import { checkId } from '../checks/basic-checks.js';
 import { checkFlag, checkList, checkObject } from '../checks/input-checks.js';
 import type { DemandRequest, RequestRecord } from '../model.js';
 

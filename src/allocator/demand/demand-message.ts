@@ -1,4 +1,5 @@
 /** Stated demand as frameworks send it: its validation, which drivers share, and the allocator's format. */
+import { invalid } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import type { DemandMessage, DemandRequestMessage } from '../../protocol/messages/demand.js';
 import { roleConstraints } from '../../protocol/messages/framework.js';
@@ -6,7 +7,6 @@ import type { MessageOf } from '../../protocol/messages/messages.js';
 import { demandOfRequests } from '../../protocol/v1/demand-requests.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { quantitiesFromRecord } from '../../resources/quantities.js';
-import { invalid } from '../checks/basic-checks.js';
 import { checkDemand, type CompileConstraints } from './demand-checks.js';
 import type { DemandRequest } from '../model.js';
 

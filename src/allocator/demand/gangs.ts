@@ -5,6 +5,7 @@
  * offered together. What is incomplete after a run goes back at once, but one gang in the cluster may gather pieces
  * over several runs, for a bounded time.
  */
+import { nextBackoffMs } from '../../base/backoff.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { isPlanned, sendDemand } from './demand.js';
@@ -160,5 +161,5 @@ export function expireGathering(state: AllocatorState, { dueMs, generation }: Du
   const { gang } = gathering;
   stopGang(state, gang);
   gangs.restUntilMs = state.clockMs + gang.holdMs;
-  gang.holdMs = Math.min(2 * gang.holdMs, MAX_HOLD_MS);
+  gang.holdMs = nextBackoffMs(gang.holdMs, MAX_HOLD_MS);
 }

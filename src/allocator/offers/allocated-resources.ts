@@ -1,4 +1,5 @@
 /** Allocated resources: operations on an allocation, operations by operators on free resources, and recovery. */
+import { invalid } from '../../base/errors.js';
 import { REFUSE_SECONDS } from '../../base/mesos-defaults.js';
 import { applyConversions, applyOperation, type Conversion, type Operation } from '../../resources/operations.js';
 import type { Lot } from '../../resources/lot.js';
@@ -6,7 +7,7 @@ import { addQuantities, NO_QUANTITIES, type Quantities } from '../../resources/q
 import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { replaceTotal } from '../agents/agents.js';
-import { agentOf, checkResources, frameworkOf, isList, invalid } from '../checks/checks.js';
+import { agentOf, checkResources, frameworkOf, isList } from '../checks/checks.js';
 import { untrackClient } from '../roles/clients.js';
 import { wantAgain } from '../demand/demand-changes.js';
 import { addHeld, countHeld, holds, notHeld, recountAvailable, release, removeHeld, setAvailable } from './holdings.js';

@@ -4,10 +4,11 @@
  * Agents may report resources of frameworks that are not yet known; frameworks may report the same resources again, and
  * more. All entries of one framework, role and agent are one holding and one grant.
  */
+import { invalid } from '../../base/errors.js';
 import { scalarLot } from '../../resources/lot.js';
 import { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import { checkResources, checkRoles, invalid } from '../checks/checks.js';
+import { checkResources, checkRoles } from '../checks/checks.js';
 import type { Used, UsedOnAgent } from '../model.js';
 import type { AllocatorState } from '../state.js';
 

@@ -2,10 +2,11 @@
  * Inverse offers: ask frameworks to release resources on agents with a maintenance window. At most one is outstanding
  * per framework and agent; a declined one is not repeated while its filter lasts.
  */
+import { invalid } from '../../base/errors.js';
 import { compareUtf8 } from '../../base/utf8.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { AgentSet } from '../agents/agent-set.js';
-import { agentOf, frameworkOf, invalid } from '../checks/checks.js';
+import { agentOf, frameworkOf } from '../checks/checks.js';
 import type { Filters, FrameworkRecord, InverseOffer, InverseOfferResponse } from '../model.js';
 import { refuseMs } from './allocated-resources.js';
 import type { AllocatorState } from '../state.js';

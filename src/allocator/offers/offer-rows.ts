@@ -1,7 +1,7 @@
 /** The offers of a run, in columns. An offer becomes an object only when a caller asks for one. */
+import { invalid } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentColumns } from '../agents/agent-columns.js';
-import { invalid } from '../checks/basic-checks.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
 
 const FEW_ROWS = 64;

@@ -1,10 +1,11 @@
 /**
  * Offers that come back together, as rows or as objects. Those that are untouched, which are most of them, go first.
  */
+import { invalid } from '../../base/errors.js';
 import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { filterDeadlineMs, recoverResources } from './allocated-resources.js';
-import { checkId, checkResources, isList, invalid } from '../checks/checks.js';
+import { checkId, checkResources, isList } from '../checks/checks.js';
 import { heldBy, holds, notHeld } from './holdings.js';
 import { checkObject, checkText } from '../checks/input-checks.js';
 import type { Client, Filters, ReturnedOffer } from '../model.js';

@@ -3,9 +3,8 @@
  * the claimant, so the fork needs only this client and the agents concerned. The other agents take part as sums, in
  * quota and headroom.
  */
-import {
-  addQuantities, NO_QUANTITIES, type Quantities, quantitiesToRecord, subtractQuantities,
-} from '../../resources/quantities.js';
+import { subtractFromLimits } from '../../resources/limits.js';
+import { addQuantities, NO_QUANTITIES, quantitiesToRecord, subtractQuantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
@@ -120,11 +119,6 @@ function copyQuotas(state: AllocatorState, fork: AllocatorState, { usable, relea
     if (isDefaultQuota(quota)) continue;
     const outside = subtractQuantities(consumed.get(name) ?? NO_QUANTITIES, fork.roleTree.reservationQuantities(name));
     const guarantees = subtractQuantities(quota.guarantees, outside);
-    updateQuota(fork, name, { guarantees, limits: lowered(quota.limits, outside) });
+    updateQuota(fork, name, { guarantees, limits: subtractFromLimits(quota.limits, outside) });
   }
-}
-
-/** A limit of zero is still a limit. */
-function lowered(limits: Quantities, by: Quantities): Quantities {
-  return new Map([...limits].map(([name, limit]) => [name, Math.max(0, limit - (by.get(name) ?? 0))]));
 }

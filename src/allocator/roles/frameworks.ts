@@ -1,9 +1,9 @@
 /**
  * Frameworks: adding, updating, activating, suppressing and removing them.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { Quantities } from '../../resources/quantities.js';
-import { agentOf, alreadyExists, checkId, checkRoleNames, checkRoles, frameworkOf, invalid } from '../checks/checks.js';
+import { agentOf, alreadyExists, checkId, checkRoleNames, checkRoles, frameworkOf } from '../checks/checks.js';
 import { type Claim, claimsOf } from '../offers/held-resources.js';
 import { activateClient, trackClient, untrackClient } from './clients.js';
 import { replaceDemand } from '../demand/demand-changes.js';

@@ -1,8 +1,8 @@
 /** Quota, weights and the pause after a failover. */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../resources/quantities.js';
 import { topLevelRole, validateRole } from '../../resources/role-name.js';
-import { checkTime, checkWeight, invalid } from '../checks/checks.js';
+import { checkTime, checkWeight } from '../checks/checks.js';
 import { ensureKinds } from '../program/rebuild.js';
 import type { Quota } from './role-tree.js';
 import { sendQuota } from '../program/send.js';

@@ -2,12 +2,12 @@
  * Sorters as a library: order clients by weighted dominant share (DRFSorter) or by a weighted random order
  * (RandomSorter), on the engines of the allocator. Clients are paths; `a/b` is below `a`.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { drawSalt, uniform } from '../../base/mix32.js';
 import { addMilli } from '../../resources/amount.js';
 import type { Quantities } from '../../resources/quantities.js';
 import { Resources } from '../../resources/resources.js';
-import { checkId, checkResources, checkWeight, invalid } from '../checks/checks.js';
+import { checkId, checkResources, checkWeight } from '../checks/checks.js';
 import { Encoding, MAX_KINDS } from '../program/encoding.js';
 import type { EngineFactory } from '../engine/engine.js';
 import { EngineProgram } from '../program/program.js';

@@ -1,6 +1,6 @@
 /** Takes the gangs of an allocator into snapshots, and restores them. */
+import { invalid } from '../../base/errors.js';
 import { parseResourcesJson } from '../../resources/parse-json.js';
-import { invalid } from '../checks/basic-checks.js';
 import { sendDemand } from '../demand/demand.js';
 import { holds } from '../offers/holdings.js';
 import type { Gang } from '../model.js';

@@ -2,7 +2,8 @@
  * Validates snapshots before a restore: every field exists and has its type, numbers are in range, and references
  * exist. An incomplete snapshot is rejected as a whole.
  */
-import { checkId, checkTime, invalid } from '../checks/basic-checks.js';
+import { invalid } from '../../base/errors.js';
+import { checkId, checkTime } from '../checks/basic-checks.js';
 import {
   type Check,
   checkAttribute,

@@ -2,6 +2,7 @@
  * Reads and writes the files of cgroups, for v1 and v2. Facts: cgroup-v1 and cgroup-v2 in the kernel documentation; the
  * constants are those of Mesos' isolators.
  */
+import { MIB } from '../../base/size.js';
 import type { Controller, Place } from './cgroup-mounts.js';
 
 /** Resource limits of a container. */
@@ -112,8 +113,6 @@ export function hasOomKill(ended: string): boolean {
 export function isOomKillByLimit(ended: string, { limitBytes, mostBytes }: Excess): boolean {
   return hasOomKill(ended) && (/^oom [1-9]/m.test(ended) || mostBytes >= FULL * limitBytes);
 }
-
-const MIB = 2 ** 20;
 
 /** The text of Mesos for a container that exceeded its memory limit. */
 export function describeExcess({ limitBytes, mostBytes }: Excess): string {

@@ -2,11 +2,11 @@
  * Finds AMD GPUs in the topology of the kernel's compute driver (KFD), so no tool is needed. Each partition of a GPU is
  * a node there, and a device here. Facts: kfd_topology.c of Linux, and "GPU isolation techniques" of ROCm.
  */
+import { MIB } from '../../base/size.js';
 import type { Device } from '../../resources/devices.js';
 import type { MachineFiles } from './machine-files.js';
 
 const NODES = '/sys/class/kfd/kfd/topology/nodes';
-const MIB = 2 ** 20;
 
 /** Lines of a name and a number, which may have 64 bits. */
 function propertiesIn(text: string): (name: string) => bigint {

@@ -3,6 +3,7 @@
  * and the texts of errors are those of Mesos (`Docker::RunOptions::create`), which runs `docker run`.
  */
 import { isAbsolute, join, resolve } from 'node:path/posix';
+import { MIB } from '../../base/size.js';
 import { cfsQuotaUs, CPU_PERIOD_US, cpuShares, memoryLimitBytes } from '../cgroups/cgroup-files.js';
 import { containsList, type Cpuset } from '../cgroups/cpuset.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
@@ -106,8 +107,6 @@ function publishPorts(body: CreateBody, { container, resources }: DockerRequest)
 export function amountOf(resources: readonly Resource[], name: string): number {
   return resources.reduce((sum, resource) => sum + (resource.name === name ? (resource.scalar ?? 0) : 0), 0);
 }
-
-const MIB = 2 ** 20;
 
 /** The limits of a container; also the body of `POST /containers/…/update`. */
 export function limitsOf(

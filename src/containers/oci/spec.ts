@@ -6,6 +6,7 @@
  * have few capabilities, and cannot use system calls that change the machine. What is allowed, hidden and read-only is
  * as in Docker.
  */
+import { MIB } from '../../base/size.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { Capability } from '../../protocol/messages/linux.js';
 import { type JoinedNetwork, NETWORK_FILES } from '../cni/networks.js';
@@ -112,7 +113,6 @@ export const OWN_NETWORK: Readonly<Record<string, string>> = {
   'net.ipv4.ping_group_range': '0 2147483647',
 };
 
-const MIB = 2 ** 20;
 const SHM_MB = 64;
 
 /** What programs expect besides the files of their image. */

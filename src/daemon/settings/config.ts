@@ -4,19 +4,10 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { oneOf } from './value-types.js';
-import {
-  type Config, flagOf, publicName, readValue, rejectValue, setting, type Setting, type Settings, spellings, variableOf,
-  type Warn,
-} from './setting.js';
+import { type Config, flagOf, publicName, readValue, rejectValue, type Setting, type Settings, spellings, variableOf, type Warn } from './setting.js';
 import { readJsonFile } from './text-file.js';
 
 export { type Config, flagOf, type Setting, type Settings, variableOf } from './setting.js';
-
-/** A setting with a fixed set of values. */
-export function choice<const T extends string>(words: readonly T[], fallback: T, doc: string): Setting<T> {
-  return setting(oneOf(words), fallback, doc);
-}
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -2,6 +2,7 @@
  * Agents that jobs avoid (docs/run/queue.md): where an instance has just failed, where a job keeps failing at once,
  * where everything does, and where a job could not use an offer. All of it is forgotten after a while.
  */
+import { backoffMs } from '../../base/backoff.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
 import { isService } from './policies.js';
@@ -68,7 +69,7 @@ function checkAgent(state: ControllerState, job: Job, agentId: AgentId, effects:
   if (record.jobs.size < FAILED_JOBS && !(worksElsewhere && failsHere)) return;
   record.reason = `${record.count} tasks in a row failed at once`;
   state.failing.isChanged = true;
-  const atMs = state.nowMs + Math.min(FIRST_MS * 2 ** record.times++, LONGEST_MS);
+  const atMs = state.nowMs + backoffMs(record.times++, FIRST_MS, LONGEST_MS);
   effects.push({ type: 'SetTimer', timer: timerOf('failing', agentId), atMs });
   effects.push({ type: 'Log', level: 'warn', text: 'jobs avoid an agent', fields: { agentId, reason: record.reason } });
 }

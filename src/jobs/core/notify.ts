@@ -2,6 +2,7 @@
  * Notifications of webhooks. One is stored with the change that it reports, and removed when it is delivered. So it is
  * delivered at least once, also across a change of the leader, and those of a job arrive in order.
  */
+import { backoffMs } from '../../base/backoff.js';
 import type { JobNotification } from '../../protocol/job-responses.js';
 import type { ControllerEffects, WebhookResult } from './events.js';
 import { amend, type ControllerState, type Job, timerOf, wantedCount } from './state.js';
@@ -67,7 +68,7 @@ export function webhookPosted(
   const { name } = job.stored.spec;
   if (!job.isNotifying) return; // the request was that of a deleted job with this name
   if (result.outcome === 'failed' && ++job.attempts < MAX_ATTEMPTS) {
-    const atMs = state.nowMs + BACKOFF_MS * 2 ** (job.attempts - 1);
+    const atMs = state.nowMs + backoffMs(job.attempts - 1, BACKOFF_MS);
     effects.push({ type: 'SetTimer', timer: timerOf('notify', name), atMs });
     return;
   }

@@ -2,6 +2,7 @@
  * Task statuses: when an instance runs, and what happens when its task has ended. The end is stored before it is
  * acknowledged, so it counts once even if the master crashes.
  */
+import { backoffMs } from '../../base/backoff.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import { isPortTaken } from '../../protocol/messages/ports-label.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
@@ -155,7 +156,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   }
   if (end === 'failed' && restart === 'on-failure') instance.retries++;
   const sinceMs = instance.isChecked ? instance.healthyMs : runningMs;
-  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, backoffMs(instance.backoffs));
+  const wasStable = sinceMs !== null && state.nowMs - sinceMs >= Math.max(STABLE_MS, restartDelayMs(instance.backoffs));
   const backoffs = wasStable ? 0 : instance.backoffs;
   // After a loss a stable instance starts again at once.
   startAgain(state, instance, end === 'lost' && wasStable ? 0 : backoffs + 1, effects);
@@ -193,8 +194,8 @@ function handleCrashLoop(
 }
 
 /** The delay before the next start after so many runs that ended soon. */
-export function backoffMs(backoffs: number): number {
-  return backoffs === 0 ? 0 : Math.min(BACKOFF_MS * 2 ** (backoffs - 1), BACKOFF_MAX_MS);
+export function restartDelayMs(backoffs: number): number {
+  return backoffs === 0 ? 0 : backoffMs(backoffs - 1, BACKOFF_MS, BACKOFF_MAX_MS);
 }
 
 function startAgain(
@@ -204,7 +205,7 @@ function startAgain(
   effects: ControllerEffects,
 ): void {
   instance.backoffs = backoffs;
-  instance.retryMs = backoffs === 0 ? 0 : state.nowMs + backoffMs(backoffs);
+  instance.retryMs = backoffs === 0 ? 0 : state.nowMs + restartDelayMs(backoffs);
   state.changedInstances.add(instance);
   if (backoffs === 0) {
     setPhase(state, instance, 'ready');

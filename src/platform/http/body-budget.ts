@@ -4,8 +4,7 @@
  * with endless bodies do not block others.
  */
 import { MeteError } from '../../base/errors.js';
-
-const MIB = 2 ** 20;
+import { MIB } from '../../base/size.js';
 
 /** The memory of one body. */
 export interface BodyShare {

@@ -1,5 +1,5 @@
 /**
- * Sends bytes and files as responses, whole or a range. Files are streamed with backpressure, with at most two chunks
+ * Sends files as responses, whole or a range. Files are streamed with backpressure, with at most two chunks
  * in memory; the read stops when the client disconnects. If a file shrinks meanwhile, the response is cut off, so that
  * clients detect the incomplete body.
  */
@@ -21,7 +21,7 @@ export interface FileResponse {
 }
 
 /** The status, headers and range of a response for `size` bytes; null if 416 was sent. */
-function planOf(exchange: Exchange, size: number, etag: string, { contentType, headers }: FileResponse) {
+function responseOf(exchange: Exchange, size: number, etag: string, { contentType, headers }: FileResponse) {
   const { range, 'if-range': ifRange } = exchange.request.headers;
   const wanted = ifRange === undefined || ifRange === etag ? parseRange(range, size) : null;
   if (wanted === 'unsatisfiable') {
@@ -38,12 +38,6 @@ function planOf(exchange: Exchange, size: number, etag: string, { contentType, h
   };
   if (wanted !== null) head['content-range'] = `bytes ${from}-${to - 1}/${size}`;
   return { status: wanted === null ? 200 : 206, head, from, to };
-}
-
-/** Sends bytes or the requested range. `etag` is quoted and unique to these bytes. */
-export function respondBytes(exchange: Exchange, bytes: Uint8Array, etag: string, options: FileResponse = {}): void {
-  const plan = planOf(exchange, bytes.length, etag, options);
-  if (plan !== null) exchange.respond(plan.status, plan.head, bytes.subarray(plan.from, plan.to));
 }
 
 /**
@@ -64,9 +58,9 @@ export async function respondOpenFile(exchange: Exchange, file: FileHandle, opti
   });
   try {
     const { size, mtimeMs } = await file.stat();
-    const plan = planOf(exchange, size, `"${size.toString(36)}-${Math.round(mtimeMs).toString(36)}"`, options);
-    if (plan === null) return;
-    const { status, head, from, to } = plan;
+    const response = responseOf(exchange, size, `"${size.toString(36)}-${Math.round(mtimeMs).toString(36)}"`, options);
+    if (response === null) return;
+    const { status, head, from, to } = response;
     const stream = exchange.stream(status, head);
     if (exchange.request.method !== 'HEAD') {
       stream.onDrain(() => wake());

@@ -3,8 +3,7 @@
  * state of the cluster. The oldest response is always accepted; newer ones that exceed the limit are rejected.
  */
 import { MeteError } from '../../base/errors.js';
-
-const MIB = 2 ** 20;
+import { MIB } from '../../base/size.js';
 
 /** The memory of one response. */
 export class ResponseShare {

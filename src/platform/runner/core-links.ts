@@ -11,6 +11,7 @@
 import type { LinkId } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
+import { MIB } from '../../base/size.js';
 import {
   decodeEach, encodeFrames, firstOpcode, type FrameFault, type InvalidMessage, type Peer,
 } from '../../protocol/codec/codec.js';
@@ -59,7 +60,6 @@ export interface CoreLinksOptions<M extends Message> {
 /** Backpressure: frames of `some` connections are queued, or of `all`. */
 export type Pressure = 'none' | 'some' | 'all';
 
-const MIB = 2 ** 20;
 const DEFERRABLE_LIMITS = { linkBytes: 64 * MIB, allBytes: 512 * MIB };
 const URGENT_LIMITS = { linkBytes: 64 * MIB, allBytes: 512 * MIB };
 

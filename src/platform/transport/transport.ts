@@ -12,6 +12,7 @@ import type { ExchangeHandler } from '../../base/exchange.js';
 import { hostPort } from '../../base/host-port.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
+import { MIB } from '../../base/size.js';
 import { LIMITS } from '../../protocol/schema/schema.js';
 import type { TlsIdentity } from '../tls/tls.js';
 
@@ -61,8 +62,6 @@ export interface TransportLimits {
   /** Maximum size of request line and headers. */
   readonly maxHeadBytes: number;
 }
-
-const MIB = 2 ** 20;
 
 export const DEFAULT_LIMITS: TransportLimits = {
   maxFrameBytes: LIMITS.frameBytes,

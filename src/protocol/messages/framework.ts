@@ -26,7 +26,6 @@ export const FRAMEWORK_CAPABILITIES = [
   'REGION_AWARE',
   'DEMAND',
 ] as const;
-export type FrameworkCapability = (typeof FRAMEWORK_CAPABILITIES)[number];
 
 export const AGENT_CAPABILITIES = [
   'MULTI_ROLE',

@@ -23,8 +23,6 @@ export const PREEMPTION_LABELS = {
   checkpoint: 'mete.checkpoint',
 } as const;
 
-export const NOT_PREEMPTIBLE: Label = { key: PREEMPTION_LABELS.preemptible, value: 'false' };
-
 /** The value of the last label with this key; '' if it has none, undefined without such a label. */
 export function labelValue(labels: readonly Label[] | undefined, key: string): string | undefined {
   const found = labels?.findLast((label) => label.key === key);

@@ -5,10 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
-import {
-  choice, configTexts, flagDeclarations, kebabArguments, loadConfig,
-} from '../../../src/daemon/settings/config.js';
-import { duration, FLAG, integer, TEXT } from '../../../src/daemon/settings/value-types.js';
+import { configTexts, flagDeclarations, kebabArguments, loadConfig } from '../../../src/daemon/settings/config.js';
+import { duration, FLAG, integer, oneOf, TEXT } from '../../../src/daemon/settings/value-types.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { EXECUTE_SETTINGS } from '../../../src/daemon/settings/execute-settings.js';
 import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
@@ -29,7 +27,7 @@ const SETTINGS = {
   workDir: optional(TEXT, 'a place', 'work_dir'),
   count: setting(integer(), 3, 'a number'),
   check: setting(FLAG, true, 'a flag'),
-  mode: choice(['a', 'b'], 'a', 'a word'),
+  mode: setting(oneOf(['a', 'b']), 'a', 'a word'),
 };
 
 function withFile(content: string, run: (path: string) => void): void {

@@ -10,7 +10,7 @@ import { MeteError } from '../../../src/base/errors.js';
 import { respondJson } from '../../../src/platform/http/responses.js';
 import { receiveFile } from '../../../src/platform/http/body.js';
 import { createHttpClient, type HttpClient, type HttpClientOptions } from '../../../src/platform/http/client.js';
-import { respondBytes, respondFile } from '../../../src/platform/http/files.js';
+import { respondFile } from '../../../src/platform/http/files.js';
 import { parseRange, rangeHeader } from '../../../src/platform/http/ranges.js';
 import { folderFor, serving } from './fixtures.js';
 
@@ -34,7 +34,7 @@ function isError(code: string, text: RegExp) {
   };
 }
 
-/** Serves a file at /file, and the same bytes from memory at /bytes; PUT /in/:name uploads to the directory. */
+/** Serves a file at /file; PUT /in/:name uploads to the directory. */
 async function world(t: TestContext): Promise<{ folder: string; file: string; url: string }> {
   const folder = await folderFor(t);
   const file = join(folder, 'file');
@@ -44,7 +44,6 @@ async function world(t: TestContext): Promise<{ folder: string; file: string; ur
     { method: 'GET', path: '/file', handle: (exchange) => respondFile(exchange, file, { contentType: 'text/x-test' }) },
     { method: 'GET', path: '/none', handle: (exchange) => respondFile(exchange, join(folder, 'none')) },
     { method: 'GET', path: '/folder', handle: (exchange) => respondFile(exchange, folder) },
-    { method: 'GET', path: '/bytes', handle: (exchange) => respondBytes(exchange, BYTES, '"one"') },
     {
       method: 'PUT',
       path: '/in/:name',
@@ -65,7 +64,7 @@ test('a file that cannot be written keeps no connection', async (t) => {
   for (let i = 0; i < 2; i++) {
     await assert.rejects(client.getFile(`${url}/file`, join(folder, 'none', 'x'), options), { code: 'ENOENT' });
   }
-  assert.equal((await client.getBytes(`${url}/bytes`, options)).length, SIZE);
+  assert.equal((await client.getBytes(`${url}/file`, options)).length, SIZE);
 });
 
 test('parses single byte ranges as in RFC 9110, ignores invalid and multiple ones', () => {
@@ -93,33 +92,31 @@ test('parses single byte ranges as in RFC 9110, ignores invalid and multiple one
 
 test('serves files and bytes, whole and in ranges, with the right headers', async (t) => {
   const { url } = await world(t);
-  for (const path of ['/file', '/bytes']) {
-    const whole = await fetch(url + path);
-    assert.equal(whole.status, 200);
-    assert.equal(whole.headers.get('accept-ranges'), 'bytes');
-    assert.equal(whole.headers.get('content-length'), String(SIZE));
-    assert.ok(BYTES.equals(Buffer.from(await whole.arrayBuffer())));
-    const etag = whole.headers.get('etag')!;
-    const ask = (range: string, more: Record<string, string> = {}): Promise<Response> => {
-      return fetch(url + path, { headers: { range, ...more } });
-    };
-    const middle = ['bytes=1000-2000999', 1000, 2_001_000] as const;
-    const ranges = [['bytes=0-0', 0, 1], middle, ['bytes=-5', SIZE - 5, SIZE]] as const;
-    for (const [range, from, to] of ranges) {
-      const part = await ask(range, { 'if-range': etag });
-      assert.equal(part.status, 206);
-      assert.equal(part.headers.get('content-range'), `bytes ${from}-${to - 1}/${SIZE}`);
-      assert.equal(part.headers.get('content-length'), String(to - from));
-      assert.ok(BYTES.subarray(from, to).equals(Buffer.from(await part.arrayBuffer())), range);
-    }
-    const changed = await ask('bytes=0-9', { 'if-range': '"other"' });
-    assert.deepEqual([changed.status, (await changed.arrayBuffer()).byteLength], [200, SIZE]);
-    const beyond = await ask(`bytes=${SIZE}-`);
-    assert.deepEqual([beyond.status, beyond.headers.get('content-range')], [416, `bytes */${SIZE}`]);
-    const head = await fetch(url + path, { method: 'HEAD' });
-    assert.deepEqual([head.status, head.headers.get('content-length')], [200, String(SIZE)]);
+  const whole = await fetch(`${url}/file`);
+  assert.equal(whole.status, 200);
+  assert.equal(whole.headers.get('accept-ranges'), 'bytes');
+  assert.equal(whole.headers.get('content-length'), String(SIZE));
+  assert.ok(BYTES.equals(Buffer.from(await whole.arrayBuffer())));
+  const etag = whole.headers.get('etag')!;
+  const ask = (range: string, more: Record<string, string> = {}): Promise<Response> => {
+    return fetch(`${url}/file`, { headers: { range, ...more } });
+  };
+  const middle = ['bytes=1000-2000999', 1000, 2_001_000] as const;
+  const ranges = [['bytes=0-0', 0, 1], middle, ['bytes=-5', SIZE - 5, SIZE]] as const;
+  for (const [range, from, to] of ranges) {
+    const part = await ask(range, { 'if-range': etag });
+    assert.equal(part.status, 206);
+    assert.equal(part.headers.get('content-range'), `bytes ${from}-${to - 1}/${SIZE}`);
+    assert.equal(part.headers.get('content-length'), String(to - from));
+    assert.ok(BYTES.subarray(from, to).equals(Buffer.from(await part.arrayBuffer())), range);
   }
-  for (const path of ['/none', '/folder']) assert.equal((await fetch(url + path)).status, 404);
+  const changed = await ask('bytes=0-9', { 'if-range': '"other"' });
+  assert.deepEqual([changed.status, (await changed.arrayBuffer()).byteLength], [200, SIZE]);
+  const beyond = await ask(`bytes=${SIZE}-`);
+  assert.deepEqual([beyond.status, beyond.headers.get('content-range')], [416, `bytes */${SIZE}`]);
+  const head = await fetch(`${url}/file`, { method: 'HEAD' });
+  assert.deepEqual([head.status, head.headers.get('content-length')], [200, String(SIZE)]);
+  for (const path of ['/none', '/folder']) assert.equal((await fetch(`${url}/file`)).status, 404);
   assert.equal((await fetch(`${url}/file`)).headers.get('content-type'), 'text/x-test');
 });
 
@@ -134,7 +131,7 @@ test('the client downloads ranges as streams, into memory and to files', async (
     at += chunk.length;
   }
   assert.equal(at, 2_000_010);
-  const bytes = await client.getBytes(`${url}/bytes`, { maxBytes: SIZE, sha256: sha256(BYTES) });
+  const bytes = await client.getBytes(`${url}/file`, { maxBytes: SIZE, sha256: sha256(BYTES) });
   assert.ok(BYTES.equals(bytes));
   assert.equal((await client.getBytes(`${url}/file`, { maxBytes: 1, range: { from: 5, to: 5 } })).length, 0);
   const copy = join(folder, 'copy');
@@ -225,10 +222,10 @@ test('the client reports refused connections, timeouts, HTTP errors and incomple
   const impatient = clientFor(t, { idleTimeoutMs: 60 });
   const tooLong = isError('TIMED_OUT', /no data received for 60 ms; try again/);
   for (const path of ['/silent', '/stalls']) {
-    await assert.rejects(impatient.getBytes(url + path, { maxBytes: 100 }), tooLong);
+    await assert.rejects(impatient.getBytes(`${url}/file`, { maxBytes: 100 }), tooLong);
   }
   const client = clientFor(t);
-  const get = (path: string): Promise<unknown> => client.getBytes(url + path, { maxBytes: 100 });
+  const get = (path: string): Promise<unknown> => client.getBytes(`${url}/file`, { maxBytes: 100 });
   await assert.rejects(get('/half'), isError('PEER_GONE', /before the end/));
   await assert.rejects(get('/404'), isError('NOT_FOUND', /HTTP status 404 because/));
   await assert.rejects(get('/413'), isError('LIMIT_EXCEEDED', /HTTP status 413 because/));

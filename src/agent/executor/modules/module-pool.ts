@@ -6,13 +6,14 @@
  */
 import { availableParallelism } from 'node:os';
 import { startTimer } from '../../../base/long-timer.js';
+import { MIB } from '../../../base/size.js';
 import type { HttpClient } from '../../../platform/http/client.js';
 import { checkModuleTask, type ModuleTask } from '../../../modules/module-task.js';
 import { unpack } from '../../../protocol/codec/pack.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { deviceVariablesIn } from '../../../resources/devices.js';
 import type { ModuleCodeCache } from './module-code.js';
-import { type Cause, createModuleRun, type ModuleRun, MIB, MIN_HEAP_MB, reportOf } from './module-run.js';
+import { type Cause, createModuleRun, type ModuleRun, MIN_HEAP_MB, reportOf } from './module-run.js';
 import { createMemoryWatch, type MemoryWatch } from './memory-watch.js';
 import type { Slot } from './slot.js';
 import { createSlots, type Slots } from './slots.js';

@@ -1,11 +1,10 @@
 /** State of a module task in the pool, and its final report. */
+import { MIB } from '../../../base/size.js';
 import type { ModuleTask } from '../../../modules/module-task.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { Slot, SlotEnd } from './slot.js';
 import type { TaskEvents } from '../task-handle.js';
 import type { TaskReport } from '../updates.js';
-
-export const MIB = 2 ** 20;
 
 /** Minimum heap limit of a thread in MB; see slot.ts for why it is above the limits of tasks. */
 export const MIN_HEAP_MB = 4096;

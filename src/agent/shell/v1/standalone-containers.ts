@@ -5,6 +5,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
+import { MIB } from '../../../base/size.js';
 import { commandOf } from '../../../containers/launch/command.js';
 import { variablesOf } from '../../../containers/launch/command-variables.js';
 import type { Container } from '../../../containers/container.js';
@@ -52,7 +53,6 @@ interface Entry {
   isOver: boolean;
 }
 
-const MIB = 2 ** 20;
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 function amountOf(resources: readonly Resource[], name: string): number {

@@ -1,7 +1,7 @@
 /** Takes the plan into snapshots, and restores it. Identities are part of the requests. */
+import { invalid } from '../../../base/errors.js';
 import { quantitiesFromRecord, quantitiesToRecord } from '../../../resources/quantities.js';
 import type { AgentRecord } from '../../agents/agent-record.js';
-import { invalid } from '../../checks/basic-checks.js';
 import { restoreQueue, takeQueues } from '../../queue/snapshot.js';
 import type { PlanSnapshot } from '../../snapshot/snapshot-format.js';
 import type { AllocatorState } from '../../state.js';

@@ -1,6 +1,7 @@
 /** The room of a preemption: held for the claimant as it becomes free, and offered when it is complete. */
 import type { Used } from '../../../allocator/model.js';
 import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import { backoffMs } from '../../../base/backoff.js';
 import { groupBy } from '../../../base/group-by.js';
 import { equalQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -126,8 +127,8 @@ export function offerRoom(
 /** Until the framework launches a task in freed room, it cannot preempt again for a while. */
 function expectUse({ nowMs }: MasterState, { unused, settings }: PreemptionState, { framework }: Claim): void {
   const count = (unused.get(framework)?.count ?? 0) + 1;
-  const backoffMs = Math.min(Math.max(settings.waitMs, 1000) * 2 ** count, MAX_BACKOFF_MS);
-  unused.set(framework, { count, untilMs: nowMs + backoffMs });
+  const delayMs = backoffMs(count, Math.max(settings.waitMs, 1000), MAX_BACKOFF_MS);
+  unused.set(framework, { count, untilMs: nowMs + delayMs });
 }
 
 /** What is allocated on an agent in addition to offers, tasks and executors: for claimants, and gathered by a gang. */

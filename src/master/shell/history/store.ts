@@ -6,6 +6,7 @@
  */
 import { rm } from 'node:fs/promises';
 import type { LogFunction } from '../../../base/core.js';
+import { MIB } from '../../../base/size.js';
 import { type Block, BlockWriter, joinTimes, NO_TIMES } from './block.js';
 import {
   appendBlocks, HISTORY_FORMAT, type HistoryFile, isMissing, listFiles, newFile, writeTotals,
@@ -35,7 +36,6 @@ export interface StoreOptions extends HistoryBounds {
   readonly maxUnwrittenBytes?: number;
 }
 
-const MIB = 2 ** 20;
 const DAY_MS = 24 * HOUR_MS;
 
 /** The bounds drop whole files. So a file has a small part of the size, and the records of one day at most. */

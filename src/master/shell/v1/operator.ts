@@ -3,6 +3,7 @@
  * master's current state; writes go through the core as operator calls.
  */
 import type { Exchange } from '../../../base/exchange.js';
+import { MIB } from '../../../base/size.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { respondPieces } from '../../../platform/http/json-stream.js';
 import { negotiate } from '../../../platform/http/negotiation.js';
@@ -22,8 +23,6 @@ import type { Subscribers } from './operator-events.js';
 import { respondMessages, respondProtobuf } from './operator-protobuf.js';
 import { largeReadOf, OPERATOR_READS, printLarge, type ReadContext } from './operator-reads.js';
 import { writeOf } from './operator-writes.js';
-
-const MIB = 2 ** 20;
 
 const RULES: CallRules<OperatorRequest> = {
   codecs: [jsonCalls(operatorCallFromV1), { contentType: PROTOBUF_TYPE, decodeCall: operatorCallFromProtobuf }],

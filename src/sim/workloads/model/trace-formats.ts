@@ -4,6 +4,7 @@
  * clusterdata_trace_format_v3.proto), github.com/alibaba/clusterdata (cluster-trace-v2017/schema.csv,
  * cluster-trace-v2018/schema.md), github.com/SWIMProjectUCB/SWIM (workloadSuite/README).
  */
+import { MIB } from '../../../base/size.js';
 import { googleReader, V2_EVENTS, V3_EVENTS } from './google-events.js';
 import { PLAIN_NAMED_COLUMNS, plainLine } from './plain-format.js';
 import { SACCT_COLUMNS, SACCT_HEADER, sacctReader } from './sacct.js';
@@ -36,7 +37,6 @@ export interface TraceFormat {
 }
 
 const SECONDS = 1000;
-const MIB = 2 ** 20;
 
 /** What determines the format of a file. */
 export interface TraceShape {
