@@ -116,7 +116,7 @@ function boundsText(min: number, max: number): string {
   return max === Infinity ? from : `${from} to ${max}`;
 }
 
-function flagOf(name: string): string {
+export function flagOf(name: string): string {
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 

@@ -3,7 +3,7 @@
  * followed by its bytes. Eight zero bytes end the data, so that words can be read eight bytes at a time. The order is
  * undefined. Adding a part to a table allocates no memory beyond the table.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, type MeteError } from '../base/errors.js';
 import { SHORT_BYTES, type WordTable } from './word-table.js';
 
 /** A table is appended to the part when it has about this many words. */
@@ -103,10 +103,7 @@ function readNumber(bytes: Uint8Array, cursor: Cursor): number {
 }
 
 function broken(part: WordPart, word: number): MeteError {
-  return new MeteError('INVALID_ARGUMENT', {
-    field: 'part',
-    value: { words: part.words, bytes: part.bytes.length },
-    reason: `corrupted or truncated at word ${word}`,
-    hint: 'use the same version of mete everywhere',
-  });
+  const reason = `corrupted or truncated at word ${word}`;
+  const hint = 'use the same version of mete everywhere';
+  return invalid('part', { words: part.words, bytes: part.bytes.length }, reason, hint);
 }

@@ -6,7 +6,7 @@
  * capabilities, roles of frameworks). Source: Mesos' `getResourceConversions` and the validation of operations in its
  * master.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import { addMilli, fromMilli } from './amount.js';
 import { stackKey } from './descriptor.js';
 import { compareLots, type Lot, scalarLot } from './lot.js';
@@ -176,12 +176,9 @@ function shrink(volume: Lot, subtractMilli: number): Conversion {
     refuse('volume', volume, 'it uses a whole disk, so it cannot be shrunk', 'use a PATH or root disk');
   }
   if (!Number.isSafeInteger(subtractMilli) || subtractMilli <= 0 || subtractMilli >= volume.amountMilli) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'subtract',
-      value: fromMilli(subtractMilli),
-      reason: `it is not above 0 and below the size of ${printLot(volume)}`,
-      hint: 'subtract less than the size of the volume, or destroy it',
-    });
+    const reason = `it is not above 0 and below the size of ${printLot(volume)}`;
+    const hint = 'subtract less than the size of the volume, or destroy it';
+    throw invalid('subtract', fromMilli(subtractMilli), reason, hint);
   }
   const shrunk = scalarLot(volume.descriptor, volume.amountMilli - subtractMilli);
   const freed = scalarLot(disk.descriptor, subtractMilli);

@@ -1,5 +1,5 @@
 /** The command of a CommandInfo, validated. */
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 
 /** A shell command, or a program with its arguments including argv[0]. */
 export type Command =
@@ -14,12 +14,8 @@ export function commandOf(info: {
 }): Command {
   const value = info.value ?? '';
   if (value === '') {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'command.value',
-      value: info.value,
-      reason: 'the command is empty',
-      hint: 'set a shell command, or a program with shell=false',
-    });
+    const hint = 'set a shell command, or a program with shell=false';
+    throw invalid('command.value', info.value, 'the command is empty', hint);
   }
   if (info.shell ?? true) return { shell: true, value };
   return { shell: false, value, arguments: info.arguments ?? [] };

@@ -1,6 +1,6 @@
 /** The protocol between the launcher and its client; native/launcher/frame.h describes it. */
 import { Buffer } from 'node:buffer';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 
 export const PROTOCOL = 1;
 
@@ -69,12 +69,8 @@ const HIGH = 2 ** 32;
 
 function checkText(text: string): void {
   if (!text.includes('\0')) return;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: 'command',
-    value: text,
-    reason: 'it contains a NUL character',
-    hint: 'remove the character from the command, its arguments and its variables',
-  });
+  const hint = 'remove the character from the command, its arguments and its variables';
+  throw invalid('command', text, 'it contains a NUL character', hint);
 }
 
 /** Throws MeteError INVALID_ARGUMENT for strings with a zero character, LIMIT_EXCEEDED for too many bytes. */

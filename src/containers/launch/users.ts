@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { MeteError } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 import { accountName } from '../../base/own-user.js';
 
 /** A user with uid, primary gid, all gids, and home directory. */
@@ -17,12 +17,7 @@ export interface User {
 }
 
 function unknownUser(name: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', {
-    field: 'user',
-    value: name,
-    reason: 'no such user on this machine',
-    hint: 'create the user on every agent, or use another',
-  });
+  return invalid('user', name, 'no such user on this machine', 'create the user on every agent, or use another');
 }
 
 type Account = Omit<User, 'groups'>;
@@ -122,10 +117,6 @@ export function userToRunAs(name: string | undefined, switchUser: boolean): User
   if (name === currentUser()) return null;
   const user = findUser(name);
   if (canSwitchUser()) return user;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: 'user',
-    value: name,
-    reason: `this agent runs as ${currentUser()} and cannot switch users`,
-    hint: 'run the agent as root, or set --switch-user=false',
-  });
+  const hint = 'run the agent as root, or set --switch-user=false';
+  throw invalid('user', name, `this agent runs as ${currentUser()} and cannot switch users`, hint);
 }

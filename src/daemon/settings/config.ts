@@ -4,7 +4,10 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { type Config, flagOf, publicName, readValue, rejectValue, type Setting, type Settings, spellings, variableOf, type Warn } from './setting.js';
+import {
+  type Config, flagOf, publicName, readValue, rejectValue, type Setting, type Settings, spellings, variableOf,
+  type Warn,
+} from './setting.js';
 import { readJsonFile } from './text-file.js';
 
 export { type Config, flagOf, type Setting, type Settings, variableOf } from './setting.js';

@@ -1,6 +1,6 @@
 /** Reads the fields of an object in a job file of another scheduler, and names those that mete's jobs do not have. */
 import { closestName } from '../../base/closest-name.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import type { JobFile } from '../../protocol/messages/task-spec.js';
 
 /** What is not carried over. With `unsupported`, the job would work differently; `ignored` only tunes or describes. */
@@ -39,7 +39,7 @@ export class Fields {
   private readonly known = new Set<string>();
 
   constructor(value: unknown, private readonly path: string, private readonly remarks: Remark[]) {
-    if (!isObject(value)) throw invalidField(path || 'job', value, 'it is not an object', 'write {…}');
+    if (!isObject(value)) throw invalid(path || 'job', value, 'it is not an object', 'write {…}');
     this.values = value;
   }
 
@@ -60,7 +60,7 @@ export class Fields {
   text(name: string): string | undefined {
     const value = this.any(name);
     if (value === undefined || typeof value === 'string') return value === '' ? undefined : value;
-    throw invalidField(this.pathOf(name), value, 'it is not a string', 'put it in quotes');
+    throw invalid(this.pathOf(name), value, 'it is not a string', 'put it in quotes');
   }
 
   /** Chronos' own examples have numbers in quotes. */
@@ -68,26 +68,26 @@ export class Fields {
     const value = this.any(name);
     if (value === undefined || typeof value === 'number') return value;
     if (typeof value === 'string' && /^\d+(?:\.\d+)?$/.test(value)) return Number(value);
-    throw invalidField(this.pathOf(name), value, 'it is not a number', 'write a number such as 0.5');
+    throw invalid(this.pathOf(name), value, 'it is not a number', 'write a number such as 0.5');
   }
 
   flag(name: string): boolean | undefined {
     const value = this.any(name);
     if (value === undefined || typeof value === 'boolean') return value;
     if (value === 'true' || value === 'false') return value === 'true';
-    throw invalidField(this.pathOf(name), value, 'it is neither true nor false', 'write true or false');
+    throw invalid(this.pathOf(name), value, 'it is neither true nor false', 'write true or false');
   }
 
   list(name: string): readonly unknown[] {
     const value = this.any(name) ?? [];
     if (Array.isArray(value)) return value;
-    throw invalidField(this.pathOf(name), value, 'it is not a list', 'write […]');
+    throw invalid(this.pathOf(name), value, 'it is not a list', 'write […]');
   }
 
   texts(name: string): string[] {
     return this.list(name).map((item, i) => {
       if (typeof item === 'string') return item;
-      throw invalidField(`${this.pathOf(name)}[${i}]`, item, 'it is not a string', 'put it in quotes');
+      throw invalid(`${this.pathOf(name)}[${i}]`, item, 'it is not a string', 'put it in quotes');
     });
   }
 
@@ -114,10 +114,6 @@ export class Fields {
       } else if (rule !== 'output' && !isEmpty(value) && value !== rule[2]) this.remark(rule[0], name, rule[1]);
     }
   }
-}
-
-export function invalidField(field: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
 }
 
 /** `/prod/web.v2` is `prod-web-v2`. */

@@ -1,7 +1,8 @@
 /** Converts Chronos' schedules, repeating intervals of ISO 8601 such as `R/2024-01-01T02:00:00Z/P1D`, to crontab's. */
 import { parseCron, timesAfter } from '../../base/cron.js';
+import { invalid } from '../../base/errors.js';
 import { timeZones } from '../../platform/runner/time-zones.js';
-import { type Fields, invalidField } from './foreign-fields.js';
+import type { Fields } from './foreign-fields.js';
 
 const INTERVAL = /^R(\d*)\/([^/]*)\/(P[^/]*)$/;
 const START = /^(\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
@@ -45,7 +46,7 @@ function fixedZone(offsetMs: number, job: Fields, field: string): string {
   const hours = offsetMs / HOUR_MS;
   if (Number.isInteger(hours)) return `Etc/GMT${hours > 0 ? '-' : '+'}${Math.abs(hours)}`;
   const hint = 'set scheduleTimeZone to an IANA name, such as Asia/Kolkata';
-  throw invalidField(job.pathOf(field), job.any(field), 'no time zone has this offset as its name', hint);
+  throw invalid(job.pathOf(field), job.any(field), 'no time zone has this offset as its name', hint);
 }
 
 /**
@@ -98,7 +99,7 @@ export function scheduleIn(job: Fields, nowMs: number): { schedule?: string; tim
   const start = repeats === undefined ? null : startOf(given);
   if (start === null) {
     const [reason, hint] = ['it is not a repeating interval of ISO 8601', 'write R/2024-01-01T02:00:00Z/P1D'];
-    throw invalidField(job.pathOf('schedule'), text, reason, hint);
+    throw invalid(job.pathOf('schedule'), text, reason, hint);
   }
   const { clock, timezone } = zonedStart(job, start, period);
   // The master rejects an unknown zone.
@@ -110,7 +111,7 @@ export function scheduleIn(job: Fields, nowMs: number): { schedule?: string; tim
   const schedule = crontabOf(clock, period);
   if (schedule === null) {
     const hint = 'use a period that divides an hour, a day or a year evenly, or P1W, and a day that its months have';
-    throw invalidField(job.pathOf('schedule'), text, `crontab cannot express ${period} from this start`, hint);
+    throw invalid(job.pathOf('schedule'), text, `crontab cannot express ${period} from this start`, hint);
   }
   // In Chronos' responses the start is the next run. That is no difference, however far ahead it is.
   const nextMs = timesAfter(parseCron(schedule), zone, nowMs).next().value;

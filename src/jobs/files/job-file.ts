@@ -1,7 +1,7 @@
 /** Reads a job file: mete's own, or one of Marathon or Chronos. It has one job, or a list. */
 import { createReadStream } from 'node:fs';
 import { dirname } from 'node:path';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { MIB } from '../../base/size.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { printableCell } from '../../clients/columns/spreadsheet.js';
@@ -10,7 +10,7 @@ import type { JobFile } from '../../protocol/messages/task-spec.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
 import { checkJob } from '../core/check-job.js';
 import { chronosJobs, isChronos } from './chronos.js';
-import { Fields, invalidField, isObject, type Remark } from './foreign-fields.js';
+import { Fields, isObject, type Remark } from './foreign-fields.js';
 import { isMarathon, marathonJobs } from './marathon.js';
 
 const STANDARD_INPUT = '-';
@@ -45,9 +45,9 @@ async function readBytes(path: string): Promise<Uint8Array> {
       if (length > MAX_BYTES) break;
     }
   } catch (error) {
-    throw invalidField('file', path, (error as Error).message, 'give the path of a job file');
+    throw invalid('file', path, (error as Error).message, 'give the path of a job file');
   }
-  if (length > MAX_BYTES) throw invalidField('file', path, `it is larger than ${MAX_BYTES / MIB} MiB`, 'split it');
+  if (length > MAX_BYTES) throw invalid('file', path, `it is larger than ${MAX_BYTES / MIB} MiB`, 'split it');
   return Buffer.concat(chunks);
 }
 
@@ -59,14 +59,14 @@ function localFileIn(item: unknown, field: string): LocalFile | null {
   for (const [name, value] of Object.entries(item)) {
     if (Object.entries(types).some(([known, type]) => known === name && type === typeof value)) continue;
     const hint = 'give `path` and `name` as text, `executable` and `extract` as true or false, and nothing else';
-    throw invalidField(`${field}.${name}`, value, 'it does not describe a local file', hint);
+    throw invalid(`${field}.${name}`, value, 'it does not describe a local file', hint);
   }
   return item as unknown as LocalFile;
 }
 
 /** A job in mete's format as the master takes it: with the content of local files, and without `$schema`. */
 function ownJob(item: unknown, { embed }: Origin): unknown {
-  if (!isObject(item)) throw invalidField('job', item, 'it is not an object', 'docs/run/job-files.md has an example');
+  if (!isObject(item)) throw invalid('job', item, 'it is not an object', 'docs/run/job-files.md has an example');
   const { $schema: _schema, ...job } = item;
   if (embed === undefined || !Array.isArray(job['files'])) return job;
   const files = job['files'].flatMap((file: unknown, i) => {
@@ -75,7 +75,7 @@ function ownJob(item: unknown, { embed }: Origin): unknown {
       return local === null ? [file] : embed(local);
     } catch (error) {
       const hint = 'give a small file or directory, relative to the job file; large files need a `url`';
-      throw invalidField(`files[${i}]`, local?.path, printableCell((error as Error).message), hint);
+      throw invalid(`files[${i}]`, local?.path, printableCell((error as Error).message), hint);
     }
   });
   return { ...job, files };
@@ -103,7 +103,7 @@ export function jobsIn(value: unknown, nowMs: number, origin: Origin = {}): JobF
   const names = new Set<string>();
   const check = (job: unknown): JobSpec => {
     const spec = checkJob(job);
-    if (names.has(spec.name)) throw invalidField('name', spec.name, 'two jobs have this name', 'use different names');
+    if (names.has(spec.name)) throw invalid('name', spec.name, 'two jobs have this name', 'use different names');
     names.add(spec.name);
     return spec;
   };

@@ -2,10 +2,11 @@
  * Converts Marathon's apps and groups to services (docs/run/marathon.md). Facts: `app.raml`, `group.raml` and
  * `EnvironmentHelper.scala` of Marathon.
  */
+import { invalid } from '../../base/errors.js';
 import { portVariable } from '../../framework/task/core/task-info.js';
 import {
-  amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, invalidField, isObject,
-  jobNameOf, type Rules, unlessEmpty, withoutUndefined, withVariables,
+  amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, isObject, jobNameOf, type Rules,
+  unlessEmpty, withoutUndefined, withVariables,
 } from './foreign-fields.js';
 
 const BACKOFF = 'the backoff is 1 s, doubled up to 5 minutes';
@@ -153,7 +154,7 @@ function commandIn(app: Fields, hasImage: boolean, ports: readonly Port[], assig
   const [cmd, args] = [app.text('cmd'), app.texts('args')];
   if (cmd !== undefined) return { command: withVariables(cmd, assignments), args: unlessEmpty(args) };
   if (!hasImage) {
-    if (args.length === 0) throw invalidField(app.pathOf('cmd'), cmd, 'it is missing', 'give cmd, args or an image');
+    if (args.length === 0) throw invalid(app.pathOf('cmd'), cmd, 'it is missing', 'give cmd, args or an image');
     return { args: argsWithVariables(args, assignments) };
   }
   if (args.length > 0) app.remark('unsupported', 'args', 'they would replace ENTRYPOINT of the image');
@@ -183,7 +184,7 @@ function healthIn(app: Fields, ports: readonly Port[], assignments: readonly str
   const index = check.number('portIndex') ?? 0;
   const [path, command] = [check.text('path'), check.object('command').text('value')];
   if (protocol !== 'COMMAND' && ports[index] === undefined) {
-    throw invalidField(check.pathOf('portIndex'), index, 'the app has no such port', 'add it to portDefinitions');
+    throw invalid(check.pathOf('portIndex'), index, 'the app has no such port', 'add it to portDefinitions');
   }
   const health = withoutUndefined({
     type: CHECK_TYPES[protocol],
@@ -219,7 +220,7 @@ function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Reco
     const secret = env.object(name).text('secret') ?? '';
     const source = secrets.object(secret).text('source');
     if (source !== undefined) return source;
-    throw invalidField(`${env.pathOf(name)}.secret`, secret, 'the app has no such secret', 'add it to secrets');
+    throw invalid(`${env.pathOf(name)}.secret`, secret, 'the app has no such secret', 'add it to secrets');
   };
   return {
     env: Object.fromEntries(env.names().filter((name) => !isSecret(name)).map((name) => [name, env.any(name)])),
@@ -277,7 +278,7 @@ function idIn(fields: Fields, parent: string): string {
 
 function jobOf(app: Fields, parent: string): object {
   if (app.any('containers') !== undefined) {
-    throw invalidField(app.pathOf('containers'), undefined, 'mete cannot read pods', 'write an app for each container');
+    throw invalid(app.pathOf('containers'), undefined, 'mete cannot read pods', 'write an app for each container');
   }
   const id = idIn(app, parent);
   const count = app.number('instances') ?? 1;
@@ -324,7 +325,7 @@ export function marathonJobs(fields: Fields, parent = '', depth = 0): object[] {
   if (names.includes('app')) return [jobOf(fields.object('app'), parent)];
   if (depth === 0 && !names.includes('apps') && !names.includes('groups')) return [jobOf(fields, parent)];
   const id = idIn(fields, parent);
-  if (depth > MAX_DEPTH) throw invalidField('groups', id, `more than ${MAX_DEPTH} are nested`, 'nest fewer');
+  if (depth > MAX_DEPTH) throw invalid('groups', id, `more than ${MAX_DEPTH} are nested`, 'nest fewer');
   const apps = fields.objects('apps').map((app) => jobOf(app, id));
   const inner = fields.objects('groups').flatMap((group) => marathonJobs(group, id, depth + 1));
   fields.finish(GROUP_RULES);

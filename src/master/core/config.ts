@@ -4,7 +4,7 @@
  */
 import type { AllocatorOptions } from '../../allocator/state.js';
 import type { Acls } from '../authorizer/acls.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { MAX_PING_TIMEOUTS, PING_TIMEOUT_MS } from '../../base/mesos-defaults.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import type { PreemptionSettings } from './preemption/settings.js';
@@ -118,12 +118,7 @@ export const MASTER_DEFAULTS = {
 
 function checkRange(field: string, value: number, least: number, most: number): void {
   if (value >= least && value <= most) return;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field,
-    value,
-    reason: 'it is out of range',
-    hint: `use a value from ${least} to ${most}`,
-  });
+  throw invalid(field, value, 'it is out of range', `use a value from ${least} to ${most}`);
 }
 
 function checkCount(field: string, value: number, least: number): void {

@@ -1,7 +1,7 @@
 /** HTTP helpers: request targets, headers, error responses. */
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import type { ExchangeRequest, ExchangeStream } from '../../base/exchange.js';
 import type { TransportLimits } from './transport.js';
 
@@ -36,12 +36,8 @@ export function hasNoBody(status: number): boolean {
 export function checkHeaders(headers: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(headers)) {
     if (/^[\w!#$%&'*+.^`|~-]+$/.test(name) && !/[\r\n\0]/.test(value)) continue;
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: `header ${name}`,
-      value,
-      reason: 'not a valid HTTP header',
-      hint: 'remove line breaks from the header, and spaces from its name',
-    });
+    const hint = 'remove line breaks from the header, and spaces from its name';
+    throw invalid(`header ${name}`, value, 'not a valid HTTP header', hint);
   }
 }
 

@@ -3,7 +3,7 @@
  * copied, arrive in order and in a later turn of the event loop, and limits apply. Each `memoryTransport()` is a
  * separate network; host names are ignored. HTTP is not supported.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { LinkEnd, ownCopy, type Wire } from './link-end.js';
 import { LinkTimeouts } from './link-timeouts.js';
@@ -51,12 +51,7 @@ export function memoryTransport(): Transport {
 
 function listenAt(listeners: Map<number, MemoryListener>, port: number, options: ListenOptions): Listener {
   if (options.onExchange !== undefined) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'onExchange',
-      value: options.onExchange,
-      reason: 'the memory transport does not support HTTP',
-      hint: 'leave it out',
-    });
+    throw invalid('onExchange', options.onExchange, 'the memory transport does not support HTTP', 'leave it out');
   }
   const limits = limitsWith(options.limits);
   const watch = new LinkTimeouts(limits, true);

@@ -7,7 +7,7 @@
  * after `send`: it may still be buffered. A listener in a worker thread must be closed before the thread is terminated.
  */
 import type { Socket } from 'node:net';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
 import { hostPort } from '../../base/host-port.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
@@ -169,20 +169,12 @@ export function limitsWith(given: Partial<TransportLimits> = {}): TransportLimit
   const limits = { ...DEFAULT_LIMITS, ...given };
   for (const [name, value] of Object.entries(limits)) {
     if (Number.isSafeInteger(value) && value > 0) continue;
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: `limits.${name}`,
-      value,
-      reason: 'not a positive integer',
-      hint: 'omit it for the default, or use a positive integer',
-    });
+    const hint = 'omit it for the default, or use a positive integer';
+    throw invalid(`limits.${name}`, value, 'not a positive integer', hint);
   }
   if (limits.maxBufferedBytes < limits.maxFrameBytes) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'limits.maxBufferedBytes',
-      value: limits.maxBufferedBytes,
-      reason: 'less than limits.maxFrameBytes',
-      hint: `use at least ${limits.maxFrameBytes}`,
-    });
+    const hint = `use at least ${limits.maxFrameBytes}`;
+    throw invalid('limits.maxBufferedBytes', limits.maxBufferedBytes, 'less than limits.maxFrameBytes', hint);
   }
   return limits;
 }
@@ -191,12 +183,9 @@ export function limitsWith(given: Partial<TransportLimits> = {}): TransportLimit
 export function checkAddress(host: string, port: number): void {
   const isHost = host !== '' && !/[\s/\[\]]/.test(host);
   if (isHost && Number.isInteger(port) && port >= 0 && port <= 65_535) return;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: isHost ? 'port' : 'host',
-    value: isHost ? port : host,
-    reason: isHost ? 'not a port number' : 'not a host name or address',
-    hint: isHost ? 'use an integer from 0 (any free port) to 65535' : 'use a name or an address without brackets',
-  });
+  const reason = isHost ? 'not a port number' : 'not a host name or address';
+  const hint = isHost ? 'use an integer from 0 (any free port) to 65535' : 'use a name or an address without brackets';
+  throw invalid(isHost ? 'port' : 'host', isHost ? port : host, reason, hint);
 }
 
 export { hostPort };

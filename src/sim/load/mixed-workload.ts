@@ -3,7 +3,7 @@
  * does not depend on the master, so a slow master does not slow the workload down.
  */
 import { createRandom, type Random } from '../../base/random.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { inRacks, parseAgentGroups } from '../workloads/model/agent-groups.js';
 import { amountsOf } from '../workloads/model/amounts.js';
 import { type Arrivals, ARRIVALS } from '../workloads/model/arrivals.js';
@@ -147,12 +147,9 @@ function rateFor(members: readonly Member[], parameters: MixParameters, allCpus:
   const found = (Math.min(fill, 1) * allCpus * tasks * 1000) / cpuMs;
   const atOnce = fill > 1 ? (fill * allCpus * tasks) / cpus : 0;
   if (found > 0 && Number.isFinite(found)) return { rate: found, atOnce };
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: '--rate',
-    value: rate,
-    reason: 'the rate that fills the cluster is unknown: some tasks never end, take no time or use no cpus',
-    hint: 'set the number of tasks to submit per second',
-  });
+  const reason = 'the rate that fills the cluster is unknown: some tasks never end, take no time or use no cpus';
+  const hint = 'set the number of tasks to submit per second';
+  throw invalid('--rate', rate, reason, hint);
 }
 
 function quotasOf(members: readonly Member[], { guaranteed }: MixParameters, all: Amounts): Record<string, string> {

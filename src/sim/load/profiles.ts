@@ -2,7 +2,7 @@
  * Framework profiles: offer behavior and tasks. Services, continuous integration and dispatchers are those of Mesos'
  * benchmarks.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { MESOS_KINDS } from '../workloads/model/mesos-kinds.js';
 import { DEFAULT_BEHAVIOR, type Need, type OfferBehavior } from '../workloads/model/workload.js';
 
@@ -97,11 +97,7 @@ export function parseMix(text: string): MixPart[] {
   return text.split(',').map((part) => {
     const [profile = '', count = '1'] = part.trim().split(':');
     if (Object.hasOwn(PROFILES, profile) && /^[1-9]\d{0,5}$/.test(count)) return { profile, frameworks: Number(count) };
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: '--mix',
-      value: part,
-      reason: 'unknown kind of framework, or invalid number of frameworks',
-      hint: `write KIND:NUMBER, as batch:20,ci:5; the kinds are ${Object.keys(PROFILES).join(', ')}`,
-    });
+    const hint = `write KIND:NUMBER, as batch:20,ci:5; the kinds are ${Object.keys(PROFILES).join(', ')}`;
+    throw invalid('--mix', part, 'unknown kind of framework, or invalid number of frameworks', hint);
   });
 }

@@ -1,5 +1,5 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { type JobTraits, withJobTraits } from '../workloads/model/job-traits.js';
 import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
@@ -234,12 +234,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 export function findScenario(name: string, size?: string): Scenario {
   const found = Object.hasOwn(SCENARIOS, name) ? SCENARIOS[name] : undefined;
   if (found !== undefined) return size === undefined ? found : sized(name, found, size);
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: 'scenario',
-    value: name,
-    reason: 'there is no such scenario',
-    hint: `use one of ${Object.keys(SCENARIOS).join(', ')}`,
-  });
+  throw invalid('scenario', name, 'there is no such scenario', `use one of ${Object.keys(SCENARIOS).join(', ')}`);
 }
 
 function sized(name: string, scenario: Scenario, size: string): Scenario {

@@ -3,7 +3,7 @@
  * task may be known only at its end, so tasks are sorted first (trace-spool.ts). Each user becomes a framework with its
  * own role.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import { roleRefusal } from '../../resources/role-name.js';
 import { amountsOf } from './model/amounts.js';
@@ -175,12 +175,8 @@ async function readAll(
 function emptyTraceError(files: readonly string[], format: string, leftOut: ReadonlyMap<string, number>): MeteError {
   const [first] = leftOut.keys();
   const others = first === undefined ? '' : `; skipped: tasks ${first}`;
-  return new MeteError('INVALID_ARGUMENT', {
-    field: 'trace',
-    value: files.join(' '),
-    reason: `it has no usable task in format ${format}${others}`,
-    hint: 'set another --format, or larger --agents',
-  });
+  const hint = 'set another --format, or larger --agents';
+  return invalid('trace', files.join(' '), `it has no usable task in format ${format}${others}`, hint);
 }
 
 /** The largest amount that an agent has. */

@@ -90,7 +90,7 @@ test('parses single byte ranges as in RFC 9110, ignores invalid and multiple one
   for (const [header, size, expected] of cases) assert.deepEqual(parseRange(header, size), expected, header);
 });
 
-test('serves files and bytes, whole and in ranges, with the right headers', async (t) => {
+test('serves files, whole and in ranges, with the right headers', async (t) => {
   const { url } = await world(t);
   const whole = await fetch(`${url}/file`);
   assert.equal(whole.status, 200);
@@ -116,7 +116,7 @@ test('serves files and bytes, whole and in ranges, with the right headers', asyn
   assert.deepEqual([beyond.status, beyond.headers.get('content-range')], [416, `bytes */${SIZE}`]);
   const head = await fetch(`${url}/file`, { method: 'HEAD' });
   assert.deepEqual([head.status, head.headers.get('content-length')], [200, String(SIZE)]);
-  for (const path of ['/none', '/folder']) assert.equal((await fetch(`${url}/file`)).status, 404);
+  for (const path of ['/none', '/folder']) assert.equal((await fetch(url + path)).status, 404);
   assert.equal((await fetch(`${url}/file`)).headers.get('content-type'), 'text/x-test');
 });
 
@@ -222,10 +222,10 @@ test('the client reports refused connections, timeouts, HTTP errors and incomple
   const impatient = clientFor(t, { idleTimeoutMs: 60 });
   const tooLong = isError('TIMED_OUT', /no data received for 60 ms; try again/);
   for (const path of ['/silent', '/stalls']) {
-    await assert.rejects(impatient.getBytes(`${url}/file`, { maxBytes: 100 }), tooLong);
+    await assert.rejects(impatient.getBytes(url + path, { maxBytes: 100 }), tooLong);
   }
   const client = clientFor(t);
-  const get = (path: string): Promise<unknown> => client.getBytes(`${url}/file`, { maxBytes: 100 });
+  const get = (path: string): Promise<unknown> => client.getBytes(url + path, { maxBytes: 100 });
   await assert.rejects(get('/half'), isError('PEER_GONE', /before the end/));
   await assert.rejects(get('/404'), isError('NOT_FOUND', /HTTP status 404 because/));
   await assert.rejects(get('/413'), isError('LIMIT_EXCEEDED', /HTTP status 413 because/));

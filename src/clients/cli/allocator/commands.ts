@@ -1,6 +1,6 @@
 /** `mete demo`, `mete bench` and `mete version`: the allocator alone, and the engine available on this machine. */
 import type { Command } from 'commander';
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
 import { chooseTransport } from '../../../platform/transport/choose-transport.js';
 import { loadUwsLibrary } from '../../../platform/transport/load-uws.js';
@@ -30,12 +30,7 @@ function demonstrate(flags: DemoFlags, context: CommandContext): void {
 function count(text: string): number {
   const value = Number(text);
   if (Number.isInteger(value) && value > 0 && value <= 100_000) return value;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: 'count',
-    value: text,
-    reason: 'it is not a whole number from 1 to 100000',
-    hint: 'give a number in this range',
-  });
+  throw invalid('count', text, 'it is not a whole number from 1 to 100000', 'give a number in this range');
 }
 
 export function addAllocatorCommands(program: Command, context: CommandContext, done: (code: number) => void): void {

@@ -3,11 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bundleModule } from '../../../framework/modules/shell/bundle.js';
+import { flagOf } from '../../../modules/check-module.js';
 import type { AnyModule } from '../../../modules/definition.js';
-
-function flagOf(name: string): string {
-  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-}
 
 function describe(module: AnyModule): string {
   const needs = `resources per task: ${module.needs.cpus} cpus, ${module.needs.memMb} MB`;

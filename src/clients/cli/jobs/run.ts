@@ -1,5 +1,5 @@
 /** `mete run`: runs a module on an existing cluster, or with `--local` on a temporary one. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { startTimer } from '../../../base/long-timer.js';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
@@ -44,12 +44,7 @@ function requestOf(module: string, rest: readonly string[], flags: Flags, { driv
 function wholeNumber(field: string, value: unknown): number {
   const number = Number(value);
   if (Number.isInteger(number) && number >= 1 && number <= 1_000_000) return number;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field,
-    value,
-    reason: 'it is not a whole number from 1 to 1000000',
-    hint: 'give a number in this range',
-  });
+  throw invalid(field, value, 'it is not a whole number from 1 to 1000000', 'give a number in this range');
 }
 
 /** Returns the exit code of the module. */
@@ -73,12 +68,8 @@ export async function runCommand(
   const given = configOf(RUN_SETTINGS, settings, context);
   const config = given.local ? given : inContext(given, flags, context.environment);
   if (config.image !== undefined) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: '--image',
-      value: config.image,
-      reason: 'it applies to commands, not to modules',
-      hint: 'write mete run --image IMAGE -- COMMAND',
-    });
+    const hint = 'write mete run --image IMAGE -- COMMAND';
+    throw invalid('--image', config.image, 'it applies to commands, not to modules', hint);
   }
   const request = { ...requestOf(module, rest, flags, context), flags: own };
   if (hasDriver) {

@@ -4,7 +4,7 @@
  * no other object has; commands that change something do not guess.
  */
 import { isIP } from 'node:net';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { MasterClient } from '../master-client.js';
@@ -141,12 +141,8 @@ async function findOnly(search: Search): Promise<ClusterObject | null> {
     return newest;
   }
   const isId = matches.every(({ id }) => id === found.id);
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: fieldOf(kinds),
-    value: text,
-    reason: 'it is ambiguous',
-    hint: `${isId ? 'select one' : 'give more of the id'}:${printCandidates(matches, others)}`,
-  });
+  const hint = `${isId ? 'select one' : 'give more of the id'}:${printCandidates(matches, others)}`;
+  throw invalid(fieldOf(kinds), text, 'it is ambiguous', hint);
 }
 
 async function notFound(search: Search): Promise<MeteError> {

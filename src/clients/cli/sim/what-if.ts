@@ -1,6 +1,6 @@
 /** `mete sim what-if`: reads the state of a running master and simulates the cluster with and without changes. */
 import { counted } from '../../../base/counted.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import type { QuotaConfig } from '../../../master/core/events.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import { OPERATOR_RESPONSES } from '../../../protocol/messages/operator.js';
@@ -86,12 +86,7 @@ function newFramework(text: string): NewFramework {
     const { cpus = 0, mem = 0, gpus } = amountsOf(resources);
     return { role, tasks: Number(tasks), need: { cpus, mem, ...(gpus === undefined ? {} : { gpus }) } };
   }
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: '--add-framework',
-    value: text,
-    reason: 'it is not ROLE=TASKS*RESOURCES',
-    hint: "write 'ROLE=100*cpus:2;mem:1024'",
-  });
+  throw invalid('--add-framework', text, 'it is not ROLE=TASKS*RESOURCES', "write 'ROLE=100*cpus:2;mem:1024'");
 }
 
 /** The changes requested by flags. Throws MeteError. */

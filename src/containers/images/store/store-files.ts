@@ -16,7 +16,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { readlinkSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 
 export const STORE_FORMAT = 1;
 
@@ -132,9 +132,7 @@ export async function prepareFolders(root: string): Promise<void> {
   if (format === null) await writeJson(root, path, STORE_FORMAT);
   else if (format > STORE_FORMAT) {
     const reason = `a later version of mete wrote it (format ${format})`;
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'image store', value: root, reason, hint: 'update mete, or use another directory',
-    });
+    throw invalid('image store', root, reason, 'update mete, or use another directory');
   }
   for (const name of await readdir(join(root, 'temporary'))) {
     const left = join(root, 'temporary', name);

@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { isIP, isIPv6 } from 'node:net';
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { DEFAULT_MASTER_PORT } from '../../../base/mesos-defaults.js';
 
 export interface HostPort {
@@ -16,12 +16,7 @@ export function parseMaster(text: string): HostPort {
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3] ?? DEFAULT_MASTER_PORT);
   if (host !== undefined && port > 0 && port <= 65_535) return { host, port };
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: 'master',
-    value: text,
-    reason: 'it is not an address',
-    hint: 'give host:port',
-  });
+  throw invalid('master', text, 'it is not an address', 'give host:port');
 }
 
 export function isLoopback(host: string): boolean {

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { LogFields, LogLevel } from '../../../base/core.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import type { FiltersMessage } from '../../../protocol/messages/common.js';
 import type { DemandMessage, UnmetRequest } from '../../../protocol/messages/demand.js';
 import type { FrameworkInfo, MasterInfo } from '../../../protocol/messages/framework.js';
@@ -373,10 +373,5 @@ function isList<T>(value: readonly T[] | object | undefined): value is readonly 
 }
 
 function used(): MeteError {
-  return new MeteError('INVALID_ARGUMENT', {
-    field: 'driver',
-    value: 'started',
-    reason: 'a driver can be started only once',
-    hint: 'create a new driver',
-  });
+  return invalid('driver', 'started', 'a driver can be started only once', 'create a new driver');
 }

@@ -3,7 +3,7 @@
  * that at most one part is in memory beside the sum. An invalid result is rejected before it changes the sum. An error
  * in the module's `start` or `merge` ends the module, since the sum is then unreliable.
  */
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { checkTaskResult } from '../../../modules/module-task.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { unpackInPlace } from '../../../protocol/codec/pack.js';
@@ -42,12 +42,9 @@ function messageOf(error: unknown): string {
 async function mergeInto(module: AnyModule, sum: unknown, part: unknown): Promise<unknown> {
   const merged: unknown = await module.merge(sum, part);
   if (merged !== undefined) return merged;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: 'merge of the job',
-    value: merged,
-    reason: 'it returned undefined, which would discard all parts merged before',
-    hint: 'end merge with `return sum;`, even if it changes the sum in place',
-  });
+  const reason = 'it returned undefined, which would discard all parts merged before';
+  const hint = 'end merge with `return sum;`, even if it changes the sum in place';
+  throw invalid('merge of the job', merged, reason, hint);
 }
 
 export function createMerger(options: MergerOptions): Merger {

@@ -1,6 +1,6 @@
 /** The outcome of a module: statistics, and the result as text or file. */
 import type { AnyModule, FinishInfo, Printed } from '../../../modules/definition.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { writeOutput } from '../../../platform/storage/output-file.js';
 
 export interface ModuleStats {
@@ -53,12 +53,8 @@ export type ModuleOutcome =
 export function piecesOf(printed: Printed, by: 'format' | 'file'): Iterable<string | Uint8Array> {
   if (typeof printed === 'string' || printed instanceof Uint8Array) return [printed];
   if (typeof (printed as Partial<Iterable<string>> | undefined)?.[Symbol.iterator] === 'function') return printed;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: `${by} of the job`,
-    value: printed,
-    reason: 'it must return a string, bytes, or an iterable of them',
-    hint: 'return a string',
-  });
+  const hint = 'return a string';
+  throw invalid(`${by} of the job`, printed, 'it must return a string, bytes, or an iterable of them', hint);
 }
 
 /** The error for a function of a module that threw. `text` is what it threw, with the source file and line. */

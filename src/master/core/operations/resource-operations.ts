@@ -2,7 +2,7 @@
  * Operations on resources: RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME, SHRINK_VOLUME. They convert the resources
  * of an agent, which does the same. Invalid operations are logged and dropped; the resources stay unchanged.
  */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import { resourcesFromMessages, resourcesToMessages } from '../../../resources/message-form.js';
 import { toMilli } from '../../../resources/amount.js';
@@ -100,12 +100,8 @@ export function applyResourceOperation(
 }
 
 function notSupported(operation: OperationMessage): MeteError {
-  return new MeteError('INVALID_ARGUMENT', {
-    field: 'operation.type',
-    value: operation.type,
-    reason: 'it requires a resource provider, which agents do not have',
-    hint: "use operations on the agent's own resources, such as RESERVE or CREATE",
-  });
+  const hint = "use operations on the agent's own resources, such as RESERVE or CREATE";
+  return invalid('operation.type', operation.type, 'it requires a resource provider, which agents do not have', hint);
 }
 
 /** Converts the pool. Resized volumes cannot be used by later operations of the same call. */

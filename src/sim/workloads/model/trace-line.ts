@@ -1,5 +1,5 @@
 /** One line of a trace: cells by column name, and errors with position, value and hint. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { type NumberStyle, readNumber } from './trace-number.js';
 
 /** A column and its description, with the unit. */
@@ -166,12 +166,8 @@ export function checkWidth(
 ): void {
   const isRight = hasExtraColumns ? cells.length >= columns.length : cells.length === columns.length;
   if (isRight) return;
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: `${file}:1`,
-    value: cells.join(','),
-    reason: `it has ${cells.length} columns, expected ${columns.length}`,
-    hint: `write ${columns.map(([own]) => own).join(',')}, or set another --format`,
-  });
+  const hint = `write ${columns.map(([own]) => own).join(',')}, or set another --format`;
+  throw invalid(`${file}:1`, cells.join(','), `it has ${cells.length} columns, expected ${columns.length}`, hint);
 }
 
 /** Columns in their published order, for files without header. */
