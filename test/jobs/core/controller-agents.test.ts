@@ -40,6 +40,16 @@ test('an index keeps its volume through an update, a stop, scaling and a failove
   assert.match(on.call({ type: 'REMOVE', name: 'web' }).message, /mete delete --volumes/);
 });
 
+test('a volume is at the path of the version that runs', () => {
+  const on = new ControlledCluster(1);
+  for (const path of ['data', 'other', 'data']) {
+    on.applyAll([{ ...DB, count: 1, volume: { path, size: '600MB' } }]);
+    on.advance(30_000);
+    const resources = on.infos().flatMap((task) => task.resources ?? []);
+    assert.deepEqual(resources.flatMap(({ disk }) => disk?.volume?.containerPath ?? []), [path]);
+  }
+});
+
 test('an instance waits for the agent of its volume until that is marked gone', () => {
   const on = new ControlledCluster(1);
   on.applyAll([{ ...DB, count: 1 }]);

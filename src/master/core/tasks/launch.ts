@@ -266,12 +266,17 @@ function completed(framework: Framework, agent: Agent, given: TaskInfo): TaskInf
   return completeTask(isKnown ? { ...given, executor: known.info } : given, framework.id);
 }
 
-/** The resources of a task. If equal to those of the previous task, that object is reused with its cached message. */
+/**
+ * The resources of a task. If equal to those of the previous task, that object is reused with its cached message. Not
+ * with volumes: equal ones may differ in their path and mode.
+ */
 function resourcesOf({ latestResources: latest }: Framework, { resources: list }: TaskInfo): Resources {
   if (latest.value !== null && list === latest.list) return latest.value;
   const value = resourcesFromMessages(list);
   latest.list = list;
-  return latest.value?.equals(value) === true ? latest.value : (latest.value = value);
+  const isSame = latest.value?.equals(value) === true && value.lots.every(({ descriptor }) => descriptor.disk === null);
+  if (!isSame) latest.value = value;
+  return latest.value ?? value;
 }
 
 /** The tasks could not be sent to the agent: removes them and notifies the framework. */
