@@ -19,10 +19,12 @@ import { changeSpec, fallbackOf, nextVersion } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
 export function matchCount(state: ControllerState, job: Job): void {
-  const { spec, stopped, inputs } = job.stored;
+  const { spec, stopped, inputs, wasHealthy } = job.stored;
   if (spec.everyAgent === true) chooseAgents(state, job);
   endUnwanted(state, job);
-  if (job.isHeld && obstacleFor(state, job) === null) {
+  // A version of a service waits for its predecessors once: not again when it is resumed, or restored by a rollback.
+  const hasServed = isService(spec) && wasHealthy === true;
+  if (job.isHeld && (hasServed || obstacleFor(state, job) === null)) {
     setHeld(state, job, false);
     amend(state, job, { inputs: inputs === undefined ? undefined : allUsed(inputs) });
     job.progressMs = state.nowMs;

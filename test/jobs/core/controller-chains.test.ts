@@ -104,6 +104,24 @@ test('a new version of a service waits for its migration, which need not be stor
   assert.deepEqual(commands(), ['v3']);
 });
 
+test('after a failed migration, a stopped service resumes with a version that was healthy, and with no other', () => {
+  const on = new ControlledCluster(1);
+  const app = (command: string): JobSpec =>
+    ({ name: 'web', command, restart: 'always', after: { migrate: 'succeeded' } });
+  const commandsAfter = (type: 'STOP' | 'RESTART' | 'ROLLBACK'): unknown[] => {
+    assert.equal(on.call({ type, name: 'web' }).status, 200);
+    on.advance(30_000);
+    return on.infos().map(({ command }) => command?.value);
+  };
+  on.applyAll([app('v1'), step('migrate')]);
+  on.advance(10_000);
+  on.applyAll([app('v1'), step('migrate', FAILS)]);
+  assert.deepEqual([commandsAfter('STOP'), commandsAfter('RESTART')], [[], ['v1']]);
+  on.applyAll([app('v2')]);
+  assert.deepEqual([commandsAfter('STOP'), commandsAfter('RESTART'), commandsAfter('ROLLBACK')], [[], [], ['v1']]);
+  assert.equal(on.job().state, 'RUNNING');
+});
+
 test('a file with one fault changes nothing, and its dry run gives the same answer', () => {
   const on = new ControlledCluster(1);
   on.applyAll([{ name: 'busy', command: 'x' }]);
