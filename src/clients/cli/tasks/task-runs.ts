@@ -67,14 +67,27 @@ async function pastTasks(
   }
 }
 
-/** The registry has the last task of each instance, also where the history is on another master. */
+/** The state of the task that an instance names, by the state of the instance. */
+const TASK_STATES: Readonly<Record<string, TaskJson['state']>> = {
+  STARTING: 'TASK_STARTING',
+  RUNNING: 'TASK_RUNNING',
+  STOPPING: 'TASK_KILLING',
+  UNREACHABLE: 'TASK_UNREACHABLE',
+  SUCCEEDED: 'TASK_FINISHED',
+  FAILED: 'TASK_FAILED',
+};
+
+/**
+ * The registry has the last task of each instance, also where the history is on another master, and where its agent has
+ * not returned to a new leader.
+ */
 async function tasksOfInstances(request: MasterClient, { name, count, framework_id }: JobView): Promise<TaskJson[]> {
   const { instances = [] } = (await request(`/jobs/${name}?limit=${count}`)) as Partial<JobView>;
   return instances.flatMap(({ index, state, task_id: id, agent_id, message }: InstanceView) => {
-    const hasEnded = state === 'SUCCEEDED' || state === 'FAILED';
-    if (!hasEnded || id === null || agent_id === null || framework_id === null) return [];
+    const taskState = TASK_STATES[state];
+    if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
     const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK, slave_id: agent_id };
-    return [taskOf({ ...known, state: state === 'FAILED' ? 'TASK_FAILED' : 'TASK_FINISHED', message })];
+    return [taskOf({ ...known, state: taskState, message })];
   });
 }
 
@@ -95,7 +108,8 @@ export async function instanceRuns(lookup: Lookup, name: string, job: JobView | 
   const past = await pastTasks(lookup, parameters, 2 * indices, (tasks) => select(tasks).length >= indices);
   // Of equal tasks the last one counts, and the master's memory knows the most.
   const found = select([...past.reverse(), ...live]);
-  if (job === null || found.length >= indices || job.count === 0) return found;
+  // A task that was found may be outdated, but all instances of a large job are too many to ask for without need.
+  if (job === null || job.count === 0 || (found.length >= indices && job.count > indices)) return found;
   return select([...(await tasksOfInstances(request, job)), ...past, ...live]);
 }
 
@@ -130,7 +144,7 @@ function noPreviousRun(text: string): MeteError {
   return new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
 }
 
-/** `JOB.INDEX` of a job that has ended, from the registry. */
+/** `JOB.INDEX`, from the registry. */
 async function storedInstance({ request }: Lookup, text: string): Promise<TaskJson | undefined> {
   const job = /\.\d+$/.test(text) ? await jobInsteadOfTask(request, text.replace(/\.\d+$/, '')) : null;
   return job === null ? undefined : (await tasksOfInstances(request, job)).find(({ name }) => name === text);
