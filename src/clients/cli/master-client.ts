@@ -115,7 +115,7 @@ function accessDenied(
   if (rejected !== undefined) {
     const reason = `the master at ${address} rejects the certificate: ${printableCell(rejected.slice(0, 500))}`;
     const hint = 'set --tls-cert and --tls-key to a certificate for users';
-    return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: undefined, reason, hint });
+    return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: tls?.files?.cert, reason, hint });
   }
   const signIn = 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential';
   if (status === 401) {

@@ -101,6 +101,12 @@ async function destroyVolume(request: MasterClient, volume: VolumeView): Promise
   if (volume.reserved) await operatorCall(request, 'UNRESERVE_RESOURCES', { ...agent, resources: [disk] });
 }
 
+function volumeForbidden(name: string): MeteError {
+  const reason = 'it is stopped, but you may not delete its volumes (ACLs destroy_volumes and unreserve_resources)';
+  const hint = `ask the user who submitted it, or use --keep-volumes; mete restart ${name} resumes it`;
+  return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
+}
+
 /** Stops jobs that run, and removes them. */
 export async function deleteJobs(names: readonly string[], flags: JobFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
@@ -128,7 +134,9 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
       if (!hasEnded(job)) await changeJob(request, name, 'stop');
       await untilStopped(name, flags, context);
       for (const volume of flags.volumes === true ? ((await readJob(request, name)).volumes ?? []) : []) {
-        await destroyVolume(request, volume);
+        await destroyVolume(request, volume).catch((error: unknown) => {
+          throw error instanceof MeteError && error.code === 'FORBIDDEN' ? volumeForbidden(name) : error;
+        });
         report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
       }
       await changeJob(request, name, forgets ? 'delete?volumes=forget' : 'delete');
