@@ -182,7 +182,8 @@ export class QueueLaws {
     runs.get(task.index)!.pop();
     if (runs.get(task.index)!.length === 0) runs.delete(task.index);
     const hasClaimant = [...this.progress].some(([other, { waitedMs }]) => {
-      const isHigher = other.priority > job.priority || job.wasChanged || other.wasChanged;
+      const isJustChanged = [job, other].some((one) => one.wasChanged && this.nowMs - one.changedMs <= 2000);
+      const isHigher = other.priority > job.priority || isJustChanged;
       return other.role === job.role && other !== job && isHigher && this.nowMs - waitedMs <= 1500;
     });
     if (!this.mayPreempt || !hasClaimant) this.violate(2, `${task.id} was killed for no waiting job`);

@@ -30,7 +30,7 @@ import type { AllocatorState } from '../state.js';
  * - `limit`: the quota limit of the role leaves nothing, or less than the minimum.
  * - `guarantees`: the rest is held back for guarantees of other roles.
  * - `reserved`: everything free is reserved for other roles.
- * - `constraints`: the framework's offer constraints exclude the agent.
+ * - `constraints`: the framework's offer constraints, or those of its queued requests, exclude the agent.
  * - `capability`: the framework or the agent lacks a capability.
  * - `met`: it waits for no more tasks.
  * - `used`: nothing is free.
@@ -104,12 +104,18 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const filters = filtersOf(state, waiting);
   const partly = new Set(waiting.clients.filter((client) => hasPartOfGang(state, client, waiting.requestId)));
   const isHeld = heldForPlans(state, waiting.clients);
+  const queued = new Map(waiting.clients.flatMap((client) => {
+    const requests = queuedOf(state, client, waiting.requestId) ?? [];
+    return requests.length === 0 ? [] : [[client, requests]];
+  }));
   return waiting.agents.map((agent) => {
     // Agents with free resources are not considered at all when no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
     const { client, reason } = byAgent.get(agent) ?? { client: waiting.clients[0]!, reason: unseen };
     const shown = reason !== 'next' ? reason : partly.has(client) ? 'gang' : isHeld(client, agent) ? 'planned' : reason;
-    return verdictOf(state, agent, client, isOfferable(state, agent) ? shown : 'inactive', filters);
+    const isExcluded = queued.get(client)?.every(({ excludes }) => excludes?.(agent) === true) === true;
+    const suited = isExcluded ? 'constraints' : shown;
+    return verdictOf(state, agent, client, isOfferable(state, agent) ? suited : 'inactive', filters);
   });
 }
 

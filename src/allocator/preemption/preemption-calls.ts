@@ -13,7 +13,7 @@ import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js
 import { addEnd } from '../planner/state/ends.js';
 import { plannedAmounts } from '../planner/state/pools.js';
 import { noteServed } from '../queue/changes.js';
-import { isQueued, type QueuedRecord } from '../queue/records.js';
+import { isQueued, type QueuedRecord, tasksByAgent } from '../queue/records.js';
 import type { Quota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
@@ -38,6 +38,8 @@ export interface WaitingRequest extends DemandState {
 export interface RequestView {
   /** The value of the attribute `near`, '' without one; null: the agent does not suit the request. */
   placeOf(agentId: string): string | null;
+  /** How many more of its tasks may run on the agent; Infinity without `maxPerAgent`. */
+  allowedOn(agentId: string): number;
   /** What the client's gang has gathered on the agent. */
   gathered(agentId: string): Resources;
   available(agentId: string): Resources;
@@ -45,6 +47,11 @@ export interface RequestView {
 
 function waitingRequestOf(record: QueuedRecord): WaitingRequest {
   return { ...stateOf(record), index: record.identity.serial, sinceMs: record.identity.sinceMs };
+}
+
+function allowedByAgent(record: QueuedRecord): (agentId: string) => number {
+  const tasks = tasksByAgent(record);
+  return (agentId) => (record.queued.maxPerAgent ?? Infinity) - (tasks.get(agentId) ?? 0);
 }
 
 export class PreemptionCalls {
@@ -117,16 +124,16 @@ export class PreemptionCalls {
     for (const { agent, resources } of state.filters.ofClient(client)) {
       if (countTasks(request, amountsFor(resources), 1) > 0) declined.add(agent.index);
     }
+    const allowedOn = isQueued(request) ? allowedByAgent(request) : (): number => Infinity;
     return {
+      allowedOn,
       placeOf(agentId) {
-        if (!waiting.suits(agentId)) return null;
+        if (!waiting.suits(agentId) || allowedOn(agentId) <= 0) return null;
         const agent = state.agents.get(agentId)!;
         if (request.excludes?.(agent) === true) return null;
         const { cache } = state.plan;
         if (entry?.record === request && cache !== null && !state.plan.isOutdated) {
-          const place = cache.places[agent.index]!;
-          const { excluded, spread } = entry.work;
-          if (excluded?.[place] === 1 || (spread?.running.get(place) ?? 0) >= (spread?.most ?? 1)) return null;
+          if (entry.work.excluded?.[cache.places[agent.index]!] === 1) return null;
         }
         if (declined.has(agent.index)) return null;
         return request.near === undefined ? '' : attributeValue(agent, request.near);

@@ -125,13 +125,13 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, agentId:
 }
 
 /**
- * A task has ended. Its framework learns that only after the next run, so a service keeps the place until the framework
- * states the request again.
+ * A task has ended. Its framework learns that only after the next run. So if the end lets another task of the request
+ * start, the place is kept until the framework states the request again.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
-  const { running, isService, keptOn } = record.queued;
+  const { running, isService, isLimited, keptOn } = record.queued;
   if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
-  const kept = isService ? [...keptOn, agentId] : keptOn;
+  const kept = isService || isLimited ? [...keptOn, agentId] : keptOn;
   record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept };
   recount(state, record);
 }

@@ -10,7 +10,7 @@ import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { noteTaskEnd, type OpenOffer, putRequest, queueOf, removeRecord } from './changes.js';
 import { explainQueued, type QueueExplanation } from './explain.js';
-import type { Queue, QueuedRequest } from './records.js';
+import { type Queue, type QueuedRequest, requestOfTask } from './records.js';
 
 export class QueueCalls {
   constructor(private readonly state: AllocatorState) {}
@@ -54,9 +54,15 @@ export class QueueCalls {
     return null;
   }
 
-  taskEnded(name: ClientName, id: string, agentId: string): void {
-    const record = this.find(name)?.byId.get(id);
+  taskEnded(name: ClientName, taskName: string, agentId: string): void {
+    const record = this.find(name)?.byId.get(requestOfTask(taskName));
     if (record !== undefined) noteTaskEnd(this.state, record, agentId);
+  }
+
+  /** The present priority of a task's request; undefined if it is in no queue. */
+  priorityOfTask(name: ClientName, taskName: string): number | undefined {
+    const record = this.find(name)?.byId.get(requestOfTask(taskName));
+    return record && (record.priority ?? 0);
   }
 
   /** The later starts of the last plan, by the ids of their requests. */

@@ -13,6 +13,8 @@ export interface QueueFields {
   readonly running: number;
   /** Its tasks never end. They come before others of their priority, and are spread over the agents. */
   readonly isService: boolean;
+  /** Further tasks wait for the end of a running one. */
+  readonly isLimited: boolean;
   readonly maxPerAgent: number | null;
   /** The agent of each running task, for a service or with `maxPerAgent`. */
   readonly runningOn: readonly string[];
@@ -84,6 +86,18 @@ export function isQueued(record: RequestRecord): record is QueuedRecord {
 /** Higher tiers come first in a role: by priority, then services. */
 export function tierOf(record: RequestRecord): number {
   return 2 * (record.priority ?? 0) + Number(isQueued(record) && record.queued.isService);
+}
+
+/** The numbers of its tasks that run or are offered, for a service or with `maxPerAgent`. */
+export function tasksByAgent({ offered, queued }: QueuedRecord): Map<string, number> {
+  const tasks = new Map(offered);
+  for (const agentId of queued.runningOn) tasks.set(agentId, (tasks.get(agentId) ?? 0) + 1);
+  return tasks;
+}
+
+/** The request of a task. Tasks are named after it: `ID.N`. */
+export function requestOfTask(taskName: string): string {
+  return taskName.slice(0, taskName.lastIndexOf('.'));
 }
 
 /** Adds amounts so many times. Names with a sum of 0 are removed. */

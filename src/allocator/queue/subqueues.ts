@@ -9,7 +9,7 @@ import { entryOf } from '../planner/state/entries.js';
 import type { PlanCache, Entry, QueuedEntry, Subqueue } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import { competes, exceedsLimit, hasRoom, roomOn, tasksOnEmpty } from './capacity.js';
-import { isQueued, type QueuedRecord, tierOf } from './records.js';
+import { isQueued, type QueuedRecord, tasksByAgent, tierOf } from './records.js';
 
 /** Only the highest tiers of a role get later starts. The others start in gaps, or on agents that are held for them. */
 const PLANNED_TIERS = 16;
@@ -115,12 +115,11 @@ export function placesOf({ agents }: AllocatorState, { places }: PlanCache, ids:
 }
 
 function spreadOf(state: AllocatorState, cache: PlanCache, record: QueuedRecord): Spread | undefined {
-  const { isService, maxPerAgent, runningOn, avoided } = record.queued;
+  const { isService, maxPerAgent, avoided } = record.queued;
   if (!isService && maxPerAgent === null) return undefined;
-  const offeredOn = [...record.offered].flatMap(([id, tasks]) => new Array<string>(tasks).fill(id));
   const running = new Map<number, number>();
-  for (const agent of placesOf(state, cache, [...runningOn, ...offeredOn])) {
-    running.set(agent, (running.get(agent) ?? 0) + 1);
+  for (const [agentId, tasks] of tasksByAgent(record)) {
+    for (const agent of placesOf(state, cache, [agentId])) running.set(agent, tasks);
   }
   const failing = state.plan.queues.byClient.get(record.client)?.failing.keys() ?? [];
   const last = new Set(placesOf(state, cache, [...avoided, ...failing]));

@@ -62,6 +62,7 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
   const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...keptOn.keys()] : []);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
+  const isLimited = isStartable(job) && (counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0));
   const limit = isService(spec) ? FAILURES_TO_MOVE : FAILURES_TO_AVOID;
   const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
   return [...ids].map((id) => {
@@ -76,6 +77,7 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
       sinceMs: lastRunOf(job)?.startedMs ?? stored.createdMs,
       running: id === name ? running : 0,
       service: isService(spec),
+      ...(isLimited ? { limited: true } : {}),
       ...(maxPerAgent === undefined ? {} : { maxPerAgent }),
       runningOn: id === name || !isService(spec) ? runningOn : [],
       keptOn: waitingIds.has(id) ? (keptOn.get(id) ?? []) : [],

@@ -21,20 +21,23 @@ export class QueueView {
   /** Why the empty cluster could not run an instance; else null. Throws MeteError if no queue can take the job. */
   warningFor(spec: JobSpec): string | null {
     const { role = '*' } = spec;
-    const key = JSON.stringify([role, requestOf(spec)]);
+    const key = JSON.stringify([role, requestOf(spec), spec.gang === true && [spec.count, spec.maxPerAgent]]);
     if (!this.warnings.has(key)) this.warnings.set(key, this.compare(role, spec));
     return this.warnings.get(key) ?? null;
   }
 
   private compare(role: string, spec: JobSpec): string | null {
     const { allocator, agents, recoveredAgents, quotas } = this.master;
-    const request = requestFromMessage(requestOf(spec));
+    const count = spec.gang === true ? Math.max(1, spec.count ?? 1) : 1;
+    const request = requestFromMessage({ ...requestOf(spec), count });
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
-    if (unmet !== null) return `no agent can run it: it ${unmetText(unmet, agents.size)}`;
+    if (unmet !== null) return `${unmet.room > 0 ? '' : 'no agent can run it: '}it ${unmetText(unmet, agents.size)}`;
+    const allowed = (spec.maxPerAgent ?? Infinity) * agents.size;
+    if (count > allowed) return `it needs ${count} tasks at the same time; maxPerAgent allows ${allowed}`;
     const top = topLevelRole(role);
     for (const [name, limit] of quotas.has(top) ? allocator.preemption.quota(top).limits : []) {
-      const needed = request.resources.get(name) ?? 0;
+      const needed = count * (request.resources.get(name) ?? 0);
       if (needed > limit) return `it needs ${amountText(name, needed)}; the limit of role ${top} is ${limit / 1000}`;
     }
     return null;

@@ -49,12 +49,13 @@ export class PreemptionChecks {
     this.ended.add(task);
   }
 
-  private checkKill({ nowMs }: MasterState, own: PreemptionState, task: Task): string[] {
+  private checkKill(state: MasterState, own: PreemptionState, task: Task): string[] {
+    const { nowMs } = state;
     const { claim } = own.endings.get(task)!;
     const former = this.claimantsOf(task);
     const gang = gangOf(task);
     const members = [...task.framework.tasks.values()].filter((other) => gang !== undefined && gangOf(other) === gang);
-    const isLower = task.role === claim.role && priorityOf(task) < (claim.request.priority ?? 0);
+    const isLower = task.role === claim.role && priorityOf(state, task) < (claim.request.priority ?? 0);
     const rules: readonly (readonly [holds: boolean, violation: string])[] = [
       [claim.trigger === 'priority' ? isLower : task.role !== claim.role, `by ${claim.trigger} of ${claim.role}`],
       [nowMs - progressOf(own, task, nowMs).startedMs >= minRuntimeMs(own, task), 'although it is protected'],

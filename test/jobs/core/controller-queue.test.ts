@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { summarizeJob } from '../../../src/jobs/core/view.js';
 import { QueueView } from '../../../src/jobs/shell/queue-view.js';
+import { PREEMPTION_DEFAULTS } from '../../../src/master/core/preemption/settings.js';
 import { viewAgent } from '../../../src/master/core/views/agents.js';
 import { printWhy } from '../../../src/master/core/views/why/index.js';
 import type { JobSummary } from '../../../src/protocol/job-responses.js';
@@ -15,6 +16,18 @@ function clusterOf(agents: number): ControlledCluster {
   const on = new ControlledCluster(agents);
   on.advance(3000);
   return on;
+}
+
+/** A claim waits for 2 s, and its victims have a notice of 2 s. */
+function preempting(agents: number): ControlledCluster {
+  const preemption = { ...PREEMPTION_DEFAULTS, waitMs: 2000, noticeMs: 2000 };
+  const on = new ControlledCluster(agents, [], { preemption });
+  on.advance(3000);
+  return on;
+}
+
+function preempted(on: ControlledCluster): number {
+  return on.cluster.master.state.preemption!.counters.get('*')?.preempted ?? 0;
 }
 
 function submit(on: ControlledCluster, name: string, cpus: number, more: Partial<JobSpec> = {}): void {
@@ -137,4 +150,76 @@ test('an agent on which different jobs fail at once is named and avoided for a w
   assert.match(why(on, 'good').summary, /it avoids a\d, where tasks have failed/);
   on.advance(61_000);
   assert.deepEqual([failing(), on.job('good').running], [[], 2]);
+});
+
+for (const limit of [{ parallelism: 1 }, { maxPerAgent: 1 }]) {
+  test(`with ${JSON.stringify(limit)}, the place of an instance goes to the next one, not to a lower priority`, () => {
+    const on = clusterOf(1);
+    const labels = ends('finish', 2000);
+    submit(on, 'high', 8, { ...limit, count: 3, priority: 5, labels });
+    submit(on, 'low', 8, { count: 2, labels });
+    on.advance(12_000);
+    assert.deepEqual(on.started(), ['high', 'high', 'high', 'low', 'low']);
+  });
+}
+
+test('an array with a limit still takes turns with other users, and keeps nothing when it is stopped', () => {
+  const on = clusterOf(1);
+  const labels = ends('finish', 2000);
+  submit(on, 'ann', 8, { user: 'ann', count: 9, parallelism: 1, labels });
+  submit(on, 'bob', 8, { user: 'bob', count: 3, labels });
+  on.advance(5000);
+  on.call({ type: 'STOP', name: 'ann' });
+  on.advance(6000);
+  assert.deepEqual(on.started(), ['ann', 'bob', 'ann', 'bob', 'bob']);
+});
+
+test('running instances have the present priority of their job, also during a notice', () => {
+  const on = preempting(1);
+  const sweep = { name: 'sweep', command: 'x', restart: 'never', count: 3, resources: { cpus: 4, mem: 1 } } as const;
+  on.create(sweep);
+  on.advance(200);
+  submit(on, 'other', 4, { priority: 5, labels: ends('finish', 1000) });
+  on.advance(3000);
+  assert.equal(on.cluster.master.state.preemption!.running.size, 1);
+  on.apply({ ...sweep, priority: 10 });
+  on.advance(20_000);
+  assert.equal(preempted(on), 0);
+  on.apply({ ...sweep, priority: 1 });
+  on.advance(20_000);
+  assert.deepEqual([preempted(on), on.job('other').succeeded], [1, 1]);
+});
+
+for (const [what, cpus, more] of [
+  ['an array', 1, { count: 6 }],
+  ['an array with large victims', 8, { count: 6 }],
+  ['a gang', 1, { count: 2, gang: true }],
+] as const) {
+  test(`${what} preempts only for the instances that maxPerAgent allows`, () => {
+    const on = preempting(2);
+    submit(on, 'low', cpus, { count: 16 / cpus });
+    submit(on, 'high', 1, { ...more, maxPerAgent: 1, priority: 5, labels: ends('finish', 5000) });
+    on.advance(6500);
+    assert.equal(on.job('high').running, 2);
+    on.advance(15_000);
+    assert.deepEqual([preempted(on), on.job('high').succeeded], [2, more.count]);
+  });
+}
+
+test('a gang that can never start gets a warning', () => {
+  const on = clusterOf(2);
+  submit(on, 'wide', 5, { gang: true, count: 3 });
+  submit(on, 'apart', 1, { gang: true, count: 3, maxPerAgent: 1 });
+  assert.equal(shown(on, 'wide').warning, 'it needs 3 tasks at the same time; the whole cluster can run 2');
+  assert.equal(shown(on, 'apart').warning, 'it needs 3 tasks at the same time; maxPerAgent allows 2');
+});
+
+test('mete why blames neither the ports of a job nor the size of an agent that its constraints exclude', () => {
+  const on = clusterOf(2);
+  const constraints = { hostname: 'a1' };
+  submit(on, 'first', 5, { constraints });
+  submit(on, 'second', 5, { constraints, ports: ['http'] });
+  const { summary, agents } = why(on, 'second');
+  assert.equal(summary, 'Job second needs 5 cpus; the largest free agent has 3.');
+  assert.equal(agents.find(({ hostname }) => hostname === 'a2')!.text, 'excluded by constraints');
 });

@@ -1,4 +1,5 @@
 /** `mete why`: why a framework, task or role waits for resources, as the master explains it. */
+import { MeteError } from '../../../base/errors.js';
 import { resourceText } from '../../columns/column.js';
 import { demandText } from '../../columns/frameworks.js';
 import type { ExplanationJson, PlanJson } from '../../../protocol/master-responses.js';
@@ -7,7 +8,7 @@ import type { CommandContext } from '../context.js';
 import { jobLine } from '../jobs/managed/describe.js';
 import { readJob } from '../jobs/managed/requests.js';
 import { findObject } from '../lookup/find-object.js';
-import { jobInsteadOfTask } from '../lookup/job-tasks.js';
+import { jobCalled, jobInsteadOfTask } from '../lookup/job-tasks.js';
 import type { ClusterObject } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
 import { shortId } from '../object-text.js';
@@ -78,6 +79,13 @@ async function noticesOf(request: MasterClient, name: string): Promise<string[]>
   return notices;
 }
 
+/** `sweep` for `sweep.7`, if that job has this index; else null. An index that waits or is in a range is no task. */
+async function jobOfIndex(request: MasterClient, text: string): Promise<string | null> {
+  const [, name, index] = /^([\w-]+)\.(\d+)$/.exec(text) ?? [];
+  const job = name === undefined ? null : await jobCalled(request, name);
+  return job !== null && Number(index) < job.count ? job.name : null;
+}
+
 export async function explainWaiting(text: string, flags: WhyFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
   const job = await jobInsteadOfTask(request, text);
@@ -87,8 +95,16 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
     if (job.running > 0) for (const line of await noticesOf(request, job.name)) print(line);
     if (job.waiting === 0) return;
     context.out('');
+    const { parallelism = Infinity } = job.spec;
+    if (job.running >= parallelism) return print(`Job ${job.name} waits: its parallelism is ${parallelism}.`);
   }
-  const object = await findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
+  const found = findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
+  const object = await found.catch(async (error: unknown) => {
+    const array = error instanceof MeteError && error.code === 'NOT_FOUND' ? await jobOfIndex(request, text) : null;
+    if (array === null) throw error;
+    return array;
+  });
+  if (typeof object === 'string') return explainWaiting(object, flags, context);
   const query = queryOf(object);
   // Jobs share a framework: what another job waits for is of no interest.
   if (job !== null) {

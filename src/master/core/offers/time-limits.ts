@@ -79,12 +79,11 @@ export function recoverEnds(state: MasterState, agent: Agent, reported: readonly
   }
 }
 
-/** Before the resources of a task are released. The tasks of a queued request are named after it: `ID.N`. */
+/** Before the resources of a task are released. */
 export function forgetEnd(state: MasterState, task: Task): void {
   const { framework, name, role } = task;
   if (framework.demandRoles.size > 0) {
-    const id = name.slice(0, name.lastIndexOf('.'));
-    state.allocator.queue.taskEnded({ frameworkId: framework.id, role }, id, task.agentId);
+    state.allocator.queue.taskEnded({ frameworkId: framework.id, role }, name, task.agentId);
   }
   if (task.latestEndMs === undefined) return;
   state.allocator.moveEnd(heldBy(task), task.latestEndMs, Infinity);

@@ -33,6 +33,8 @@ export interface Site {
   /** What the claimant may use without victims, including `offers`. */
   readonly spare: Resources;
   readonly free: Vector;
+  /** How many more tasks the request allows on it; Infinity without `maxPerAgent`. */
+  readonly allowed: number;
   /** Offers to frameworks that state no demand; they are rescinded. */
   readonly offers: readonly Offer[];
   /** The cheapest first. */
@@ -123,7 +125,7 @@ export class Candidates {
     const candidates = [...found].sort((a, b) => a.cost - b.cost);
     const most = (k: number): number => candidates.reduce((sum, { frees }) => sum + frees.get(agent)![k]!, free[k]!);
     if (isWithheld || need.some((one, k) => one > most(k))) return null;
-    return { agent, spare, free, offers, candidates };
+    return { agent, spare, free, allowed: view.allowedOn(agent.id), offers, candidates };
   }
 
   private vectorOf({ lots }: Resources): Vector {
@@ -147,7 +149,7 @@ export class Candidates {
   }
 
   private concerns(task: Task): boolean {
-    const priority = priorityOf(task);
+    const priority = priorityOf(this.search.state, task);
     let ofRole = this.concerned.get(task.role);
     if (ofRole === undefined) this.concerned.set(task.role, (ofRole = new Map<number, boolean>()));
     let isConcerned = ofRole.get(priority);
@@ -203,7 +205,7 @@ export class Candidates {
 
   private tierOf(task: Task): number {
     if (isLent(task) || task.resources.lots.some(({ descriptor }) => descriptor.revocable)) return 0;
-    return priorityOf(task) <= this.search.lowestPriority(task.role) ? 1 : 2;
+    return priorityOf(this.search.state, task) <= this.search.lowestPriority(task.role) ? 1 : 2;
   }
 }
 

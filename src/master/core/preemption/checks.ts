@@ -61,11 +61,11 @@ export function openRequests({ requests, isQueue }: Waiting): readonly WaitingRe
   return requests.slice(0, gang === true ? 1 : Math.min(MAX_REQUESTS, end < 0 ? Infinity : end));
 }
 
-function lowestPriorities({ frameworks }: MasterState): Map<string, number> {
+function lowestPriorities(state: MasterState): Map<string, number> {
   const lowest = new Map<string, number>();
-  for (const { tasks } of frameworks.values()) {
+  for (const { tasks } of state.frameworks.values()) {
     for (const task of tasks.values()) {
-      const priority = priorityOf(task);
+      const priority = priorityOf(state, task);
       if (priority < (lowest.get(task.role) ?? Infinity) && isLive(task)) lowest.set(task.role, priority);
     }
   }

@@ -1,8 +1,10 @@
 /** Decides on one claim: samples agents, selects victims, and tries the result on a fork of the allocator. */
 import type { RequestView } from '../../../allocator/preemption/preemption-calls.js';
 import { groupBy } from '../../../base/group-by.js';
+import { type Quantities, quantitiesToRecord } from '../../../resources/quantities.js';
 import { Resources } from '../../../resources/resources.js';
 import { topLevelRole } from '../../../resources/role-name.js';
+import { takeForTask } from '../../../resources/task-resources.js';
 import { hasMaxExecutors } from '../offers/offers.js';
 import type { Agent, Offer } from '../state.js';
 import { Candidates, type Search, type Site, sumOf } from './candidates.js';
@@ -119,6 +121,14 @@ function sample(search: Search, claim: Entitlement, agents: Iterable<Suited>, ca
   return [...byValue.values()];
 }
 
+/** The resources without those scalars that exceed the need of so many tasks. */
+function roomFor(tasks: number, need: Quantities, resources: Resources): Resources {
+  const scalars = resources.scalarQuantities();
+  const amounts = new Map([...need].filter(([name]) => scalars.has(name)).map(([name, one]) => [name, tasks * one]));
+  const others = resources.filter(({ descriptor }) => !amounts.has(descriptor.name));
+  return others.plus(takeForTask(resources, Resources.fromScalars(quantitiesToRecord(amounts))) ?? Resources.EMPTY);
+}
+
 /** The decision, if the fork offers room for all tasks; otherwise the number of tasks for which it does. */
 function trySelection(
   { state }: Search,
@@ -132,8 +142,10 @@ function trySelection(
   const endedOn = groupBy(ended, ({ agent }) => agent);
   const offers = sites.flatMap((site) => site.offers);
   const gathered = sites.map(({ agent }) => ({ role: claim.role, resources: view.gathered(agent.id) }));
-  const usable = new Map(sites.map(({ agent, spare }) => {
-    return [agent.id, spare.plus(sumOf(endedOn.get(agent) ?? []).nonShared())];
+  const usable = new Map([...placed].map(([{ agent, spare, allowed }, count]) => {
+    const all = spare.plus(sumOf(endedOn.get(agent) ?? []).nonShared());
+    // The fork does not know `maxPerAgent`.
+    return [agent.id, allowed === Infinity ? all : roomFor(count, claim.request.resources, all)];
   }));
   const trial = { request: claim.request.index, tasks, usable, released: [...ended, ...offers, ...gathered] };
   const result = state.allocator.preemption.trial(claim, trial);

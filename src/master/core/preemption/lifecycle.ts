@@ -3,12 +3,13 @@ import type { WaitingRequest } from '../../../allocator/preemption/preemption-ca
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';
 import { info, warn } from '../send.js';
-import type { MasterState } from '../state.js';
+import type { MasterState, Task } from '../state.js';
 import { hasGrownGang, isLive } from './candidates.js';
 import type { Decision } from './decision.js';
 import { endNotice, giveNotice, killVictim, spare } from './endings.js';
 import { type Claim, claimantKey, type Place, type Preemption, type PreemptionState } from './model.js';
 import { currentRequest, holdRoom, neededVictims, offerRoom, releasePlaces } from './room.js';
+import { priorityOf } from './task-facts.js';
 import { claimText } from './text.js';
 
 /** Room is held for so long after the grace period, if victims do not end. */
@@ -85,6 +86,12 @@ function kill(state: MasterState, own: PreemptionState, preemption: Preemption, 
   if (hasGrownGang([...needed])) {
     // The new task had no notice, and may be protected. The next search sees the whole gang.
     giveUp(state, own, preemption, 'a gang has gained a task', effects);
+    return;
+  }
+  const { trigger, request } = preemption.claim;
+  const isRaised = (task: Task): boolean => isLive(task) && priorityOf(state, task) >= (request.priority ?? 0);
+  if (trigger === 'priority' && [...needed].some(({ tasks }) => tasks.some(isRaised))) {
+    giveUp(state, own, preemption, 'the priority of a victim was raised', effects);
     return;
   }
   spare(own, preemption.victims.filter((victim) => !needed.has(victim)));

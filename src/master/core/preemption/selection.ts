@@ -120,7 +120,7 @@ export function select(
   let count = 0;
   while (count < tasks && queue.size > 0) {
     const { site } = queue.pop()!;
-    const cover = coverOn(site);
+    const cover = (placed.get(site) ?? 0) < site.allowed ? coverOn(site) : null;
     if (cover === null) continue;
     if (queue.size > 0 && isCheaper(queue.first()!, cover)) {
       queue.push({ site, tier: cover.tier, cost: cover.cost });

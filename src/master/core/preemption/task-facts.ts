@@ -3,7 +3,7 @@ import { parseDuration } from '../../../base/duration.js';
 import { labelValue, PREEMPTION_LABELS } from '../../../protocol/messages/preemption-labels.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { isSelfOrAncestor } from '../../../resources/role-name.js';
-import type { RecordedStatus, Task } from '../state.js';
+import type { MasterState, RecordedStatus, Task } from '../state.js';
 import type { Claim, PreemptionState } from './model.js';
 
 const NUMBER = /^-?\d{1,15}(\.\d+)?$/;
@@ -17,8 +17,10 @@ function numberOf(text: string | undefined): number | null {
   return text !== undefined && NUMBER.test(text) ? Number(text) : null;
 }
 
-export function priorityOf(task: Task): number {
-  return numberOf(labelOf(task, 'priority')) ?? 0;
+/** The priority of a job can change while its tasks run. */
+export function priorityOf({ allocator }: MasterState, task: Task): number {
+  const client = { frameworkId: task.framework.id, role: task.role };
+  return allocator.queue.priorityOfTask(client, task.name) ?? numberOf(labelOf(task, 'priority')) ?? 0;
 }
 
 /** A gang has one role. */

@@ -4,6 +4,8 @@
  */
 import type { WaitReason, WaitVerdict } from '../../../../allocator/explain/why.js';
 import type { AgentId } from '../../../../protocol/schema/schema.js';
+import type { Resources } from '../../../../resources/resources.js';
+import { amountsFor } from '../../../../resources/task-resources.js';
 import { hasMaxExecutors } from '../../offers/offers.js';
 import type { Agent, Framework, MasterState } from '../../state.js';
 
@@ -99,12 +101,12 @@ export class ObstacleCount {
       }
       if (reason === 'offered') for (const { framework } of agent.offers) obstacle.others.add(framework);
       if (OUT_OF_REACH.has(reason)) {
-        const total = agent.total.scalarQuantities();
+        const total = amountsOf(agent.total);
         const isEnough = this.isNeed && [...this.measure].every(([name, milli]) => (total.get(name) ?? 0) >= milli);
         if (isEnough) this.barrier ??= obstacle;
       } else {
-        for (const [name, milli] of agent.total.scalarQuantities()) keepMost(this.mostTotal, name, milli);
-        for (const [name, milli] of verdict.free.scalarQuantities()) keepMost(this.mostFree, name, milli);
+        for (const [name, milli] of amountsOf(agent.total)) keepMost(this.mostTotal, name, milli);
+        for (const [name, milli] of amountsOf(verdict.free)) keepMost(this.mostFree, name, milli);
       }
       if (verdict.free.isEmpty) continue;
       this.near.push({ agent, verdict, reason, score: this.scoreOf(verdict) });
@@ -154,6 +156,11 @@ export function mainObstacle(obstacles: readonly Obstacle[]): Obstacle | undefin
 
 function newObstacle(reason: ObstacleReason): Obstacle {
   return { reason, role: null, capability: null, agents: 0, others: new Set(), firstMs: null, lastMs: null };
+}
+
+/** Ports count by their number. */
+function amountsOf(resources: Resources): Map<string, number> {
+  return new Map([...amountsFor(resources), ...resources.scalarQuantities()]);
 }
 
 function keepMost(most: Map<string, number>, name: string, milli: number): void {

@@ -93,7 +93,7 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
     case 'reserved':
       return `free resources of ${agents} are reserved for other roles`;
     case 'constraints':
-      return `its offer constraints exclude ${agents}`;
+      return `its constraints exclude ${agents}`;
     case 'capability':
       return capabilityText(capability, agents, isOne(obstacle) ? 's' : '');
     case 'used':
@@ -137,7 +137,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     limit: `quota limit of role ${cutName(role)}`,
     guarantees: 'held back for guarantees of other roles',
     reserved: 'reserved for other roles',
-    constraints: 'excluded by offer constraints',
+    constraints: 'excluded by constraints',
     capability: `capability ${capability ?? ''} missing`,
     executors: 'maximum number of executors reached',
     inactive: 'not whitelisted',
