@@ -51,6 +51,7 @@ export function putRequest(
     record = { ...checked, ...blank, id: request.id, client, identity, queued: { ...queued, runningOn: [] } };
     addRecord(queue, record);
   }
+  const { charged, queued: { endedOn } } = record;
   setFields(state, record, queued);
   record.count = count;
   record.wanted = count;
@@ -58,6 +59,11 @@ export function putRequest(
   // The framework counts tasks as waiting until it has answered their offers.
   for (const { agentId, resources } of isSame ? open : []) {
     countOffer(state, record, agentId, countTasks(record, amountsFor(resources), record.wanted));
+  }
+  // The framework has not yet learned of the latest ends if it counts more tasks than there are.
+  const unknown = Math.min(endedOn.length, queued.running, queued.running + count - record.wanted - charged);
+  if (queued.isLimited && unknown > 0) {
+    record.queued = { ...queued, running: queued.running - unknown, endedOn: endedOn.slice(-unknown) };
   }
   recount(state, record);
   return isSame;
@@ -73,7 +79,7 @@ export function addRecord({ byId, bySerial, users }: Queue, record: QueuedRecord
 
 export function removeRecord(state: AllocatorState, record: QueuedRecord): void {
   const { byId, bySerial, users } = queueOf(state, record.client);
-  setFields(state, record, { ...record.queued, running: 0, runningOn: [], keptOn: [] });
+  setFields(state, record, { ...record.queued, running: 0, runningOn: [], keptOn: [], endedOn: [] });
   record.count = 0;
   record.wanted = 0;
   recount(state, record);
@@ -126,13 +132,14 @@ export function noteServed(state: AllocatorState, record: QueuedRecord, agentId:
 
 /**
  * A task has ended. Its framework learns that only after the next run. So if the end lets another task of the request
- * start, the place is kept until the framework states the request again.
+ * start, the place is held until the framework has learned it.
  */
 export function noteTaskEnd(state: AllocatorState, record: QueuedRecord, agentId: string): void {
-  const { running, isService, isLimited, keptOn } = record.queued;
+  const { running, isService, isLimited, keptOn, endedOn } = record.queued;
   if (!isService) queueOf(state, record.client).users.get(record.queued.user)!.servedMs = state.clockMs;
-  const kept = isService || isLimited ? [...keptOn, agentId] : keptOn;
-  record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept };
+  const kept = isService ? [...keptOn, agentId] : keptOn;
+  const ended = isLimited ? [...endedOn, agentId] : endedOn;
+  record.queued = { ...record.queued, running: Math.max(0, running - 1), keptOn: kept, endedOn: ended };
   recount(state, record);
 }
 

@@ -3,12 +3,13 @@
  * such a request, whatever becomes free on an agent is held for it until it fits. A service has a hold on the place of
  * each instance that will start again.
  */
+import { groupBy } from '../../base/group-by.js';
 import { countOf, type PlannedStart, type Slot, startsById } from '../planner/search/plan-model.js';
 import { shareOfNode, shareOfUser } from '../planner/state/roles.js';
 import type { PlanCache, Entry, Hold, QueuedEntry, Subqueue } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import { competes, freeNow, roomOn, specialKinds } from './capacity.js';
-import { isQueued, tierOf } from './records.js';
+import { isQueued, keepsPlace, tierOf } from './records.js';
 import { firstAbove, placesOf } from './subqueues.js';
 
 /** Work of the same tier may overtake a request until it has waited this long. */
@@ -47,6 +48,8 @@ export class Holds {
     const { record, work, client } = entry;
     const higher = firstAbove(cache, client.role, tierOf(record));
     const isOpen = (agent: number): boolean => !higher.some((first) => competes(state, cache, first, entry, agent));
+    const ended = placesOf(state, cache, record.queued.endedOn).filter(isOpen);
+    for (const [agent, { length }] of groupBy(ended, (one) => one)) this.hold(entry, agent, length, true);
     const kept = placesOf(state, cache, record.queued.keptOn).filter(isOpen);
     const wanted = work.isGang ? entry.count : Math.min(entry.count, Math.max(1, kept.length));
     const isHolding = record.heldSinceMs !== null && !startsById(cache.later).planned.has(entry.id);
@@ -172,7 +175,7 @@ export function endPlannableHolds({ plan }: AllocatorState, { holds, space }: Pl
     if (work.isGang || subqueue?.entries[0]?.id !== id || subqueue.isOutranked) continue;
     if (space.tasksOn(work, agent, last, last, 1) === 0) continue;
     record.heldSinceMs = null;
-    if (record.queued.keptOn.length === 0) plan.queues.holders.delete(record);
+    if (!keepsPlace(record)) plan.queues.holders.delete(record);
   }
 }
 

@@ -20,6 +20,8 @@ export interface QueueFields {
   readonly runningOn: readonly string[];
   /** For each entry, the resources of one task are held on that agent. */
   readonly keptOn: readonly string[];
+  /** With `isLimited`: the agents of ended tasks that the framework still counts as running. Their places are held. */
+  readonly endedOn: readonly string[];
   /** Not used if another agent could run a task. */
   readonly avoided: readonly string[];
   readonly excluded: readonly string[];
@@ -73,7 +75,7 @@ export class QueueTable {
   readonly waiting = new Set<QueuedRecord>();
   /** Records that were added, changed or removed since the last run. */
   readonly changed = new Set<QueuedRecord>();
-  /** Those of `waiting` with `heldSinceMs` or `keptOn`. */
+  /** Those of `waiting` with `heldSinceMs`, or that keep a place. */
   readonly holders = new Set<QueuedRecord>();
   /** What the running tasks of services use, by agent and name. */
   readonly services = new Map<string, Map<string, number>>();
@@ -81,6 +83,10 @@ export class QueueTable {
 
 export function isQueued(record: RequestRecord): record is QueuedRecord {
   return 'queued' in record;
+}
+
+export function keepsPlace({ queued }: QueuedRecord): boolean {
+  return queued.keptOn.length + queued.endedOn.length > 0;
 }
 
 /** Higher tiers come first in a role: by priority, then services. */

@@ -9,7 +9,7 @@ import { entryOf } from '../planner/state/entries.js';
 import type { PlanCache, Entry, QueuedEntry, Subqueue } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import { competes, exceedsLimit, hasRoom, roomOn, tasksOnEmpty } from './capacity.js';
-import { isQueued, type QueuedRecord, tasksByAgent, tierOf } from './records.js';
+import { isQueued, keepsPlace, type QueuedRecord, tasksByAgent, tierOf } from './records.js';
 
 /** Only the highest tiers of a role get later starts. The others start in gaps, or on agents that are held for them. */
 const PLANNED_TIERS = 16;
@@ -29,7 +29,7 @@ export function takeChanged({ plan: { queues } }: AllocatorState): QueuedRecord[
   const changed = [...queues.changed];
   queues.changed.clear();
   for (const record of changed) {
-    const isKeeping = record.queued.keptOn.length > 0;
+    const isKeeping = keepsPlace(record);
     const isWaiting = (record.wanted > 0 || isKeeping) && queues.byClient.get(record.client)?.isActive === true;
     if (record.wanted === 0) record.heldSinceMs = null;
     if (isWaiting) queues.waiting.add(record);

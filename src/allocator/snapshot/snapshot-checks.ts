@@ -176,6 +176,7 @@ const checkQueue = objectOf({
       running: checkCount,
       runningOn: checkAgentIds,
       keptOn: checkAgentIds,
+      endedOn: checkAgentIds,
       avoided: checkAgentIds,
       excluded: checkAgentIds,
     }),

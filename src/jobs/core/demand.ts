@@ -62,7 +62,8 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
   const ids = new Set(isStartable(job) ? [...placement.waiting.keys(), ...keptOn.keys()] : []);
   const waitingIds = new Set(ids);
   if (running + runningOn.length > 0) ids.add(name);
-  const isLimited = isStartable(job) && (counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0));
+  const hasMore = counts.queued > 0 || (maxPerAgent !== undefined && counts.ready > 0);
+  const isLimited = hasMore && isStartable(job) && !isService(spec);
   const limit = isService(spec) ? FAILURES_TO_MOVE : FAILURES_TO_AVOID;
   const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
   return [...ids].map((id) => {

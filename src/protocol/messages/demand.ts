@@ -44,7 +44,7 @@ const queuedRequest = object(
     user: optional(text('The users of a role share it fairly.')),
     running: optional(integer('Number of its tasks that run.')),
     service: optional(flag('Its tasks never end. They come first in their priority, and are spread over the agents.')),
-    limited: optional(flag('More tasks wait for running ones to end. The place of one is held until the next change.')),
+    limited: optional(flag('More tasks wait for running ones to end. A place is held while `running` counts it.')),
     maxPerAgent: optional(integer('At most so many of its tasks run on one agent.')),
     runningOn: agents('The agent of each task that runs; for a service, or with `maxPerAgent`.'),
     keptOn: agents('For each entry, the resources of one task are held on that agent.'),

@@ -163,6 +163,22 @@ for (const limit of [{ parallelism: 1 }, { maxPerAgent: 1 }]) {
   });
 }
 
+test('an array with a limit keeps the places of instances that end at almost the same time', () => {
+  const on = clusterOf(2);
+  submit(on, 'high', 2, { count: 80, parallelism: 8, priority: 5, labels: ends('finish', 1000) });
+  submit(on, 'low', 2);
+  on.advance(15_000);
+  assert.equal(on.started().indexOf('low'), 80);
+});
+
+test('an array whose limit is not reached keeps no place from other users', () => {
+  const on = clusterOf(1);
+  submit(on, 'ann', 2, { user: 'ann', count: 50, parallelism: 10, labels: ends('finish', 2000) });
+  submit(on, 'bob', 2, { user: 'bob', count: 4 });
+  on.advance(3000);
+  assert.deepEqual([on.job('ann').running, on.job('bob').running], [2, 2]);
+});
+
 test('an array with a limit still takes turns with other users, and keeps nothing when it is stopped', () => {
   const on = clusterOf(1);
   const labels = ends('finish', 2000);

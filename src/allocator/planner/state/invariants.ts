@@ -1,7 +1,7 @@
 /** Checks the invariants that table.ts and queue/records.ts state at their fields. They hold between all calls. */
 import { MeteError } from '../../../base/errors.js';
 import { equalQuantities } from '../../../resources/quantities.js';
-import { addTimes, tierOf } from '../../queue/records.js';
+import { addTimes, keepsPlace, tierOf } from '../../queue/records.js';
 import type { AllocatorState } from '../../state.js';
 import { FreeAmounts } from '../search/free-amounts.js';
 import { PlanSpace } from '../search/plan-space.js';
@@ -53,7 +53,7 @@ function checkQueues({ plan: { queues } }: AllocatorState): void {
       for (const id of queued.isService ? queued.runningOn : []) {
         addTimes(services.get(id) ?? services.set(id, new Map()).get(id)!, resources, 1);
       }
-      const isWaiting = isActive && (wanted > 0 || queued.keptOn.length > 0);
+      const isWaiting = isActive && (wanted > 0 || keepsPlace(record));
       check(queues.changed.has(record) || queues.waiting.has(record) === isWaiting, 'waiting records are listed');
     }
     check(held.size === users.size, 'a user has records');

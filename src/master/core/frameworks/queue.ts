@@ -51,7 +51,7 @@ function queuedFromMessage(message: QueuedRequestMessage, nowMs: number): Queued
   const { role: _, id, user = '', sinceMs, running = 0, service = false, maxPerAgent = null, ...more } = message;
   const { limited = false, runningOn = [], keptOn = [], avoided = [], excluded = [], ...request } = more;
   const since = Number.isFinite(sinceMs) ? sinceMs : nowMs;
-  const counts = { running: Math.max(0, running), isLimited: limited, maxPerAgent };
+  const counts = { running: Math.max(0, running), isLimited: limited, maxPerAgent, endedOn: [] };
   const queued = { user, sinceMs: since, isService: service, ...counts, runningOn, keptOn, avoided, excluded };
   return { ...requestFromMessage(request), id, queued };
 }
