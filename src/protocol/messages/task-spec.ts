@@ -58,7 +58,7 @@ export const TASK_FIELDS = {
   priority: optional(integer('Within the role, the highest starts first; default: 0.')),
   preemptible: optional(flag('Whether its tasks may be preempted; default: true.')),
   minRuntime: optional(text('A task is not preempted before it has run for this time.')),
-  user: optional(text('User that runs the tasks; default: that of the master process.')),
+  user: optional(text('User that runs the tasks; default of a job: the task user of the agent, or else root.')),
   timeout: optional(text('Longest run time of a task, such as `10mins`; then it is killed and has failed.')),
   duration: optional(text('Like `timeout`, and the master plans with it: short jobs may start in gaps.')),
   labels: optional(map(text('Value.'), 'Labels of the tasks.')),
