@@ -75,6 +75,8 @@ function runWith(engine: 'native' | 'typescript'): Benchmark<Size> {
     }
     const { user, system } = process.cpuUsage(before);
     run.addSample('mean', (user + system) / 1000 / SUBMISSIONS);
+    const queued = [...cluster.jobs!.state.jobs.values()].filter(({ ready }) => ready.size > 0);
+    run.reportNames('waiting jobs', queued.map(({ stored }) => stored.spec.name));
   };
 }
 
