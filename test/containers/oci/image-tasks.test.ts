@@ -89,7 +89,8 @@ test('[C71] [C80] [C91] a task has the files, user, variables and directory of i
   const value = 'echo "$(id) $PWD $COLOUR $SIZE $MESOS_SANDBOX"; cat /etc/motd; touch $MESOS_SANDBOX/mine';
   const environment = { variables: [{ name: 'SIZE', value: '2' }] };
   const output = await run('greets', { value, environment });
-  assert.equal(output, 'uid=1234(web) gid=1235(web) groups=77(logs) /srv blue 2 /mnt/mesos/sandbox\nnewer layer\n');
+  const id = 'uid=1234(web) gid=1235(web) groups=77(logs),1235(web)';
+  assert.equal(output, `${id} /srv blue 2 /mnt/mesos/sandbox\nnewer layer\n`);
   assert.ok(existsSync(join(sandboxOf('greets'), 'mine')));
   assert.equal(await run('default', { shell: false }), 'from the image\n');
   assert.equal(await run('arguments', { shell: false, arguments: ['me'] }), 'from me\n');
