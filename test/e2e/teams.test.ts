@@ -56,6 +56,17 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.ok(/^605\d\d\n$/.test(other) && other !== attached, other);
   });
 
+  test('mete apply takes the user of jobs from METE_USER', async () => {
+    const file = join(ground.directory, 'user.json');
+    writeFileSync(file, JSON.stringify({ name: 'applied', role: 'ads', command: 'id' }));
+    const args = ['apply', '--master', cluster.master, '--dry-run', file];
+    const alice = cluster.site.as('alice');
+    const applyAs = (user: string): Promise<Ended> =>
+      ground.run(args, { ...alice, env: { ...alice.env, METE_USER: user } });
+    assert.match((await applyAs('daemon')).stderr, /not authorized to run tasks as user daemon/);
+    assert.match((await applyAs('root')).stdout, /applied: would be applied/);
+  });
+
   test('a principal sees its job, with output, history and why; another team sees none of them', async () => {
     assert.equal(await post('alice', '/jobs', { ...SERVICE, name: 'shop', role: 'ads' }), 'ok');
     const huge = { name: 'huge', role: 'ads', command: 'x', resources: { cpus: 9 } };

@@ -15,14 +15,16 @@ export type ViewAction =
 
 export type ViewedFramework = Pick<FrameworkInfo, 'name' | 'user' | 'principal' | 'labels'>;
 
-/** Whether the subject may view a part of a framework that runs as `user`. */
+/** Whether the subject may view a part of a framework that runs as the user `named`. */
 export function mayViewPart(
   { approves }: Authorizer,
   subject: Subject,
   action: ViewAction,
   framework: ViewedFramework,
-  user = framework.user,
+  named = framework.user,
 ): boolean {
+  // Work that names `mete-task` would otherwise match the rules that show everybody their own work.
+  const user = named === TASK_USER ? 'root' : named;
   const isOwn = subject === framework.principal;
   if (isJobsFramework(framework)) {
     if (isOwn) return true;

@@ -62,6 +62,18 @@ test('a principal that may run nothing cannot start, replace or read the job of 
   assert.equal((await job('web')).principal, 'ann');
 });
 
+test('a job that names the user mete-task is hidden from those who see only their own work', async (t) => {
+  const rules = only('bob', 'users', 'mete-task');
+  const { port, ask } = await serve(t, { view_frameworks: rules, view_tasks: rules });
+  const agent = await TestAgent.join(t, port);
+  await ask('ann', '/jobs', { ...JOB, name: 'named', user: 'mete-task' });
+  await agent.next('RUN_TASK');
+  for (const path of ['/jobs', '/tasks', '/state', '/frameworks']) {
+    const seen = await Promise.all(['ann', 'ops', 'bob'].map((principal) => ask(principal, path)));
+    assert.deepEqual(seen.map((text) => text.includes('"named')), [true, true, false], path);
+  }
+});
+
 test('each job of a principal is visible by its own user', async (t) => {
   const { port, ask } = await serve(t, { view_frameworks: only('bob', 'users', 'shared') });
   const agent = await TestAgent.join(t, port);

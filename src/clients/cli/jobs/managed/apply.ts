@@ -38,10 +38,16 @@ function reportRemarks(path: string, remarks: readonly Remark[], flags: ApplyFla
 
 type Apply = (versions: Readonly<Record<string, number>> | null) => Promise<readonly AppliedJob[]>;
 
+/** The user of jobs that name none, as for `mete run`. */
+function defaultUser({ environment: { METE_USER: user } }: CommandContext): string | undefined {
+  return userOfJob(user === '' ? undefined : user);
+}
+
 /** Returns a function that applies the jobs if they still have these versions; with null it only plans. */
-function applying(request: MasterClient, jobs: readonly JobSpec[], { err }: CommandContext): Apply {
+function applying(request: MasterClient, jobs: readonly JobSpec[], context: CommandContext): Apply {
+  const { err } = context;
   return async (versions) => {
-    const body = { jobs, user: userOfJob(undefined), ...(versions === null ? { dry_run: true } : { versions }) };
+    const body = { jobs, user: defaultUser(context), ...(versions === null ? { dry_run: true } : { versions }) };
     try {
       return ((await request('/apply', body)) as { readonly jobs: readonly AppliedJob[] }).jobs;
     } catch (error) {
@@ -73,11 +79,11 @@ async function applyEach(
   return applied;
 }
 
-function planLines(plan: AppliedJob, given: JobSpec): string[] {
+function planLines(plan: AppliedJob, given: JobSpec, context: CommandContext): string[] {
   const { name, action, fields, before, count, stopped, was_stopped: wasStopped } = plan;
   const stays = stopped && wasStopped ? `; it stays stopped until mete restart ${name}` : '';
   if (action === 'unchanged') return [`${name}: unchanged${stays}`];
-  const user = given.user ?? userOfJob(undefined);
+  const user = given.user ?? defaultUser(context);
   const spec = { ...given, ...(count === null ? {} : { count }), ...(user === undefined ? {} : { user }) };
   const state = stopped === wasStopped ? [] : [stopped ? '  it is stopped' : '  it is resumed'];
   const title = `${name}: ${action === 'create' ? 'new' : 'changes'}${stays}`;
@@ -116,7 +122,7 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
   let isApplied = true;
   await reportChanges(flags, context, async (report) => {
     const plans = await apply(null);
-    for (const plan of plans) for (const line of planLines(plan, specs.get(plan.name)!)) report(line);
+    for (const plan of plans) for (const line of planLines(plan, specs.get(plan.name)!, context)) report(line);
     for (const plan of plans) printWarning(plan, context);
     const isDryRun = flags.dryRun === true;
     if (plans.some(({ action }) => action !== 'unchanged') && !isDryRun && flags.yes !== true) {
