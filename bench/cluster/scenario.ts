@@ -3,7 +3,7 @@
  * thread per CPU, and the overhead of empty tasks. Results are compared before a figure is shown.
  *
  * Each job on the cluster starts new executors, whose threads run cold code, so the single thread also has a figure for
- * its first run. `work` is the counting phase: from the first running task to the last merged result. `module` starts
+ * its first run. `work` is the counting phase: from the first running task to the last merged result. `job` starts
  * at the first launch and includes the start of executors.
  */
 import { ms, problem, us } from '../harness/problem.js';
@@ -80,7 +80,7 @@ export default problem<Load>({
   metrics: {
     work: ms('from the first running task to the last result'),
     'work, first time': ms('the same with cold code'),
-    module: ms('from the first launch to the last result, including the start of executors'),
+    job: ms('from the first launch to the last result, including the start of executors'),
     'task, many at once': us('one task of many that run at once'),
     'task, not checkpointed': us('the same without checkpoints of the agent'),
     agent: us('CPU time of the agent per task'),
