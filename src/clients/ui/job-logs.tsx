@@ -12,7 +12,7 @@ import { ErrorNotice } from './error-notice.jsx';
 import { executorOf, sandboxOf } from './executor-ids.js';
 import { fileQuery } from './file-source.js';
 import { RequestError, requestJson } from './http-client.js';
-import { usePoll } from './poll.js';
+import { useFollow } from './poll.js';
 import { link, setParameters } from './route.js';
 import { TerminalText } from './terminal-text.jsx';
 
@@ -20,7 +20,6 @@ const MAX_INSTANCES = 30;
 const MAX_LINES = 3_000;
 /** Most bytes of a file that one request reads; what comes before them is skipped. */
 const PIECE_BYTES = 16 * 1024;
-const FOLLOW_MS = 1_000;
 const COLORS = 6;
 const LINE_END = 10;
 
@@ -116,7 +115,7 @@ function createReader(name: string, only: string): () => Promise<Seen> {
 function Lines({ name, only }: { readonly name: string; readonly only: string }): JSX.Element {
   const { query } = usePageContext().route;
   const [read] = useState(() => createReader(name, only));
-  const { data, error, again } = usePoll(`logs ${name}`, read, FOLLOW_MS);
+  const { data, error, again } = useFollow(`logs ${name}`, read);
   const [follows, setFollows] = useState(true);
   const box = useRef<HTMLPreElement>(null);
   const [stream, search] = [query.get('stream') ?? '', query.get('search') ?? ''];

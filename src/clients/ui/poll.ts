@@ -8,6 +8,8 @@ import { CHANGED, RequestError } from './http-client.js';
 const MIN_INTERVAL_MS = 2_000;
 const MAX_INTERVAL_MS = 60_000;
 const PAUSES = 20;
+/** The shortest and the longest pause while output is followed. */
+const FOLLOW_MS = [1_000, 5_000] as const;
 
 export interface Polled<T> {
   /** The latest response, kept during errors; null before the first. */
@@ -34,6 +36,7 @@ export function usePoll<T>(
   key: string | null,
   request: (key: string) => Promise<T>,
   shortestMs: number = MIN_INTERVAL_MS,
+  longestMs: number = MAX_INTERVAL_MS,
 ): Polled<T> {
   const [state, setState] = useState<{ key: string | null; data: T | null; error: RequestError | null }>({
     key,
@@ -64,7 +67,7 @@ export function usePoll<T>(
         }
         // Until the user signs in.
         if (error?.kind === 'unauthorized') return;
-        const pauseMs = Math.min(MAX_INTERVAL_MS, Math.max(shortestMs, PAUSES * (performance.now() - startMs)));
+        const pauseMs = Math.min(longestMs, Math.max(shortestMs, PAUSES * (performance.now() - startMs)));
         await new Promise((resolve) => setTimeout(resolve, error === null ? pauseMs : MIN_INTERVAL_MS));
       }
     };
@@ -72,4 +75,9 @@ export function usePoll<T>(
     return () => end.abort();
   }, [key, round]);
   return state.key === key ? { data: state.data, error: state.error, again } : { data: null, error: null, again };
+}
+
+/** Polls for new output. Its reads are small and many, so a slow one means a distant server more than a busy one. */
+export function useFollow<T>(key: string, read: () => Promise<T>): Polled<T> {
+  return usePoll(key, read, ...FOLLOW_MS);
 }

@@ -8,13 +8,12 @@ import type { RequestError } from './http-client.js';
 import { type FileSource, fileQuery } from './file-source.js';
 import { Download } from './files.jsx';
 import { amount } from './format.js';
-import { usePoll } from './poll.js';
+import { useFollow } from './poll.js';
 import { TerminalText } from './terminal-text.jsx';
 
 /** Bytes per request. */
 const PIECE_BYTES = 64 * 1024;
 const MAX_BYTES = 16 * PIECE_BYTES;
-const FOLLOW_MS = 1_000;
 
 /** A part of a file: its bytes from `from` on. */
 interface Part {
@@ -71,7 +70,7 @@ export function Tail({ files, path, onError }: Props): JSX.Element {
   const look = async (): Promise<void> => {
     if (isFollowing.current) show(await readNewData(files, path, part.current));
   };
-  const { error, again } = usePoll(`${files.key} tail ${path}`, look, FOLLOW_MS);
+  const { error, again } = useFollow(`${files.key} tail ${path}`, look);
   useEffect(() => show(NOTHING), [files.key, path]);
   useLayoutEffect(() => {
     if (follows) box.current?.scrollTo({ top: box.current.scrollHeight });
