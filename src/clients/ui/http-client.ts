@@ -107,10 +107,14 @@ export async function changeSession(credential: { principal: string; secret: str
   dispatchEvent(new Event(CHANGED));
 }
 
-/** Sends a change to the master. Throws RequestError with the response of the master. */
-export async function requestChange(url: string, body: object): Promise<void> {
+/**
+ * Sends a change to the master, and refreshes the page; or goes to `nextPage`, if the change removes what the page
+ * shows. Throws RequestError with the response of the master.
+ */
+export async function requestChange(url: string, body: object, nextPage?: string): Promise<void> {
   const isForm = body instanceof URLSearchParams;
   const headers = { 'content-type': isForm ? 'application/x-www-form-urlencoded' : 'application/json' };
   await send(url, { method: 'POST', headers, body: isForm ? String(body) : JSON.stringify(body) });
-  dispatchEvent(new Event(CHANGED));
+  if (nextPage === undefined) dispatchEvent(new Event(CHANGED));
+  else location.hash = nextPage;
 }

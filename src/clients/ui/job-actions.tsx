@@ -111,10 +111,7 @@ export function JobActions({ job, hasPrevious }: Props): JSX.Element {
     requestChange(`jobs/${encodeURIComponent(name)}/${verb}`, body);
   const [restart, effect] = restartOf(job) ?? [];
   const isActive = !hasEnded(job) && state !== 'STOPPING';
-  const remove = async (): Promise<void> => {
-    await send('delete');
-    location.hash = link(['jobs']);
-  };
+  const remove = (): Promise<void> => requestChange(`jobs/${encodeURIComponent(name)}/delete`, {}, link(['jobs']));
   return (
     <>
       <ConfirmButton
