@@ -144,14 +144,16 @@ function dateOf(day: number): readonly [month: number, dayOfMonth: number] {
 
 function isDueOn({ days, months, weekdays, isEitherDay }: Cron, day: number): boolean {
   const [month, dayOfMonth] = dateOf(day);
-  const [isDay, isWeekday] = [days.has(dayOfMonth), weekdays.has((day + 4) % 7)];
+  const isDay = days.has(dayOfMonth);
+  const isWeekday = weekdays.has((day + 4) % 7);
   return months.has(month) && (isEitherDay ? isDay || isWeekday : isDay && isWeekday);
 }
 
 /** The first moment in (fromMs, toMs] with another offset than `fromMs`. REQUIRES: `toMs` has another one. */
 function changeIn(zone: TimeZone, fromMs: number, toMs: number): number {
   const before = zone(fromMs);
-  let [low, high] = [fromMs / MINUTE_MS, toMs / MINUTE_MS];
+  let low = fromMs / MINUTE_MS;
+  let high = toMs / MINUTE_MS;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (zone(middle * MINUTE_MS) === before) low = middle;
@@ -162,13 +164,16 @@ function changeIn(zone: TimeZone, fromMs: number, toMs: number): number {
 
 /** The moments at which a schedule is due on a local day, ascending. Clocks change at most once in three days. */
 function timesOn(cron: Cron, zone: TimeZone, day: number): number[] {
-  const [fromMs, toMs] = [(day - 1) * DAY_MS, (day + 2) * DAY_MS];
-  const [before, after] = [zone(fromMs), zone(toMs)];
+  const fromMs = (day - 1) * DAY_MS;
+  const toMs = (day + 2) * DAY_MS;
+  const before = zone(fromMs);
+  const after = zone(toMs);
   const locals = cron.minutesOfDay.map((minute) => day * DAY_MS + minute * MINUTE_MS);
   if (before === after) return locals.map((localMs) => localMs - before);
   const changeMs = changeIn(zone, fromMs, toMs);
   const times = locals.flatMap((localMs) => {
-    const [early, late] = [localMs - before, localMs - after];
+    const early = localMs - before;
+    const late = localMs - after;
     const real = [...(early < changeMs ? [early] : []), ...(late >= changeMs ? [late] : [])];
     return cron.isFixedTime ? [real[0] ?? changeMs] : real;
   });

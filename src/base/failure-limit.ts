@@ -86,7 +86,8 @@ export function hostOf(remote = ''): string {
   const [head = '', tail] = host.split('::');
   if (!/^[\da-f:]*:[\da-f:]*$/i.test(host)) return host;
   const groups = (part = ''): string[] => (part === '' ? [] : part.split(':'));
-  const [first, last] = [groups(head), groups(tail)];
+  const first = groups(head);
+  const last = groups(tail);
   const zeros = Array<string>(Math.max(0, 8 - first.length - last.length)).fill('0');
   return [...first, ...zeros, ...last].slice(0, 4).join(':');
 }

@@ -78,7 +78,8 @@ async function backendOf(
   }
   if (opened !== null && zk !== undefined) return registryOfElection(opened, zk);
   const where = zk === undefined ? '' : printEnsembleUrl(zk);
-  const [reason, hint] = ['no election was opened', 'this is a bug in mete; report it'];
+  const reason = 'no election was opened';
+  const hint = 'this is a bug in mete; report it';
   const detail = { field: '--zk', value: where, reason, hint };
   throw new MeteError('INTERNAL', detail);
 }

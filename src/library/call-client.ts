@@ -157,7 +157,8 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     this.checkOpen();
     const { onProgress, onOutput, timeout, backoff } = options;
     const shape = this.shapeOf(options);
-    const [timeoutMs, backoffMs] = [durationMsOf('timeout', timeout), durationMsOf('backoff', backoff)];
+    const timeoutMs = durationMsOf('timeout', timeout);
+    const backoffMs = durationMsOf('backoff', backoff);
     const retries = count('retries', options.retries ?? 0, 0);
     if (typeof call !== 'function') {
       throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');

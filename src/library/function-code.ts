@@ -40,7 +40,8 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
 }
 
 function moduleOfExport({ file, keys, isRequired }: Export): string {
-  const [path, member] = [JSON.stringify(file), keys.map((key) => `[${JSON.stringify(key)}]`).join('')];
+  const path = JSON.stringify(file);
+  const member = keys.map((key) => `[${JSON.stringify(key)}]`).join('');
   if (isRequired) return `export default require(${path})${member};`;
   return `import * as exported from ${path}; export default exported${member};`;
 }

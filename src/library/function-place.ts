@@ -83,7 +83,9 @@ export function placeOf(code: AnyFunction): Place | null {
   return inspect(code, (session, internal) => {
     const at = internal('[[FunctionLocation]]')?.value as Location | undefined;
     if (at === undefined) return null;
-    let [url, source, hiding] = ['', '', [] as string[]];
+    let url = '';
+    let source = '';
+    let hiding = [] as string[];
     session.on('Debugger.scriptParsed', ({ params }) => {
       if (params.scriptId === at.scriptId) url = params.url;
     });

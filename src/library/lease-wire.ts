@@ -73,7 +73,8 @@ export function writeFrames(socket: Pick<Socket, 'write'>, frames: readonly Sent
   for (const [, , body = EMPTY] of frames) size += HEAD_BYTES + (body.length < COPIED_BYTES ? body.length : 0);
   const bytes = Buffer.allocUnsafe(size);
   const parts: Uint8Array[] = [];
-  let [from, at] = [0, 0];
+  let from = 0;
+  let at = 0;
   for (const [type, number, body = EMPTY] of frames) {
     bytes[at] = type;
     bytes.writeUInt32LE(Math.min(number, MAX_NUMBER), at + 1);

@@ -29,7 +29,8 @@ function folderOf(name: string, clientFolder: string): string | undefined {
 async function load({ sha256, bytes, packages }: SentCode): Promise<RemoteFunction> {
   const folder = mkdtempSync(join(isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd(), 'code-'));
   for (const [name, clientFolder] of Object.entries(packages)) {
-    const [target, link] = [folderOf(name, clientFolder), join(folder, 'node_modules', name)];
+    const target = folderOf(name, clientFolder);
+    const link = join(folder, 'node_modules', name);
     mkdirSync(dirname(link), { recursive: true });
     if (target !== undefined) symlinkSync(target, link, 'junction');
   }

@@ -47,7 +47,8 @@ class ValueWriter extends Serializer {
 class ValueReader extends Deserializer {
   /** V8 calls it for what `_writeHostObject` wrote. */
   _readHostObject(): unknown {
-    const [kind, bytes] = [this.readUint32(), this.readDouble()];
+    const kind = this.readUint32();
+    const bytes = this.readDouble();
     const buffer = bytes === WHOLE ? this.readValue() as ArrayBuffer : new Uint8Array(this.readRawBytes(bytes)).buffer;
     if (kind === 0) return Buffer.from(buffer);
     return new ((globalThis as Fields)[VIEWS[kind]!] as new (of: ArrayBuffer) => unknown)(buffer);

@@ -326,7 +326,8 @@ function watchOf(options: AgentDriverOptions, runner: RunnerAccess, executors: E
 
 export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const { state, clock, log, withKey } = options;
-  const [auth, secrets] = [authenticationOf(options), new TaskSecrets(options)];
+  const auth = authenticationOf(options);
+  const secrets = new TaskSecrets(options);
   const launch = (effect: LaunchExecutor): void => {
     noteOwner(effect, options.workDir.path);
     executors.launch(effect);

@@ -283,7 +283,8 @@ function createLifecycle(options: ExecutorsOptions): Lifecycle {
     Promise.all(containerizers.map((containerizer) => containerizer.release(containerId)));
 
   const launchContainer = async (effect: LaunchExecutor, entry: Entry): Promise<void> => {
-    const [{ containerId, executorInfo }, { signal }] = [effect, entry.giveUp];
+    const { containerId, executorInfo } = effect;
+    const { signal } = entry.giveUp;
     try {
       if (hosted !== undefined && isHosted(effect, options.hosting?.state.config.sharedCommandExecutor)) {
         const containerizer = containerizerFor(containerizers, executorInfo.container);

@@ -26,7 +26,8 @@ interface Place {
 function mayReadSandbox(authorizer: Authorizer, subject: Subject, { state, workDir }: Place, path: string): boolean {
   const below = path.startsWith(workDir) ? path.slice(workDir.length) : path;
   const match = EXECUTOR.exec(`${below}/`);
-  const [frameworkId, executorId] = [match?.[1] as FrameworkId, match?.[2] as ExecutorId];
+  const frameworkId = match?.[1] as FrameworkId;
+  const executorId = match?.[2] as ExecutorId;
   const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
   if (framework === undefined) {
     const owner = match === null || frameworkId === '..' ? undefined : notedOwner(state, workDir, frameworkId);

@@ -89,7 +89,8 @@ type Resize = Pick<Extract<AgentEffect, { type: 'ResizeExecutor' }>, 'containerI
  */
 export function createResizer(options: Resizable): (change: Resize) => void {
   const { state, isolation, executors, shrinkDelayMs = SHRINK_DELAY_MS } = options;
-  const [grown, shrunk] = [new Set<ContainerId>(), new Set<ContainerId>()];
+  const grown = new Set<ContainerId>();
+  const shrunk = new Set<ContainerId>();
   const resizeAll = (changed: Set<ContainerId>): void => {
     for (const containerId of changed) {
       const executor = state.containers.get(containerId);

@@ -108,7 +108,8 @@ function removeEmpty(directory: string, root: string): void {
  * and never follows links.
  */
 function removeTree(path: string): Promise<void> {
-  const [directory, signal] = [dirname(path), AbortSignal.timeout(HOUR_MS)];
+  const directory = dirname(path);
+  const signal = AbortSignal.timeout(HOUR_MS);
   return runTool('rm', ['-rf', '--', path], { directory, user: null, signal });
 }
 

@@ -35,7 +35,8 @@ function virtualPath({ framework, id }: Executor): string {
 function executorIn(state: AgentState, sandbox: string): Executor | undefined {
   const match = RUN_AT_END.exec(sandbox);
   if (match === null) return undefined;
-  const [frameworkId, executorId] = [match[1] as FrameworkId, match[2] as ExecutorId];
+  const frameworkId = match[1] as FrameworkId;
+  const executorId = match[2] as ExecutorId;
   const executor = state.frameworks.get(frameworkId)?.executors.get(executorId);
   if (executor === undefined || executor.state === 'TERMINATED') return undefined;
   const { directory } = executor;

@@ -78,7 +78,8 @@ export class HierarchicalShares {
   remove(node: number, parent: number): void {
     this.member[node] = 0;
     if (parent < 0) return;
-    const [before, after] = [this.previous[node]!, this.next[node]!];
+    const before = this.previous[node]!;
+    const after = this.next[node]!;
     if (before >= 0) this.next[before] = after;
     else this.firstChild[parent] = after;
     if (after >= 0) this.previous[after] = before;
@@ -164,7 +165,8 @@ export class HierarchicalShares {
 
   private addScaled(node: number, child: number, amounts: Float64Array, factor: number): void {
     const { kinds } = this.tree;
-    const [to, from] = [node * kinds, child * kinds];
+    const to = node * kinds;
+    const from = child * kinds;
     for (let k = 0; k < kinds; k++) {
       const amount = amounts[from + k]!;
       this.sums[to + k]! += factor === 1 ? amount : Math.floor(amount * factor);

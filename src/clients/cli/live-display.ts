@@ -121,7 +121,8 @@ export function createLiveDisplay(target: Target = process.stderr, clock: LiveCl
   let isOpen = true;
   const draw = (): void => {
     isStale = false;
-    const [columns, rows] = [target.columns || DEFAULT_COLUMNS, target.rows || DEFAULT_ROWS];
+    const columns = target.columns || DEFAULT_COLUMNS;
+    const rows = target.rows || DEFAULT_ROWS;
     update(cutToRows(shown, rows).map((line) => cutTo(line, columns)).join('\n'));
   };
   const drawSoon = (): void => {

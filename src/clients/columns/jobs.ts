@@ -49,7 +49,8 @@ function pairsText(pairs: Readonly<Record<string, string>> = {}, between = '='):
 
 /** `http (8080 → 80), admin` */
 function portsText({ ports = [], hostPorts = {}, containerPorts = {} }: JobSpec): string {
-  const [outer, inner] = [new Map(Object.entries(hostPorts)), new Map(Object.entries(containerPorts))];
+  const outer = new Map(Object.entries(hostPorts));
+  const inner = new Map(Object.entries(containerPorts));
   return ports.map((name) => {
     if (inner.has(name)) return `${name} (${outer.get(name) ?? 'any'} → ${inner.get(name)})`;
     return outer.has(name) ? `${name} (${outer.get(name)})` : name;

@@ -133,7 +133,8 @@ function One({ agent, parents }: { readonly agent: AgentJson; readonly parents: 
   const { resources, used_resources: used, offered_resources: offered, reserved_resources: reserved } = agent;
   const kinds = Object.keys(resources).filter((kind) => amountOf(resources, kind) > 0);
   const bars = kinds.map((kind) => {
-    const [total, allocated] = [amountOf(resources, kind), amountOf(used, kind)];
+    const total = amountOf(resources, kind);
+    const allocated = amountOf(used, kind);
     return [kind, { total, allocated, offered: amountOf(offered, kind) }] as const;
   });
   const roles = Object.entries(reserved).map(([role, amountsOf]) => ({ role, resources: amountsOf }));

@@ -11,7 +11,8 @@ import { requestJson } from './http-client.js';
 import { usePoll } from './poll.js';
 
 const POLL_MS = 10_000;
-const [WIDTH, HEIGHT] = [300, 64];
+const WIDTH = 300;
+const HEIGHT = 64;
 
 /** Samples to move by key. */
 const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
@@ -77,7 +78,8 @@ interface PlotProps {
 
 function Plot({ chart: { title, areas, line = [], text }, times, at, onSelect }: PlotProps): JSX.Element {
   const last = times.length - 1;
-  const [start, end] = [times[0]!, times[last]!];
+  const start = times[0]!;
+  const end = times[last]!;
   const edges = edgesOf(areas);
   const top = scaleTop(Math.max(0, ...(edges.at(-1) ?? []), ...line));
   const x = (i: number): string => ((WIDTH * (times[i]! - start)) / (end - start)).toFixed(1);

@@ -32,7 +32,8 @@ export function frameworkColumns(keys: readonly FrameworkColumn[]): readonly Col
   });
 }
 
-const [HOLDING, REGISTERED] = [frameworkColumns(FRAMEWORK_LISTS.web), frameworkColumns(['registered'])];
+const HOLDING = frameworkColumns(FRAMEWORK_LISTS.web);
+const REGISTERED = frameworkColumns(['registered']);
 
 function columnsIn(overview: OverviewJson): readonly Column<FrameworkJson>[] {
   const share = (framework: FrameworkJson): number => dominantShare(framework, overview);

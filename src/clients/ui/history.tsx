@@ -20,7 +20,8 @@ import { Axis, type Span, TaskBar, UsageLine } from './time-line.jsx';
 
 const POLL_MS = 10_000;
 const SLOTS = 96;
-const [MAX_GROUPS, MAX_TASKS] = [500, 200];
+const MAX_GROUPS = 500;
+const MAX_TASKS = 200;
 
 const monthStart = (now: number, months: number): number => {
   const date = new Date(now * 1000);

@@ -49,7 +49,8 @@ interface Seen {
 
 /** The new lines of a file. An unfinished line waits, unless the task has ended. Throws RequestError. */
 async function readLines(task: TaskJson, { agent, positions }: Source, stream: Stream): Promise<string[]> {
-  const [files, path] = [filesOf(agent!), `${sandboxOf(executorOf(task))}/${stream}`];
+  const files = filesOf(agent!);
+  const path = `${sandboxOf(executorOf(task))}/${stream}`;
   const { offset: size } = await files.requestJson<{ offset: number }>(fileQuery('read', path, { offset: '-1' }));
   // A rotated file begins again.
   const known = size < positions[stream] ? 0 : positions[stream];
@@ -118,7 +119,8 @@ function Lines({ name, only }: { readonly name: string; readonly only: string })
   const { data, error, again } = useFollow(`logs ${name}`, read);
   const [follows, setFollows] = useState(true);
   const box = useRef<HTMLPreElement>(null);
-  const [stream, search] = [query.get('stream') ?? '', query.get('search') ?? ''];
+  const stream = query.get('stream') ?? '';
+  const search = query.get('search') ?? '';
   const shown = (data?.lines ?? []).filter((line) =>
     (stream === '' || line.stream === stream) && line.text.toLowerCase().includes(search.toLowerCase()));
   useLayoutEffect(() => {

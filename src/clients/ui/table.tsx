@@ -192,7 +192,8 @@ export function Table<T>(props: Props<T>): JSX.Element {
   const { query } = usePageContext().route;
   const columns = useMemo(() => withContent(props.columns, rows), [props.columns, rows]);
   const at = (parameter: 'sort' | 'search' | 'page'): string => query.get(parameterOf(name, parameter)) ?? '';
-  const [search, sort] = [at('search'), at('sort')];
+  const search = at('search');
+  const sort = at('sort');
   const found = useMemo(() => {
     return sorted(total === undefined ? searched(rows ?? [], columns, search) : (rows ?? []), columns, sort);
   }, [rows, columns, search, sort]);

@@ -38,7 +38,8 @@ export function fragmentsOf(numbers: readonly number[], fileBytes: number): Frag
   const fragments: Fragment[] = [];
   let end = 0;
   for (let i = 0; i < numbers.length; i += 2) {
-    const [offset, bytes] = [numbers[i]!, numbers[i + 1]!];
+    const offset = numbers[i]!;
+    const bytes = numbers[i + 1]!;
     if (!Number.isSafeInteger(offset) || !(bytes >= 0) || offset < end || offset + bytes > fileBytes) throw malformed();
     end = offset + bytes;
     fragments.push({ offset, bytes });

@@ -53,7 +53,8 @@ function requestOf(
 const numbersOf = (version: string): number[] => version.split('.').map(Number);
 
 function isLater(a: string, b: string): boolean {
-  const [left, right] = [numbersOf(a), numbersOf(b)];
+  const left = numbersOf(a);
+  const right = numbersOf(b);
   const at = left.findIndex((number, i) => number !== right[i]);
   return at >= 0 && left[at]! > right[at]!;
 }

@@ -78,7 +78,8 @@ function listedInstances(list: string, { uuid }: Gpu): Map<string, { profile: st
 function instancesOf(machine: MachineFiles, gpu: Gpu, whole: Device, list: string): Device[] {
   const listed = listedInstances(list, gpu);
   return (gpu.instances ?? []).map((xml) => {
-    const [gi, ci] = [element(xml, 'gpu_instance_id'), element(xml, 'compute_instance_id')];
+    const gi = element(xml, 'gpu_instance_id');
+    const ci = element(xml, 'compute_instance_id');
     // CUDA also accepts this older form of the UUID.
     const { profile = '', uuid = `MIG-${gpu.uuid}/${gi}/${ci}` } = listed.get(element(xml, 'index')) ?? {};
     const capabilities = [`gi${gi}`, `gi${gi}/ci${ci}`].flatMap((path) => {

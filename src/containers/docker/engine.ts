@@ -40,7 +40,8 @@ const numberOf = (version: string): number => Number(version.split('.')[1] ?? '0
 
 /** The version to use with an engine. Throws MeteError NOT_AVAILABLE if there is none. */
 export function negotiate({ ApiVersion = '', MinAPIVersion = OLDEST }: VersionResponse, socket: string): string {
-  const [newest, oldest] = [numberOf(NEWEST), numberOf(OLDEST)];
+  const newest = numberOf(NEWEST);
+  const oldest = numberOf(OLDEST);
   const chosen = Math.min(newest, numberOf(ApiVersion));
   if (chosen >= oldest && chosen >= numberOf(MinAPIVersion)) return `1.${chosen}`;
   throw new MeteError('NOT_AVAILABLE', {

@@ -52,7 +52,8 @@ export class OutputCopy {
     const { paths, user, start } = options;
     const opened = openOutput(paths, user);
     const fileOf = (name: OutputName): OutputFile | null => {
-      const [file, path] = [opened[name], paths[name]];
+      const file = opened[name];
+      const path = paths[name];
       return file === 'ignore' || path === undefined ? null : new OutputFile(file, path, start[name]);
     };
     this.files = { stdout: fileOf('stdout'), stderr: fileOf('stderr') };

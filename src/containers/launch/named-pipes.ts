@@ -57,7 +57,8 @@ export async function openChildPipes(user: User | null): Promise<ChildPipes> {
     const [input, output, errors] = ['0', '1', '2'].map((name) => join(directory, name)) as [string, string, string];
     await makePipe(input, output, errors);
     const stdin = openEnds(input, TO_CHILD, user);
-    const [stdout, stderr] = [openEnds(output, FROM_CHILD, user), openEnds(errors, FROM_CHILD, user)];
+    const stdout = openEnds(output, FROM_CHILD, user);
+    const stderr = openEnds(errors, FROM_CHILD, user);
     return {
       stdin: new Socket({ fd: stdin.own, readable: false, writable: true }),
       stdout: new Socket({ fd: stdout.own, readable: true, writable: false }),

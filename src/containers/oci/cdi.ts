@@ -61,7 +61,8 @@ async function readCdiFile(path: string, invalid: (error: MeteError) => void): P
     for (const { containerEdits = {} } of [file, ...(file.devices ?? [])]) nodePathsOf(containerEdits);
     return file;
   } catch (cause) {
-    const [reason, hint] = [(cause as Error).message, 'create it again, or remove it'];
+    const reason = (cause as Error).message;
+    const hint = 'create it again, or remove it';
     invalid(new MeteError('INVALID_ARGUMENT', { field: 'CDI file', value: path, reason, hint, cause }));
     return null;
   }
@@ -97,7 +98,8 @@ export async function readCdiDevices(
     const known = new Map<string, string[]>();
     for (const { name: own, containerEdits = {} } of file.devices ?? []) {
       if (own === 'all') continue;
-      const [identity, name] = [identityOf(own, containerEdits), `${kind}=${own}`];
+      const identity = identityOf(own, containerEdits);
+      const name = `${kind}=${own}`;
       const aliases = known.get(identity) ?? [];
       const edits = [file.containerEdits ?? {}, containerEdits];
       if (aliases.length === 0) devices.set(name, { name, aliases, edits });

@@ -24,7 +24,8 @@ export function parseMounts(mountInfo: string): Mount[] {
     const [, , , root, path, flags = ''] = before.split(' ');
     const [type, , options = ''] = after.split(' ');
     if (root === undefined || path === undefined || type === undefined) return [];
-    const [own, all] = [flags.split(','), options.split(',')];
+    const own = flags.split(',');
+    const all = options.split(',');
     return [{ root: unescape(root), path: unescape(path), type, flags: own, options: all }];
   });
 }

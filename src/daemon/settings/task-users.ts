@@ -20,7 +20,8 @@ export const TASK_USERS: ValueType<TaskUserRange> = {
   read(value, source) {
     const match = /^(?:(principal|role):)?(\d{1,10})-(\d{1,10})$/.exec(String(value).replaceAll(' ', ''));
     if (match === null) return rejectValue(source, value, 'it is not a range of uids', `write '${TASK_UIDS}'`);
-    const [first, last] = [Number(match[2]), Number(match[3])];
+    const first = Number(match[2]);
+    const last = Number(match[3]);
     if (first < LEAST || last > MOST || last < first) {
       rejectValue(source, value, `it is not a range from ${LEAST} to ${MOST}`, `write '${TASK_UIDS}'`);
     }

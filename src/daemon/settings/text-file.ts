@@ -40,7 +40,8 @@ function isBeginning(text: string): boolean {
 /** The number of the line with the first syntax error of a text that is not JSON. */
 export function faultyLine(text: string): number {
   const lines = text.split('\n');
-  let [valid, invalid] = [0, lines.length];
+  let valid = 0;
+  let invalid = lines.length;
   while (invalid - valid > 1) {
     const middle = (valid + invalid) >> 1;
     if (isBeginning(lines.slice(0, middle).join('\n'))) valid = middle;

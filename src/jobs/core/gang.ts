@@ -99,7 +99,9 @@ export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, 
 export function gangVariables(ranks: readonly Rank[]): (index: number) => Record<string, string> {
   const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
   const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');
-  const [size, host, port] = [String(ranks.length), ranks[0]!.offer.hostname, String(portOf(ranks[0]!))];
+  const size = String(ranks.length);
+  const host = ranks[0]!.offer.hostname;
+  const port = String(portOf(ranks[0]!));
   return (index) => ({
     METE_PEERS: peers,
     // Each rank sees only its own GPUs, so it is the first on its machine.

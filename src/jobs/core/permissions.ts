@@ -35,7 +35,8 @@ export function usersOf(jobs: Iterable<Job>, usual: string): string[] {
  */
 export function joinRoles({ scheduler, user }: ControllerState, jobs: Iterable<Job>, effects: ControllerEffects): void {
   const { frameworkInfo: before, frameworkId: id } = scheduler;
-  const [formerRoles, formerUsers] = [rolesOf(before), usersInLabels(before)];
+  const formerRoles = rolesOf(before);
+  const formerUsers = usersInLabels(before);
   const roles = new Set([...formerRoles, ...rolesInUse(jobs)]);
   const users = new Set([...formerUsers, ...usersOf(jobs, user)]);
   if (roles.size === formerRoles.length && users.size === formerUsers.length) return;

@@ -58,7 +58,10 @@ export function runIfDue(state: ControllerState, job: Job, effects: ControllerEf
   if (dueMs === undefined || dueMs > nowMs) return;
   const times = timesOf(state, spec, dueMs);
   if (times === null) return;
-  let [missed, missedMs, scheduledMs, nextMs] = [0, 0, dueMs, times.next().value];
+  let missed = 0;
+  let missedMs = 0;
+  let scheduledMs = dueMs;
+  let nextMs = times.next().value;
   for (; nextMs <= nowMs; missed++) [missedMs, scheduledMs, nextMs] = [scheduledMs, nextMs, times.next().value];
   amend(state, job, { dueMs: nextMs });
   awaitRun(state, job, effects);

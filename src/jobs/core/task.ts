@@ -44,7 +44,8 @@ function environmentOf({ job, index }: Instance, master: string, hostname: strin
 type Discovery = NonNullable<TaskInfo['discovery']>;
 
 function discoveryOf(spec: JobSpec, ports: readonly number[]): Discovery {
-  const [{ name }, names] = [spec, portsOf(spec)];
+  const { name } = spec;
+  const names = portsOf(spec);
   return { visibility: 'CLUSTER', name, ports: ports.map((number, i) => ({ number, name: names[i]! })) };
 }
 

@@ -61,7 +61,9 @@ interface Program {
  * one is the name of the program. `containerType` is undefined without an image.
  */
 function commandIn(job: Fields, containerType: string | undefined): Program {
-  const [command, given, isShell] = [job.text('command'), job.texts('arguments'), job.flag('shell') ?? true];
+  const command = job.text('command');
+  const given = job.texts('arguments');
+  const isShell = job.flag('shell') ?? true;
   if ([command, ...given].some((text) => text?.includes('CHRONOS_JOB_RUN_ATTEMPT'))) {
     job.remark('unsupported', 'command', 'CHRONOS_JOB_RUN_ATTEMPT is not set');
   }

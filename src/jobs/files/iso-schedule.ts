@@ -77,8 +77,11 @@ function every(step: number, size: number, at: number, lowest = 0): string | nul
 function crontabOf(start: Date, period: string): string | null {
   const parts: readonly (string | undefined)[] = PERIOD.exec(period)?.slice(1) ?? [];
   const [y = 0, mo = 0, w = 0, d = 0, h = 0, mi = 0, s = 0] = parts.map((part) => Number(part ?? 0));
-  const [months, minutes] = [12 * y + mo, (7 * w + d) * DAY_MINUTES + 60 * h + mi + s / 60];
-  const [minute, hour, day] = [start.getUTCMinutes(), start.getUTCHours(), start.getUTCDate()];
+  const months = 12 * y + mo;
+  const minutes = (7 * w + d) * DAY_MINUTES + 60 * h + mi + s / 60;
+  const minute = start.getUTCMinutes();
+  const hour = start.getUTCHours();
+  const day = start.getUTCDate();
   const line = (...fields: readonly (string | number | null)[]): string | null =>
     fields.includes(null) ? null : fields.join(' ');
   if (months > 0) {
@@ -98,7 +101,8 @@ export function scheduleIn(job: Fields, nowMs: number): { schedule?: string; tim
   const [, repeats, given = '', period = ''] = INTERVAL.exec(text) ?? [];
   const start = repeats === undefined ? null : startOf(given);
   if (start === null) {
-    const [reason, hint] = ['it is not a repeating interval of ISO 8601', 'write R/2024-01-01T02:00:00Z/P1D'];
+    const reason = 'it is not a repeating interval of ISO 8601';
+    const hint = 'write R/2024-01-01T02:00:00Z/P1D';
     throw invalid(job.pathOf('schedule'), text, reason, hint);
   }
   const { clock, timezone } = zonedStart(job, start, period);

@@ -152,7 +152,9 @@ class YamlReader {
 /** `JSON.parse` would take the last of two equal keys. REQUIRES: the text is JSON. */
 function rejectRepeatedKeys(source: Source): void {
   const objects: Set<string>[] = [];
-  let [start, end, isInText] = [0, 0, false];
+  let start = 0;
+  let end = 0;
+  let isInText = false;
   for (const { 0: token, index } of source.text.matchAll(/\\.|["{}:]/g)) {
     if (token === '"') {
       isInText = !isInText;
@@ -180,7 +182,8 @@ function offsetOfFault(text: string): number {
       return message.startsWith('Unexpected end') || Number(/ at position (\d+)/.exec(message)?.[1]) >= length;
     }
   };
-  let [low, high] = [0, text.length + 1];
+  let low = 0;
+  let high = text.length + 1;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (isBeginning(middle)) low = middle;

@@ -151,7 +151,8 @@ function descriptionOf(app: Fields, id: string, image: string | undefined): Reco
 }
 
 function commandIn(app: Fields, hasImage: boolean, ports: readonly Port[], assignments: readonly string[]): object {
-  const [cmd, args] = [app.text('cmd'), app.texts('args')];
+  const cmd = app.text('cmd');
+  const args = app.texts('args');
   if (cmd !== undefined) return { command: withVariables(cmd, assignments), args: unlessEmpty(args) };
   if (!hasImage) {
     if (args.length === 0) throw invalid(app.pathOf('cmd'), cmd, 'it is missing', 'give cmd, args or an image');
@@ -182,7 +183,8 @@ function healthIn(app: Fields, ports: readonly Port[], assignments: readonly str
   }
   if (failures === 0) check.remark('unsupported', 'maxConsecutiveFailures', 'unhealthy instances are always replaced');
   const index = check.number('portIndex') ?? 0;
-  const [path, command] = [check.text('path'), check.object('command').text('value')];
+  const path = check.text('path');
+  const command = check.object('command').text('value');
   if (protocol !== 'COMMAND' && ports[index] === undefined) {
     throw invalid(check.pathOf('portIndex'), index, 'the app has no such port', 'add it to portDefinitions');
   }
@@ -214,7 +216,8 @@ function updateIn(app: Fields, count: number): object | undefined {
 }
 
 function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Record<string, unknown> } {
-  const [env, secrets] = [app.object('env'), app.object('secrets')];
+  const env = app.object('env');
+  const secrets = app.object('secrets');
   const isSecret = (name: string): boolean => isObject(env.any(name));
   const sourceOf = (name: string): string => {
     const secret = env.object(name).text('secret') ?? '';

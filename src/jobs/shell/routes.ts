@@ -42,7 +42,8 @@ export interface JobRouteOptions {
 const NO_JOBS = 'This master was started with --no-jobs';
 
 function notFound(name: string): MeteError {
-  const [reason, hint] = ['there is no such job', 'see mete jobs or GET /jobs'];
+  const reason = 'there is no such job';
+  const hint = 'see mete jobs or GET /jobs';
   return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
 }
 
@@ -113,7 +114,8 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
   '/jobs/:name': async (exchange, name) => {
     const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
     if (spec.name === name) return { type: 'APPLY', spec, ...numberIn(exchange, 'version') };
-    const [reason, hint] = [`the address is of the job ${name}`, 'use the same name'];
+    const reason = `the address is of the job ${name}`;
+    const hint = 'use the same name';
     throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: spec.name, reason, hint });
   },
   '/apply': async (exchange) => fileIn(await bodyOf(exchange, MAX_FILE_BYTES)),

@@ -104,7 +104,8 @@ export class ShareTree {
 
   /** Whether leaf `a` comes before `b`. At equal shares, the one with fewer grants does. */
   isBefore(held: Holdings, a: number, grantsA: number, b: number, grantsB: number): boolean {
-    const [one, other] = [this.paths[a]!, this.paths[b]!];
+    const one = this.paths[a]!;
+    const other = this.paths[b]!;
     let level = 0;
     while (level < one.length - 1 && one[level] === other[level]) level++;
     return compareSiblings(this.shareOf(held, one[level]!), grantsA, this.shareOf(held, other[level]!), grantsB) < 0;

@@ -119,7 +119,8 @@ const WRITES: readonly { readonly method: string; readonly path: string; readonl
     path: '/tasks/kill',
     write(body) {
       const form = new URLSearchParams(body);
-      const [frameworkId, taskId] = [field(form, 'frameworkId') as FrameworkId, field(form, 'taskId') as TaskId];
+      const frameworkId = field(form, 'frameworkId') as FrameworkId;
+      const taskId = field(form, 'taskId') as TaskId;
       return { type: 'KILL_TASK', frameworkId, taskId, ...killPolicyIn(form) };
     },
   },

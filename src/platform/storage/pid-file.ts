@@ -37,7 +37,8 @@ export function pidFileText(): string {
 /** An invalid pid file counts as that of a terminated process. */
 export function lockOwnerOf(mark: string): LockOwner {
   const [first, second, namespace = ownNamespace(), boot = ownBoot()] = mark.trim().split(' ');
-  const [pid, ticks] = [Number(first), Number(second)];
+  const pid = Number(first);
+  const ticks = Number(second);
   if (!Number.isInteger(pid) || pid < 1 || Number.isNaN(ticks)) return { state: 'ended', pid: 0 };
   // Former releases knew no boot id on macOS.
   const isSameKernel = boot === ownBoot() || (boot === '-' && namespace === ownNamespace());

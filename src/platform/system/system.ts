@@ -17,7 +17,8 @@ export function hasProc(): boolean {
 /** Agents need process groups, signals, users and Unix sockets. Throws MeteError NOT_AVAILABLE on Windows. */
 export function checkAgentPlatform(): void {
   if (process.platform !== 'win32') return;
-  const [reason, hint] = ['agents do not run on it', 'run the agent in WSL 2 (wsl --install); clients work here'];
+  const reason = 'agents do not run on it';
+  const hint = 'run the agent in WSL 2 (wsl --install); clients work here';
   throw new MeteError('NOT_AVAILABLE', { field: 'platform', value: 'Windows', reason, hint });
 }
 

@@ -66,7 +66,8 @@ export function readIdentity({ cert: certPath, key: keyPath }: Paths): Certifica
   if (certPath === undefined && keyPath === undefined) return null;
   if (certPath === undefined) throw invalidFile('--tls-key', keyPath, 'it has no certificate', 'set --tls-cert, too');
   if (keyPath === undefined) throw invalidFile('--tls-cert', certPath, 'it has no key', 'set --tls-key, too');
-  const [cert, key] = [readPem(certPath, '--tls-cert'), readPem(keyPath, '--tls-key')];
+  const cert = readPem(certPath, '--tls-cert');
+  const key = readPem(keyPath, '--tls-key');
   const chain = certificatesIn(cert, certPath);
   const privateKey = keyIn(key, keyPath);
   const place = chain.findIndex((certificate) => certificate.checkPrivateKey(privateKey));

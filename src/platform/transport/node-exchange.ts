@@ -26,7 +26,8 @@ export function nodeExchange(message: IncomingMessage, response: ServerResponse,
   const { limits } = options;
   const request = requestOf(message, options.certificate);
   const body = requestBody(message, response, limits, () => refuseBody());
-  let [hasAnswered, isSent] = [false, false];
+  let hasAnswered = false;
+  let isSent = false;
   let isWhole = false; // the response is complete, but may not be sent yet
   let abortedCallback: (() => void) | null = null;
   let isGone = false;

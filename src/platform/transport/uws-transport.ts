@@ -157,7 +157,8 @@ function serveLinks(
       if (isFull) return refuse(response, '503 Service Unavailable', 'too many connections');
       if (request.getHeader('origin') !== '') return refuse(response, '403 Forbidden', NO_PAGES);
       if (admission !== undefined) {
-        const [ticket, proof] = [request.getHeader(TICKET_HEADER), request.getHeader(PROOF_HEADER)];
+        const ticket = request.getHeader(TICKET_HEADER);
+        const proof = request.getHeader(PROOF_HEADER);
         const isAdmitted = admission.admits(addressText(response.getRemoteAddress()), ticket, proof);
         if (!isAdmitted) return refuse(response, '403 Forbidden', 'authenticate at the HTTP port');
       }

@@ -331,7 +331,8 @@ export function firstOpcode(bytes: Uint8Array): number | null {
   if (head === undefined || (at === 1 && (list & 0xf0) !== 0x90)) return null;
   if (head < 0x80) return head;
   if (head === 0xcc) return bytes[at + 1] ?? null;
-  const [high, low] = [bytes[at + 1], bytes[at + 2]];
+  const high = bytes[at + 1];
+  const low = bytes[at + 2];
   return head === 0xcd && high !== undefined && low !== undefined ? high * 256 + low : null;
 }
 

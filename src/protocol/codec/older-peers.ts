@@ -44,7 +44,8 @@ export function readableBy(
   const { nodes, checks } = dialectAt(version);
   if (messages.every((message) => checks.get(message.type)?.(message) === true)) return messages;
   return messages.flatMap((message) => {
-    const [node, check] = [nodes.get(message.type), checks.get(message.type)];
+    const node = nodes.get(message.type);
+    const check = checks.get(message.type);
     const given = node === undefined ? undefined : adapted(node, message);
     if (check?.(given) === true) return [given as Message];
     onUnreadable(message, unreadable(message.type, node, given));

@@ -215,7 +215,8 @@ export function keysOfJobOperation(operation: JobOperation, keys: Iterable<strin
     case 'SET_JOB':
       return [JOB + operation.job.spec.name];
     case 'REMOVE_JOB': {
-      const [instances, versions] = [`${INSTANCES}${operation.name}/`, `${VERSIONS}${operation.name}/`];
+      const instances = `${INSTANCES}${operation.name}/`;
+      const versions = `${VERSIONS}${operation.name}/`;
       const own = [...keys].filter((key) => key.startsWith(instances) || key.startsWith(versions));
       return [JOB + operation.name, ...own];
     }

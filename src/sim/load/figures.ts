@@ -68,7 +68,8 @@ function perTask(cpuMs: number | undefined, now: Moment, before: Moment): number
 
 /** The larger of the used shares of cpus and memory. */
 function clusterUse({ master }: Moment): number | undefined {
-  const [cpus, mem] = [master['master/cpus_percent'], master['master/mem_percent']];
+  const cpus = master['master/cpus_percent'];
+  const mem = master['master/mem_percent'];
   return cpus === undefined || mem === undefined ? undefined : Math.max(cpus, mem);
 }
 

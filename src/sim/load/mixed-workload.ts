@@ -206,7 +206,8 @@ function* probes(members: readonly Member[], { warmUpMs }: MixParameters): Gener
 
 /** Merges two sources by time; ends with the first. */
 function* mergeByTime(first: Iterator<TaskBatch>, second: Iterator<TaskBatch>): Generator<TaskBatch> {
-  let [a, b] = [first.next(), second.next()];
+  let a = first.next();
+  let b = second.next();
   for (;;) {
     if (a.done === true) return;
     if (b.done === true || a.value.atMs <= b.value.atMs) {

@@ -54,7 +54,8 @@ function pass(open: () => readonly [JournalReplay, JournalReplay], from: number,
           return { events: number, difference: { number, what: 'state', sides: [[], []], places } };
         }
       }
-      const [a, b] = [replays[0].next(), replays[1].next()];
+      const a = replays[0].next();
+      const b = replays[1].next();
       if (a === null || b === null) return { events: number, difference: null };
       names[0].follow(a);
       names[1].follow(b);

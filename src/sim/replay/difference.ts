@@ -7,7 +7,8 @@ const MAX_LENGTH = 200;
 
 /** Whether two values have the same encoding, as digests compare them. */
 export function areSame(a: unknown, b: unknown): boolean {
-  const [left, right] = [packValue(a), packValue(b)];
+  const left = packValue(a);
+  const right = packValue(b);
   return left.length === right.length && left.every((byte, i) => byte === right[i]);
 }
 

@@ -44,7 +44,8 @@ export interface DigestDifference {
  */
 export function compareDigests(before: readonly string[], now: readonly string[]): DigestDifference | null {
   const rows = (lines: readonly string[]): string[][] => lines.slice(1).map((line) => line.split(' '));
-  const [old, young] = [rows(before), rows(now)];
+  const old = rows(before);
+  const young = rows(now);
   const first = (column: number): number => {
     return old.findIndex((row, i) => young[i] !== undefined && row[column] !== young[i][column]);
   };

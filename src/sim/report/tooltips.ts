@@ -30,7 +30,8 @@ function edgesOf(times: readonly number[]): number[] {
 }
 
 function rangeText(low: number, high: number, unit: Unit): string {
-  const [a, b] = [valueText(low, unit), valueText(high, unit)];
+  const a = valueText(low, unit);
+  const b = valueText(high, unit);
   if (a === b) return a;
   const shown = displayUnit(unit, high);
   // Two values in the same unit show it once: 2–7 ms.
@@ -40,7 +41,8 @@ function rangeText(low: number, high: number, unit: Unit): string {
 function rowText({ series }: Rows, rows: readonly (readonly number[])[], unit: Unit): string {
   const names = series.levels ?? [''];
   const parts = names.map((name, level) => {
-    let [low, high] = [Infinity, -Infinity];
+    let low = Infinity;
+    let high = -Infinity;
     for (const row of rows) {
       low = Math.min(low, row[level + 1]!);
       high = Math.max(high, row[level + 1]!);

@@ -200,7 +200,8 @@ const runTask: Run = (scenario, command) => {
 };
 
 function linksBetween(scenario: Scenario, command: Command): LinkEnd[] {
-  const [a, b] = [argument(command, 0, 'process'), argument(command, 1, 'process')];
+  const a = argument(command, 0, 'process');
+  const b = argument(command, 1, 'process');
   return scenario.network.openLinks().filter((end) => {
     const names = [end.owner.name, end.peer.owner.name];
     return names.includes(a) && names.includes(b);
@@ -209,7 +210,8 @@ function linksBetween(scenario: Scenario, command: Command): LinkEnd[] {
 
 function intercept(action: DeliveryAction): Run {
   return (scenario, command) => {
-    const [from, to] = [argument(command, 0, 'sender'), argument(command, 1, 'receiver')];
+    const from = argument(command, 0, 'sender');
+    const to = argument(command, 1, 'receiver');
     const type = argument(command, 2, 'type');
     scenario.interceptRules.push({ from, to, type, action, left: numberOption(command, 'times', 1, 1) });
   };

@@ -48,7 +48,8 @@ function showFrameworks(scenario: Scenario): string[] {
 function showOffers(scenario: Scenario): string[] {
   const { names } = scenario;
   return [...scenario.cluster.master.state.offers.values()].map((offer) => {
-    const [id, to] = [names.offer(offer.id), names.framework(offer.frameworkId)];
+    const id = names.offer(offer.id);
+    const to = names.framework(offer.frameworkId);
     return `offer ${id} to ${to}: ${names.agent(offer.agentId)} ${printResources(offer.resources)}`;
   });
 }

@@ -33,7 +33,8 @@ export interface SharedCells {
 }
 
 export function cellsOf(shared: SharedArrayBuffer): SharedCells {
-  const [cancelled, kernelId] = [new Int32Array(shared, 0, 1), new Int32Array(shared, 4, 1)];
+  const cancelled = new Int32Array(shared, 0, 1);
+  const kernelId = new Int32Array(shared, 4, 1);
   return { cancelled, kernelId, doneUnits: new Float64Array(shared, 8, 1) };
 }
 

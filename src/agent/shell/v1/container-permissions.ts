@@ -76,7 +76,8 @@ export function mayUse(
 ): boolean {
   if (name.parent === undefined) return access.approves(subject, `${verb}_STANDALONE_CONTAINER`);
   const parent = parentOf(state, name);
-  const [action, id] = [`${verb}_NESTED_CONTAINER` as const, ownerOf(name.parent.value)];
+  const action = `${verb}_NESTED_CONTAINER` as const;
+  const id = ownerOf(name.parent.value);
   if (parent === undefined) return access.approves(subject, action, undefined, id);
   return approvesParent(access, subject, action, parent, id);
 }

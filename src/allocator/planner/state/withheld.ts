@@ -23,7 +23,8 @@ export function updatePromised(cache: PlanCache): void {
   cache.listed = cache.later;
   const promises = cache.later.filter(({ isPromised }) => isPromised);
   if (promises.length === cache.promises.length && promises.every((one, i) => one === cache.promises[i])) return;
-  const [before, now] = [new Set(cache.promises), new Set(promises)];
+  const before = new Set(cache.promises);
+  const now = new Set(promises);
   cache.promises = promises;
   for (const start of before) {
     if (now.has(start)) continue;

@@ -52,7 +52,8 @@ function exists(path: string, hint: string): MeteError {
 
 export function initAuthority({ dir, name, days }: InitFlags, { out }: CommandContext): void {
   const lifetime = DAYS.read(days, '--days');
-  const [cert, key] = [join(dir, FILES.ca), join(dir, AUTHORITY_KEY)];
+  const cert = join(dir, FILES.ca);
+  const key = join(dir, AUTHORITY_KEY);
   const found = [cert, key].find((path) => existsSync(path));
   if (found !== undefined) throw exists(found, 'use it, or another directory with --dir');
   mkdirSync(dir, { recursive: true });
@@ -201,7 +202,8 @@ function keyIn(path: string): string {
 
 /** Writes keys and settings. Only masters get hashes of the passwords, and the key for sessions of the web UI. */
 function writeConfiguration(dir: string, place: string, purpose: Purpose | null, isStrict: boolean): void {
-  const [credentials, sessions] = [join(place, FILES.credentials), join(place, FILES.sessions)];
+  const credentials = join(place, FILES.credentials);
+  const sessions = join(place, FILES.sessions);
   if (purpose === 'agent') for (const path of [credentials, sessions]) rmSync(path, { force: true });
   else {
     write(credentials, hashedCredentials(dir), true);

@@ -39,12 +39,14 @@ function defaultPorts(agents: number, index: number): string {
 /** One of `agents` equal parts of some ports, as `[1-2,5-5]`; the first parts get the rest. */
 function partOf(ranges: Ranges, agents: number, index: number): string {
   const boundOf = (n: number): number => Math.ceil((countRanges(ranges) * n) / agents);
-  const [from, to] = [boundOf(index), boundOf(index + 1)];
+  const from = boundOf(index);
+  const to = boundOf(index + 1);
   const parts: string[] = [];
   let before = 0;
   for (let i = 0; i < ranges.length; i += 2) {
     const [begin = 0, end = 0] = ranges.slice(i, i + 2);
-    const [first, last] = [Math.max(begin, begin + from - before), Math.min(end, begin + to - before - 1)];
+    const first = Math.max(begin, begin + from - before);
+    const last = Math.min(end, begin + to - before - 1);
     if (first <= last) parts.push(`${first}-${last}`);
     before += end - begin + 1;
   }

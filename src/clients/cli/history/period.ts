@@ -15,13 +15,16 @@ const HINT = "write monday, yesterday, march, 2026-03, '2026-03-01 22:00', or 7d
 /** The beginning of the latest day or month of this name, or with `next` 1 of the one after; NaN for other words. */
 function namedTime(word: string, nowMs: number, next: 0 | 1): number {
   const now = new Date(nowMs);
-  const [year, month, date] = [now.getFullYear(), now.getMonth(), now.getDate()];
+  const year = now.getFullYear();
+  const month = now.getMonth();
+  const date = now.getDate();
   const indexIn = (names: readonly string[]): number =>
     names.findIndex((name) => word.length >= 3 && name.startsWith(word));
   if (word === 'now') return nowMs;
   if (word === 'today') return new Date(year, month, date).getTime();
   if (word === 'yesterday') return new Date(year, month, date - 1).getTime();
-  const [namedDay, namedMonth] = [indexIn(DAYS), indexIn(MONTHS)];
+  const namedDay = indexIn(DAYS);
+  const namedMonth = indexIn(MONTHS);
   if (namedDay >= 0) return new Date(year, month, date - ((now.getDay() - namedDay + 7) % 7) + 7 * next).getTime();
   return namedMonth < 0 ? NaN : new Date(year - (namedMonth > month ? 1 : 0) + next, namedMonth).getTime();
 }

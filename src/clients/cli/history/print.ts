@@ -44,7 +44,8 @@ const EXPLANATION_LINES = 3;
 async function requestHistory<T extends PeriodJson>(request: MasterClient, path: string): Promise<T> {
   const response = (await request(`/history/${path}`)) as T;
   if (typeof response.begin === 'number') return response;
-  const [reason, hint] = ['this version of mete keeps no history', 'upgrade the master, or use mete tasks'];
+  const reason = 'this version of mete keeps no history';
+  const hint = 'upgrade the master, or use mete tasks';
   throw new MeteError('NOT_FOUND', { field: 'master', value: undefined, reason, hint });
 }
 

@@ -96,7 +96,8 @@ export async function taskTextOf(request: MasterClient, text: string, isTarget =
   const job = await jobInsteadOfTask(request, text, isTarget);
   if (job === null) return text;
   if (job.count > 1) {
-    const [reason, hint] = [`it has ${job.count} instances`, `select one, such as ${job.name}.0`];
+    const reason = `it has ${job.count} instances`;
+    const hint = `select one, such as ${job.name}.0`;
     throw new MeteError('INVALID_ARGUMENT', { field: 'job', value: text, reason, hint });
   }
   const task = await currentTask(request, job);

@@ -99,7 +99,8 @@ async function findScheduled(
 
 export async function showMaintenance(flags: ClientFlags & { json?: boolean }, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
-  const [windows, status] = [await readWindows(request), await readStatus(request)];
+  const windows = await readWindows(request);
+  const status = await readStatus(request);
   if (flags.json === true) return context.out(JSON.stringify({ windows, status }, null, 2));
   const down = new Set(status.down_machines?.map(keyOf));
   const draining = new Map(status.draining_machines?.map(({ id, statuses = [] }) => [keyOf(id), statuses]));

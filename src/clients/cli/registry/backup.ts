@@ -29,7 +29,8 @@ export function backupOf(registry: Registry, leader: MasterInfo | null, version:
 /** Writes the file atomically. Throws MeteError ALREADY_EXISTS, and file system errors. */
 export function writeBackup(path: string, backup: RegistryBackup, overwrites: boolean): void {
   if (existsSync(path) && !overwrites) {
-    const [reason, hint] = ['the file exists', 'choose another name, or add --force'];
+    const reason = 'the file exists';
+    const hint = 'choose another name, or add --force';
     const detail = { field: 'file', value: path, reason, hint };
     throw new MeteError('ALREADY_EXISTS', detail);
   }

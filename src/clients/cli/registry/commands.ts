@@ -126,7 +126,8 @@ interface Found extends StoredRegistry {
 async function find(location: RegistryLocation): Promise<Found> {
   const image = await location.read();
   if (image !== null) return { ...readRegistry(image.entries, location.name), version: image.version };
-  const [reason, hint] = ['no registry found', 'check --work-dir or --zk'];
+  const reason = 'no registry found';
+  const hint = 'check --work-dir or --zk';
   throw new MeteError('NOT_FOUND', { field: 'registry', value: location.name, reason, hint });
 }
 

@@ -21,7 +21,9 @@ export type Target = { readonly event: number } | { readonly atMs: number } | { 
 
 /** Reads the whole journal, with pauses. */
 export async function measureJournal(reader: JournalReader<MasterEvent>): Promise<JournalExtent> {
-  let [events, startMs, endMs] = [0, 0, 0];
+  let events = 0;
+  let startMs = 0;
+  let endMs = 0;
   let sinceMs = performance.now();
   for (const turn of reader.turns()) {
     if (events === 0) startMs = turn[0]?.at ?? 0;

@@ -68,12 +68,14 @@ export async function replayJournal(path: string, flags: ReplayFlags, context: C
     throw new MeteError('INVALID_ARGUMENT', { field: 'flags', value: given.join(' '), reason, hint });
   }
   if (flags.serve !== true && (flags.ip !== undefined || flags.port !== undefined)) {
-    const [reason, hint] = ['it has no effect without --serve', 'add --serve'];
+    const reason = 'it has no effect without --serve';
+    const hint = 'add --serve';
     const [field, value] = flags.ip === undefined ? ['--port', flags.port] : ['--ip', flags.ip];
     throw new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
   }
   if (flags.every !== undefined && flags.digests === undefined) {
-    const [reason, hint] = ['it has no effect without --digests', 'add --digests FILE'];
+    const reason = 'it has no effect without --digests';
+    const hint = 'add --digests FILE';
     throw new MeteError('INVALID_ARGUMENT', { field: '--every', value: flags.every, reason, hint });
   }
   checkOutputs({ '--export': flags.export, '--digests': flags.digests }, [path]);
@@ -179,7 +181,8 @@ function printComparison(comparison: Comparison, names: readonly [string, string
 
 function engineNamed(name: string): EngineFactory {
   if (name === 'native' || name === 'typescript') return chooseEngine(name).factory;
-  const [reason, hint] = ['unknown engine', 'use native,typescript'];
+  const reason = 'unknown engine';
+  const hint = 'use native,typescript';
   throw new MeteError('INVALID_ARGUMENT', { field: '--diff', value: name, reason, hint });
 }
 

@@ -37,7 +37,8 @@ async function copyDirectory(files: AgentFiles, from: string, to: string, above:
   let count = 0;
   for (const { path: name, mode } of entries) {
     if (['', '.', '..'].includes(name) || (process.platform === 'win32' && /[\\:]/.test(name))) continue;
-    const [source, target] = [`${from}/${name}`, join(to, name)];
+    const source = `${from}/${name}`;
+    const target = join(to, name);
     if (mode.startsWith('d')) count += await copyDirectory(files, source, target, [...above, listing]);
     if (!mode.startsWith('-')) continue;
     await copyFile(files, source, target, mode[3] === 'x');
@@ -48,7 +49,8 @@ async function copyDirectory(files: AgentFiles, from: string, to: string, above:
 
 /** Copies `path` of a sandbox to the same path below `to`, and returns the number of files. Throws MeteError. */
 export async function download(files: AgentFiles, sandbox: string, path: string, to: string): Promise<number> {
-  const [source, target] = [posix.join(sandbox, path), join(to, path)];
+  const source = posix.join(sandbox, path);
+  const target = join(to, path);
   try {
     if (path !== '' && (await files.size(source)) !== null) {
       await copyFile(files, source, target, false);
@@ -57,9 +59,11 @@ export async function download(files: AgentFiles, sandbox: string, path: string,
     if ((await files.list(source)) !== null) return await copyDirectory(files, source, target, []);
   } catch (cause) {
     if (cause instanceof MeteError) throw cause;
-    const [reason, hint] = [(cause as Error).message, 'give a directory that you can write to'];
+    const reason = (cause as Error).message;
+    const hint = 'give a directory that you can write to';
     throw new MeteError('INVALID_ARGUMENT', { field: '--download', value: to, reason, hint, cause });
   }
-  const [reason, hint] = ['no such file or directory', 'mete files lists the sandbox'];
+  const reason = 'no such file or directory';
+  const hint = 'mete files lists the sandbox';
   throw new MeteError('NOT_FOUND', { field: 'path', value: path, reason, hint });
 }

@@ -39,7 +39,8 @@ async function downloadAll(
   const access = accessOf(flags, context);
   const isArray = (count ?? 1) > 1;
   const queue = tasks.values();
-  let [fileCount, done] = [0, 0];
+  let fileCount = 0;
+  let done = 0;
   const work = async (): Promise<void> => {
     for (const task of queue) {
       try {

@@ -140,7 +140,8 @@ export interface Runs {
 }
 
 function noPreviousRun(text: string): MeteError {
-  const [reason, hint] = ['no earlier run is known', `mete history ${printableCell(text)} lists its runs`];
+  const reason = 'no earlier run is known';
+  const hint = `mete history ${printableCell(text)} lists its runs`;
   return new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
 }
 

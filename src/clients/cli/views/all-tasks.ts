@@ -15,7 +15,10 @@ export const BATCH = 10_000;
 const HEAD = /^\{"total":(\d+),"tasks":\[/;
 const MAX_HEAD = 64;
 
-const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const OPEN = 0x7b;
+const CLOSE = 0x7d;
 
 /** Finds the objects of a list in text that arrives in pieces. */
 class ObjectSplitter {
@@ -69,7 +72,8 @@ async function openStream(chunks: AsyncIterable<Uint8Array>): Promise<TaskStream
     const { value, done } = (await iterator.next()) as IteratorResult<Uint8Array, undefined>;
     if (done === true || text.length > MAX_HEAD) {
       await iterator.return?.();
-      const [reason, hint] = ['the response has no list of tasks', 'check the version of the master: mete state'];
+      const reason = 'the response has no list of tasks';
+      const hint = 'check the version of the master: mete state';
       throw new MeteError('INVALID_MESSAGE', { field: 'master', value: text.slice(0, 80), reason, hint });
     }
     text += decoder.decode(value, { stream: true });

@@ -103,7 +103,8 @@ export async function listTasks(request: MasterClient, filters: TaskFilters): Pr
   const lists = await Promise.all(LISTS.map((list) => searchTasks(request, list, parameters, limit)));
   const tasks = lists.flatMap((list) => list.tasks).filter((task) => matches(parameters, task));
   tasks.sort((a, b) => {
-    const [first, second] = [sortKey(a), sortKey(b)];
+    const first = sortKey(a);
+    const second = sortKey(b);
     return first === second ? 0 : second - first;
   });
   const awaited = lists.at(-1)?.awaited_agents;

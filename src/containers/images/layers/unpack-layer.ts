@@ -105,7 +105,8 @@ interface Deletions {
 /** Whether the entry is a deletion, which is recorded, or other metadata. */
 function recordDeletion({ name }: TarHeader, tree: LayerTree, { paths, opaque }: Deletions): boolean {
   const slash = name.lastIndexOf('/') + 1;
-  const [directory, base] = [name.slice(0, slash), name.slice(slash)];
+  const directory = name.slice(0, slash);
+  const base = name.slice(slash);
   if (!base.startsWith(DELETION)) return `/${name}`.includes(`/${AUFS}`);
   if (base === OPAQUE) opaque.push(tree.placeDirectory(directory));
   else if (!base.startsWith(AUFS)) paths.push(tree.placeIn(directory, base.slice(DELETION.length)));

@@ -20,7 +20,8 @@ function sharing(task: Fields, before: Fields): TaskInfo {
   if (!isPlain(task)) return task;
   let shared: Record<string, unknown> | undefined;
   for (const name in task) {
-    const [value, other] = [task[name], before[name]];
+    const value = task[name];
+    const other = before[name];
     if (typeof value !== 'object' || value === other || !isEqual(value, other, 0)) continue;
     (shared ??= { ...task })[name] = other;
   }

@@ -179,7 +179,8 @@ class ClusterCopy {
   addEnded(tasks: readonly Task[], areAll: boolean, nowMs: number): void {
     const sinceMs = areAll ? -Infinity : (endOf(tasks[0]) ?? -Infinity);
     for (const task of tasks) {
-      const [startMs, endMs] = [startOf(task), endOf(task)];
+      const startMs = startOf(task);
+      const endMs = endOf(task);
       if (startMs === null || endMs === null || endMs < startMs) continue;
       const lengths = this.lengthsOf(task.framework, task.role, this.sizeOf(task.resources));
       lengths.observe(Math.max(0, sinceMs - startMs), endMs - startMs, true);
@@ -240,7 +241,8 @@ class ClusterCopy {
       return { unreserved: Float64Array.from(unreserved), reserved: Float64Array.from(reserved) };
     };
     const { kinds, names, agents, tasks, clients, shares } = this;
-    const [free, empty] = [sizeOf(this.free), sizeOf(this.empty)];
+    const free = sizeOf(this.free);
+    const empty = sizeOf(this.empty);
     return { kinds, names, agents, tasks, clients, shares, free, empty, endedTasks: this.allLengths.ended };
   }
 

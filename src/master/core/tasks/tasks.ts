@@ -151,7 +151,8 @@ export function withStatus(statuses: Task['statuses'], recorded: RecordedStatus)
  * are released although earlier statuses are still being delivered.
  */
 export function updateTask(state: MasterState, task: Task, status: TaskStatus, latestState?: TaskState): void {
-  const [before, next] = [task.state, latestState ?? status.state];
+  const before = task.state;
+  const next = latestState ?? status.state;
   setState(state, task, next);
   taskUpdated(state, task, status);
   task.statuses = withStatus(task.statuses, recordedStatus(status));

@@ -119,7 +119,8 @@ export function validateUpdateFramework(old: FrameworkInfo, next: FrameworkInfo)
   const refusal = validatePrincipal(old, next);
   if (refusal !== null) return refusal;
   if (next.user !== old.user) return changeRefusal('user', old.user, next.user);
-  const [before, after] = [old.checkpoint ?? false, next.checkpoint ?? false];
+  const before = old.checkpoint ?? false;
+  const after = next.checkpoint ?? false;
   return before === after ? null : changeRefusal('checkpoint', String(before), String(after));
 }
 

@@ -70,9 +70,11 @@ function validateReservationUpdate(target: readonly Resource[], source: readonly
   if (ofSource !== null) return `Invalid source: ${ofSource}`;
   const ofTarget = validateSameReservations(target);
   if (ofTarget !== null) return `Invalid resources: ${ofTarget}`;
-  const [from, to] = [toResources(source), toResources(target)];
+  const from = toResources(source);
+  const to = toResources(target);
   if (typeof from === 'string' || typeof to === 'string') return typeof from === 'string' ? from : (to as string);
-  const [before, after] = [toUnreserved(from), toUnreserved(to)];
+  const before = toUnreserved(from);
+  const after = toUnreserved(to);
   if (before.equals(after)) return null;
   const both = `${printResources(before)} vs. ${printResources(after)}`;
   return `Source and target resources should refer to identical resource quantities: ${both}`;

@@ -127,7 +127,8 @@ function validateOlderForm(role: string | undefined, older: Resource['reservatio
     return `${wrong}'Resource.role' and 'Resource.reservation' must either be both set or both not set ${only} DYNAMIC`;
   }
   if (older === undefined) return null;
-  const [principal, expected] = [older.principal ?? '', layer.principal ?? ''];
+  const principal = older.principal ?? '';
+  const expected = layer.principal ?? '';
   if (principal !== expected) {
     const match = `does not match the principal '${expected}' in 'Resource.reservations'`;
     return `${wrong}'Resource.reservation.principal' field with '${principal}' ${match}`;

@@ -31,9 +31,11 @@ export function validateGrowVolume({ volume, addition }: Grow, context: Context)
 
 /** Whether the addition can be merged with the disk of the volume: both are the same divisible resource. */
 function canTakeIn(volume: Grow['volume'], addition: Grow['addition']): boolean {
-  const [ofVolume, ofAddition] = [toResources([volume]), toResources([addition])];
+  const ofVolume = toResources([volume]);
+  const ofAddition = toResources([addition]);
   if (typeof ofVolume === 'string' || typeof ofAddition === 'string') return false;
-  const [lot, added] = [ofVolume.lots[0], ofAddition.lots[0]];
+  const lot = ofVolume.lots[0];
+  const added = ofAddition.lots[0];
   if (lot === undefined || added === undefined || !added.descriptor.divisible) return false;
   return compareLots(toPlainDisk(lot), added) === 0;
 }

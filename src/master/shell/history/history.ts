@@ -106,7 +106,8 @@ export class TaskHistory {
       return await this.inTurn(() => this.readNow(begin, isWanted));
     } catch (cause) {
       if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
-      const [reason, hint] = [`it cannot be read: ${cause.message}`, 'check the directory on the master'];
+      const reason = `it cannot be read: ${cause.message}`;
+      const hint = 'check the directory on the master';
       const value = this.options.directory;
       throw new MeteError('UNAVAILABLE', { field: '--history-dir', value, reason, hint, cause });
     } finally {

@@ -171,6 +171,7 @@ export function detached(text: string): string {
 /** A record that stays valid after its block has been read. */
 export function copyOf(record: HistoryRecord): HistoryRecord {
   const { owner, agent, amounts, startMs, endMs, state, reason, message, tasks, isLost } = record;
-  const [id, name] = [detached(record.id), detached(record.name)];
+  const id = detached(record.id);
+  const name = detached(record.name);
   return { id, name, owner, agent, amounts, startMs, endMs, state, reason, message, tasks, isLost };
 }

@@ -35,7 +35,8 @@ const SHARED = ['since', 'until', 'name', 'job', 'role', 'user', 'framework', 'a
 /** Until the year 5138: milliseconds by mistake are out of range. */
 const SECONDS = number({ min: 0, max: 1e11 });
 const STATE = oneOf(Object.keys(TASK_STATES));
-const [LISTED_TASKS, MAX_TASKS] = [100, 10_000];
+const LISTED_TASKS = 100;
+const MAX_TASKS = 10_000;
 const MAX_SLOTS = 100;
 
 /** The latest gaps in a response. */

@@ -154,7 +154,8 @@ export class HistoryStore {
     while (mayAct()) {
       const closed = this.files.filter((file) => file !== this.current);
       const totals = closed.filter(({ kind }) => kind === 'totals');
-      const [oldest, oldestTasks] = [closed[0], closed[totals.length]];
+      const oldest = closed[0];
+      const oldestTasks = closed[totals.length];
       if (oldest === undefined) return;
       // The latest totals stay: they show which records are gone.
       const hasManyTotals = totals.length > 1 && sizeOf(totals) > maxBytes * TOTALS_PART;

@@ -38,7 +38,8 @@ export function createBacklog(): Backlog {
 
 /** The place behind all batches that have a higher priority, or the same and were not submitted later. */
 function placeOf({ waiting }: Backlog, { priority = 0, atMs }: TaskBatch): number {
-  let [low, high] = [0, waiting.length];
+  let low = 0;
+  let high = waiting.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const other = waiting[middle]!;
@@ -140,7 +141,9 @@ export function jobFor({ waiting }: Backlog, offers: readonly OfferMessage[]): W
   const offered = offers.map(offeredBy);
   const sumOf = (kind: keyof MilliNeeds): number =>
     offered.reduce((sum, own) => own[kind].reduce((all, { leftMilli }) => all + leftMilli, sum), 0);
-  const [cpus, mem, gpus] = [sumOf('cpus'), sumOf('mem'), sumOf('gpus')];
+  const cpus = sumOf('cpus');
+  const mem = sumOf('mem');
+  const gpus = sumOf('gpus');
   const found = waiting.find(({ batch, needs, left }) => {
     if (!isGang(batch) || needs.cpus * left !== cpus || needs.mem * left !== mem || needs.gpus * left !== gpus) {
       return false;

@@ -123,7 +123,8 @@ async function submitModule(
   context: CommandContext,
 ): Promise<number | Refusal> {
   const { config, fields, isDetached } = given;
-  const [code, inputs] = [module.code === null ? [] : [module.code], module.inputs ?? []];
+  const code = module.code === null ? [] : [module.code];
+  const inputs = module.inputs ?? [];
   const isAsked = Object.keys(fields).length > 0;
   // Masters of earlier releases give a driver no token.
   const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;

@@ -125,6 +125,7 @@ export async function runModuleDriver(words: readonly string[], context: Command
   const path = builtInModules().includes(module) ? module : resolve(module);
   const environment = { METE_FAILOVER_TIMEOUT: `${DRIVER_FAILOVER_SECONDS}secs`, ...context.environment };
   const end = args.indexOf(END_OF_FLAGS);
-  const [leading, rest] = [args.slice(0, Math.max(0, end)), args.slice(end + 1)];
+  const leading = args.slice(0, Math.max(0, end));
+  const rest = args.slice(end + 1);
   return context.run!(['run', ...leading, path, ...(await listedInputs()), ...rest], { ...context, environment });
 }

@@ -46,7 +46,8 @@ export async function submitWithInputs(
     await writeFile(path, JSON.stringify({ inputs, source: server.urlOf('/') } satisfies InputList));
     const offered = await offerJob(fields, [...code, packed(path, INPUT_LIST_FILE)], client);
     if ('refusal' in offered) return offered;
-    const [{ name }, { request }] = [offered, client];
+    const { name } = offered;
+    const { request } = client;
     const printProgress = progressPrinter(request, context);
     const until = (job: JobView): boolean => {
       if (isCopied || job.state === 'SUCCEEDED') return true;

@@ -92,7 +92,8 @@ function planLines(plan: AppliedJob, given: JobSpec, context: CommandContext): s
 
 async function confirm(context: CommandContext): Promise<boolean> {
   if (!context.terminal.isTerminal || !process.stdin.isTTY) {
-    const [reason, hint] = ['it cannot ask without a terminal', 'add --yes, or --dry-run to see the changes'];
+    const reason = 'it cannot ask without a terminal';
+    const hint = 'add --yes, or --dry-run to see the changes';
     throw new MeteError('INVALID_ARGUMENT', { field: '--yes', value: undefined, reason, hint });
   }
   const lines = createInterface({ input: process.stdin, output: process.stderr });

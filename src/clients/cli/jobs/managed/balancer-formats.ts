@@ -35,7 +35,8 @@ function backendsOf(service: ListedService, addresses: Addresses): Backend[] {
   return portNamesOf(service).map((portName) => ({
     name: `${service.name}.${portName}.mete`,
     servers: service.instances.flatMap(({ index, hostname, ports }) => {
-      const [ip, port] = [addresses.get(hostname) ?? '', ports[portName]];
+      const ip = addresses.get(hostname) ?? '';
+      const port = ports[portName];
       return isAddress(ip, port) ? [{ name: `${service.name}.${Number(index)}`, address: hostPort(ip, port) }] : [];
     }),
   }));

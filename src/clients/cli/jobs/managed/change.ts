@@ -30,7 +30,8 @@ async function explainMissing(error: unknown, request: MasterClient, name: strin
     (why: unknown) => why instanceof MeteError && why.code === 'INVALID_ARGUMENT', // there are several
   );
   if (!isOther) return error;
-  const [reason, hint] = ['it is a task or framework, not a job', `mete kill ${name} ends it`];
+  const reason = 'it is a task or framework, not a job';
+  const hint = `mete kill ${name} ends it`;
   return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
 }
 
@@ -174,7 +175,8 @@ export async function waitForJobs(
       return ended.map(exitCodeOf).find((code) => code !== ExitCode.OK) ?? ExitCode.OK;
     } catch (error) {
       if (deadline?.aborted !== true) throw error;
-      const [reason, hint] = ['not all jobs have reached their state in this time', 'mete jobs shows them'];
+      const reason = 'not all jobs have reached their state in this time';
+      const hint = 'mete jobs shows them';
       throw new MeteError('TIMED_OUT', { field: '--timeout', value: `${timeout}ms`, reason, hint });
     }
   });

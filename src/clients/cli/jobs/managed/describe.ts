@@ -34,7 +34,8 @@ function shownValue(spec: JobSpec | null, field: string): unknown {
 /** One line for each field that differs. */
 export function changeLines(before: JobSpec | null, after: JobSpec, fields: readonly string[]): string[] {
   return fields.map((name) => {
-    const [old, next] = [valueText(shownValue(before, name)), valueText(shownValue(after, name))];
+    const old = valueText(shownValue(before, name));
+    const next = valueText(shownValue(after, name));
     const change = before === null ? next : old === next ? 'values change' : `${old} → ${next}`;
     return `  ${name}: ${printableCell(change)}`;
   });

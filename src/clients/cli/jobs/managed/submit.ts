@@ -52,7 +52,8 @@ export interface JobClient {
 export async function connectJobs(config: ClientSettings, { environment, err }: CommandContext): Promise<JobClient> {
   const warn = (text: string): void => err(`mete: ${text}`);
   const masters = config.master ?? parseMasters([DEFAULT_MASTER]);
-  const [credential, tls] = [credentialOfClient(config, warn), tlsOfClient(config, environment, warn)];
+  const credential = credentialOfClient(config, warn);
+  const tls = tlsOfClient(config, environment, warn);
   await reachMaster(masters, config.connectTimeoutMs);
   return { request: clientFor(masters, credential, tls), access: { credential, tls } };
 }

@@ -39,7 +39,8 @@ export function agentsText(agents: number, total: number): string {
 
 function untilText({ firstMs, lastMs }: Obstacle, nowMs: number): string {
   if (firstMs === null || lastMs === null) return '';
-  const [first, last] = [timeLeft(nowMs, firstMs), timeLeft(nowMs, lastMs)];
+  const first = timeLeft(nowMs, firstMs);
+  const last = timeLeft(nowMs, lastMs);
   return first === last ? ` for another ${first}` : ` for another ${first} to ${last}`;
 }
 
