@@ -133,11 +133,13 @@ function entryOf(name, node) {
   return [`### ${name}`, prose, body].filter(Boolean).join('\n\n');
 }
 
-/** The exports that are not deprecated, and the options that they name. @param {string} module */
+/** The exports that are not deprecated, and the options that they name or extend. @param {string} module */
 function entriesOf(module) {
   const entries = new Map([...exportsOf(fileAt(module))].filter(([, node]) => !/@deprecated/.test(commentOf(node))));
-  for (const node of [...entries.values()].filter(ts.isTypeAliasDeclaration)) {
-    for (const name of node.type.getText().match(/\b[A-Z]\w+Options\b/g) ?? []) {
+  for (const node of [...entries.values()]) {
+    const bases = ts.isInterfaceDeclaration(node) ? (node.heritageClauses ?? []) : [];
+    const named = ts.isTypeAliasDeclaration(node) ? node.type.getText() : bases.map((base) => base.getText()).join();
+    for (const name of named.match(/\b[A-Z]\w+Options\b/g) ?? []) {
       const declared = lookUp(node.getSourceFile(), name);
       if (declared !== undefined && !entries.has(name)) entries.set(name, declared);
     }
