@@ -80,7 +80,7 @@ test(`in ${RUNS} random workloads all work ends, and no job is preempted twice f
 
 test(`${RUNS} runs with random faults and preemption violate no invariant`, () => {
   let preempted = 0;
-  const options = { firstSeed: 1, runs: RUNS, engine, planOf: createPreemptionPlay };
+  const options = { firstSeed: 1, runs: RUNS, engine, playOf: createPreemptionPlay };
   const { breach } = runSeeds({ ...options, progress: (_, run) => (preempted += run.preempted) });
   assert.equal(breach && describeBreach(breach), null);
   assert.ok(preempted > 0);
