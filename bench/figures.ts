@@ -1,7 +1,7 @@
 /**
  * `npm run figures [-- WORD]`: measures the figures of docs/performance.md on this machine. It runs each command of the
- * page's console blocks, or those that contain WORD, and replaces the output below it. An image after the block of a
- * benchmark is drawn again.
+ * page's console blocks, or those that contain WORD (`=WORD`: that are WORD), and replaces the output below it. An
+ * image after the block of a benchmark is drawn again.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -61,7 +61,7 @@ const { cpu, cpus, system } = describeMachine();
 const speed = `it sorts 500,000 random doubles in ${Math.round(calibrate().sort500kMs)} ms`;
 const machine = `Machine: ${cpus} × ${cpu}, ${system}, Node ${process.version}; ${speed}.`;
 for (const [block, line = '', title, image] of readFileSync(PAGE, 'utf8').matchAll(BLOCK)) {
-  if (!line.includes(word)) continue;
+  if (word.startsWith('=') ? line !== word.slice(1) : !line.includes(word)) continue;
   console.error(`mete ${line}`);
   const measured = measure(line, title, image);
   // Written after each command, so that a later failure loses nothing.

@@ -70,7 +70,7 @@ function endTests(kind: string, cluster: () => Cluster): void {
   });
 
   test(`${kind}: the first and the last progress of each call arrive before its result`, async () => {
-    const counts: RemoteCall<number, void> = (from, { progress }) => [1, 2, 3].forEach((n) => progress(from + n));
+    const counts: RemoteCall<number, void> = (from, call) => [1, 2, 3].forEach((n) => call.progress(from + n));
     const starts = Array.from({ length: 30 }, (_, i) => 10 * i);
     await Promise.all(starts.map(async (from) => {
       const seen: number[] = [];
