@@ -27,8 +27,8 @@ const FOR_JOBS: ReadonlySet<string> = new Set([
   'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services',
 ]);
 
-/** The built-in jobs; others are files. */
-const JOBS: readonly Candidate[] = [{ value: 'pi' }, { value: 'wordcount' }];
+/** The built-in modules; others are files. */
+const MODULES: readonly Candidate[] = [{ value: 'pi' }, { value: 'wordcount' }];
 
 /** Forms of values that look like a list of words, and are none. */
 const TYPES = /\b(?:path|file|time|duration|name|n)\b/;
@@ -41,7 +41,7 @@ async function valuesOf(
   context: CommandContext,
 ): Promise<Candidates> {
   if (/^(?:path|file)\b/.test(form)) return 'files';
-  if (form === 'job') return JOBS.some(({ value }) => value.startsWith(current)) ? JOBS : 'files';
+  if (form === 'module') return MODULES.some(({ value }) => value.startsWith(current)) ? MODULES : 'files';
   const words = form.replace(/\.\.\.$/, '').split('|');
   if (words.includes('context')) {
     const { contexts } = readContexts(context.environment);
