@@ -22,6 +22,8 @@ struct Command {
   uint64_t startTicks = 0;
   /** Recovered after a crash: neither it nor its orphans are children of this process. */
   bool isAdopted = false;
+  /** A former launcher has started it, before a crash or an upgrade. The ids of its outputs are unknown. */
+  bool isTakenOver = false;
   /** The pidfd of an adopted process; -1: none. */
   int handle = -1;
   bool hasEnded = false;

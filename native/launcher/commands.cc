@@ -45,6 +45,7 @@ void Launcher::recover() {
 
 /** After an upgrade commands are still children of this process; after a crash they are adopted. */
 void Launcher::takeOver(Command& command) {
+  command.isTakenOver = true;
   if (!command.pidFile.empty()) {
     // It may be incomplete.
     command.pidFile.clear();
@@ -145,7 +146,7 @@ void Launcher::findUnobservedEnds() {
 }
 
 void Launcher::copyOutput(Command& command) {
-  if (command.isAdopted) outputs_->drainAll();
+  if (command.isTakenOver) outputs_->drainAll();
   else outputs_->drain(command.outputs);
   command.missing += outputs_->takeMissing(command.outputs);
 }
