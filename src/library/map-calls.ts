@@ -63,7 +63,7 @@ export async function* mapCalls<A, R>(
     signal && onAbort(signal, () => stop.abort(signal.reason)),
     ...[signal, closed, left].map((each) => each && onAbort(each, () => wake())),
   ];
-  /** A call has failed, so nobody will read the results of further items. */
+  /** A call has failed, so the results of further items are not needed. */
   let hasFailed = false;
   const parts = new Set<Part<R>>();
   const start = (item: A): void => {

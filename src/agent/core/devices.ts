@@ -164,7 +164,7 @@ function holderFields(holder: DeviceHolder | undefined): Partial<DeviceReport> {
   return { frameworkId: holder.framework.id, executorId: holder.id };
 }
 
-/** Tells the master the devices with their holders, and the resources without the lost devices. */
+/** Reports the devices and their holders to the master, and the resources without the lost devices. */
 function report(state: AgentState, effects: Effects): void {
   const { all, holders } = state.devices;
   const own = all.filter(({ isWithheld }) => isWithheld !== true);

@@ -64,7 +64,7 @@ export class OfferFilters {
     this.program.setRefused(this.record(client, agent.index, resources, deadlineMs, generation), client.index, true);
   }
 
-  /** As `add`, for the agent with this number. Returns the refusal; the caller tells the engine of the client. */
+  /** As `add`, for the agent with this number. Returns the refusal; the caller sends the client to the engine. */
   record(client: FilteringClient, agent: number, resources: Resources, deadlineMs: number, generation: number): number {
     let refusal = this.refusals.find(agent, resources);
     if (refusal < 0) {

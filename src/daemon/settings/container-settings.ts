@@ -80,7 +80,7 @@ export const CONTAINER_SETTINGS = {
   gpuKind: setting(TEXT, 'nvidia.com/gpu', 'kind of CDI devices to offer as gpus; read from /etc/cdi and /var/run/cdi'),
   gpuVariable: optional(
     VARIABLE_NAME,
-    'variable that tells tasks their GPUs; default: CUDA_VISIBLE_DEVICES for NVIDIA, ROCR_VISIBLE_DEVICES for AMD',
+    'variable that lists the GPUs of a task; default: CUDA_VISIBLE_DEVICES for NVIDIA, ROCR_VISIBLE_DEVICES for AMD',
   ),
   gpuUuids: setting(FLAG, false, 'tell tasks the UUIDs of their GPUs instead of numbers'),
   effectiveCapabilities: setting(

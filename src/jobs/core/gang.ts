@@ -95,7 +95,7 @@ export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, 
   return ranks.length === waiting.length ? ranks : null;
 }
 
-/** What a rank is told about the others: in mete's variables, and in those of PyTorch and its `torchrun`. */
+/** The environment of a rank: mete's variables, and those of PyTorch and its `torchrun`. */
 export function gangVariables(ranks: readonly Rank[]): (index: number) => Record<string, string> {
   const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
   const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');

@@ -34,7 +34,7 @@ export interface StandaloneOptions {
   /** Null: resources are not enforced. */
   readonly cgroups: Cgroups | null;
   readonly devices: DeviceState;
-  /** Tells the core which devices a container has. */
+  /** Reports the devices of a container to the core. */
   readonly holdDevices: (containerId: string, ids: readonly string[]) => void;
   readonly secrets: { readonly resolve: ResolveSecret; readonly files: SecretFiles };
 }

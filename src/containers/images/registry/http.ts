@@ -118,7 +118,7 @@ class Client implements RegistryHttp {
     } catch (error) {
       signal.throwIfAborted();
       if (isPlainServer(error)) return plain;
-      // HTTPS may take another route than HTTP, or the proxy may refuse the tunnel. Then only a response tells.
+      // HTTPS may take another route than HTTP, or the proxy may refuse the tunnel. Only a response decides then.
       const status = proxyFor(plain) === null ? undefined : await statusAt(plain).catch(() => undefined);
       if (status === 200 || status === 401 || status === 404) return plain;
       throw error;

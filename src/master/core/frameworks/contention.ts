@@ -1,5 +1,5 @@
 /**
- * Tells the frameworks that hold leases whether other frameworks wait with a stated demand. They then return their
+ * Notifies frameworks that hold leases whether other frameworks wait with a stated demand. They then return their
  * leases and idle executors early. The master enforces nothing: preemption does that.
  */
 import { labelValue } from '../../../protocol/messages/preemption-labels.js';
