@@ -8,6 +8,7 @@
  */
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { lastIndexLabel, MAX_RANGE_INDICES, rangeIdsOf, SUCCESS, succeededIn } from '../../protocol/messages/ranges.js';
+import { TASK_FIELDS } from '../../protocol/messages/task-spec.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import type { StoredInstance } from '../../protocol/stored/jobs.js';
@@ -25,23 +26,29 @@ const TARGET_MS = 150;
 /** A shorter timeout could expire before the range is split. */
 const MIN_TIMEOUT_MS = 1000;
 
-/** The fields whose meaning is the same in a range. With any other field each index has its own task. */
-const RANGE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'name', 'command', 'args', 'count', 'restart', 'retries', 'unreachable', 'after', 'schedule', 'timezone',
-  'concurrencyPolicy', 'startingDeadline', 'killTimeout', 'resources', 'env', 'secrets', 'files', 'stdin',
-  'constraints', 'maxPerAgent', 'role', 'priority', 'preemptible', 'minRuntime', 'user', 'timeout', 'notify', 'labels',
-  'suspend', 'gpuModel',
+/** The fields of a job, not of its tasks, that mean the same in a range. With any other each index has its own task. */
+const JOB_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
+  'name', 'count', 'restart', 'retries', 'unreachable', 'after', 'schedule', 'timezone', 'concurrencyPolicy',
+  'startingDeadline', 'maxPerAgent', 'notify', 'suspend',
+]);
+
+/** The parts of a TaskInfo that an agent applies to each index of a range. Containers and checks are not among them. */
+const TASK_PARTS: ReadonlySet<string> = new Set<keyof TaskInfo>([
+  'name', 'taskId', 'agentId', 'resources', 'command', 'maxCompletionTimeMs', 'killPolicy', 'labels',
 ]);
 
 /** The variables that the agent sets for each index. */
 const INDEX_VARIABLES = ['METE_INDEX', 'MESOS_TASK_ID', 'MESOS_SANDBOX', 'MESOS_DIRECTORY', 'PWD'];
 
-function mayUseRanges(spec: JobSpec): boolean {
+function mayUseRanges(spec: JobSpec, task: TaskInfo): boolean {
   const { env = {}, secrets = {}, files = [], resources = {}, timeout } = spec;
   return (
     countOf(spec) >= MIN_RANGE_COUNT &&
     !isService(spec) &&
-    Object.keys(spec).every((field) => RANGE_FIELDS.has(field)) &&
+    Object.keys(spec).every((field) => JOB_FIELDS.has(field) || Object.hasOwn(TASK_FIELDS, field)) &&
+    Object.keys(task).every((part) => TASK_PARTS.has(part)) &&
+    // The plan counts on the duration of one index.
+    spec.duration === undefined &&
     !INDEX_VARIABLES.some((name) => Object.hasOwn(env, name) || Object.hasOwn(secrets, name)) &&
     // Each index fetches its own, and has its own quota.
     files.every(({ url }) => url === undefined) &&
@@ -54,7 +61,7 @@ function mayUseRanges(spec: JobSpec): boolean {
 export function withRange(state: ControllerState, leader: Instance, task: TaskInfo): TaskInfo {
   const { job, index, revision } = leader;
   const { rangeSize = 1 } = job;
-  if (rangeSize === 1 || !mayUseRanges(job.stored.spec)) return task;
+  if (rangeSize === 1 || !mayUseRanges(job.stored.spec, task)) return task;
   const followers: Instance[] = [];
   while (followers.length < rangeSize - 1) {
     const next = job.instances.get(index + followers.length + 1);
