@@ -23,6 +23,9 @@ export interface RunView {
 
 export interface JobSummary {
   readonly name: string;
+  /** Unique in the cluster; 0 or absent if an older master has accepted the job. */
+  readonly number?: number;
+  readonly display_name?: string | null;
   readonly state: JobState;
   readonly role: string;
   readonly principal: string | null;

@@ -10,7 +10,12 @@ import { amend, type ControllerState, isBetweenRuns, isOver, type Job, lastRunOf
 
 type Condition = NonNullable<JobSpec['after']>[string];
 
-const VERBS: Readonly<Record<Condition, string>> = { succeeded: 'succeed', failed: 'fail', ended: 'end' };
+const VERBS: Readonly<Record<Condition, string>> = {
+  succeeded: 'succeed',
+  failed: 'fail',
+  ended: 'end',
+  started: 'start',
+};
 
 export function predecessorsOf({ after = {} }: JobSpec): string[] {
   return Object.keys(after);

@@ -5,6 +5,7 @@
  */
 import type { Type } from 'typebox';
 import { flag, integer, map, object, oneOf, optional, since, text } from '../schema/schema.js';
+import { SIGNAL_TARGETS, SIGNALS } from './task-signals.js';
 import { TASK_FIELDS } from './task-spec.js';
 
 /** The name of the frameworks that run jobs. */
@@ -12,7 +13,7 @@ export const JOBS_FRAMEWORK = 'mete jobs';
 
 export const RESTART_POLICIES = ['never', 'on-failure', 'always'] as const;
 export const UNREACHABLE_POLICIES = ['replace', 'wait'] as const;
-export const AFTER_STATES = ['succeeded', 'failed', 'ended'] as const;
+export const AFTER_STATES = ['succeeded', 'failed', 'ended', 'started'] as const;
 export const CONCURRENCY_POLICIES = ['forbid', 'replace'] as const;
 export const NOTIFY_EVENTS = ['end', 'failure'] as const;
 
@@ -43,6 +44,34 @@ const notify = object(
   'Webhook.',
 );
 
+const warning = object(
+  {
+    signal: oneOf(SIGNALS, 'Signal that the command gets before its time limit, and when it is preempted.'),
+    before: optional(text('How long before the time limit; default: `1mins`.')),
+    target: optional(
+      oneOf(SIGNAL_TARGETS, '`command` (default): its first process; `steps`: those with `METE_STEP`; or `all`.'),
+    ),
+  },
+  'A signal before the end, so that the command can save its state.',
+);
+
+/** Fields for commands that work on shared files (docs/run/batch-jobs.md). */
+const BATCH_FIELDS = {
+  displayName: since(4, optional(text('Any text by which users find the job; other jobs may have the same.'))),
+  script: since(4, optional(text('Instead of `command`: the text of a script. `args` are its arguments.'))),
+  stdout: since(4, optional(text('File for the output, such as `out-%j.log`; default: `stdout` in the sandbox.'))),
+  stderr: since(4, optional(text('File for standard error; default: that of `stdout`.'))),
+  append: since(4, optional(flag('Append to the files of `stdout` and `stderr`; default: truncate them.'))),
+  envPatterns: since(4, optional(map(text('Pattern.'), 'Environment variables with patterns as in `stdout`.'))),
+  indices: since(4, optional(text('Instead of `count`: the indices of the instances, such as `1,3,10-20:2`.'))),
+  exclusive: since(4, optional(flag('An instance gets all cpus and GPUs of its agent that services leave.'))),
+  warning: since(4, optional(warning)),
+  hold: since(4, optional(flag('No instance starts until the job is released.'))),
+  notBefore: since(4, optional(text('No instance starts before this time, such as `2030-01-31T22:00:00Z`.'))),
+  requeue: since(4, optional(flag('Whether an instance that is preempted or lost starts again; default: true.'))),
+  firstOnly: since(4, optional(flag('With `gang`: only instance 0 runs the command; the others hold resources.'))),
+};
+
 export const jobSpec = object(
   {
     name: text('Name: letters, digits, `-` and `_`, at most 63 characters.'),
@@ -72,8 +101,8 @@ export const jobSpec = object(
     ),
     after: optional(
       map(
-        oneOf(AFTER_STATES, 'How the other job must have ended.'),
-        'Jobs that must end before, by name: `succeeded`, `failed`, or `ended` in either way.',
+        oneOf(AFTER_STATES, 'How the other job must have ended.', undefined, { started: { since: 4 } }),
+        'Jobs to wait for, by name or number: until they have `succeeded`, `failed`, `ended` or `started`.',
       ),
     ),
     schedule: optional(text('When it runs, as in crontab: `0 2 * * *` or `@daily`.')),
@@ -97,6 +126,7 @@ export const jobSpec = object(
     volume: since(4, optional(volume)),
     maxPerAgent: optional(integer('At most so many instances run on one agent; default: no limit.')),
     notify: optional(notify),
+    ...BATCH_FIELDS,
   },
   'A job.',
 );

@@ -50,9 +50,12 @@ export const TASK_FIELDS = {
   secrets: optional(map(text('Name of a secret.'), 'Environment variables from secrets of the agent, by variable.')),
   files: optional(list(file, 'Files in the sandbox of each task.')),
   stdin: optional(text('A file in the sandbox that is the standard input of each task.')),
+  chdir: since(4, optional(text('Working directory of the command on its agent; default: the sandbox.'))),
   constraints: optional(
     map(text('Value.'), 'Attributes that an agent must have, such as `rack`; `hostname` is the name of its host.'),
   ),
+  anyOf: since(4, optional(map(text('Values.'), 'Like `constraints`, but one of several values, such as `r1,r2`.'))),
+  noneOf: since(4, optional(map(text('Values.'), 'Values that attributes must not have, such as `r1,r2`.'))),
   health: optional(health),
   role: optional(text('Role whose resources are used; default: `*`.')),
   priority: optional(integer('Within the role, the highest starts first; default: 0.')),
@@ -65,7 +68,7 @@ export const TASK_FIELDS = {
 };
 
 /** The fields that only a command has. Modules and functions run in threads of an executor. */
-export const COMMAND_FIELDS = ['command', 'args', 'image', 'ports', 'files', 'stdin', 'health'] as const;
+export const COMMAND_FIELDS = ['command', 'args', 'image', 'ports', 'files', 'stdin', 'chdir', 'health'] as const;
 
 export const taskSpec = object(TASK_FIELDS, 'A task.');
 export type TaskSpec = Type.Static<typeof taskSpec>;

@@ -33,11 +33,13 @@ interface FieldFlag {
 /** Fields of a task that are settings of both commands: they also come from variables and configuration files. */
 const SETTING_FIELDS = ['image', 'role', 'priority', 'preemptible', 'user'] as const;
 /** Fields that are operands or settings, or whose flags are written out in `addCommandFlags`. */
-const OTHERWISE: readonly string[] = [...SETTING_FIELDS, 'name', 'command', 'module', 'resources', 'stdin', 'after'];
+const OTHERWISE: readonly string[] = [
+  ...SETTING_FIELDS, 'name', 'command', 'script', 'module', 'resources', 'stdin', 'after',
+];
 /** Fields of a task whose flags make it a job of the master, as all other fields of a job do. */
 const ASKING_FOR_JOB: readonly string[] = ['health', 'secrets', 'killTimeout', 'minRuntime'];
 /** The inner fields that have the flag of their object. */
-const MAIN: ReadonlySet<string> = new Set(['health.type', 'notify.url']);
+const MAIN: ReadonlySet<string> = new Set(['health.type', 'notify.url', 'warning.signal']);
 /** Fields whose flags also take a number of milliseconds. */
 const TIME_LIMITS: readonly string[] = ['timeout', 'duration'];
 const EXAMPLES: Readonly<Record<string, string>> = {

@@ -1,0 +1,80 @@
+/** The response of `GET /history/jobs` (docs/run/batch-jobs.md). Times are in seconds since 1970. */
+import type { JobState } from './job-responses.js';
+import type { JobSpec } from './messages/job.js';
+
+/** Why a task has ended, if not by itself. `setup`: its command was never started. */
+export const END_CAUSES = ['timeout', 'memory', 'preempted', 'lost', 'setup', 'requeued'] as const;
+export type EndCause = (typeof END_CAUSES)[number];
+
+/** `failed-jobs`: a condition of `after` cannot be met any more. `larger-agents`: no agent could run it. */
+export type WaitReason =
+  | 'permission' | 'release' | 'time' | 'jobs' | 'failed-jobs' | 'larger-agents' | 'resources' | 'parallelism'
+  | 'backoff';
+
+/** An instance that has started. While it has no task, the fields are those of its last one. */
+export interface InstanceRecord {
+  readonly index: number;
+  /** Its own if the job has `indices`; else that of the job. */
+  readonly number: number;
+  /** WAITING: it starts again. */
+  readonly state:
+    | 'WAITING' | 'STARTING' | 'RUNNING' | 'UNREACHABLE' | 'STOPPING' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED';
+  readonly cause: EndCause | null;
+  /** Null if a signal has ended the command, or if it is not known. */
+  readonly exit_code: number | null;
+  readonly signal: number | null;
+  /** How many tasks it had before this one. */
+  readonly restarts: number;
+  readonly task_id: string | null;
+  readonly agent_id: string | null;
+  readonly host: string | null;
+  readonly started: number | null;
+  readonly ended: number | null;
+  readonly message: string;
+}
+
+/** A job without its command, files and variables. */
+export interface JobRecord {
+  /** 0 for a job that an older master has accepted. */
+  readonly number: number;
+  readonly name: string;
+  /** `displayName`, or else the name. */
+  readonly display_name: string;
+  readonly state: JobState;
+  readonly user: string;
+  readonly principal: string | null;
+  readonly role: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Of one instance. */
+  readonly resources: Readonly<Record<string, number>>;
+  readonly constraints: Readonly<Record<string, string>>;
+  readonly priority: number;
+  /** The number of its instances, also with `indices`. */
+  readonly count: number;
+  readonly indices: string | null;
+  readonly parallelism: number | null;
+  readonly gang: boolean;
+  readonly exclusive: boolean;
+  readonly requeue: boolean;
+  readonly after: NonNullable<JobSpec['after']>;
+  /** In seconds. */
+  readonly time_limit: number | null;
+  readonly chdir: string | null;
+  /** Patterns. */
+  readonly stdout: string | null;
+  readonly stderr: string | null;
+  readonly created: number;
+  readonly ended: number | null;
+  readonly planned_start: number | null;
+  /** Null if no instance waits. */
+  readonly waits_for: WaitReason | null;
+  readonly message: string;
+  /** The indices that have not started, such as `2-4,7`. If the job has ended, they never ran. */
+  readonly unstarted: string;
+  readonly instances: readonly InstanceRecord[];
+}
+
+export interface JobRecordsJson {
+  /** By ascending number. */
+  readonly jobs: readonly JobRecord[];
+}
