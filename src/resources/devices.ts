@@ -101,9 +101,10 @@ const SIZE_PER_WORD = 6;
 /**
  * The expression, for RE2 and JavaScript, that matches a whole `modelsText` with a wanted model. `wanted` has words of
  * the model's name in their order and in any case, with `|` between alternatives: `a100 80gb|h100`. A MIG instance
- * matches only if its profile is named. Throws MeteError INVALID_ARGUMENT.
+ * matches only if its profile is named. With `every`, all models of the text must match. Throws MeteError
+ * INVALID_ARGUMENT.
  */
-export function modelPattern(wanted: string): string {
+export function modelPattern(wanted: string, which: 'some' | 'every' = 'some'): string {
   const refuse = (reason: string, hint: string): never => {
     throw new MeteError('INVALID_ARGUMENT', { field: 'model', value: wanted, reason, hint });
   };
@@ -113,6 +114,7 @@ export function modelPattern(wanted: string): string {
   if (models.some((words) => words.length === 0)) refuse('a model is empty', "use a name such as a100, or 'a100|h100'");
   if (models.flat().reduce((size, word) => size + word.length + SIZE_PER_WORD, 0) > MAX_PATTERN_SIZE) shorten();
   const alternatives = models.map((words) => words.join('(?:[-/][--z]*)?[-/]').replaceAll('.', '\\.'));
+  if (which === 'every') return `(?:(?:[--z]*[-/])?(?:${alternatives.join('|')})(?:-[-.0-z]*)?(?:,|$))+`;
   return `(?:[,-z]*[-,/])?(?:${alternatives.join('|')})(?:-[-.0-z]*)?(?:,[,-z]*)?`;
 }
 

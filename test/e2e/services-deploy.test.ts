@@ -85,6 +85,18 @@ forEachSetup((setup) => {
     await mete('delete', 'web');
   });
 
+  test('a job without health checks and a gang avoid a taken port, too', { skip: NO_PROC }, async (t) => {
+    const stranger = createServer((socket) => socket.destroy()).listen(31040, '127.0.0.1');
+    t.after(() => stranger.close());
+    await once(stranger, 'listening');
+    const run = (...flags: string[]): Promise<string> =>
+      mete('run', '--count', '2', ...flags, '--', 'sh', '-c', 'echo $PORT_HTTP$PORT_GANG');
+    assert.match(await run('--port', 'http', '--parallelism', '1'), /^3104[1-4]\n3104[1-4]\n$/);
+    assert.match(await run('--gang'), /3104[1-4]\n3104[1-4]\n$/);
+    const { jobs } = await cluster.ask<{ jobs: { name: string }[] }>('/jobs');
+    for (const { name } of jobs) if (name.startsWith('run_')) await mete('delete', name);
+  });
+
   test('a detached job gets its name if that is free', async () => {
     const detach = (): Promise<string> => mete('run', '--name', 'big', '--detach', '--', 'sleep', '600');
     assert.equal(await detach(), 'big\n');

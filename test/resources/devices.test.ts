@@ -32,6 +32,11 @@ test('every accepted model is an expression that masters accept, and that means 
       return assert.match((error as Error).message, /^INVALID_ARGUMENT/);
     }
     const compiled = RE2JS.compile(pattern);
+    const ofAll = RE2JS.compile(modelPattern(wanted, 'every'));
+    assert.ok(programSize(ofAll) <= 100, `${programSize(ofAll)}`);
+    for (const text of [textOf(model, wanted), textOf(wanted, model), textOf(wanted, `x ${wanted}`)]) {
+      assert.equal(ofAll.matches(text), text.split(',').every((one) => hasModel(one, wanted)), text);
+    }
     assert.ok(programSize(compiled) <= 100, `${programSize(compiled)}`);
     for (const text of [textOf(model), textOf(wanted)]) assert.equal(compiled.matches(text), hasModel(text, wanted));
   }), { examples: longest.map((wanted): [string, string] => [wanted, '']) });

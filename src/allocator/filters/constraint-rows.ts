@@ -86,10 +86,10 @@ export function releaseRequestRow(state: AllocatorState, request: RequestRecord)
   dropRow(state, row.number);
 }
 
-/** The value of an agent's attribute as text; null if it has none. */
-export function attributeValue({ attributes }: AgentRecord, name: string): string | null {
-  const attribute = attributes.find((one) => one.name === name);
-  if (attribute === undefined) return null;
+/** The value of an agent's attribute as text; null if it has none. `hostname` is its host by default. */
+export function attributeValue(agent: AgentRecord, name: string): string | null {
+  const attribute = agent.attributes.find((one) => one.name === name);
+  if (attribute === undefined) return name === 'hostname' ? agent.hostname : null;
   if (attribute.type === 'TEXT') return attribute.text;
   return attribute.type === 'SCALAR' ? String(attribute.value) : attribute.ranges.join();
 }

@@ -15,7 +15,7 @@ interface DeviceKind {
   readonly resource: string;
   /** Of its devices in the Container Device Interface. */
   readonly cdiKind: string;
-  readonly find: (machine: MachineFiles) => Device[] | Promise<Device[]>;
+  readonly find: (machine: MachineFiles, warn: (text: string) => void) => Device[] | Promise<Device[]>;
 }
 
 const NVIDIA_CDI_KIND = 'nvidia.com/gpu';
@@ -57,12 +57,13 @@ async function findOnMachine(
   machine: MachineFiles,
   { gpuKind }: DeviceSettings,
   described: (kind: string) => Promise<CdiDevice[]>,
+  warn: (text: string) => void,
 ): Promise<Device[]> {
   const ofOperator = (await described(gpuKind)).map((one, index) => gpuOf(one, index, machine));
   const devices = KINDS.some(({ cdiKind }) => cdiKind === gpuKind) ? [] : [...ofOperator];
   for (const { resource, cdiKind, find } of KINDS) {
     if (devices.some((device) => device.resource === resource)) continue;
-    const found = await find(machine);
+    const found = await find(machine, warn);
     const known = found.length === 0 ? [] : await described(cdiKind);
     devices.push(...found.map((one) => withCdiName(one, known)));
     if (found.length === 0 && cdiKind === gpuKind) devices.push(...ofOperator);
@@ -87,7 +88,9 @@ export async function findDevices(
   const described = (kind: string): Promise<CdiDevice[]> =>
     readCdiDevices(kind, CDI_DIRECTORIES.map((path) => machine.path(path)), (error) => warn(error.message));
   const isStated = source !== 'auto';
-  const found = await (isStated ? readDeviceFile(source, machine) : findOnMachine(machine, settings, described));
+  const found = isStated
+    ? await readDeviceFile(source, machine)
+    : await findOnMachine(machine, settings, described, warn);
   const ofGpus = isStated ? await described(gpuKind) : [];
   return found.map((one) => {
     const device = { ...withCdiName(one, ofGpus), isWithheld: !isNamedIn(machine.environment, one) };

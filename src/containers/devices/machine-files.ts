@@ -43,11 +43,11 @@ export class MachineFiles {
   }
 
   /**
-   * The output of a program, also if it fails: tools fail for one device and report the others. '' if it is missing.
+   * The output of a program, also if it fails: tools fail for one device and report the others. Null if it is missing.
    */
-  output(program: string, ...args: string[]): Promise<string> {
+  output(program: string, ...args: string[]): Promise<string | null> {
     if (!(this.environment['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, program)))) {
-      return Promise.resolve('');
+      return Promise.resolve(null);
     }
     return new Promise((resolve) => {
       const options = { env: this.environment, maxBuffer: MAX_TOOL_BYTES };
@@ -58,7 +58,7 @@ export class MachineFiles {
       // A process that waits for a failed device may not even end with SIGKILL.
       const timer = setTimeout(() => {
         child.kill('SIGKILL');
-        resolve('');
+        resolve(`no response within ${TOOL_TIMEOUT_MS / 1000} s`);
       }, TOOL_TIMEOUT_MS);
     });
   }

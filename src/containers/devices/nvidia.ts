@@ -93,21 +93,27 @@ function instancesOf(machine: MachineFiles, gpu: Gpu, whole: Device, list: strin
   });
 }
 
-/** nvidia-smi names a GPU that has fallen off the bus only in an error, and may then report no other. */
+/**
+ * nvidia-smi names a GPU that has fallen off the bus only in an error, and may then report no other. If it names no GPU
+ * at all, the driver hangs or does not match its libraries, so no GPU works.
+ */
 function withUnreachable(reported: readonly Gpu[], known: readonly Gpu[], output: string): Gpu[] {
   const errors = output.matchAll(UNREACHABLE);
   const lost = new Set([...errors].map(([, bus = '']) => busIn(bus)));
+  if (reported.length === 0 && lost.size === 0) return known.map((gpu) => ({ ...gpu, isLost: true }));
   const others = known.filter(({ bus }) => !reported.some((gpu) => gpu.bus === bus));
   const added = reported.length === 0 ? others : others.filter(({ bus }) => lost.has(bus));
   return [...reported, ...added].map((gpu) => (lost.has(gpu.bus) ? { ...gpu, isLost: true } : gpu));
 }
 
-export async function findNvidiaGpus(machine: MachineFiles): Promise<Device[]> {
+export async function findNvidiaGpus(machine: MachineFiles, warn: (text: string) => void): Promise<Device[]> {
   const report = await machine.output('nvidia-smi', '-q', '-x');
-  const gpus = withUnreachable(parseReport(report), readProc(machine), report);
+  const reported = parseReport(report ?? '');
+  if (report !== null && reported.length === 0) warn(`nvidia-smi reports no GPU: ${report.trim().slice(0, 200)}`);
+  const gpus = report === null ? readProc(machine) : withUnreachable(reported, readProc(machine), report);
   gpus.sort((a, b) => (a.bus < b.bus ? -1 : 1));
   const hasMig = gpus.some(({ instances }) => instances !== undefined);
-  const list = hasMig ? await machine.output('nvidia-smi', '-L') : '';
+  const list = hasMig ? ((await machine.output('nvidia-smi', '-L')) ?? '') : '';
   const nodesOf = ({ minor }: Gpu): string[] => [`/dev/nvidia${minor}`].filter((node) => machine.has(node));
   // WSL has no such files. A container has only those of its own GPUs.
   const hasNodes = gpus.some((gpu) => nodesOf(gpu).length > 0);

@@ -12,6 +12,8 @@ export interface Placement<Instance> {
   readonly failures: Map<AgentId, { readonly inRow: number; readonly untilMs: number }>;
   /** Agents whose offers the job could not use, and when it tries again. */
   readonly excluded: Map<AgentId, number>;
+  /** The last port of each agent on which another program listened. The next tasks there get higher ones. */
+  readonly takenPorts: Map<AgentId, number>;
   /** The agent of the last task that did not fail at once. */
   succeededOn: AgentId | null;
   /** When the timer for `failures` and `excluded` fires. */
@@ -20,7 +22,7 @@ export interface Placement<Instance> {
 
 export function newPlacement<Instance>(): Placement<Instance> {
   const avoided = { failures: new Map(), excluded: new Map(), succeededOn: null, expiryMs: Infinity };
-  return { waiting: new Map(), stated: [], ...avoided };
+  return { waiting: new Map(), stated: [], takenPorts: new Map(), ...avoided };
 }
 
 /** A task that is placed on an offer. */

@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '../../base/backoff.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
-import { isPortTaken } from '../../protocol/messages/ports-label.js';
+import { takenPortOf } from '../../protocol/messages/ports-label.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
 import type { ControllerEffects } from './events.js';
@@ -117,8 +117,11 @@ function messageOf({ healthError }: Instance, { state, reason, healthy, message 
 function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
   const { job, index, phase, agentId, runningMs, startedMs, address } = instance;
   const { spec } = job.stored;
+  const port = takenPortOf(status);
   // Nothing has run, and the next task gets another port.
-  const end = isPortTaken(status) && spec.hostPorts === undefined ? 'lost' : outcomeOf(status);
+  const isPortTaken = port !== null && !Object.values(spec.hostPorts ?? {}).includes(port);
+  if (isPortTaken && agentId !== null) job.placement.takenPorts.set(agentId, port);
+  const end = isPortTaken ? 'lost' : outcomeOf(status);
   forgetTask(state, instance);
   instance.failedOn = null;
   if (isService(job.stored.spec) && end !== 'evicted') instance.keptOn = agentId;
@@ -145,7 +148,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     return;
   }
   const chosen = Object.entries(address?.ports ?? {}).filter(([name]) => spec.hostPorts?.[name] === undefined);
-  instance.failedPort = Math.max(0, ...chosen.map(([, port]) => port));
+  instance.failedPort = isPortTaken ? 0 : Math.max(0, ...chosen.map(([, port]) => port));
   if (runningMs !== null && state.nowMs - runningMs >= RECOVERED_MS) instance.failures = 0;
   const restart = restartOf(spec);
   if (end === 'failed' || (end === 'finished' && restart === 'always')) instance.failures++;

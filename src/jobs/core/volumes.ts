@@ -43,7 +43,8 @@ export function shareWithVolume(
     if (lot === undefined) return null;
     disk = Resources.of([scalarLot(lot.descriptor, sizeMilli)]);
   }
-  const share = shareOf(templateOf(spec), offered.minus(disk), { fixed: spec.hostPorts, above: instance.failedPort });
+  const above = instance.failedPort || (instance.job.placement.takenPorts.get(agentId) ?? 0);
+  const share = shareOf(templateOf(spec), offered.minus(disk), { fixed: spec.hostPorts, above });
   return share === null ? null : { ...share, disk };
 }
 

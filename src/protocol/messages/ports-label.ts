@@ -17,6 +17,9 @@ export function takenPortText(port: number): string {
   return `Port ${port} ${TAKEN}`;
 }
 
-export function isPortTaken({ reason, message = '' }: TaskStatus): boolean {
-  return reason === 'REASON_CONTAINER_LAUNCH_FAILED' && message.endsWith(TAKEN);
+/** The port because of which a task has not started, or null. */
+export function takenPortOf({ reason, message = '' }: TaskStatus): number | null {
+  if (reason !== 'REASON_CONTAINER_LAUNCH_FAILED') return null;
+  const found = new RegExp(`Port (\\d+) ${TAKEN}$`).exec(message);
+  return found === null ? null : Number(found[1]);
 }

@@ -13,7 +13,7 @@ const AUTO = { devices: 'auto', gpuKind: 'nvidia.com/gpu', gpuUuids: false };
 const NODES = { '/dev/nvidia0': '', '/dev/nvidia1': '', '/dev/nvidiactl': '' };
 
 const find = (machine: MachineFiles, more = {}): Promise<Device[]> =>
-  findDevices(machine, { ...AUTO, ...more }, assert.fail);
+  findDevices(machine, { ...AUTO, ...more }, (text) => assert.match(text, /^nvidia-smi reports no GPU/));
 const brief = (devices: readonly Device[]): string[] =>
   devices.map(({ id, index, model, memoryMb, nodes, isLost }) =>
     [id, index, model, memoryMb, ...nodes, isLost === true ? 'lost' : ''].join(' ').replace(/ +/g, ' ').trim());
@@ -62,6 +62,15 @@ test('a GPU is lost if nvidia-smi says so, in its report or in an error, or if i
   ];
   for (const report of reports) assert.deepEqual(await lostIn({ ...NODES, report }), ['GPU-3B false', 'GPU-B1 true']);
   assert.deepEqual(await lostIn({ '/dev/nvidia0': '' }), ['GPU-3B false', 'GPU-B1 true']);
+});
+
+test('if nvidia-smi fails as a whole, the agent warns, and all GPUs are lost', async (t) => {
+  const report = 'Failed to initialize NVML: Driver/library version mismatch';
+  const warnings: string[] = [];
+  const machine = madeUpMachine(t, { ...NODES, ...procFile('3B', 0), report });
+  const found = await findDevices(machine, AUTO, (text) => warnings.push(text));
+  assert.deepEqual(brief(found), ['GPU-3B 0 Tesla T4 /dev/nvidia0 lost']);
+  assert.deepEqual(warnings, [`nvidia-smi reports no GPU: ${report}`]);
 });
 
 test('any part of a report, and any other output, gives devices or none', async (t) => {

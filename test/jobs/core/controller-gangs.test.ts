@@ -47,6 +47,28 @@ test('each rank knows its number and the addresses of all; near keeps them in on
   }
 });
 
+test('near hostname keeps the ranks on one machine', () => {
+  const on = new ControlledCluster(3);
+  on.create({ ...GANG, near: 'hostname', resources: { cpus: 2 } });
+  on.advance(3000);
+  const hosts = on.infos().map((info) => variablesOf(info)['METE_HOST']);
+  assert.deepEqual(hosts, [hosts[0], hosts[0]]);
+});
+
+test('a gang with a GPU model waits for an agent that has no other model', () => {
+  const on = new ControlledCluster(0);
+  const add = (name: string, models: string): void => {
+    on.cluster.addAgent(name, 'cpus:8;mem:4096;gpus:4;ports:[31000-31009]', `gpus.model:${models}`);
+    on.advance(10_000);
+  };
+  add('mixed', 'nvidia-a100,tesla-t4');
+  on.create({ ...GANG, resources: { gpus: 1 }, gpuModel: 't4' });
+  on.advance(10_000);
+  assert.equal(names(on), '');
+  add('uniform', 'tesla-t4');
+  assert.deepEqual(on.infos().map((info) => variablesOf(info)['METE_HOST']), ['uniform', 'uniform']);
+});
+
 test('a cancelled rank ends its gang, also across a failover', () => {
   const on = new ControlledCluster(2);
   on.create(GANG);

@@ -6,11 +6,13 @@ import { chooseTransport } from '../../../platform/transport/choose-transport.js
 import { loadUwsLibrary } from '../../../platform/transport/load-uws.js';
 import { demonstrateCycle } from './demo-cycle.js';
 import { demonstrateDrf } from './demo-drf.js';
-import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
-import { engineOfFlags } from '../engine-flags.js';
-import { withSettings } from '../settings-flags.js';
+import { ENGINE_SETTINGS, TRANSPORT_SETTINGS } from '../../../daemon/settings/common-settings.js';
+import { engineOf, engineOfFlags } from '../engine-flags.js';
+import { configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { describeVersion } from '../version.js';
+
+const VERSION_SETTINGS = { ...ENGINE_SETTINGS, transport: TRANSPORT_SETTINGS.transport };
 
 type Flags = Readonly<Record<string, unknown>>;
 type DemoFlags = Flags & { agents: number; frameworks: number };
@@ -51,13 +53,14 @@ export function addAllocatorCommands(program: Command, context: CommandContext, 
     .action(async (args: string[]) => {
       done(await context.bench(args));
     });
-  withSettings(program.command('version'), ENGINE_SETTINGS)
+  withSettings(program.command('version'), VERSION_SETTINGS)
     .description('print the version')
     .option('--verbose', 'also print the allocation engine, Node version, platform and transport')
-    .action(async (flags: Flags & { verbose?: boolean }) => {
-      if (flags.verbose !== true) return context.out(describeVersion(null));
-      const engine = engineOfFlags(flags, context);
-      const transport = await chooseTransport(undefined, context.environment);
+    .action(async ({ verbose, ...flags }: Flags) => {
+      if (verbose !== true) return context.out(describeVersion(null));
+      const config = configOf(VERSION_SETTINGS, flags, context);
+      const engine = engineOf(config.engine, context);
+      const transport = await chooseTransport(config.transport);
       const library = transport.transport.name === 'uws' ? await loadUwsLibrary() : { reasons: [] };
       context.out(describeVersion({ engine, transport, origin: 'origin' in library ? library.origin : null }));
     });

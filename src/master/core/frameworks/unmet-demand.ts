@@ -5,6 +5,7 @@
  */
 import type { DemandRequest } from '../../../allocator/model.js';
 import type { UnmetRequest } from '../../../allocator/demand/stated-demand.js';
+import { modelKey } from '../../../resources/devices.js';
 import { standardNameFor } from '../../../resources/usual-names.js';
 import type { MasterEffect } from '../events.js';
 import { info, toFramework } from '../send.js';
@@ -83,7 +84,7 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
 
 /** Why no agent can meet a request, after "it": `needs 64 cpus; the largest agent has 16`. */
 export function unmetText({ request, agents, most, room }: UnmetRequest, allAgents: number): string {
-  if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}`;
+  if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}${modelHint(request)}`;
   const { resources, count, near } = request;
   const suitable = agents < allAgents ? 'suitable ' : '';
   for (const [name, milli] of resources) {
@@ -94,9 +95,16 @@ export function unmetText({ request, agents, most, room }: UnmetRequest, allAgen
     const standard = standardNameFor(name);
     return `${needs}, which no ${suitable}agent has${standard === undefined ? '' : `; did you mean ${standard}?`}`;
   }
-  if (room === 0) return `needs ${needsText(request)}; no ${suitable}agent has all of it`;
+  const placed = near === undefined ? '' : ` with the attribute ${cutName(near)}`;
+  if (room === 0) return `needs ${needsText(request)}; no ${suitable}agent${placed} has all of it`;
   const where = near === undefined ? 'the whole cluster' : `agents with the same ${cutName(near)}`;
   return `needs ${count} tasks at the same time; ${where} can run ${room}`;
+}
+
+/** Users who name a GPU model do not know that it is a constraint. */
+function modelHint({ constraints, gang }: DemandRequest): string {
+  if (!JSON.stringify(constraints ?? null).includes(`"${modelKey('gpus')}"`)) return '';
+  return gang === true ? ' (a gang needs agents with only its GPU model)' : ' (mete agents lists their GPU models)';
 }
 
 /** `8 cpus and 64000 mem` */

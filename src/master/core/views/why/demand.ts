@@ -3,9 +3,9 @@ import { labelOf } from '../../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../../allocator/model.js';
 import type { Quantities } from '../../../../resources/quantities.js';
 import { unmetText } from '../../frameworks/unmet-demand.js';
-import type { Framework, MasterState } from '../../state.js';
+import type { Framework, MasterState, Task } from '../../state.js';
 import { demandOf } from '../demand.js';
-import { forTime } from './text.js';
+import { cutName, forTime } from './text.js';
 
 export interface StatedNeed {
   /** What a task of the first waiting request needs. */
@@ -46,6 +46,15 @@ export function statedNeed(
   return first;
 }
 
+/** The devices that a launched task waits for on its agent, such as GPUs of its model; null if it waits for none. */
+export function awaitedDevices({ id, state, agent, resources }: Task): string | null {
+  if (state !== 'TASK_STAGING') return null;
+  const devices = agent?.devices ?? [];
+  const needed = devices.find(({ resource }) => resources.get(resource) > 0);
+  if (needed === undefined || devices.some(({ taskId }) => taskId === id)) return null;
+  return `suitable ${cutName(needed.resource)} (mete agents --devices lists the tasks that have them)`;
+}
+
 /** Whether only one request waits in these roles. */
 export function isOnlyRequest(state: MasterState, framework: Framework, roles: readonly string[]): boolean {
   const demand = demandOf(state, framework);
@@ -66,7 +75,12 @@ export function demandMet(
   const demand = demandOf(state, framework);
   if (queued !== undefined) {
     const isWaiting = roles.some((role) => demand.get(role)?.some(({ id, wanted }) => id === queued && wanted > 0));
-    return isWaiting ? null : ['demand-met', 'does not wait for resources'];
+    if (isWaiting) return null;
+    for (const task of framework.tasks.values()) {
+      const devices = task.id.startsWith(`${queued}.`) ? awaitedDevices(task) : null;
+      if (devices !== null) return ['staging', `has the task ${cutName(task.id)}, which waits for ${devices}`];
+    }
+    return ['demand-met', 'does not wait for resources'];
   }
   const isMet = (role: string): boolean => demand.has(role) && waitingIn(demand.get(role)!) === undefined;
   if (roles.length === 0 || !roles.every(isMet)) return null;

@@ -5,6 +5,7 @@ import { isTerminal } from '../../../../protocol/messages/task.js';
 import { victimText } from '../../preemption/views.js';
 import type { Framework, Task } from '../../state.js';
 import { seconds } from '../json.js';
+import { awaitedDevices } from './demand.js';
 import { explainFramework, type WhyContext } from './framework.js';
 import { cutName, forTime } from './text.js';
 
@@ -40,10 +41,13 @@ export function* explainTask(context: WhyContext, framework: Framework, task: Ta
   return { summary: `${name} ${text}.`, ...about, reasons: [{ reason, text }], agents: [] };
 }
 
-/** Agents pull the image before they start a container. */
-function pullText({ extras: { container } }: Task): string {
+/** Agents assign devices, and pull the image, before they start a container. */
+function stagingText(task: Task): string {
+  const devices = awaitedDevices(task);
+  if (devices !== null) return devices;
+  const { container } = task.extras;
   const image = container?.mesos?.image?.docker?.name ?? container?.docker?.image;
-  return image === undefined ? '' : `; its image is ${cutName(image)}`;
+  return image === undefined ? 'its executor' : `its executor; its image is ${cutName(image)}`;
 }
 
 function liveReason(
@@ -62,7 +66,7 @@ function liveReason(
   }
   switch (task.state) {
     case 'TASK_STAGING':
-      return ['staging', `has been assigned to agent ${host}${age} and waits for its executor${pullText(task)}`];
+      return ['staging', `has been assigned to agent ${host}${age} and waits for ${stagingText(task)}`];
     case 'TASK_STARTING':
       return ['starting', `has been starting on agent ${host}${age}`];
     case 'TASK_KILLING':
