@@ -17,6 +17,9 @@ import type { ClusterObject, ObjectKind } from './records.js';
 /** Number of candidates in an error message. */
 const MAX_CANDIDATES = 10;
 
+/** The shortest text that selects a task of a job by the generated part of its id. */
+const MIN_GENERATED = 4;
+
 /** The command that lists the objects of a kind. */
 const LISTED_BY: Readonly<Record<ObjectKind, string>> = {
   task: 'mete tasks',
@@ -61,7 +64,9 @@ function rankOf(object: ClusterObject, { text, isTarget }: Search): number {
   if (isTarget) return isShortIdOf(object, text) ? 2 : Infinity;
   // The last part of an id: S1 is the agent …-S1, not …-S10.
   if (id.endsWith(`-${text}`)) return 2;
-  return id.includes(text) ? 3 : Infinity;
+  // A short text would match the generated end of an instance's id by chance.
+  const searched = text.length < MIN_GENERATED && id.startsWith(`${name}.`) ? name : id;
+  return searched.includes(text) ? 3 : Infinity;
 }
 
 /** The best matches; only the active one if there is exactly one. */

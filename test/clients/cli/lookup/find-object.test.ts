@@ -98,6 +98,12 @@ test('objects are found by id, any unique part of it, or name', async () => {
   assert.equal(await find(CLUSTER, ['task', 'role'], 'eng/web'), 'role eng/web');
 });
 
+test('a short text does not match the generated end of the id of an instance', async () => {
+  const cluster = { tasks: [{ id: 'db.1.my480myv', name: 'db.1' }] };
+  await assert.rejects(find(cluster, ['task'], 'v'), /no id or name matches/);
+  for (const text of ['db', '0myv']) assert.equal(await find(cluster, ['task'], text), 'task db.1.my480myv');
+});
+
 test('complete ids win over parts of others, and active objects over ended ones', async () => {
   assert.equal(await find(CLUSTER, ['task'], 'web.1'), 'task web.1');
   assert.equal(await find(CLUSTER, ['agent'], 'S1'), 'agent M-S1');
