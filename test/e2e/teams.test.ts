@@ -67,6 +67,19 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.match((await applyAs('root')).stdout, /applied: would be applied/);
   });
 
+  test('mete apply gives METE_ROLE to new jobs, and leaves the role of existing ones', async () => {
+    const file = join(ground.directory, 'chronos.json');
+    writeFileSync(file, JSON.stringify({ name: 'yearly', command: 'true', schedule: 'R/2024-01-01T00:00:00Z/P1Y' }));
+    const alice = cluster.site.as('alice');
+    const applyIn = (role: string): Promise<Ended> => {
+      const env = { ...alice.env, METE_ROLE: role };
+      return ground.run(['apply', '--master', cluster.master, '--yes', file], { ...alice, env });
+    };
+    assert.match((await applyIn('ads')).stdout, /role: ads\n[^]*applied as version 1/);
+    assert.equal((await applyIn('ads/other')).stdout, 'yearly: unchanged\n');
+    await mete('alice', 'delete', 'yearly');
+  });
+
   test('a principal sees its job, with output, history and why; another team sees none of them', async () => {
     assert.equal(await post('alice', '/jobs', { ...SERVICE, name: 'shop', role: 'ads' }), 'ok');
     const huge = { name: 'huge', role: 'ads', command: 'x', resources: { cpus: 9 } };

@@ -43,6 +43,17 @@ function defaultUser({ environment: { METE_USER: user } }: CommandContext): stri
   return userOfJob(user === '' ? undefined : user);
 }
 
+/** METE_ROLE is the role of new jobs that name none. Existing ones keep theirs, or they would all run again. */
+async function withRoles(request: MasterClient, jobs: readonly JobSpec[], role = ''): Promise<readonly JobSpec[]> {
+  if (role === '' || jobs.every((job) => job.role !== undefined)) return jobs;
+  const listed = (await request('/jobs')) as { readonly jobs: readonly JobSummary[] };
+  const roles = new Map(listed.jobs.map((job) => [job.name, job.role]));
+  return jobs.map((job) => {
+    const own = roles.get(job.name) ?? role;
+    return own === '*' ? job : { role: own, ...job };
+  });
+}
+
 /** Returns a function that applies the jobs if they still have these versions; with null it only plans. */
 function applying(request: MasterClient, jobs: readonly JobSpec[], context: CommandContext): Apply {
   const { err } = context;
@@ -111,14 +122,16 @@ async function confirm(context: CommandContext): Promise<boolean> {
 
 /** Returns whether the file is applied; false if the user has declined. */
 export async function applyFile(path: string, flags: ApplyFlags, context: CommandContext): Promise<boolean> {
-  const { jobs, remarks } = await readJobFile(path, embedLocal);
+  const { jobs: given, remarks } = await readJobFile(path, embedLocal);
   reportRemarks(path, remarks, flags, context);
   if (flags.convert === true) {
-    context.out(JSON.stringify(jobs.length === 1 ? jobs[0] : jobs, null, 2));
+    context.out(JSON.stringify(given.length === 1 ? given[0] : given, null, 2));
     return true;
   }
-  if (jobs.length === 0) context.err('mete: the file has no jobs');
-  const apply = applying(clientOf(flags, context), jobs, context);
+  if (given.length === 0) context.err('mete: the file has no jobs');
+  const request = clientOf(flags, context);
+  const jobs = await withRoles(request, given, context.environment['METE_ROLE']);
+  const apply = applying(request, jobs, context);
   const specs = new Map(jobs.map((spec) => [spec.name, spec]));
   let isApplied = true;
   await reportChanges(flags, context, async (report) => {
