@@ -5,7 +5,7 @@
  */
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Input, Inputs } from '../../protocol/stored/jobs.js';
-import { isService } from './policies.js';
+import { countOf, isService } from './policies.js';
 import { amend, type ControllerState, isBetweenRuns, isOver, type Job, lastRunOf, latestSpecOf } from './state.js';
 
 type Condition = NonNullable<JobSpec['after']>[string];
@@ -58,7 +58,7 @@ function isNameRecurring(state: ControllerState, name: string): boolean {
   return job !== undefined && isRecurring(state, job.stored.spec);
 }
 
-/** Whether a job, or its latest run, has succeeded; null if it has not ended. A stopped job has failed. */
+/** Whether a job, or its latest run, has succeeded; null if it has not ended. One that a stop cut short has failed. */
 export function resultOf(job: Job): boolean | null {
   const { spec, stopped } = job.stored;
   if (spec.schedule !== undefined) {
@@ -66,7 +66,8 @@ export function resultOf(job: Job): boolean | null {
     return run === undefined ? null : run.state === 'SUCCEEDED';
   }
   if (!isOver(job) || (isService(spec) && stopped !== true)) return null;
-  return stopped !== true && job.counts.failed === 0;
+  const { succeeded, failed } = job.counts;
+  return failed === 0 && (stopped !== true || (succeeded > 0 && succeeded >= countOf(spec)));
 }
 
 /** Names are user input, so inherited properties such as `constructor` do not count. */

@@ -13,7 +13,7 @@ import {
   amend, type ControllerState, type Job, PHASES, type Phase, removeInstance, setHeld,
 } from './state.js';
 import { matchCount, startUpdate } from './update.js';
-import { changeSpec, fallbackOf, nextVersion } from './versions.js';
+import { changeSpec, fallbackOf, isCompatible, nextVersion } from './versions.js';
 
 export function addJob(state: ControllerState, stored: StoredJob): Job {
   const job: Job = {
@@ -53,13 +53,15 @@ export function createJob(state: ControllerState, spec: JobSpec, effects: Contro
 
 /** Runs a job without running tasks again, perhaps with a new description. */
 export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, effects: ControllerEffects): Job {
-  const { spec: before, stopped, wasHealthy, scaled } = former.stored;
+  const { spec: before, stopped, wasHealthy, scaled, createdMs } = former.stored;
   const isChanged = changedFields(before, spec).length > 0;
   if (isChanged) nextVersion(state, former, spec);
   // A follower of a schedule that is resumed waits for the next run.
   const job = replace(state, spec, stopped === true && isRecurring(state, spec));
   job.versions = former.versions;
   amend(state, job, { scaled, wasHealthy: isChanged ? undefined : wasHealthy });
+  const isResumed = isCompatible(before, spec) && (isService(spec) || spec.schedule !== undefined);
+  if (isResumed) amend(state, job, { createdMs });
   if (job.stored.wasHealthy !== true && fallbackOf(job) !== undefined) amend(state, job, { onTrial: true });
   begin(state, job, 'run', effects);
   return job;

@@ -6,6 +6,7 @@
 import { msOf } from '../../framework/task/core/template.js';
 import type { StoredVersion } from '../../protocol/stored/jobs.js';
 import { allUsed, obstacleFor } from './after.js';
+import type { AgentFacts } from './agent-watch.js';
 import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
@@ -40,7 +41,19 @@ export function matchCount(state: ControllerState, job: Job): void {
 export function addMissing(state: ControllerState, job: Job): void {
   const isDense = job.stored.spec.everyAgent !== true;
   const indices = isDense ? Array(wantedCount(job) + job.surge).keys() : job.agents.keys();
+  const before = job.instances.size;
   for (const index of indices) if (!job.instances.has(index)) addInstance(state, job, index);
+  if (job.instances.size > before && !state.updating.has(job)) job.progressMs = state.nowMs;
+}
+
+/** How many healthy instances whose indices are not wanted go on serving. */
+function surplusOf(job: Job): number {
+  const { spec, stopped, onTrial } = job.stored;
+  if (!isService(spec) || stopped === true) return 0;
+  const healthy = [...job.instances.values()].filter(({ index, isHealthy }) => isHealthy && isWanted(job, index));
+  if (spec.everyAgent !== true) return wantedCount(job) - healthy.length;
+  // New constraints take effect when the new version has proved to work, since they may exclude every agent.
+  return onTrial === true && healthy.every(isOld) ? Infinity : 0;
 }
 
 /**
@@ -48,18 +61,17 @@ export function addMissing(state: ControllerState, job: Job): void {
  * index is not healthy.
  */
 function endUnwanted(state: ControllerState, job: Job): void {
-  const { spec, stopped } = job.stored;
   const unwanted: Instance[] = [];
-  let missing = isService(spec) && stopped !== true && spec.everyAgent !== true ? wantedCount(job) : 0;
+  let missing = surplusOf(job);
   for (const instance of job.instances.values()) {
     instance.isSurplus = false;
     if (!isWanted(job, instance.index)) unwanted.push(instance);
-    else if (instance.isHealthy) missing--;
   }
   for (const instance of unwanted.sort((a, b) => a.index - b.index)) {
     const { phase, index, isHealthy } = instance;
     if ((phase === 'succeeded' || phase === 'failed') && isRegular(job, index)) continue;
-    if (isHealthy && missing-- > 0) {
+    const isLeaving = job.stored.spec.everyAgent === true && agentOf(state, instance)?.status === 'draining';
+    if (isHealthy && !isLeaving && missing-- > 0) {
       instance.isSurplus = true;
       state.updating.add(job);
     } else if (mayRun(instance)) stopTask(state, instance);
@@ -104,6 +116,16 @@ export function continueUpdates(state: ControllerState, effects: ControllerEffec
   for (const job of jobs) continueUpdate(state, job, effects);
 }
 
+function agentOf({ agents }: ControllerState, { agentId }: Instance): AgentFacts | undefined {
+  return agentId === null ? undefined : agents?.get(agentId);
+}
+
+/** Whether an instance can neither end nor start again before its agent returns. */
+export function awaitsAgent(state: ControllerState, instance: Instance): boolean {
+  const { phase } = instance;
+  return phase === 'unreachable' || (phase === 'stopping' && state.agents !== null && !agentOf(state, instance));
+}
+
 function isOld({ revision, isMoving, job }: Instance): boolean {
   return revision < job.stored.revision || isMoving;
 }
@@ -134,9 +156,11 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
     job.surge = surge;
     matchCount(state, job);
   }
-  let dispensable = healthy.length - (count - maxUnavailableOf(spec));
+  // With `everyAgent`, an instance on an agent that is no longer suitable stands in for no other.
+  const counts = ({ isSurplus }: Instance): boolean => !isSurplus || spec.everyAgent !== true;
+  let dispensable = healthy.filter(counts).length - (count - maxUnavailableOf(spec));
   // A drain has a deadline, so its instances come first.
-  for (const instance of old.sort((a, b) => Number(b.isMoving) - Number(a.isMoving))) {
+  for (const instance of old.filter(counts).sort((a, b) => Number(b.isMoving) - Number(a.isMoving))) {
     if (!instance.isHealthy || (instance.phase === 'running' && dispensable-- > 0)) stopTask(state, instance);
   }
 }
@@ -168,10 +192,14 @@ export function overdueText(state: ControllerState, job: Job): string | null {
   const deadline = progressDeadlineOf(job.stored.spec);
   if (state.nowMs < job.progressMs + msOf(deadline)) return null;
   for (const instance of job.instances.values()) {
-    const delay = delayOf(instance);
+    const delay = awaitsAgent(state, instance) ? 'is unreachable' : delayOf(instance);
     if (delay !== null) return `no progress for ${deadline}: instance ${instance.index} ${delay}`;
   }
-  return null;
+  return lacksAgents(job) ? `no progress for ${deadline}: no agent is suitable` : null;
+}
+
+export function lacksAgents({ stored: { spec, stopped }, agents }: Job): boolean {
+  return spec.everyAgent === true && agents.size === 0 && stopped !== true;
 }
 
 /**

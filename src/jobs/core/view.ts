@@ -14,7 +14,7 @@ import { listedTaskId } from './ranges.js';
 import {
   type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase, wantedCount,
 } from './state.js';
-import { delayOf, overdueText, placeText } from './update.js';
+import { delayOf, lacksAgents, overdueText, placeText } from './update.js';
 import { previousOf } from './versions.js';
 import { idOf } from './volumes.js';
 
@@ -37,7 +37,7 @@ function stateOf({ updating }: ControllerState, job: Job): JobState {
   if (stored.stopped === true) return isOver(job) ? 'STOPPED' : 'STOPPING';
   if (isBetweenRuns(job)) return 'SCHEDULED';
   if (isOver(job) && !isService(spec)) return counts.failed > 0 ? 'FAILED' : 'SUCCEEDED';
-  if (job.isHeld || (spec.everyAgent === true && job.agents.size === 0)) return 'WAITING';
+  if (job.isHeld || (lacksAgents(job) && !updating.has(job))) return 'WAITING';
   if (updating.has(job) || stored.pending !== undefined) return 'UPDATING';
   const launched = counts.running + counts.starting + counts.storing;
   const up = spec.health === undefined ? counts.running : job.healthy;
@@ -58,8 +58,8 @@ export function failureIn({ counts, instances }: Job): string {
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
 function delayIn({ updating }: ControllerState, job: Job): string {
-  const { health, everyAgent } = job.stored.spec;
-  if (everyAgent === true && job.agents.size === 0 && job.stored.stopped !== true) return 'no agent is suitable';
+  const { health } = job.stored.spec;
+  if (lacksAgents(job)) return 'no agent is suitable';
   const [waiting] = job.ready;
   if (waiting !== undefined && placeText(waiting) !== '') return `instance ${waiting.index} ${delayOf(waiting)!}`;
   const isUpdating = updating.has(job);
@@ -88,8 +88,10 @@ function changeFailureOf(state: ControllerState, job: Job): string | null {
   const { spec, pending, changeFailed, message = '', stopped, wasHealthy, onTrial } = job.stored;
   if (changeFailed === true) return message;
   if (job.isHeld || pending !== undefined) return blockerOf(state, job);
-  if (!isService(spec) || stopped === true || onTrial === true) return null;
-  const isLate = wasHealthy !== true || state.updating.has(job);
+  const isUpdating = state.updating.has(job);
+  if (!isService(spec) || stopped === true || (onTrial === true && isUpdating)) return null;
+  const hasUnplaced = [...job.ready].some(({ taskId, ended }) => taskId === null && ended === null);
+  const isLate = wasHealthy !== true || isUpdating || hasUnplaced || lacksAgents(job);
   return isLate && ![...job.instances.values()].some(({ isMoving }) => isMoving) ? overdueText(state, job) : null;
 }
 

@@ -7,7 +7,7 @@ import { type ControllerState, type Job, setPhase, timerOf } from './state.js';
 import { delayOf } from './update.js';
 import { hasDoubtfulVolume } from './volumes.js';
 
-/** A service reports an instance that has waited for resources for this time, or for a shorter `progressDeadline`. */
+/** A service reports an instance that has waited for resources or its agent this long, or `progressDeadline`. */
 const UNPLACED_MS = 30_000;
 
 /** Looks at the jobs whose instances have changed in this event. */
@@ -37,15 +37,16 @@ function limitParallelism(state: ControllerState, job: Job): void {
 
 function watchPlacement(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec } = job.stored;
-  if (job.ready.size === 0) job.unplacedMs = null;
-  if (job.ready.size === 0 || job.unplacedMs !== null) return;
+  const isWaiting = job.ready.size + job.counts.unreachable > 0;
+  if (!isWaiting) job.unplacedMs = null;
+  if (!isWaiting || job.unplacedMs !== null) return;
   job.unplacedMs = state.nowMs + Math.min(UNPLACED_MS, msOf(progressDeadlineOf(spec)));
   effects.push({ type: 'SetTimer', timer: timerOf('unplaced', spec.name), atMs: job.unplacedMs });
 }
 
 export function unplacedTimerFired(state: ControllerState, job: Job, effects: ControllerEffects): void {
   const { spec, onTrial } = job.stored;
-  const [instance] = job.ready;
+  const instance = [...job.instances.values()].find(({ phase }) => phase === 'ready' || phase === 'unreachable');
   if (instance === undefined || state.nowMs < (job.unplacedMs ?? Infinity)) return;
   // A version on trial reports its rollback.
   if (onTrial !== true) notifyFailing(state, job, `instance ${instance.index} ${delayOf(instance) ?? ''}`);

@@ -6,10 +6,17 @@ import type { MasterState } from '../../master/core/state.js';
 import { amountText } from '../../master/core/views/why/text.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { requestOf } from '../core/needs.js';
 import { isOver, roleOf } from '../core/state.js';
+import { awaitsAgent } from '../core/update.js';
 import type { FoundJob } from './job-controllers.js';
+
+function hasPort({ lots }: Resources, port: number): boolean {
+  return lots.some(({ descriptor, ranges }) =>
+    descriptor.name === 'ports' && ranges.some((first, i) => i % 2 === 0 && first <= port && port <= ranges[i + 1]!));
+}
 
 /** For one response: it keeps what it has looked up. */
 export class QueueView {
@@ -21,7 +28,8 @@ export class QueueView {
   /** Why the empty cluster could not run an instance; else null. Throws MeteError if no queue can take the job. */
   warningFor(spec: JobSpec): string | null {
     const { role = '*' } = spec;
-    const key = JSON.stringify([role, requestOf(spec), spec.gang === true && [spec.count, spec.maxPerAgent]]);
+    const gang = spec.gang === true && [spec.count, spec.maxPerAgent];
+    const key = JSON.stringify([role, requestOf(spec), spec.hostPorts, gang]);
     if (!this.warnings.has(key)) this.warnings.set(key, this.compare(role, spec));
     return this.warnings.get(key) ?? null;
   }
@@ -33,6 +41,9 @@ export class QueueView {
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
     if (unmet !== null) return `${unmet.room > 0 ? '' : 'no agent can run it: '}it ${unmetText(unmet, agents.size)}`;
+    const port = Object.values(spec.hostPorts ?? {})
+      .find((one) => ![...agents.values()].some(({ total }) => hasPort(total, one)));
+    if (port !== undefined) return `no agent can run it: no agent has port ${port} in its resource ports`;
     const allowed = (spec.maxPerAgent ?? Infinity) * agents.size;
     if (count > allowed) return `it needs ${count} tasks at the same time; maxPerAgent allows ${allowed}`;
     const top = topLevelRole(role);
@@ -69,9 +80,11 @@ export class QueueView {
     return own.sort((a, b) => a.startMs - b.startMs)[0];
   }
 
-  private unreachableText({ job }: FoundJob): string {
-    if (job.counts.unreachable === 0) return '';
-    const { index, agentId } = [...job.instances.values()].find(({ phase }) => phase === 'unreachable')!;
+  private unreachableText({ state, job }: FoundJob): string {
+    if (job.counts.unreachable + job.counts.stopping === 0) return '';
+    const instance = [...job.instances.values()].find((one) => awaitsAgent(state, one));
+    if (instance === undefined) return '';
+    const { index, agentId } = instance;
     const hint = `if it is lost for good: mete agent mark-gone ${agentId}`;
     return `instance ${index} waits for its agent, which is unreachable (${hint})`;
   }

@@ -5,7 +5,7 @@ import { checkJob } from '../../../src/jobs/core/check-job.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { refuses } from '../../resources/refuses.js';
-import { ControlledCluster } from './controlled-cluster.js';
+import { ControlledCluster, ends } from './controlled-cluster.js';
 
 const WEB: JobSpec = { name: 'web', command: 'x', restart: 'always' };
 const DB: JobSpec = { ...WEB, role: 'db', count: 2, volume: { path: 'data', size: '600MB' } };
@@ -82,6 +82,63 @@ test('a service on every agent follows the agents that join and drain', () => {
   on.advance(40_000);
   assert.deepEqual([agents(), on.job().state, on.job().count], [ids('a3', 'a4'), 'RUNNING', 2]);
   assert.deepEqual(on.infos().map(({ command }) => command?.value), ['y', 'y']);
+});
+
+const WATCHED = { update: { progressDeadline: '20secs' }, notify: { url: 'http://hooks.example.org/' } };
+
+test('new constraints of a service on every agent stop no instance before the new version is healthy', () => {
+  const on = new ControlledCluster(2, ['rack:r1', 'rack:r2']);
+  const inRack = (rack: string): JobSpec => ({ ...WEB, ...WATCHED, everyAgent: true, constraints: { rack } });
+  on.applyAll([inRack('r1')]);
+  on.advance(10_000);
+  const before = on.listed();
+  for (const bad of [inRack('typo'), { ...inRack('r2'), labels: ends('fail', 100) }]) {
+    on.applyAll([bad]);
+    on.advance(1000);
+    on.failOver();
+    on.advance(40_000);
+    assert.deepEqual([on.listed(), on.job().state], [before, 'RUNNING']);
+    assert.match(on.job().change_failure!, /was rolled back/);
+  }
+  assert.deepEqual(on.notified.map(({ event }) => event), ['rolled-back', 'rolled-back']);
+  on.applyAll([inRack('r2')]);
+  on.advance(15_000);
+  assert.deepEqual([on.infos().map(({ agentId }) => agentId), on.job().state], [[idOf(on, 'a2')], 'RUNNING']);
+});
+
+test('a service without a suitable agent, or scaled beyond the cluster, has failed at its deadline', () => {
+  const on = new ControlledCluster(1);
+  const nowhere = { ...WEB, ...WATCHED, name: 'nowhere', everyAgent: true, constraints: { rack: 'typo' } };
+  on.applyAll([{ ...WEB, ...WATCHED }, nowhere]);
+  on.advance(60_000);
+  assert.match(on.job('nowhere').change_failure!, /no agent is suitable/);
+  on.call({ type: 'SCALE', name: 'web', count: 9 });
+  assert.equal(on.job().change_failure, null);
+  on.advance(30_000);
+  assert.match(on.job().change_failure!, /instance 8 waits for resources/);
+});
+
+test('a service reports an instance that waits for an unreachable agent, and its update ends at the deadline', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...DB, ...WATCHED, count: 1 }]);
+  on.advance(10_000);
+  on.cluster.crashAgent('a1');
+  on.advance(40_000);
+  on.applyAll([{ ...DB, ...WATCHED, count: 1, command: 'y' }]);
+  on.advance(25_000);
+  assert.match(on.job().change_failure!, /rolled back: no progress for 20secs: instance 0 is unreachable/);
+  assert.deepEqual(on.notified.map(({ event }) => event), ['failing', 'rolled-back']);
+});
+
+test('a service that is resumed keeps its age', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([WEB]);
+  const { created } = on.job();
+  for (const type of ['STOP', 'RESTART'] as const) {
+    on.call({ type, name: 'web' });
+    on.advance(10_000);
+  }
+  assert.deepEqual([on.job().state, on.job().created], ['RUNNING', created]);
 });
 
 test('a fixed port is used once on each agent, and a container port is mapped to it', () => {

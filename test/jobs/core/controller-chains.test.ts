@@ -179,3 +179,13 @@ test('only one-time jobs that nothing needs expire, and a long chain is applied 
   on.applyAll(Array.from({ length: 900 }, (_, i) => link(899 - i)));
   assert.equal(on.job('c899').state, 'SUCCEEDED');
 });
+
+test('a job that is stopped after it has succeeded has still succeeded', () => {
+  const on = new ControlledCluster();
+  on.applyAll([step('a')]);
+  on.advance(5000);
+  on.call({ type: 'STOP', name: 'a' });
+  on.applyAll([step('next', { after: { a: 'succeeded' } }), step('undo', { after: { a: 'failed' } })]);
+  on.advance(5000);
+  assert.deepEqual(on.started(), ['a', 'next']);
+});

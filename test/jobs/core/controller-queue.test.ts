@@ -58,6 +58,10 @@ test('a job that fits nowhere gets a warning and blocks nothing; one that no que
   assert.match(shown(on, 'typo').warning!, /2 cpu, which no agent has; did you mean cpus\?/);
   assert.match(why(on, 'large').summary, /^Job large needs 64 cpus/);
   const view = new QueueView(on.cluster.master.state);
+  const fixed = (http: number): string | null =>
+    view.warningFor({ name: 'fixed', command: 'x', ports: ['http'], hostPorts: { http } });
+  assert.equal(fixed(31009), null);
+  assert.match(fixed(80)!, /no agent has port 80/);
   assert.throws(() => view.warningFor({ name: 'long', command: 'x', duration: '400days' }), /365 days/);
 });
 

@@ -151,8 +151,11 @@ export interface WaitFlags extends ClientFlags {
   readonly timeout?: number;
 }
 
-function exitCodeOf({ state, service, last_run: run, change_failure: failure = null }: JobSummary): number {
+function exitCodeOf(job: JobSummary): number {
+  const { state, service, schedule, count, succeeded, last_run: run, change_failure: failure = null } = job;
   if (failure !== null) return ExitCode.FAILED;
+  // It was stopped after it had succeeded.
+  if (state === 'STOPPED' && schedule === null && count > 0 && succeeded === count) return ExitCode.OK;
   const last = state === 'SCHEDULED' ? (run?.state ?? 'SUCCEEDED') : state;
   return last === 'SUCCEEDED' || (service && state === 'RUNNING') ? ExitCode.OK : ExitCode.FAILED;
 }
