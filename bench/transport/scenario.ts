@@ -5,7 +5,7 @@
  */
 import type { Link } from '../../src/base/link.js';
 import { chooseTransport } from '../../src/platform/transport/choose-transport.js';
-import { memoryTransport } from '../../src/platform/transport/memory-transport.js';
+import { memoryTransport } from './memory-transport.js';
 import { linkUrl, type Transport } from '../../src/platform/transport/transport.js';
 import { type Benchmark, ns, problem, type TransportContender } from '../harness/problem.js';
 import { cpuMs, ECHO, type EchoServer, LIMITS, startEchoServer } from './echo-server.js';

@@ -1,18 +1,18 @@
 /**
- * In-process connections, for tests and for clusters in one process. They behave like network connections: frames are
- * copied, arrive in order and in a later turn of the event loop, and limits apply. Each `memoryTransport()` is a
+ * In-process connections, for tests and as the baseline of the benchmark. They behave like network connections: frames
+ * are copied, arrive in order and in a later turn of the event loop, and limits apply. Each `memoryTransport()` is a
  * separate network; host names are ignored. HTTP is not supported.
  */
-import { invalid } from '../../base/errors.js';
-import type { Link, LinkHandlers } from '../../base/link.js';
-import { LinkEnd, ownCopy, type Wire } from './link-end.js';
-import { LinkTimeouts } from './link-timeouts.js';
-import { listenError } from './listen-error.js';
+import { invalid } from '../../src/base/errors.js';
+import type { Link, LinkHandlers } from '../../src/base/link.js';
+import { LinkEnd, ownCopy, type Wire } from '../../src/platform/transport/link-end.js';
+import { LinkTimeouts } from '../../src/platform/transport/link-timeouts.js';
+import { listenError } from '../../src/platform/transport/listen-error.js';
 import {
   checkAddress, closeOnce, type ConnectOptions, limitsWith, type Listener, type ListenOptions, type Transport,
   type TransportLimits,
-} from './transport.js';
-import { checkedUrl, unreachable } from './ws-connect.js';
+} from '../../src/platform/transport/transport.js';
+import { checkedUrl, unreachable } from '../../src/platform/transport/ws-connect.js';
 
 const FIRST_FREE_PORT = 49_152;
 const IGNORE = (): void => undefined;
