@@ -5,7 +5,7 @@
  * repeated time at its first occurrence. A schedule with `*` in its minutes or hours follows the clock, so it keeps its
  * rhythm. Vixie cron does the same.
  */
-import { MeteError } from './errors.js';
+import { invalid } from './errors.js';
 
 /** Local time minus UTC at a moment, in milliseconds. */
 export type TimeZone = (atMs: number) => number;
@@ -29,8 +29,7 @@ export function checkZoneName(name: string): void {
   const zone = MISLEADING_ZONES.get(name.toUpperCase());
   if (zone === undefined) return;
   const reason = `the abbreviation is ambiguous, and would mean ${zone}`;
-  const hint = 'use an IANA name, such as Europe/London';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'timezone', value: name, reason, hint });
+  throw invalid('timezone', name, reason, 'use an IANA name, such as Europe/London');
 }
 
 export interface Cron {
@@ -106,7 +105,7 @@ function valuesOf(item: string, { name, min, max, words = [] }: Field, refuse: R
 /** Throws MeteError (INVALID_ARGUMENT), also for a schedule that is never due. */
 export function parseCron(text: string): Cron {
   const refuse: Refuse = (reason, hint) => {
-    throw new MeteError('INVALID_ARGUMENT', { field: 'schedule', value: text, reason, hint });
+    throw invalid('schedule', text, reason, hint);
   };
   if (text.length > MAX_LENGTH) refuse(`it has more than ${MAX_LENGTH} characters`, 'use ranges and steps');
   const plain = text.trim().toLowerCase();

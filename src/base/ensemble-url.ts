@@ -2,7 +2,7 @@
  * URLs of leader elections: `zk://user:password@host1:2181,host2:2181/path`, and the same with `etcd://`; with TLS
  * `zks://` and `etcds://`. Each cluster has its own path; the root path is rejected, because clusters would share it.
  */
-import { MeteError } from './errors.js';
+import { invalid } from './errors.js';
 import { hostPort } from './host-port.js';
 import { hidePassword } from './url-passwords.js';
 
@@ -36,7 +36,7 @@ export function parseEnsembleUrl(given: string, field: string): EnsembleUrl {
   const text = given.trim();
   const shown = hidePassword(text);
   const refuse = (reason: string, hint = EXAMPLE): never => {
-    throw new MeteError('INVALID_ARGUMENT', { field, value: shown, reason, hint });
+    throw invalid(field, shown, reason, hint);
   };
   const match = /^(zk|etcd)(s?):\/\/([^/]*)(\/.*)?$/.exec(text);
   if (match === null) return refuse('not a URL of ZooKeeper or etcd');

@@ -175,3 +175,18 @@ function printObject(value: object | null): string {
 export function invalid(field: string, value: unknown, reason: string, hint: string): MeteError {
   return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
 }
+
+/** The message of anything that was thrown. */
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** The stack trace of anything that was thrown, or else its message. */
+export function stackText(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}
+
+/** Whether a call of the file system has failed because the file does not exist. */
+export function isMissing(error: unknown): boolean {
+  return (error as { code?: unknown } | null)?.code === 'ENOENT';
+}

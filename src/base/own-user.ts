@@ -1,13 +1,10 @@
 /** The user of this process, as the default user of its frameworks and jobs. */
 import { userInfo } from 'node:os';
+import { orElse } from './or-else.js';
 
 /** The name of the account; null if the uid has none, as with `--task-users` and in many containers. */
 export function accountName(): string | null {
-  try {
-    return userInfo().username;
-  } catch {
-    return null;
-  }
+  return orElse(() => userInfo().username, null);
 }
 
 /** A task without an account has the user that replaces root, so its own tasks get that user, too. */

@@ -22,3 +22,16 @@ export function parseSize(text: string, plainBytes = 1): number {
 export function parseSizedAmount(name: string, text: string): number {
   return SIZED.has(name) ? parseSize(text, MIB) / MIB : NaN;
 }
+
+const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB'];
+
+/** Prints bytes in the largest unit that gives an integer: `512MB`. */
+export function printBytes(count: number): string {
+  let amount = count;
+  let unit = 0;
+  while (amount > 0 && amount % 1024 === 0 && unit < BYTE_UNITS.length - 1) {
+    amount /= 1024;
+    unit++;
+  }
+  return `${amount}${BYTE_UNITS[unit]!}`;
+}

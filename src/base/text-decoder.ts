@@ -3,7 +3,7 @@
  * no other code page gives another text. Other encodings are rejected with a hint how to convert them. All line ends
  * become `\n`.
  */
-import { MeteError } from './errors.js';
+import { invalid } from './errors.js';
 
 /** Source of the bytes, for errors: a flag or field, and its path. */
 export interface TextSource {
@@ -62,7 +62,7 @@ function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
 }
 
 function refuse({ field, value }: TextSource, reason: string, hint: string): never {
-  throw new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+  throw invalid(field, value, reason, hint);
 }
 
 const SAVE_AS_UTF8 = 'save it as UTF-8';

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { StopMode } from '../agent/shell/drive-agent.js';
 import type { AgentOptions } from '../agent/shell/agent-options.js';
 import { startAgent } from '../agent/shell/start-agent.js';
-import { MeteError } from '../base/errors.js';
+import { invalid, stackText } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
@@ -48,12 +48,8 @@ async function masterOf(
   if (place.type === 'election') return watchElection(place.url, zkSessionTimeoutMs, log, tls);
   const [first, ...others] = place.addresses;
   if (others.length === 0) return watchAddress(printHostPort(first!));
-  throw new MeteError('INVALID_ARGUMENT', {
-    field: '--master',
-    value: place.addresses.map(printHostPort).join(','),
-    reason: 'an agent has one master',
-    hint: 'give one master address, or the URL of the election servers, such as zk://host:2181/path',
-  });
+  const hint = 'give one master address, or the URL of the election servers, such as zk://host:2181/path';
+  throw invalid('--master', place.addresses.map(printHostPort).join(','), 'an agent has one master', hint);
 }
 
 /** The cgroup controllers to use. Posix isolators only measure usage, which is always enabled. */
@@ -224,8 +220,7 @@ async function startIn(
     logFile: config.logFile ?? config.externalLogFile,
     log,
     onDefect: (error) => {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      logger.log('error', 'internal error in the agent; exiting', { error: text });
+      logger.log('error', 'internal error in the agent; exiting', { error: stackText(error) });
       fail('internal error');
     },
   });

@@ -1,6 +1,7 @@
 /** `mete master`: starts a master from its configuration. */
 import { join } from 'node:path';
 import { defined } from '../base/defined.js';
+import { stackText } from '../base/errors.js';
 import { packageFolder, packageVersion } from '../base/package-folder.js';
 import type { Host } from './host.js';
 import { configTexts } from './settings/config.js';
@@ -150,8 +151,7 @@ async function startIn(
       exit(reason, code);
     },
     onDefect: (error) => {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      logger.log('error', 'internal error in the master; exiting', { error: text });
+      logger.log('error', 'internal error in the master; exiting', { error: stackText(error) });
       fail('internal error');
     },
   });

@@ -1,6 +1,6 @@
 /** Selects and opens the registry storage of a master from its configuration. */
 import { printEnsembleUrl } from '../base/ensemble-url.js';
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type { RegistryBackend } from '../base/registry-backend.js';
 import type { MasterConfiguration } from './settings/master-settings.js';
 import type { OpenElection } from '../platform/ha/open-election.js';
@@ -35,7 +35,7 @@ export function registryOf({ registry, workDir, zk }: Pick<Settings, 'registry' 
 }
 
 function throwInvalid(value: unknown, reason: string, hint: string): never {
-  throw new MeteError('INVALID_ARGUMENT', { field: '--registry', value, reason, hint });
+  throw invalid('--registry', value, reason, hint);
 }
 
 /**

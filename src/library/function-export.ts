@@ -3,6 +3,8 @@ import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
 import { transform } from 'esbuild';
+import type { Fields } from '../base/fields.js';
+import { orElse } from '../base/or-else.js';
 import { type AnyFunction, type Script, scriptsOf } from './function-place.js';
 
 export interface Export {
@@ -13,7 +15,6 @@ export interface Export {
   readonly isRequired: boolean;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
 type Modules = ReadonlyMap<string, { readonly exports?: unknown }>;
 
 /** Vitest evaluates modules itself. It has them in `moduleCache` up to version 3, and then in `evaluatedModules`. */
@@ -28,11 +29,8 @@ const STARTED_MS = Date.now() - process.uptime() * 1000;
 
 /** Whether a file is the program itself, which may have been started through a link or without its extension. */
 function isMain(file: string): boolean {
-  try {
-    return createRequire(file).resolve(process.argv[1] ?? '') === file;
-  } catch {
-    return false; // there is no such file, as with --eval
-  }
+  // there is no such file, as with --eval
+  return orElse(() => createRequire(file).resolve(process.argv[1] ?? '') === file, false);
 }
 
 /** The exports of an ES module that is loaded already; null if it has not finished its evaluation. */

@@ -9,7 +9,7 @@
 import { EventEmitter } from 'node:events';
 import { types } from 'node:util';
 import { Deserializer, Serializer } from 'node:v8';
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 
 type Fields = Record<string, unknown>;
 type Field = readonly [key: string, value: unknown, isEnumerable: boolean];
@@ -122,7 +122,7 @@ class Check {
 
 function unsendable(field: string, value: string, reason = 'it cannot be sent'): MeteError {
   const hint = 'send data that structuredClone copies, such as plain objects, arrays, strings and Buffers';
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+  return invalid(field, value, reason, hint);
 }
 
 /** Copies a value, with an empty error for each error. */

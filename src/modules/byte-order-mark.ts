@@ -2,7 +2,7 @@
  * Handles byte order marks at the start of text files: the one of UTF-8 is skipped. Those of UTF-16 are errors: such
  * files are converted before, unless they are compressed.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid } from '../base/errors.js';
 import type { RunContext } from './definition.js';
 
 type Read = RunContext<unknown>['read'];
@@ -43,7 +43,7 @@ function hasMark(head: Uint8Array, input: number): boolean {
   if ((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)) {
     const hint = 'decompress it, or convert it: iconv -f UTF-16 -t UTF-8 OLD > NEW';
     const reason = 'compressed UTF-16 is not supported';
-    throw new MeteError('INVALID_ARGUMENT', { field: 'input', value: input, reason, hint });
+    throw invalid('input', input, reason, hint);
   }
   return MARK.every((byte, i) => head[i] === byte);
 }

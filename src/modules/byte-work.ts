@@ -2,7 +2,7 @@
  * Splits files for modules. The inputs are concatenated into one range of bytes, and a piece is a list of byte ranges.
  * The module decides what belongs to a range (word count: a word belongs to the range in which it starts).
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type { InputFile, Work } from './definition.js';
 
 type Encoding = NonNullable<InputFile['encoding']>;
@@ -77,14 +77,12 @@ export function rangesOf(piece: BytePiece): ByteRange[] {
 function checkCompression({ path, compression }: InputFile): void {
   if (compression === undefined || compression === 'gzip' || compression === 'zstd') return;
   const reason = `${compression} compression is not supported`;
-  const hint = 'decompress it, or use gzip or zstd';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'input', value: path, reason, hint });
+  throw invalid('input', path, reason, 'decompress it, or use gzip or zstd');
 }
 
 /** The error for an archive where text is expected. */
 export function notText(path: string): MeteError {
-  const hint = 'unpack it, and pass its files';
-  return new MeteError('INVALID_ARGUMENT', { field: 'input', value: path, reason: 'it is an archive, not text', hint });
+  return invalid('input', path, 'it is an archive, not text', 'unpack it, and pass its files');
 }
 
 function cut(

@@ -2,10 +2,9 @@
  * Validates the exports of a module and its command-line options. User errors are found here, in the framework
  * process, before anything is launched.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
+import type { Fields } from '../base/fields.js';
 import type { AnyModule, OptionSpec, OptionTable, OptionValue } from './definition.js';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 const FUNCTIONS = ['split', 'run', 'merge'] as const;
 const OPTIONAL_FUNCTIONS = ['start', 'finish', 'format', 'file'] as const;
@@ -65,7 +64,7 @@ function checkTable(path: string, table: unknown): void {
 
 function wrong(path: string, field: string, value: unknown, reason: string, hint: string): MeteError {
   const explanation = value === undefined ? `missing in ${path}` : reason;
-  return new MeteError('INVALID_ARGUMENT', { field: `job export ${field}`, value, reason: explanation, hint });
+  return invalid(`job export ${field}`, value, explanation, hint);
 }
 
 /**
@@ -121,5 +120,5 @@ export function flagOf(name: string): string {
 }
 
 function refusal(name: string, value: unknown, reason: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field: flagOf(name), value, reason, hint });
+  return invalid(flagOf(name), value, reason, hint);
 }

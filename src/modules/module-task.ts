@@ -3,7 +3,8 @@
  * TASK_FINISHED, `TaskProgress` in executor messages. All three are encoded as msgpack. This file has their types and
  * validation.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
+import { type Fields, isObject } from '../base/fields.js';
 import type { InputFile, OptionValue } from './definition.js';
 
 /** Larger parts are uploaded to `resultUrl`; the status has only their SHA-256. */
@@ -73,8 +74,6 @@ export interface TaskProgress {
   readonly doneUnits: number;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Validates a decoded task. Throws MeteError INVALID_ARGUMENT that names the field. */
 export function checkModuleTask(value: unknown): ModuleTask {
   const task = fieldsOf(value, 'task.data');
@@ -130,7 +129,7 @@ export function asTaskProgress(value: unknown): TaskProgress | null {
 }
 
 function fieldsOf(value: unknown, field: string): Fields {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  if (isObject(value)) return value;
   throw refusal(field, value, 'it is not an object');
 }
 
@@ -139,7 +138,7 @@ function demand(holds: boolean, field: string, value: unknown, reason: string): 
 }
 
 function refusal(field: string, value: unknown, reason: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint: 'use the same version of mete everywhere' });
+  return invalid(field, value, reason, 'use the same version of mete everywhere');
 }
 
 function isCount(value: unknown): boolean {

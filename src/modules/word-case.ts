@@ -2,6 +2,7 @@
  * Case-insensitive counting. Words are counted as they are, which is fast; then each distinct word is converted to
  * lower case once. Valid UTF-8 follows Unicode; in other words only the letters A to Z are converted.
  */
+import { orElse } from '../base/or-else.js';
 import { WordTable } from './word-table.js';
 
 /** Returns a table with all words in lower case. */
@@ -29,9 +30,5 @@ export function lowerCase(table: WordTable): WordTable {
 }
 
 function decoded(decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array): string | null {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    return null;
-  }
+  return orElse(() => decoder.decode(bytes), null);
 }

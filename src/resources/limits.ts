@@ -27,13 +27,6 @@ export function limitsContain(limits: Limits, quantities: Quantities): boolean {
   return true;
 }
 
-export function equalLimits(a: Limits, b: Limits): boolean {
-  if (a === b) return true;
-  if (a.size !== b.size) return false;
-  for (const [name, limit] of a) if (b.get(name) !== limit) return false;
-  return true;
-}
-
 /**
  * Creates limits from numbers in units, e.g. `{cpus: 10}`. Zeros are kept. `field` names the record in errors. Throws
  * MeteError (`code`) for invalid amounts.

@@ -5,19 +5,12 @@
  * `copies` is the number of equal ones. For a shared volume this is Mesos' shared count. Divisible lots have one copy.
  * Lots are immutable. `scalar`, `ranges`, `set` and the operations create them in canonical form.
  */
+import { equalItems } from '../base/equal-items.js';
 import { MeteError } from '../base/errors.js';
 import { addMilli, toMilli } from './amount.js';
 import { type Description, type Descriptor, type ResourceType, describe } from './descriptor.js';
-import {
-  addRanges,
-  containsRanges,
-  equalRanges,
-  NO_RANGES,
-  normalizeRanges,
-  type Ranges,
-  subtractRanges,
-} from './ranges.js';
-import { addItems, containsItems, equalItems, type Items, NO_ITEMS, normalizeItems, subtractItems } from './sets.js';
+import { addRanges, containsRanges, NO_RANGES, normalizeRanges, type Ranges, subtractRanges } from './ranges.js';
+import { addItems, containsItems, type Items, NO_ITEMS, normalizeItems, subtractItems } from './sets.js';
 
 export interface Lot {
   readonly descriptor: Descriptor;
@@ -159,7 +152,7 @@ export function equalLot(a: Lot, b: Lot): boolean {
     a === b ||
     (a.amountMilli === b.amountMilli &&
       a.copies === b.copies &&
-      equalRanges(a.ranges, b.ranges) &&
+      equalItems(a.ranges, b.ranges) &&
       equalItems(a.items, b.items))
   );
 }

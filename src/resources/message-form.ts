@@ -3,7 +3,7 @@
  * against their schema; further rules for resources are checked here. The list for a value and role is cached, since an
  * agent is often offered as a whole; callers must not change it. Parsing needs no cache: two plain amounts take 50 ns.
  */
-import { MeteError } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type {
   AttributeMessage, DiskInfo as DiskMessage, Range, Reservation as ReservationMessage, Resource,
 } from '../protocol/messages/common.js';
@@ -234,7 +234,7 @@ function attributeFromMessage({ name, type, scalar, ranges, text }: AttributeMes
 }
 
 function refuseAttribute(field: string, value: unknown, reason: string, hint: string): never {
-  throw new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+  throw invalid(field, value, reason, hint);
 }
 
 /** The list of attributes. */

@@ -63,14 +63,14 @@ function isSimple(reservations: readonly Reservation[]): boolean {
   );
 }
 
-function printReservation({ type, role, principal, labels }: Reservation): string {
+export function printReservation({ type, role, principal, labels }: Reservation): string {
   const parts: string[] = [type, role];
   if (principal !== undefined) parts.push(principal);
   if (labels !== undefined) parts.push(printLabels(labels));
   return parts.join(',');
 }
 
-function printLabels(labels: readonly Label[]): string {
+export function printLabels(labels: readonly Label[]): string {
   return `{${labels.map(({ key, value }) => (value === undefined ? key : `${key}: ${value}`)).join(', ')}}`;
 }
 

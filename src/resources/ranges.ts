@@ -146,14 +146,6 @@ export function containsRanges(a: Ranges, b: Ranges): boolean {
   return true;
 }
 
-/** Whether both are equal. */
-export function equalRanges(a: Ranges, b: Ranges): boolean {
-  if (a === b) return true;
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
-}
-
 /** The number of integers. */
 export function countRanges(ranges: Ranges): number {
   let count = 0;

@@ -72,11 +72,3 @@ export function containsItems(a: Items, b: Items): boolean {
   }
   return true;
 }
-
-/** Whether both have the same items. */
-export function equalItems(a: Items, b: Items): boolean {
-  if (a === b) return true;
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
-}

@@ -16,8 +16,8 @@ import { masterConfigOf } from '../../src/sim/cluster/cluster.js';
 import { openReplay } from '../../src/sim/replay/journal-replay.js';
 import { createPlay } from '../../src/sim/faults/play.js';
 import { runPlay } from '../../src/sim/faults/run-play.js';
-import { recordableConfig } from '../../src/sim/replay/replay-cores.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
+import { recordableConfig } from '../sim/recordable-config.js';
 
 const CAPABILITIES = ['MULTI_ROLE'];
 

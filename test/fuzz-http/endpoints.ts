@@ -5,12 +5,12 @@ import type { TestContext } from 'node:test';
 import { mix32 } from '../../src/base/mix32.js';
 import { operatorCallFromV1 } from '../../src/protocol/v1/operator-json.js';
 import { callToProtobuf } from '../../src/protocol/protobuf/calls.js';
-import { operatorCallToProtobuf } from '../../src/protocol/protobuf/operator.js';
 import { callFromV1 } from '../../src/protocol/v1/calls.js';
 import type { V1Api } from '../../src/protocol/v1/forms.js';
 import { startCluster } from '../agent/shell/cluster.js';
 import { known, sleeper, taskOf, TestExecutor } from '../agent/shell/v1/fixtures.js';
 import { leaveAll } from '../master/shell/v1/raw-http.js';
+import { operatorCallToProtobuf } from '../protocol/client-forms.js';
 
 export interface Endpoint {
   readonly name: string;

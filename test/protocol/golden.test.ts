@@ -20,9 +20,13 @@ import {
   callFromProtobuf, callToProtobuf, eventFromProtobuf, eventToProtobuf,
 } from '../../src/protocol/protobuf/calls.js';
 import * as operator from '../../src/protocol/protobuf/operator.js';
-import { callFromV1, callToV1, eventFromV1, eventToV1, type V1Call } from '../../src/protocol/v1/calls.js';
+import { callFromV1, callToV1, eventFromV1, type V1Call } from '../../src/protocol/v1/calls.js';
 import { TABLES } from '../../src/protocol/v1/forms.js';
 import { fromV1Json, toV1Json } from '../../src/protocol/v1/json.js';
+import {
+  agentOperatorCallToProtobuf, agentResponseFromProtobuf, eventToV1, operatorCallToProtobuf, operatorEventFromProtobuf,
+  responseFromProtobuf,
+} from './client-forms.js';
 
 interface Json {
   readonly type: string;
@@ -104,14 +108,14 @@ const KINDS: Readonly<Record<string, Kind>> = {
   'executor call': messages('executor', 'call'),
   'executor event': messages('executor', 'event'),
   'master call': bodies(
-    OPERATOR_CALLS, operator.operatorCallToProtobuf, operator.operatorCallFromProtobuf, operatorCallFromV1),
-  'master response': bodies(OPERATOR_RESPONSES, typed(operator.responseToProtobuf), operator.responseFromProtobuf),
-  'master event': bodies(OPERATOR_EVENTS, operator.operatorEventToProtobuf, operator.operatorEventFromProtobuf),
+    OPERATOR_CALLS, operatorCallToProtobuf, operator.operatorCallFromProtobuf, operatorCallFromV1),
+  'master response': bodies(OPERATOR_RESPONSES, typed(operator.responseToProtobuf), responseFromProtobuf),
+  'master event': bodies(OPERATOR_EVENTS, operator.operatorEventToProtobuf, operatorEventFromProtobuf),
   'agent call': bodies(
-    AGENT_OPERATOR_CALLS, agent.agentOperatorCallToProtobuf, agent.agentOperatorCallFromProtobuf,
+    AGENT_OPERATOR_CALLS, agentOperatorCallToProtobuf, agent.agentOperatorCallFromProtobuf,
     agentOperatorCallFromV1),
   'agent response': bodies(
-    AGENT_OPERATOR_RESPONSES, typed(agent.agentResponseToProtobuf), agent.agentResponseFromProtobuf),
+    AGENT_OPERATOR_RESPONSES, typed(agent.agentResponseToProtobuf), agentResponseFromProtobuf),
 };
 
 const text = readFileSync(new URL('protobuf-golden-all.json', import.meta.url), 'utf8');

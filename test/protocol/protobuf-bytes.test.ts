@@ -7,9 +7,10 @@ import protobuf from 'protobufjs/minimal.js';
 import { MeteError } from '../../src/base/errors.js';
 import type { MessageOf } from '../../src/protocol/messages/messages.js';
 import { callFromProtobuf, eventFromProtobuf, eventToProtobuf } from '../../src/protocol/protobuf/calls.js';
-import { operatorCallFromProtobuf, responseFromProtobuf } from '../../src/protocol/protobuf/operator.js';
+import { operatorCallFromProtobuf } from '../../src/protocol/protobuf/operator.js';
 import type { TaskId } from '../../src/protocol/schema/schema.js';
 import { refuses } from '../resources/refuses.js';
+import { responseFromProtobuf } from './client-forms.js';
 
 const READERS: readonly ((bytes: Uint8Array) => unknown)[] = [
   (bytes) => callFromProtobuf('scheduler', bytes),

@@ -28,11 +28,12 @@ import type { ExecutorId, FrameworkId } from '../../src/protocol/schema/schema.j
 import { type Node, nodeOf } from '../../src/protocol/schema/shape.js';
 import type { ObjectNode } from '../../src/protocol/v1/fields.js';
 import { killPolicy, TASK_STATES, taskState, taskStatus } from '../../src/protocol/messages/task.js';
-import { callFromV1, callToV1, eventFromV1, eventToV1 } from '../../src/protocol/v1/calls.js';
+import { callFromV1, callToV1, eventFromV1 } from '../../src/protocol/v1/calls.js';
 import { type Form, TABLES, type V1Api } from '../../src/protocol/v1/forms.js';
 import { fromV1Json, toV1Json } from '../../src/protocol/v1/json.js';
 import { refuses } from '../resources/refuses.js';
 import { messagesOf, valuesOf } from './arbitraries.js';
+import { eventToV1, operatorCallToProtobuf, operatorEventFromProtobuf, responseFromProtobuf } from './client-forms.js';
 
 const layouts = createLayouts([...SCHEMA_NUMBERS, ...OPERATOR_SCHEMA_NUMBERS]);
 const ids = { frameworkId: 'F-1' as FrameworkId, executorId: 'e-1' as ExecutorId };
@@ -136,14 +137,14 @@ test('round trip of every call, response and event of the operator API', () => {
     operatorBodies(form, (OPERATOR_CALL_NUMBERS as Fields)[type], (body) => {
       const json = toV1Json(form.body, body as never);
       const call = operatorCallFromV1({ type, [type.toLowerCase()]: json });
-      const back = operator.operatorCallFromProtobuf(operator.operatorCallToProtobuf(call)) as { body: object };
+      const back = operator.operatorCallFromProtobuf(operatorCallToProtobuf(call)) as { body: object };
       assert.deepEqual(toV1Json(form.body, back.body as never), json);
     });
   }
   for (const [type, form] of bodied(OPERATOR_RESPONSES)) {
     operatorBodies(form, (OPERATOR_RESPONSE_NUMBERS as Fields)[type], (body) => {
       const bytes = operator.responseToProtobuf(type as OperatorResponseType, body);
-      const back = operator.responseFromProtobuf(bytes);
+      const back = responseFromProtobuf(bytes);
       assert.equal(back.type, type);
       const text = (value: object): string => printResponseV1(type as OperatorResponseType, value as never);
       assert.equal(text(back.body!), text(body));
@@ -152,7 +153,7 @@ test('round trip of every call, response and event of the operator API', () => {
   for (const [type, form] of bodied(OPERATOR_EVENTS)) {
     operatorBodies(form, (OPERATOR_EVENT_NUMBERS as Fields)[type], (body) => {
       const bytes = operator.operatorEventToProtobuf({ type, body } as unknown as OperatorEvent);
-      const back = operator.operatorEventFromProtobuf(bytes);
+      const back = operatorEventFromProtobuf(bytes);
       assert.deepEqual(toV1Json(form.body, back.body as never), toV1Json(form.body, body as never));
     });
   }
@@ -165,7 +166,7 @@ test('a large response in parts equals the whole one', () => {
   const others = [1, 2, 3].map((field) => operator.headOf(field, 0));
   const inState = Buffer.concat([...others, operator.headOf(4, parts.length), parts]);
   const whole = Buffer.concat([operator.startOf('response', 'GET_STATE', inState.length), inState]);
-  assert.deepEqual(operator.responseFromProtobuf(whole), {
+  assert.deepEqual(responseFromProtobuf(whole), {
     type: 'GET_STATE',
     body: { getTasks: {}, getExecutors: {}, getFrameworks: {}, getAgents: { agents } },
   });
@@ -189,18 +190,18 @@ function goldenForms(golden: Golden): { written: Uint8Array; read: unknown; expe
   if (api === 'master') {
     if (kind === 'call') {
       const expected = operatorCallFromV1(json);
-      const written = operator.operatorCallToProtobuf(expected);
+      const written = operatorCallToProtobuf(expected);
       return { written, read: operator.operatorCallFromProtobuf(given), expected };
     }
     const type = json.type as OperatorResponseType;
     if (kind === 'response') {
       const expected = { type, body: bodyOf(OPERATOR_RESPONSES, golden) };
       const written = operator.responseToProtobuf(type, expected.body);
-      return { written, read: operator.responseFromProtobuf(given), expected };
+      return { written, read: responseFromProtobuf(given), expected };
     }
     const expected = { type, body: bodyOf(OPERATOR_EVENTS, golden) };
     const written = operator.operatorEventToProtobuf(expected as unknown as OperatorEvent);
-    return { written, read: operator.operatorEventFromProtobuf(given), expected };
+    return { written, read: operatorEventFromProtobuf(given), expected };
   }
   const scheduler = api as 'scheduler';
   if (kind === 'call') {

@@ -13,10 +13,11 @@ import type { ExecutorId, FrameworkId } from '../../src/protocol/schema/schema.j
 import { offer } from '../../src/protocol/messages/offer.js';
 import { type Node, nodeOf } from '../../src/protocol/schema/shape.js';
 import { taskInfo, taskStatus } from '../../src/protocol/messages/task.js';
-import { callFromV1, callToV1, eventFromV1, eventToV1, printEventV1 } from '../../src/protocol/v1/calls.js';
+import { callFromV1, callToV1, eventFromV1, printEventV1 } from '../../src/protocol/v1/calls.js';
 import { fromV1Json, printV1Json, toV1Json } from '../../src/protocol/v1/json.js';
 import { refuses } from '../resources/refuses.js';
 import { messagesOf, valuesOf } from './arbitraries.js';
+import { eventToV1 } from './client-forms.js';
 
 const frameworkId = 'F-1' as FrameworkId;
 const executorId = 'e-1' as ExecutorId;

@@ -3,12 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../property.js';
 import {
-  equalLimits,
-  limitsContain,
-  limitsFromRecord,
-  limitsToRecord,
-  NO_LIMITS,
-  subtractFromLimits,
+  limitsContain, limitsFromRecord, limitsToRecord, NO_LIMITS, subtractFromLimits,
 } from '../../src/resources/limits.js';
 import {
   addQuantities,
@@ -19,6 +14,7 @@ import {
   quantitiesToRecord,
   subtractQuantities,
 } from '../../src/resources/quantities.js';
+import { equalLimits } from './equal-limits.js';
 import { refuses } from './refuses.js';
 
 const q = quantitiesFromRecord;

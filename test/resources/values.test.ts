@@ -1,26 +1,13 @@
 /** Amounts, ranges and sets: exact arithmetic, compared with simple models. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { equalItems } from '../../src/base/equal-items.js';
 import fc from '../property.js';
 import { addMilli, fromMilli, MAX_MILLI, toMilli } from '../../src/resources/amount.js';
 import {
-  addRanges,
-  containsRanges,
-  countRanges,
-  equalRanges,
-  NO_RANGES,
-  normalizeRanges,
-  type Ranges,
-  subtractRanges,
+  addRanges, containsRanges, countRanges, NO_RANGES, normalizeRanges, type Ranges, subtractRanges,
 } from '../../src/resources/ranges.js';
-import {
-  addItems,
-  containsItems,
-  equalItems,
-  NO_ITEMS,
-  normalizeItems,
-  subtractItems,
-} from '../../src/resources/sets.js';
+import { addItems, containsItems, NO_ITEMS, normalizeItems, subtractItems } from '../../src/resources/sets.js';
 import { refuses } from './refuses.js';
 
 test('[A25] amounts are thousandths, rounded half away from zero', () => {
@@ -108,7 +95,7 @@ test('[A26] union, difference and containment of ranges equal those of integer s
       assert.deepEqual(rest, rangesOf([...inA].filter((n) => !inB.has(n))));
       assert.equal(containsRanges(a, b), [...inB].every((n) => inA.has(n)));
       assert.equal(containsRanges(sum, a) && containsRanges(sum, b), true);
-      assert.equal(equalRanges(a, b), containsRanges(a, b) && containsRanges(b, a));
+      assert.equal(equalItems(a, b), containsRanges(a, b) && containsRanges(b, a));
       if (![...inB].some((n) => inA.has(n))) assert.equal(rest, a);
     }),
   );

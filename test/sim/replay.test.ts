@@ -15,9 +15,10 @@ import { type Replay, replay } from '../../src/platform/runner/replay.js';
 import { masterConfigOf } from '../../src/sim/cluster/cluster.js';
 import { createPlay } from '../../src/sim/faults/play.js';
 import { runPlay } from '../../src/sim/faults/run-play.js';
-import { masterTarget, recordableConfig } from '../../src/sim/replay/replay-cores.js';
+import { masterTarget } from '../../src/sim/replay/replay-cores.js';
 import { runScript } from '../../src/sim/scenarios/script.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
+import { recordableConfig } from './recordable-config.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'mete-replay-'));
 after(() => {

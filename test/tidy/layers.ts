@@ -35,8 +35,8 @@ const IMPURE = { pure: false };
 
 export const MODULES: readonly SourceModule[] = [
   moduleAt('base', 0),
-  // Only types: the interface of registry backends, which is asynchronous.
-  moduleAt('base/registry-backend.ts', 0, {}, IMPURE),
+  // The interface of registry backends, which is asynchronous.
+  moduleAt('base/registry-backend.ts', 1, {}, IMPURE),
   // Names of files as bytes.
   moduleAt('base/file-names.ts', 0, {}, IMPURE),
   moduleAt('base/replace-file.ts', 0, {}, IMPURE),
@@ -45,7 +45,7 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('base/package-folder.ts', 1, {}, IMPURE),
   moduleAt('base/own-user.ts', 1, {}, IMPURE),
   // Above pure modules, so that only shells use it.
-  moduleAt('base/long-timer.ts', 4, {}, IMPURE),
+  moduleAt('base/long-timer.ts', 4, {}, { ...IMPURE, also: ['base/wait.ts'] }),
   moduleAt('platform/system', 1, {}, IMPURE),
   moduleAt('protocol', 1, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
   moduleAt('master/authorizer', 1),

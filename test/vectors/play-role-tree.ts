@@ -1,6 +1,6 @@
 /** Executes vectors of the kind role_tree. */
-import { equalLimits } from '../../src/resources/limits.js';
 import { equalQuantities } from '../../src/resources/quantities.js';
+import { equalLimits } from '../resources/equal-limits.js';
 import { quantitiesOf, quotaOf, resourcesOf, showQuantities } from './bundles.js';
 import { numberOf, Reader } from './reader.js';
 import { entryOf, type Play, type Report } from './report.js';

@@ -5,10 +5,11 @@
  * update manager of Mesos' agent.
  */
 import { nextBackoffMs } from '../../base/backoff.js';
+import { equalItems } from '../../base/equal-items.js';
 import type { AgentOperation } from '../../protocol/messages/agent.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import { checkpoint, KEYS } from './checkpoint.js';
-import { makeUuid, sameBytes, uuidText } from './random.js';
+import { makeUuid, uuidText } from './random.js';
 import type { Effects } from './events.js';
 import { dropMessage, log, sendToMaster } from './send.js';
 import { agentIdOf, type AgentState, type PendingOperation, TIMERS } from './state.js';
@@ -91,7 +92,7 @@ export function operationAcknowledged(
 ): void {
   const key = uuidText(operationUuid);
   const known = state.operations.get(key)?.operation.latestStatus.uuid;
-  if (known === undefined || !sameBytes(known, statusUuid)) {
+  if (known === undefined || !equalItems(known, statusUuid)) {
     dropMessage(state, effects, 'ignoring an acknowledgement of an unknown operation', { operation: key });
     return;
   }

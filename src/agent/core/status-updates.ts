@@ -8,9 +8,9 @@
  * on masters or executors. Updates are checkpointed between `checkUpdate` and `storeUpdate`.
  */
 import { nextBackoffMs } from '../../base/backoff.js';
+import { equalItems } from '../../base/equal-items.js';
 import { isTerminal, type StatusUpdate } from '../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
-import { sameBytes } from './random.js';
 
 /**
  * Maximum pending updates of a task. Further ones are rejected until some are acknowledged, except the terminal one.
@@ -62,8 +62,8 @@ export function checkUpdate(streams: UpdateStreams, update: StatusUpdate): Updat
   const stream = findStream(streams, update.frameworkId, update.status.taskId);
   if (stream === undefined) return 'NEW';
   const uuid = update.uuid!;
-  if (stream.pending.some((known) => sameBytes(known.uuid!, uuid))) return 'DUPLICATE';
-  if (stream.acknowledged.some((known) => sameBytes(known, uuid))) return 'DUPLICATE';
+  if (stream.pending.some((known) => equalItems(known.uuid!, uuid))) return 'DUPLICATE';
+  if (stream.acknowledged.some((known) => equalItems(known, uuid))) return 'DUPLICATE';
   return stream.pending.length >= MAX_PENDING && !isTerminal(update.status.state) ? 'FULL' : 'NEW';
 }
 
@@ -132,7 +132,7 @@ export function acknowledgeUpdate(
 ): Acknowledged | null {
   const stream = findStream(streams, frameworkId, taskId);
   const first = stream?.pending[0];
-  if (stream === undefined || first === undefined || !sameBytes(first.uuid!, uuid)) return null;
+  if (stream === undefined || first === undefined || !equalItems(first.uuid!, uuid)) return null;
   takeFromFlight(streams, stream);
   stream.pending.shift();
   const ended = isTerminal(first.status.state);

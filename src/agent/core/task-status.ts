@@ -4,13 +4,14 @@
  * `statusUpdateAcknowledgement` of Mesos' agent.
  */
 import type { LinkId } from '../../base/core.js';
+import { equalItems } from '../../base/equal-items.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { DrainConfig } from '../../protocol/messages/operator-shapes.js';
 import type { ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import {
   isTerminal, type Reason, shortMessage, type StatusUpdate, type TaskState, type TaskStatus,
 } from '../../protocol/messages/task.js';
-import { makeUuid, sameBytes } from './random.js';
+import { makeUuid } from './random.js';
 import { checkpointAcknowledgement, checkpointTask, forgetTask } from './checkpoint.js';
 import type { Effects } from './events.js';
 import { forwardNext, storeAndForward } from './forwarding.js';
@@ -195,7 +196,7 @@ function checkUnknown(state: AgentState, framework: Framework, update: StatusUpd
   const { taskId } = update.status;
   const executor = update.executorId === undefined ? undefined : framework.executors.get(update.executorId);
   const ended = executor?.completed.find((task) => task.id === taskId);
-  if (ended?.statuses.some((status) => sameBytes(status.uuid!, update.uuid!)) === true) return 'DUPLICATE';
+  if (ended?.statuses.some((status) => equalItems(status.uuid!, update.uuid!)) === true) return 'DUPLICATE';
   if (findStream(state.streams, framework.id, taskId) !== undefined) return 'NEW';
   const streams = state.streams.byFramework.get(framework.id)?.size ?? 0;
   return streams < framework.tasks.size + MAX_UNKNOWN_TASKS ? 'NEW' : 'FULL';

@@ -4,6 +4,7 @@
  * Facts: Mesos' command executor.
  */
 import { startTimer } from '../../base/long-timer.js';
+import { atMost } from '../../base/wait.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
 import { readListening } from '../../containers/processes/listening-ports.js';
 import { TASK_VARIABLE } from '../../containers/processes/members.js';
@@ -125,10 +126,7 @@ class CommandTask implements TaskHandle {
   /** The process has exited. During a kill its descendants get the rest of the grace period. */
   private async leaveTime(process: LaunchedProcess): Promise<void> {
     const leftMs = (this.killAtMs ?? 0) - performance.now();
-    if (leftMs <= 0) return;
-    let timer: NodeJS.Timeout | undefined;
-    await Promise.race([process.gone, new Promise<void>((resolve) => (timer = startTimer(resolve, leftMs)))]);
-    clearTimeout(timer);
+    if (leftMs > 0) await atMost(leftMs, process.gone);
   }
 
   private armKill(): void {

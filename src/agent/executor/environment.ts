@@ -1,6 +1,6 @@
 /** Parses the environment of an executor: the MESOS_* variables set by the agent. */
 import { parseDuration } from '../../base/duration.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 
 export interface ExecutorEnvironment {
@@ -30,8 +30,7 @@ const DEFAULT_BACKOFF_MS = 2000;
 const DEFAULT_GRACE_MS = 5000;
 
 function invalidVariable(name: string, value: unknown, reason: string): MeteError {
-  const hint = 'the agent sets it when it launches an executor; do not start one by hand';
-  return new MeteError('INVALID_ARGUMENT', { field: name, value, reason, hint });
+  return invalid(name, value, reason, 'the agent sets it when it launches an executor; do not start one by hand');
 }
 
 function required(variables: Variables, name: string): string {

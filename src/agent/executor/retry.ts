@@ -1,13 +1,10 @@
 /** Retries requests to a framework, which may be overloaded or restarting. */
 import { backoffMs } from '../../base/backoff.js';
 import { ERRORS, MeteError } from '../../base/errors.js';
+import { sleep } from '../../base/wait.js';
 
 const MAX_ATTEMPTS = 4;
 const FIRST_BACKOFF_MS = 100;
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
-}
 
 export function mayRetry(error: unknown): boolean {
   return error instanceof MeteError && ERRORS[error.code].retry;
@@ -21,6 +18,6 @@ export async function retrying<T>(call: () => Promise<T>): Promise<T> {
     } catch (error) {
       if (attempt === MAX_ATTEMPTS || !mayRetry(error)) throw error;
     }
-    await pause(backoffMs(attempt, FIRST_BACKOFF_MS));
+    await sleep(backoffMs(attempt, FIRST_BACKOFF_MS));
   }
 }

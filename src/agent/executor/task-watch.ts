@@ -3,7 +3,7 @@
  * that it must be killed; failures while the task starts do not count. A general check only reports its result when
  * that changes. Facts: `HealthChecker`, `Checker` and `CheckerProcess` of Mesos.
  */
-import { startTimer } from '../../base/long-timer.js';
+import { sleep } from '../../base/wait.js';
 import type { ImageHealthCheck } from '../../containers/oci/image-health-check.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import { type Probe, type ProbePlace, type ProbeResult, runProbe } from './probe.js';
@@ -105,19 +105,6 @@ function repeat(
       pause();
     },
   };
-}
-
-function sleep(ms: number, stopped: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (stopped.aborted) return resolve();
-    const done = (): void => {
-      clearTimeout(timer);
-      stopped.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = startTimer(done, ms);
-    stopped.addEventListener('abort', done);
-  });
 }
 
 /**

@@ -3,13 +3,14 @@
  * they also apply while the master is away and after a restart of the agent. ACLs of the agent's own can only forbid
  * more.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '../../base/replace-file.js';
 import { type Acls, readAcls } from '../../master/authorizer/acls.js';
 import { ACTIONS } from '../../master/authorizer/actions.js';
 import { type Authorizer, bothApprove, createAuthorizer } from '../../master/authorizer/authorizer.js';
 import type { LogFunction } from '../../base/core.js';
+import { readIfPresent } from '../../platform/system/files.js';
 
 const EVERYTHING: Acls = { permissive: true, lists: {} };
 const NOTHING: Acls = { permissive: false, lists: {} };
@@ -37,7 +38,7 @@ export class ClusterAcls implements Authorizer {
 
   constructor(private readonly options: ClusterAclsOptions) {
     this.path = join(options.directory, 'acls.json');
-    this.text = this.stored();
+    this.text = readIfPresent(this.path);
     this.current = this.authorizerOf(this.text);
   }
 
@@ -56,15 +57,6 @@ export class ClusterAcls implements Authorizer {
     } catch (error) {
       log('error', 'cannot store the ACLs of the cluster; after a restart the agent uses the former ones until it is \
 registered', { path, error: (error as Error).message });
-    }
-  }
-
-  private stored(): string | null {
-    try {
-      return readFileSync(this.path, 'utf8');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-      throw error;
     }
   }
 

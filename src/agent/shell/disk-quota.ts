@@ -6,7 +6,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { bundlesIn, changesIn } from '../../containers/oci/bundle.js';
+import { changesIn } from '../../containers/oci/bundle.js';
+import { namesIn } from '../../platform/system/files.js';
 import type { AgentEvent } from '../core/events.js';
 import { isVolume } from '../core/resource-operations.js';
 import type { AgentState } from '../core/state.js';
@@ -25,7 +26,7 @@ const KIB_PER_MB = 1024;
 /** Folders with changes to images and image volumes: of the executor, and of its tasks in containers of their own. */
 function changesOf(workDir: string, containerId: string): string[] {
   const directory = join(workDir, 'provisioner', 'containers');
-  const own = bundlesIn(directory).filter((name) => name === containerId || name.startsWith(`${containerId}.`));
+  const own = namesIn(directory).filter((name) => name === containerId || name.startsWith(`${containerId}.`));
   return own.flatMap((name) => changesIn(join(directory, name)));
 }
 

@@ -1,5 +1,4 @@
 /** The HTTP endpoints of an agent: state, metrics, sandbox files, and the v1 APIs. */
-import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
 import type { Exchange, ExchangeHandler } from '../../base/exchange.js';
 import {
   type Access, type Action, authorizeRequest, mayToggleLevel, REFUSED, type Subject,
@@ -13,6 +12,7 @@ import { processRoutes } from '../../platform/http/process-routes.js';
 import { createRouter, type Route } from '../../platform/http/router.js';
 import { withSameOrigin } from '../../platform/http/same-origin.js';
 import { createFiles } from '../../platform/http/virtual-files.js';
+import { systemFigures } from '../../platform/telemetry/process-metrics.js';
 import type { AgentStateJson } from '../../protocol/agent-responses.js';
 import { type Containerizer, setupOf } from '../../containers/containerizer.js';
 import type { LoggingLevel } from '../../platform/telemetry/logging-level.js';
@@ -51,19 +51,6 @@ export interface RouteOptions {
   readonly access: Access;
   readonly pruneImages?: PruneImages | undefined;
   readonly onFault: (error: unknown) => void;
-}
-
-/** Metrics of the machine under Mesos' names. */
-function systemFigures(): Record<string, number> {
-  const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
-  return {
-    'system/cpus_total': availableParallelism(),
-    'system/load_1min': load1,
-    'system/load_5min': load5,
-    'system/load_15min': load15,
-    'system/mem_total_bytes': totalmem(),
-    'system/mem_free_bytes': freemem(),
-  };
 }
 
 /** A metric of Mesos that is always zero: containers are not destroyed twice. */

@@ -8,12 +8,11 @@
  * processes whose environment is not readable.
  */
 import { createHash } from 'node:crypto';
-import {
-  accessSync, constants, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, mkdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { namesIn } from '../../platform/system/files.js';
 import type { CheckpointOf } from '../../protocol/stored/checkpoint.js';
 import type { CheckpointWrite } from '../../platform/storage/agent-store.js';
 import { KEYS, processKey } from '../core/checkpoint.js';
@@ -80,14 +79,6 @@ function readProcessFile(path: string): { pid: number; startTicks: number } | nu
     return pid === undefined ? null : { pid: Number(pid), startTicks: Number(startTicks) };
   } catch {
     return null;
-  }
-}
-
-function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
   }
 }
 

@@ -2,10 +2,11 @@
  * Notes the owner of a framework beside its sandboxes. Sandboxes outlive the agent's memory of their framework, as
  * after a restart, and their owner must still be able to read them.
  */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeParents } from '../../containers/sandbox/sandbox.js';
 import type { ViewedFramework } from '../../master/authorizer/viewing.js';
+import { namesIn } from '../../platform/system/files.js';
 import type { LaunchExecutor } from '../core/events.js';
 import type { AgentState } from '../core/state.js';
 
@@ -30,11 +31,7 @@ export function noteOwner({ frameworkInfo, directory }: LaunchExecutor, workDir:
 export function agentDirectories({ info }: AgentState, workDir: string): string[] {
   const root = join(workDir, 'slaves');
   const ids: string[] = info.id === undefined ? [] : [info.id];
-  try {
-    ids.push(...readdirSync(root).filter((name) => name !== info.id && name !== 'latest'));
-  } catch {
-    // No task has run yet.
-  }
+  ids.push(...namesIn(root).filter((name) => name !== info.id && name !== 'latest'));
   return ids.map((id) => join(root, id));
 }
 

@@ -5,8 +5,8 @@
 import { randomInt } from 'node:crypto';
 import { basename, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
-import { startTimer } from '../../base/long-timer.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid, stackText } from '../../base/errors.js';
+import { atMost } from '../../base/wait.js';
 import { textOrFile } from '../../daemon/settings/value-types.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { Resources } from '../../resources/resources.js';
@@ -67,7 +67,7 @@ function readMaster(master: string): string {
   const address = textOrFile(master, 'master');
   if (/^(\[[^\]]+\]|[^:/\s]+):\d{1,5}$/.test(address)) return address;
   const hint = 'use host:port, or file:// and the path of a file that contains host:port';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'master', value: address, reason: 'it is not an address', hint });
+  throw invalid('master', address, 'it is not an address', hint);
 }
 
 function watchOf(master: string | MasterWatch): MasterWatch {
@@ -103,13 +103,6 @@ function configOf(options: AgentOptions, port: number, workDir: string, startMs:
     recover: options.recover === 'cleanup' ? 'cleanup' : 'reconnect',
     startMs,
   };
-}
-
-/** Waits with a timeout. */
-async function atMost(ms: number, waited: Promise<unknown>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  await Promise.race([waited, new Promise<void>((resolve) => (timer = startTimer(resolve, ms)))]);
-  clearTimeout(timer);
 }
 
 /**
@@ -293,8 +286,4 @@ async function clearUp(
  */
 function endWithoutStore(state: AgentState, error: unknown): Exit {
   return { reason: stackText(error), code: FAILED, forGood: false, keep: waitingContainers(state) };
-}
-
-function stackText(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -3,6 +3,7 @@
  * framework that is alone (framework-engine.ts). Where quota leaves it nothing, the evaluation is repeated without
  * limits, then without guarantees, to find which of them it is.
  */
+import { groupBy } from '../../base/group-by.js';
 import { NO_LIMITS } from '../../resources/limits.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -201,14 +202,8 @@ type Filters = ReadonlyMap<Client, ReadonlyMap<FilteredAgent, readonly FilterRec
 
 function filtersOf({ filters }: AllocatorState, { clients, atMs }: Waiting): Filters {
   return new Map(clients.map((client) => {
-    const byAgent = new Map<FilteredAgent, FilterRecord[]>();
-    for (const filter of filters.ofClient(client)) {
-      if (filter.deadlineMs < atMs) continue;
-      const known = byAgent.get(filter.agent);
-      if (known === undefined) byAgent.set(filter.agent, [filter]);
-      else known.push(filter);
-    }
-    return [client, byAgent];
+    const live = [...filters.ofClient(client)].filter(({ deadlineMs }) => deadlineMs >= atMs);
+    return [client, groupBy(live, ({ agent }) => agent)];
   }));
 }
 

@@ -4,7 +4,7 @@
  */
 import type { EngineFactory } from '../engine/engine.js';
 import { TypeScriptEngine } from '../engine/typescript-engine.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { type AddonLoad, loadAddon } from './load-addon.js';
 import { NativeEngine } from './native-engine.js';
 
@@ -45,12 +45,8 @@ export function chooseEngine(
 ): ChosenEngine {
   const choice = wanted ?? (environment['METE_ENGINE'] || 'auto');
   if (!CHOICES.includes(choice)) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: wanted === undefined ? 'METE_ENGINE' : 'engine',
-      value: choice,
-      reason: 'unknown engine',
-      hint: "use 'auto', 'native' or 'typescript'",
-    });
+    const hint = "use 'auto', 'native' or 'typescript'";
+    throw invalid(wanted === undefined ? 'METE_ENGINE' : 'engine', choice, 'unknown engine', hint);
   }
   if (choice === 'typescript') return { name: 'typescript', factory: createTypeScript, reasons: [] };
   const loaded = load();

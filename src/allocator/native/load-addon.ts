@@ -7,6 +7,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative, resolve } from 'node:path';
+import { errorMessage } from '../../base/errors.js';
 import { Op } from '../engine/opcodes.js';
 import { findPackageFolder } from '../../base/package-folder.js';
 
@@ -99,7 +100,7 @@ function tryLoad(root: string, path: string, version: string): NativeAddon | str
   try {
     addon = createRequire(resolve(root, 'package.json'))(path) as Partial<NativeAddon> | undefined;
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     return `does not load: ${message.split('\n')[0]}`;
   }
   if (addon?.version !== version) return `is of version ${addon?.version ?? 'unknown'}, not ${version}`;

@@ -1,5 +1,5 @@
 /** Exit codes, and how errors are printed. docs/start/command-line.md lists the codes. */
-import { ERRORS, MeteError } from '../../base/errors.js';
+import { ERRORS, MeteError, stackText } from '../../base/errors.js';
 
 /** Those of sysexits.h and of a shell. */
 export const ExitCode = {
@@ -31,6 +31,6 @@ export function printError(error: unknown, print: (line: string) => void): numbe
     print('mete: cancelled');
     return ExitCode.CANCELLED;
   }
-  print(`mete: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+  print(`mete: ${stackText(error)}`);
   return ExitCode.DEFECT;
 }

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
 import { parseMounts } from '../processes/mounts.js';
 
 export type Controller = 'cpu' | 'memory' | 'cpuset' | 'devices';
@@ -15,11 +16,7 @@ export interface Place {
 }
 
 function controllersOf(path: string): string[] {
-  try {
-    return readFileSync(join(path, 'cgroup.controllers'), 'latin1').trim().split(' ');
-  } catch {
-    return [];
-  }
+  return orElse(() => readFileSync(join(path, 'cgroup.controllers'), 'latin1').trim().split(' '), []);
 }
 
 /** Finds a controller in the text of /proc/self/mountinfo; null if it is not available. */

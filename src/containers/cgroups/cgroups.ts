@@ -3,13 +3,12 @@
  * of this agent. A process joins its cgroups before it executes the program, so nothing it starts is outside. Cgroups
  * survive the agent and are found again by container id.
  */
-import {
-  accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../base/errors.js';
+import { readOrEmpty } from '../../platform/system/files.js';
 import {
   type Excess, type GroupRules, hasOomKill, isOomKillByLimit, MEMORY_FILES, type ResourceLimits, writesFor,
 } from './cgroup-files.js';
@@ -124,11 +123,7 @@ const ROUND_MS = 10;
 const MAX_ROUNDS = 200;
 
 function processesIn(path: string): number[] {
-  try {
-    return readFileSync(join(path, 'cgroup.procs'), 'latin1').split('\n').filter((line) => line !== '').map(Number);
-  } catch {
-    return [];
-  }
+  return readOrEmpty(join(path, 'cgroup.procs')).split('\n').filter((line) => line !== '').map(Number);
 }
 
 /** Returns true if the cgroup is removed. The kernel needs a moment after the last process has exited. */
@@ -176,11 +171,7 @@ function groupOf(
   const memory = trees.find(({ controllers }) => controllers.includes('memory'));
   const read = (name: string): string => {
     if (memory === undefined) return '';
-    try {
-      return readFileSync(join(pathIn(memory), name), 'latin1');
-    } catch {
-      return '';
-    }
+    return readOrEmpty(join(pathIn(memory), name));
   };
   const files = MEMORY_FILES[memory?.version ?? 2];
   let limitBytes = isNew ? null : Number(read(files.limit));

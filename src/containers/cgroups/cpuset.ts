@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import type { Place } from './cgroup-mounts.js';
 
 /** Lists in the kernel's format, such as `0-3,8`; absent: those of the parent cgroup. */
@@ -71,8 +71,7 @@ export function confine(path: string, version: Place['version'], { cpus, mems }:
     const available = read(parent, version === 1 ? file : `${file}.effective`);
     if (wanted !== undefined && !containsList(available, wanted)) {
       const field = `--${file.replace('.', '-')}`;
-      const hint = `use a subset of ${available}`;
-      throw new MeteError('INVALID_ARGUMENT', { field, value: wanted, reason: `${parent} has ${available}`, hint });
+      throw invalid(field, wanted, `${parent} has ${available}`, `use a subset of ${available}`);
     }
     if (version === 1) replaceBelow(path, file, wanted ?? available);
     else if (wanted !== undefined) write(path, file, wanted);

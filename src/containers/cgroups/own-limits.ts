@@ -2,8 +2,8 @@
  * Reads the CPU and memory limits of this process from its cgroups, v1 and v2. A Docker or Kubernetes container is such
  * a cgroup. The limits of all parent cgroups apply, too.
  */
-import { readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { readOrEmpty } from '../../platform/system/files.js';
 import { type Mount, parseMounts, readMountInfo } from '../processes/mounts.js';
 
 /** Null: no limit. */
@@ -16,14 +16,6 @@ export interface OwnLimits {
 /** Reads a file; returns '' if it does not exist. */
 export type Read = (path: string) => string;
 
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
-}
-
 /** The directories of the process's cgroup and its parents, as far as they are mounted. */
 function groupsFrom(path: string, mount: Mount): string[] {
   const below = relative(mount.root, path);
@@ -35,7 +27,7 @@ function groupsFrom(path: string, mount: Mount): string[] {
 
 /** The directory of this process's cgroup in v2; null if that is not mounted. */
 export function ownUnifiedCgroup(): string | null {
-  const path = /^0::(.*)$/m.exec(readText('/proc/self/cgroup'))?.[1];
+  const path = /^0::(.*)$/m.exec(readOrEmpty('/proc/self/cgroup'))?.[1];
   const mount = parseMounts(readMountInfo()).find(({ type }) => type === 'cgroup2');
   return path === undefined || mount === undefined ? null : groupsFrom(path, mount)[0]!;
 }
@@ -57,7 +49,7 @@ function least(found: readonly (number | null)[]): number | null {
 }
 
 /** Reads the limits. Facts: cgroups(7), and cgroup-v1 and cgroup-v2 in the kernel documentation. */
-export function readOwnLimits(read: Read = readText, mountInfo: string = readMountInfo()): OwnLimits {
+export function readOwnLimits(read: Read = readOrEmpty, mountInfo: string = readMountInfo()): OwnLimits {
   const mounts = parseMounts(mountInfo);
   const cpus: (number | null)[] = [];
   const memory: (number | null)[] = [];
@@ -83,7 +75,7 @@ export function readOwnLimits(read: Read = readText, mountInfo: string = readMou
 }
 
 /** Number of CPUs in the affinity mask of this process (affinity, cpuset); null if unknown. */
-export function allowedCpus(status: string = readText('/proc/self/status')): number | null {
+export function allowedCpus(status: string = readOrEmpty('/proc/self/status')): number | null {
   const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1];
   if (list === undefined) return null;
   return list.split(',').reduce((sum, range) => {

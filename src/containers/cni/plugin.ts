@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createBackoff } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { withoutOpenFiles } from '../launch/open-files.js';
 
 export type PluginCommand = 'ADD' | 'DEL' | 'CHECK' | 'VERSION';
@@ -48,11 +49,7 @@ function failure(type: string, command: PluginCommand, reason: string, hint: str
 }
 
 function isTemporary(stdout: string): boolean {
-  try {
-    return (JSON.parse(stdout) as PluginError).code === TRY_LATER;
-  } catch {
-    return false;
-  }
+  return orElse(() => (JSON.parse(stdout) as PluginError).code === TRY_LATER, false);
 }
 
 function reasonIn(stdout: string, stderr: string): string {

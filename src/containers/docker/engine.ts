@@ -5,6 +5,7 @@
 import { type IncomingMessage, request, type RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 
 export interface EngineCall {
   readonly method?: 'GET' | 'POST' | 'DELETE';
@@ -167,11 +168,7 @@ function pathOf({ path, query = {} }: EngineCall): string {
 }
 
 function messageIn(text: string): string {
-  try {
-    return String((JSON.parse(text) as { message?: string }).message ?? text);
-  } catch {
-    return text.trim() || 'no message';
-  }
+  return orElse(() => String((JSON.parse(text) as { message?: string }).message ?? text), text.trim() || 'no message');
 }
 
 async function readText(response: IncomingMessage): Promise<string> {

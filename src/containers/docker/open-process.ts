@@ -1,6 +1,6 @@
 /** Starts the command of an operator in a container of the Docker Engine. */
 import { PassThrough } from 'node:stream';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
 import { type AttachedProcess, type WindowSize, writeTo } from '../launch/attached-process.js';
 import { commandOf, programOf } from '../launch/command.js';
@@ -51,8 +51,7 @@ export async function openInDocker(
   const { program, argv: [, ...args] } = programOf(commandOf(info));
   const { user } = info;
   if (user !== undefined && !isUserName(user)) {
-    const hint = 'give the name of a user in the image';
-    throw new MeteError('INVALID_ARGUMENT', { field: 'user', value: user, reason: 'it is not a name', hint });
+    throw invalid('user', user, 'it is not a name', 'give the name of a user in the image');
   }
   const exec = await startExec(new DockerEngine(socket), {
     container: name,

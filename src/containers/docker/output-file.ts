@@ -5,6 +5,7 @@
 import { closeSync, fstatSync, readSync, write, writeSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { orElse } from '../../base/or-else.js';
 import { openNotes } from '../sandbox/sandbox.js';
 
 const writeAsync = promisify(write);
@@ -15,11 +16,7 @@ const MAX_POSITION_BYTES = 64;
 
 /** The task can replace the file by a directory or a link. */
 function openPosition(path: string): number | null {
-  try {
-    return openNotes(join(dirname(path), `.${basename(path)}-position`));
-  } catch {
-    return null;
-  }
+  return orElse(() => openNotes(join(dirname(path), `.${basename(path)}-position`)), null);
 }
 
 function readPosition(file: number | null): readonly number[] | null {

@@ -4,6 +4,7 @@
  */
 import { realpathSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
 import { pathInSandbox, type PersistentVolume } from '../sandbox/persistent-volumes.js';
 import { createDirectory, makeParents } from '../sandbox/sandbox.js';
 import type { User } from '../launch/users.js';
@@ -14,11 +15,7 @@ function outside(hostPath: string): Error {
 }
 
 function find(path: string): string | null {
-  try {
-    return realpathSync(path);
-  } catch {
-    return null;
-  }
+  return orElse(() => realpathSync(path), null);
 }
 
 /** Creates missing directories of volumes in the sandbox. Throws if a path leads out of it. */

@@ -2,6 +2,7 @@
  * Parses the documents of an image: indexes, manifests and configurations, in OCI's format and Docker's schema 2. Only
  * the fields that are used are checked. Errors name the field.
  */
+import type { Fields } from '../../base/fields.js';
 import { isDigest } from './reference.js';
 import type { ImageConfig, ImageHealthcheck } from './images.js';
 
@@ -54,8 +55,6 @@ export const MANIFEST_TYPES = [
 
 /** In a second. */
 const NANOSECONDS = 1e9;
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function fieldsOf(value: unknown, name: string): Fields {
   // Docker writes null for absent objects and lists.

@@ -4,6 +4,7 @@
  * process is killed as soon as the descendants that it had at the signal have exited.
  */
 import { readFileSync } from 'node:fs';
+import { readOrEmpty } from '../../platform/system/files.js';
 import { readProcess } from '../processes/proc.js';
 import { isAlive } from '../processes/process-watch.js';
 import { type Signal, signalNumber } from '../processes/signals.js';
@@ -29,12 +30,7 @@ function handles(pid: number, name: Signal): boolean {
 
 /** The descendants of a process; in a container all have the first one as ancestor. */
 function descendantsOf(pid: number): Known[] {
-  let children: string;
-  try {
-    children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1');
-  } catch {
-    return [];
-  }
+  const children = readOrEmpty(`/proc/${pid}/task/${pid}/children`);
   return children.split(' ').filter(Boolean).map(Number).flatMap((child) => {
     return [{ pid: child, startTicks: readProcess(child)?.startTicks ?? 0 }, ...descendantsOf(child)];
   });

@@ -6,9 +6,10 @@
  * one.
  */
 import { execFile } from 'node:child_process';
-import { openSync, readdirSync, readFileSync } from 'node:fs';
+import { openSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
+import { namesIn, readOrEmpty } from '../../platform/system/files.js';
 import { readProcess } from '../processes/proc.js';
 
 /** Open file limits of a process (RLIMIT_NOFILE). */
@@ -22,14 +23,6 @@ export const USUAL_SOFT_LIMIT = 1024;
 
 /** O_CLOEXEC in /proc/<pid>/fdinfo; octal. */
 const CLOSE_ON_EXEC = 0o2000000;
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
-}
 
 /** Parses /proc/<pid>/limits; null if the limit is missing. */
 export function parseOpenFileLimits(text: string): OpenFileLimits | null {
@@ -47,8 +40,8 @@ export interface Ancestor {
 /** The ancestors of this process, parent first. */
 function* ancestors(): Generator<Ancestor> {
   for (let pid = process.ppid; pid > 0; pid = readProcess(pid)?.parent ?? 0) {
-    const name = readText(`/proc/${pid}/comm`).trim();
-    yield { name, limits: parseOpenFileLimits(readText(`/proc/${pid}/limits`)) };
+    const name = readOrEmpty(`/proc/${pid}/comm`).trim();
+    yield { name, limits: parseOpenFileLimits(readOrEmpty(`/proc/${pid}/limits`)) };
   }
 }
 
@@ -82,7 +75,7 @@ export function initialSoftLimit(own: OpenFileLimits, above: Iterable<Ancestor>)
 
 /** The soft limit for children; null if it equals that of this process or is unknown. */
 export function childSoftLimit(): number | null {
-  const own = parseOpenFileLimits(readText('/proc/self/limits'));
+  const own = parseOpenFileLimits(readOrEmpty('/proc/self/limits'));
   if (own === null) return null;
   const initial = initialSoftLimit(own, ancestors());
   return initial === own.soft ? null : initial;
@@ -90,15 +83,9 @@ export function childSoftLimit(): number | null {
 
 /** Inheritable descriptors of this process above stderr. */
 function inheritableFiles(): number[] {
-  let names: string[];
-  try {
-    names = readdirSync('/proc/self/fd');
-  } catch {
-    return [];
-  }
-  return names.map(Number).filter((descriptor) => {
+  return namesIn('/proc/self/fd').map(Number).filter((descriptor) => {
     if (descriptor < 3) return false;
-    const flags = /^flags:\s*([0-7]+)/m.exec(readText(`/proc/self/fdinfo/${descriptor}`))?.[1];
+    const flags = /^flags:\s*([0-7]+)/m.exec(readOrEmpty(`/proc/self/fdinfo/${descriptor}`))?.[1];
     return flags !== undefined && (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0;
   });
 }

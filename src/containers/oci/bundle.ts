@@ -3,10 +3,12 @@
  * itself is shared: overlayfs puts the changes over its layers. The launcher mounts it in the mount namespace of the
  * container's processes, so nothing remains mounted when they have ended, and the folder can be removed.
  */
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { namesIn } from '../../platform/system/files.js';
 import type { OciSpec } from './spec.js';
 
 /** The kernel's limit of layers, and of the length of mount options. */
@@ -33,7 +35,7 @@ export function createBundle(bundle: string, layers: readonly string[]): string 
 /** The folders with the changes to the files of a container's image, and of its volumes with images. */
 export function changesIn(bundle: string): string[] {
   const volumes = join(bundle, IMAGE_VOLUMES);
-  return [bundle, ...bundlesIn(volumes).map((name) => join(volumes, name))].map((place) => join(place, 'changes'));
+  return [bundle, ...namesIn(volumes).map((name) => join(volumes, name))].map((place) => join(place, 'changes'));
 }
 
 export function writeSpec(bundle: string, spec: OciSpec): void {
@@ -51,22 +53,9 @@ export function writeSetup(bundle: string, setup: unknown): void {
 
 /** Null: the container was not prepared. */
 export function readSetup(bundle: string): unknown {
-  try {
-    return JSON.parse(readFileSync(join(bundle, SETUP), 'utf8'));
-  } catch {
-    return null;
-  }
+  return orElse<unknown>(() => JSON.parse(readFileSync(join(bundle, SETUP), 'utf8')), null);
 }
 
 export async function removeBundle(bundle: string): Promise<void> {
   await rm(bundle, { recursive: true, force: true });
-}
-
-/** The containers with a folder in `directory`. */
-export function bundlesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
 }

@@ -3,7 +3,7 @@
  * only to files of the image.
  */
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import { ImageFiles } from '../images/layers/image-files.js';
 import type { User } from '../launch/users.js';
 
@@ -23,8 +23,7 @@ const MAX_BYTES = 1 << 20;
 const MAX_ID = 2 ** 31 - 1;
 
 function invalidUser(user: string, reason: string): MeteError {
-  const hint = 'set the user of the command, or fix USER of the image';
-  return new MeteError('INVALID_ARGUMENT', { field: 'user of the image', value: user, reason, hint });
+  return invalid('user of the image', user, reason, 'set the user of the command, or fix USER of the image');
 }
 
 /** Reads a small file of an image; '' if there is none. */

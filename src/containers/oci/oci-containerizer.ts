@@ -4,6 +4,7 @@
  */
 import { chownSync, copyFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { namesIn } from '../../platform/system/files.js';
 import type { ImageConfig, ImageStore, PreparedImage } from '../images/images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { JoinedNetwork } from '../cni/networks.js';
@@ -14,7 +15,7 @@ import { parseSignal } from '../processes/signals.js';
 import { openVolumes } from '../sandbox/persistent-volumes.js';
 import { checkHostPorts } from '../port-mappings.js';
 import type { User } from '../launch/users.js';
-import { bundlesIn, createBundle, IMAGE_VOLUMES, readSetup, removeBundle, writeSetup, writeSpec } from './bundle.js';
+import { createBundle, IMAGE_VOLUMES, readSetup, removeBundle, writeSetup, writeSpec } from './bundle.js';
 import { ALL_CAPABILITIES, capabilitiesOf, type CapabilityLimits } from './capabilities.js';
 import { type CdiDevice, describeDevice, variablesFor, withDevices } from './cdi.js';
 import { imageEnvironment } from './image-command.js';
@@ -243,7 +244,7 @@ export class OciContainers {
     const suffix = this.holderOf('');
     const holders = (await this.options.images.holders().catch(() => [])).filter((name) => name.endsWith(suffix));
     const own = holders.map((name) => name.slice(0, -suffix.length));
-    for (const id of new Set([...bundlesIn(this.options.directory), ...own])) this.known.add(id);
+    for (const id of new Set([...namesIn(this.options.directory), ...own])) this.known.add(id);
     await Promise.all([...this.known].filter((id) => !keep.has(ownerOf(id))).map((id) => this.free(id)));
   }
 

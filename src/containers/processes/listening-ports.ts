@@ -1,5 +1,6 @@
 /** Finds the TCP ports of this machine on which processes listen, from /proc. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
+import { namesIn, readOrEmpty } from '../../platform/system/files.js';
 
 /** The state of a listening socket in /proc/net/tcp. */
 const LISTENS = '0A';
@@ -14,29 +15,15 @@ export function parseListening(text: string): Map<string, number> {
   return ports;
 }
 
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
-}
-
 /** The listening sockets of this network namespace. */
 export function readListening(): ReadonlyMap<string, number> {
-  const all = ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => parseListening(readText(path)));
+  const all = ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => parseListening(readOrEmpty(path)));
   return new Map(all.flatMap((ports) => [...ports]));
 }
 
 /** The ports on which a process listens; empty if it has exited. */
 export function portsOf(pid: number, listening: ReadonlyMap<string, number>): number[] {
-  let files: string[];
-  try {
-    files = readdirSync(`/proc/${pid}/fd`);
-  } catch {
-    return [];
-  }
-  return files.flatMap((file) => {
+  return namesIn(`/proc/${pid}/fd`).flatMap((file) => {
     try {
       const inode = /^socket:\[(\d+)\]$/.exec(readlinkSync(`/proc/${pid}/fd/${file}`))?.[1];
       return listening.get(inode ?? '') ?? [];

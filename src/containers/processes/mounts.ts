@@ -1,5 +1,5 @@
 /** Parses the mounts of this process from /proc/self/mountinfo (proc(5)). */
-import { readFileSync } from 'node:fs';
+import { readOrEmpty } from '../../platform/system/files.js';
 
 export interface Mount {
   /** The mounted directory of the file system; `/` for all of it. */
@@ -32,9 +32,5 @@ export function parseMounts(mountInfo: string): Mount[] {
 
 /** The text of /proc/self/mountinfo; empty if it does not exist. */
 export function readMountInfo(): string {
-  try {
-    return readFileSync('/proc/self/mountinfo', 'utf8');
-  } catch {
-    return '';
-  }
+  return readOrEmpty('/proc/self/mountinfo', 'utf8');
 }

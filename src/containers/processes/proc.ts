@@ -1,5 +1,6 @@
 /** The environments and users of processes, from /proc. Without it (not Linux) they are unknown. */
 import { readFileSync } from 'node:fs';
+import { readOrEmpty } from '../../platform/system/files.js';
 import { listProcesses, type ProcessEntry, readProcess } from '../../platform/system/processes.js';
 
 export { listProcesses, type ProcessEntry, readProcess };
@@ -44,13 +45,7 @@ export interface ProcessTable {
 
 export function readProcessTable(): ProcessTable {
   const environments = new Map<number, string>();
-  const read = (pid: number): string => {
-    try {
-      return `\0${readFileSync(`/proc/${pid}/environ`, 'latin1')}`;
-    } catch {
-      return '';
-    }
-  };
+  const read = (pid: number): string => `\0${readOrEmpty(`/proc/${pid}/environ`)}`;
   const environmentOfProcess = (pid: number): string => {
     let environment = environments.get(pid);
     if (environment === undefined) environments.set(pid, (environment = read(pid)));

@@ -5,6 +5,7 @@
  */
 import { closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
 import { replaceFile } from '../../base/replace-file.js';
 import { listProcesses, readProcess } from './proc.js';
 
@@ -41,11 +42,7 @@ export function openSessionRecords(directory: string, onError: (error: Error) =>
 /** Whether a process has exited or belongs to this user. Root may kill all processes. */
 function maybeOwn(pid: number, uid: number): boolean {
   if (uid === 0) return true;
-  try {
-    return statSync(`/proc/${pid}`).uid === uid;
-  } catch {
-    return true;
-  }
+  return orElse(() => statSync(`/proc/${pid}`).uid === uid, true);
 }
 
 /** Sessions with processes of other users. A session survives its leader; its remaining processes show the owner. */

@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises';
 import { get as getOverHttp, type IncomingMessage } from 'node:http';
 import { MeteError, type ErrorCode } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { pinOptions } from '../../platform/tls/pinned.js';
 import { routeTo } from '../../platform/tls/proxy.js';
 
@@ -21,11 +22,7 @@ const MAX_REDIRECTS = 20;
 
 /** Decodes percent-encoding; an invalid sequence is left unchanged, as in other clients. */
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return orElse(() => decodeURIComponent(text), text);
 }
 
 /** Moves credentials from the URL to an Authorization header. */

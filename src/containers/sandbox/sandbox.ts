@@ -7,7 +7,7 @@ import {
   symlinkSync, utimesSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import type { User } from '../launch/users.js';
 
 /** The owner has full access, the group can read. */
@@ -20,7 +20,7 @@ function unusable(directory: string, cause: unknown): MeteError {
   return new MeteError('NOT_AVAILABLE', {
     field: 'sandbox',
     value: directory,
-    reason: `it cannot be created: ${cause instanceof Error ? cause.message : String(cause)}`,
+    reason: `it cannot be created: ${errorMessage(cause)}`,
     hint: 'check the permissions of the work directory and the free disk space',
     cause,
   });

@@ -4,9 +4,11 @@
  * they are outside the sandbox.
  */
 import { createHash } from 'node:crypto';
-import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, lstatSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, normalize } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
+import { namesIn } from '../../platform/system/files.js';
 import { ownerOf } from '../container-names.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
@@ -22,11 +24,7 @@ const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
 const OTHERS_WRITE = 0o022;
 
 function isInMemory(path: string): boolean {
-  try {
-    return IN_MEMORY.has(statfsSync(path).type);
-  } catch {
-    return false;
-  }
+  return orElse(() => IN_MEMORY.has(statfsSync(path).type), false);
 }
 
 /** Where the agent with this work directory keeps secret files: in memory, else in the work directory. */
@@ -52,11 +50,7 @@ export class SecretFiles {
 
   /** `path`: their directory, which is created when needed. */
   constructor(private readonly path: string) {
-    try {
-      for (const name of readdirSync(path)) this.note(name);
-    } catch {
-      // It does not exist yet.
-    }
+    for (const name of namesIn(path)) this.note(name);
   }
 
   /**

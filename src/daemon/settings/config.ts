@@ -4,19 +4,18 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { type Fields, isObject } from '../../base/fields.js';
 import {
   type Config, flagOf, publicName, readValue, rejectValue, type Setting, type Settings, spellings, variableOf,
   type Warn,
 } from './setting.js';
 import { readJsonFile } from './text-file.js';
 
-export { type Config, flagOf, type Setting, type Settings, variableOf } from './setting.js';
-
-type Fields = Readonly<Record<string, unknown>>;
+export { type Config, flagOf, type Settings } from './setting.js';
 
 function readFile(path: string): Fields {
   const content = readJsonFile(path, 'configuration file', 'give a readable JSON file');
-  if (typeof content === 'object' && content !== null && !Array.isArray(content)) return content as Fields;
+  if (isObject(content)) return content;
   return rejectValue('configuration file', path, 'it is not a JSON object', 'write {"name": value, …}');
 }
 

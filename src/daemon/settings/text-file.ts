@@ -1,5 +1,6 @@
 /** Reads files written by users, in any supported encoding. */
 import { readFileSync } from 'node:fs';
+import { errorMessage } from '../../base/errors.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { rejectValue } from './setting.js';
 
@@ -12,7 +13,7 @@ export function readTextFile(path: string, source: string, hint = 'give the path
   try {
     bytes = readFileSync(path);
   } catch (cause) {
-    return rejectValue(source, path, cause instanceof Error ? cause.message : String(cause), hint, cause);
+    return rejectValue(source, path, errorMessage(cause), hint, cause);
   }
   return decodeText(bytes, { field: source, value: path });
 }

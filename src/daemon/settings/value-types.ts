@@ -4,7 +4,7 @@
  * file.
  */
 import { DURATION_EXAMPLES, parseDuration, printDuration } from '../../base/duration.js';
-import { MIB, parseSize } from '../../base/size.js';
+import { MIB, parseSize, printBytes } from '../../base/size.js';
 import { type ValueType, rejectValue } from './setting.js';
 import { parseJson, readTextFile } from './text-file.js';
 
@@ -120,19 +120,6 @@ export function duration(bounds: Bounds = { min: 0 }): ValueType<number> {
     },
     print: printDuration,
   };
-}
-
-const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB'] as const;
-
-/** Prints bytes in the largest unit that gives an integer: `512MB`. */
-export function printBytes(count: number): string {
-  let amount = count;
-  let unit = 0;
-  while (amount > 0 && amount % 1024 === 0 && unit < BYTE_UNITS.length - 1) {
-    amount /= 1024;
-    unit++;
-  }
-  return `${amount}${BYTE_UNITS[unit]!}`;
 }
 
 /** A size in bytes: `512MB`, `1.5G`, `64MiB`; a plain number is bytes. */

@@ -1,8 +1,9 @@
 /** Converts jobs of Chronos (docs/run/marathon.md). Facts: its `JobDeserializer.scala` and `MesosTaskBuilder.scala`. */
 import { basename } from 'node:path';
+import { isObject } from '../../base/fields.js';
 import type { JobFile } from '../../protocol/messages/task-spec.js';
 import {
-  amountText, argsWithVariables, constraintsIn, fetchedFile, type Fields, filesIn, HOST_ASSIGNMENT, isObject, jobNameOf,
+  amountText, argsWithVariables, constraintsIn, fetchedFile, type Fields, filesIn, HOST_ASSIGNMENT, jobNameOf,
   type Rules, unlessEmpty, withoutUndefined, withVariables,
 } from './foreign-fields.js';
 import { isIsoSchedule, scheduleIn } from './iso-schedule.js';

@@ -1,6 +1,7 @@
 /** Reads the fields of an object in a job file of another scheduler, and names those that mete's jobs do not have. */
 import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
+import { isObject } from '../../base/fields.js';
 import type { JobFile } from '../../protocol/messages/task-spec.js';
 
 /** What is not carried over. With `unsupported`, the job would work differently; `ignored` only tunes or describes. */
@@ -14,10 +15,6 @@ export interface Remark {
 /** What to say about a field unless it has its `usual` value; `output`: nothing, since the scheduler adds it itself. */
 export type Rule = 'output' | readonly [kind: Remark['kind'], reason: string, usual?: unknown];
 export type Rules = Readonly<Record<string, Rule>>;
-
-export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 function isEmpty(value: unknown): boolean {
   return value === '' || value === false || (typeof value === 'object' && Object.keys(value ?? {}).length === 0);

@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { dirname } from 'node:path';
 import { invalid, MeteError } from '../../base/errors.js';
+import { isObject } from '../../base/fields.js';
 import { MIB } from '../../base/size.js';
 import { decodeText } from '../../base/text-decoder.js';
 import { printableCell } from '../../clients/columns/spreadsheet.js';
@@ -10,7 +11,7 @@ import type { JobFile } from '../../protocol/messages/task-spec.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
 import { checkJob } from '../core/check-job.js';
 import { chronosJobs, isChronos } from './chronos.js';
-import { Fields, isObject, type Remark } from './foreign-fields.js';
+import { Fields, type Remark } from './foreign-fields.js';
 import { isMarathon, marathonJobs } from './marathon.js';
 
 const STANDARD_INPUT = '-';

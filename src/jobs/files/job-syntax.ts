@@ -4,10 +4,10 @@ import {
   parseAllDocuments, visit,
 } from 'yaml';
 import { MeteError } from '../../base/errors.js';
+import { isObject } from '../../base/fields.js';
 import { MIB } from '../../base/size.js';
 import { printableCell } from '../../clients/columns/spreadsheet.js';
 import type { Node as Shape } from '../../protocol/schema/shape.js';
-import { isObject } from './foreign-fields.js';
 
 /** The YAML parser needs seconds and hundreds of MB beyond this. */
 const MAX_YAML_BYTES = 4 * MIB;

@@ -3,9 +3,10 @@
  * `EnvironmentHelper.scala` of Marathon.
  */
 import { invalid } from '../../base/errors.js';
+import { isObject } from '../../base/fields.js';
 import { portVariable } from '../../framework/task/core/task-info.js';
 import {
-  amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, isObject, jobNameOf, type Rules,
+  amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, jobNameOf, type Rules,
   unlessEmpty, withoutUndefined, withVariables,
 } from './foreign-fields.js';
 

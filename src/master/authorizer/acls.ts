@@ -4,7 +4,8 @@
  * nothing.
  */
 import { closestName } from '../../base/closest-name.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
+import { type Fields, isObject } from '../../base/fields.js';
 import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind, RANGE } from './actions.js';
 
 /** The principals or objects that a rule matches: any, none, or a list of names. */
@@ -27,14 +28,12 @@ interface ListForm {
 
 const LISTS: ReadonlyMap<string, ListForm> = new Map(Object.values(ACTIONS).map((row) => [row.list, row]));
 
-type Fields = Readonly<Record<string, unknown>>;
-
 function reject(field: string, value: unknown, reason: string, hint: string): never {
-  throw new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+  throw invalid(field, value, reason, hint);
 }
 
 function objectFields(value: unknown, field: string): Fields {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  if (isObject(value)) return value;
   return reject(field, value, 'it is not a JSON object', 'write {"name": value, …}');
 }
 

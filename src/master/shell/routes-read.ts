@@ -3,7 +3,7 @@
  * by every master. Large responses are generated in chunks, so that the master is not blocked.
  */
 import { parseDuration } from '../../base/duration.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
 import { respondPieces } from '../../platform/http/json-stream.js';
@@ -55,8 +55,7 @@ function parseSeconds(query: URLSearchParams, name: string): number | undefined 
   const text = query.get(name);
   if (text === null) return undefined;
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
-  const hint = 'give seconds since 1970';
-  throw new MeteError('INVALID_ARGUMENT', { field: name, value: text, reason: 'it is not a number', hint });
+  throw invalid(name, text, 'it is not a number', 'give seconds since 1970');
 }
 
 function taskQuery(query: URLSearchParams): views.TaskQuery {
@@ -125,8 +124,7 @@ function limitConcurrency<A extends readonly unknown[]>(
 function checkTimeout(query: URLSearchParams): void {
   const timeout = query.get('timeout');
   if (timeout === null || parseDuration(timeout) !== null) return;
-  const hint = 'write timeout=5secs';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'timeout', value: timeout, reason: 'it is not a duration', hint });
+  throw invalid('timeout', timeout, 'it is not a duration', 'write timeout=5secs');
 }
 
 /** Authentication realm, permission, and whether every master serves the route. */

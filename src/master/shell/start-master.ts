@@ -7,7 +7,7 @@ import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import type { RateLimits } from '../../base/request-limit.js';
 import { refusedConnection } from '../../base/audit.js';
-import type { MeteError } from '../../base/errors.js';
+import { type MeteError, stackText } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { domainOf } from '../../protocol/messages/common.js';
@@ -186,10 +186,6 @@ function configOf(options: MasterOptions, masterInfo: MasterInfo, startMs: numbe
     startMs,
     awaitsRegistry: true,
   };
-}
-
-function stackText(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
 function trustOf({ access, tls }: MasterOptions): Trust {

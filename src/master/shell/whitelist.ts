@@ -3,6 +3,7 @@
  * seconds. If it cannot be read, the previous whitelist stays in effect. An empty file allows no host, `*` allows all.
  */
 import { readFile } from 'node:fs/promises';
+import { errorMessage } from '../../base/errors.js';
 import { decodeText } from '../../base/text-decoder.js';
 
 const INTERVAL_MS = 5000;
@@ -32,7 +33,7 @@ export function watchWhitelist(
     try {
       hosts = parseWhitelist(decodeText(await readFile(path), { field: '--whitelist', value: path }));
     } catch (error) {
-      onError(error instanceof Error ? error.message : String(error));
+      onError(errorMessage(error));
       return;
     }
     const serialized = JSON.stringify(hosts);

@@ -8,6 +8,7 @@
  */
 import { type Etcd3, EtcdLeaseInvalidError, type Lease } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
+import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import { MASTER_ENTRY, parseMasterEntry, printMasterEntry } from '../../protocol/stored/master-znode.js';
 import { LeaderNotifier, type Candidacy, type Election, type ElectionOptions } from './election.js';
@@ -19,10 +20,6 @@ import { LeaderRefresh } from './leader-refresh.js';
 /** Exponential backoff between attempts to join the election. */
 const INITIAL_BACKOFF_MS = 200;
 const MAX_BACKOFF_MS = 2_000;
-
-function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
-}
 
 export interface EtcdElection extends Election {
   readonly client: Etcd3;

@@ -1,6 +1,6 @@
 /** Converts errors of etcd to MeteError. */
 import { EtcdAuthenticationFailedError, EtcdPermissionDeniedError, isRecoverableError } from 'etcd3';
-import { type ErrorCode, MeteError } from '../../base/errors.js';
+import { type ErrorCode, errorMessage, MeteError } from '../../base/errors.js';
 
 /**
  * Texts of etcd's rpctypes: the database has reached `--quota-backend-bytes`; the auth token has expired, or users or
@@ -20,7 +20,7 @@ export function isStaleToken(error: unknown): boolean {
  * errors.
  */
 export function etcdError(field: string, value: string, cause: unknown): MeteError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   const [code, hint] = classOf(cause, reason);
   return new MeteError(code, { field, value, reason, hint, cause });
 }

@@ -18,9 +18,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import { MeteError } from '../../base/errors.js';
-import type { RegistryBackend, RegistryEntry, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
+import {
+  conflict, type RegistryBackend, type RegistryEntry, type RegistryImage, type RegistryWrite,
+} from '../../base/registry-backend.js';
 import { decodeWrites, encodeWrites, joinParts, splitParts } from './registry-cells.js';
-import { corruptionError, conflictError, parseHead, type RegistryHead, REGISTRY_LAYOUT } from './registry-head.js';
+import { corruptionError, parseHead, type RegistryHead, REGISTRY_LAYOUT } from './registry-head.js';
 
 /**
  * A store of cells by name. Each call is one attempt. Errors are MeteErrors: UNREACHABLE if the call may have taken
@@ -123,7 +125,7 @@ export class LogRegistry implements RegistryBackend {
     return this.next(async () => {
       if (!this.isLoaded) await this.read();
       const version = this.known?.head.version ?? 0;
-      if (version !== expectedVersion) throw conflictError(this.location, expectedVersion, version);
+      if (version !== expectedVersion) throw conflict(this.location, expectedVersion, version);
       await this.write(version + 1, writes);
       this.compactIfDue();
       return version + 1;
@@ -286,7 +288,7 @@ export class LogRegistry implements RegistryBackend {
       const found = await this.readHeadSince(head.version, token);
       const theirs = found === null ? null : parseHead(found.data, this.location);
       if (found === null || JSON.stringify(theirs) !== JSON.stringify(head)) {
-        throw conflictError(this.location, head.version - 1, theirs?.version ?? 0);
+        throw conflict(this.location, head.version - 1, theirs?.version ?? 0);
       }
       this.known = { head, token: found.token };
     }

@@ -66,12 +66,3 @@ export function corruptionError(location: string, cell: string, reason: string):
     hint: 'restore a backup with `mete registry restore`; `mete registry check` shows what can be read',
   });
 }
-
-export function conflictError(location: string, expectedVersion: number, version: number): MeteError {
-  return new MeteError('REGISTRY_CONFLICT', {
-    field: `registry (${location})`,
-    value: `version ${version}`,
-    reason: `another master has written to it since version ${expectedVersion}`,
-    hint: 'restart this master: it has lost leadership',
-  });
-}

@@ -7,6 +7,7 @@
  * a partitioned server cannot confirm it.
  */
 import type { MeteError } from '../../base/errors.js';
+import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import {
   leadingEntry,
@@ -30,10 +31,6 @@ export interface ZooKeeperElection extends Election {
 
 export function createZooKeeperElection(options: ElectionOptions): ZooKeeperElection {
   return new ZooKeeperLeaderElection(options);
-}
-
-function retryDelay(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
 }
 
 class ZooKeeperLeaderElection implements ZooKeeperElection {
@@ -63,7 +60,7 @@ class ZooKeeperLeaderElection implements ZooKeeperElection {
     this.options.log('warn', 'the ZooKeeper session has expired or failed', { reason: error.reason });
     // There is no known leader until the new session reports one.
     if (this.isWatching) this.notifier.notify(null);
-    if (error.code !== 'SESSION_EXPIRED') await retryDelay();
+    if (error.code !== 'SESSION_EXPIRED') await sleep(RETRY_DELAY_MS);
     if (!this.isClosed) this.session = this.open();
   }
 
@@ -92,7 +89,7 @@ class ZooKeeperLeaderElection implements ZooKeeperElection {
       // After a session expiry the connection of the next session triggers a refresh.
       if (session !== this.session || (error as MeteError).code === 'SESSION_EXPIRED') return;
       this.options.log('warn', 'cannot read the leader from ZooKeeper', { error: (error as Error).message });
-      await retryDelay();
+      await sleep(RETRY_DELAY_MS);
       this.refresh.trigger();
     }
   }
@@ -138,7 +135,7 @@ class ZooKeeperLeaderElection implements ZooKeeperElection {
         if ((error as MeteError).code !== 'SESSION_EXPIRED') {
           this.options.log('warn', 'cannot join the leader election, retrying', { error: (error as Error).message });
         }
-        await retryDelay();
+        await sleep(RETRY_DELAY_MS);
       }
     }
   }

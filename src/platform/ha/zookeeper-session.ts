@@ -9,6 +9,7 @@
 import zookeeper from 'node-zookeeper-client';
 import { printEnsembleUrl } from '../../base/ensemble-url.js';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
+import { atMost } from '../../base/wait.js';
 import { Tls } from '../tls/tls.js';
 import { ConnectFailures } from './connect-failures.js';
 import type {
@@ -209,12 +210,9 @@ class Session implements ZooKeeperSession {
   async close(): Promise<void> {
     if (this.phase === 'connected') {
       this.phase = 'closing';
-      let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, CLOSE_MS)));
       const closed = new Promise<void>((resolve) => (this.onClosed = resolve));
       this.client.api.close();
-      await Promise.race([closed, late]);
-      clearTimeout(timer);
+      await atMost(CLOSE_MS, closed);
     }
     this.finish('SESSION_EXPIRED', 'the session was closed', 'open a new session');
   }

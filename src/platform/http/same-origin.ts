@@ -4,6 +4,7 @@
  * and localhost; pages can set neither. Requests without these headers come from other clients and are accepted.
  */
 import type { Exchange, ExchangeHandler, ExchangeRequest } from '../../base/exchange.js';
+import { orElse } from '../../base/or-else.js';
 import { respondText } from './responses.js';
 
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -13,20 +14,12 @@ const CHANGING_GET = /\/logging\/toggle(\/|$)/;
 
 /** Whether a GET changes something. The router decodes paths, too, and rejects those that cannot be decoded. */
 function isChangingGet(path: string): boolean {
-  try {
-    return CHANGING_GET.test(decodeURIComponent(path));
-  } catch {
-    return false;
-  }
+  return orElse(() => CHANGING_GET.test(decodeURIComponent(path)), false);
 }
 
 /** The host with its port, unless that is the default of the scheme; null if invalid. */
 function hostOf(scheme: string, host: string): string | null {
-  try {
-    return new URL(`${scheme}//${host.trim()}`).host;
-  } catch {
-    return null;
-  }
+  return orElse(() => new URL(`${scheme}//${host.trim()}`).host, null);
 }
 
 /**

@@ -1,5 +1,5 @@
 /** `/session`: sign-in (POST), sign-out (DELETE) and current principal (GET) of the web UI. */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { type Access, respondTooMany } from './access.js';
 import { readBody } from './body.js';
@@ -11,8 +11,7 @@ import { isOfUi } from './sessions.js';
 const MAX_BYTES = 10_000;
 
 function invalidBody(reason: string): MeteError {
-  const hint = 'send {"principal": "…", "secret": "…"}';
-  return new MeteError('INVALID_ARGUMENT', { field: 'body', value: undefined, reason, hint });
+  return invalid('body', undefined, reason, 'send {"principal": "…", "secret": "…"}');
 }
 
 async function credentialIn(exchange: Exchange): Promise<{ principal: string; secret: string }> {

@@ -2,9 +2,10 @@
  * Reads journals frame by frame, so their size does not matter. A journal may end within a frame, if the process or the
  * machine crashed during a write: such a truncated tail is reported and skipped.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync } from 'node:fs';
 import { crc32 } from '../../base/crc32.js';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
+import { readAt } from '../system/files.js';
 import {
   FRAME_HEAD_BYTES, FRAME_LIMIT_BYTES, JOURNAL_VERSION, type JournalHeader, MAGIC, unpackValue,
 } from './journal-format.js';
@@ -92,22 +93,11 @@ function readFrame(file: number, at: number, sizeBytes: number): Frame {
   return { payload, end };
 }
 
-function readAt(file: number, at: number, length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  let done = 0;
-  while (done < length) {
-    const read = readSync(file, bytes, done, length - done, at + done);
-    if (read === 0) break;
-    done += read;
-  }
-  return bytes.subarray(0, done);
-}
-
 function open(path: string): number {
   try {
     return openSync(path, 'r');
   } catch (cause) {
-    const reason = `cannot read the file (${cause instanceof Error ? cause.message : String(cause)})`;
+    const reason = `cannot read the file (${errorMessage(cause)})`;
     throw invalid(path, reason, 'give a file written by --journal', cause);
   }
 }

@@ -4,7 +4,7 @@
  * was killed. The sync policy decides how much a crash of the machine can lose.
  */
 import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import { frameOf, JOURNAL_VERSION, type JournalHeader, MAGIC, packValue } from './journal-format.js';
 import type { EventSink } from './runner.js';
 
@@ -103,7 +103,7 @@ function guard<T>(path: string, act: () => T): T {
     throw new MeteError('JOURNAL_FAILED', {
       field: 'journal',
       value: path,
-      reason: `cannot write the file (${cause instanceof Error ? cause.message : String(cause)})`,
+      reason: `cannot write the file (${errorMessage(cause)})`,
       hint: 'use a writable directory on a disk with free space',
       cause,
     });

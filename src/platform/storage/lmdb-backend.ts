@@ -12,13 +12,12 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
-import { MeteError } from '../../base/errors.js';
-import type { RegistryBackend, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
+import { conflict, type RegistryBackend, type RegistryImage, type RegistryWrite } from '../../base/registry-backend.js';
 import { flushPath, replaceFile } from '../../base/replace-file.js';
 import { bad } from '../../protocol/stored/registry-entries.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { readLmdb } from './lmdb-pages.js';
-import { conflict } from './memory-backend.js';
 import { lockProcess, type ProcessLock } from './process-lock.js';
 
 export interface LmdbOptions {
@@ -210,7 +209,7 @@ const HINTS: Readonly<Record<string, string>> = {
 };
 
 function unusable(path: string, cause: unknown): MeteError {
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = errorMessage(cause);
   const code = (cause as { code?: unknown } | null)?.code;
   const known = /no space left/i.test(text) ? 'ENOSPC' : /permission denied/i.test(text) ? 'EACCES' : String(code);
   const hint = HINTS[known] ?? 'check the disk for errors';

@@ -7,7 +7,8 @@
  * The format is that of the LMDB in lmdb-js (data version 2, little-endian, 64 bits): two meta pages, of which the one
  * with the higher transaction is valid; pages with a header of 24 bytes; nodes at offsets after it.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { readAt } from '../system/files.js';
 
 const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;
@@ -75,15 +76,9 @@ interface Meta {
   readonly transaction: number;
 }
 
-function readAt(file: number, at: number, length: number): Buffer | null {
-  const bytes = Buffer.alloc(length);
-  let done = 0;
-  while (done < length) {
-    const count = readSync(file, bytes, done, length - done, at + done);
-    if (count === 0) return null;
-    done += count;
-  }
-  return bytes;
+function readWhole(file: number, at: number, length: number): Buffer | null {
+  const bytes = readAt(file, at, length);
+  return bytes.length === length ? Buffer.from(bytes.buffer) : null;
 }
 
 /** The valid one of the two meta pages. */
@@ -95,7 +90,7 @@ function readMeta(file: number, refuse: Refuse): Meta {
 }
 
 function metaAt(file: number, at: number, page: number, refuse: Refuse): Meta {
-  const bytes = readAt(file, at, META_BYTES);
+  const bytes = readWhole(file, at, META_BYTES);
   if (bytes === null) throw refuse('damaged', `truncated within meta page ${page}`);
   const isMeta = (bytes.readUInt16LE(18) & META) !== 0 && bytes.readUInt32LE(24) === MAGIC;
   if (!isMeta) throw refuse('damaged', `page ${page} is not an LMDB meta page`);
@@ -193,7 +188,7 @@ class Walk {
       if (this.seen.has(page)) throw this.wrong(number, 'is referenced twice');
       this.seen.add(page);
     }
-    const bytes = readAt(this.file, first * pageBytes, pages * pageBytes);
+    const bytes = readWhole(this.file, first * pageBytes, pages * pageBytes);
     if (bytes === null) throw this.wrong(number, 'is missing: the file is truncated');
     if (bytes.readBigUInt64LE(0) !== number) throw this.wrong(number, 'has the wrong page number');
     return bytes;

@@ -1,6 +1,5 @@
 /** The registry in memory. It lives as long as the given store, which a restarted master can get again. */
-import { MeteError } from '../../base/errors.js';
-import type { RegistryBackend } from '../../base/registry-backend.js';
+import { conflict, type RegistryBackend } from '../../base/registry-backend.js';
 
 /** The stored state. */
 export interface MemoryStore {
@@ -26,14 +25,4 @@ export function createMemoryBackend(store: MemoryStore = emptyStore()): Registry
     },
     close: () => Promise.resolve(),
   };
-}
-
-/** The error for a conflict with another writer. */
-export function conflict(location: string, expectedVersion: number, version: number): MeteError {
-  return new MeteError('REGISTRY_CONFLICT', {
-    field: `registry (${location})`,
-    value: `version ${version}`,
-    reason: `another master has written to it since version ${expectedVersion}`,
-    hint: 'restart this master: it has lost leadership',
-  });
 }

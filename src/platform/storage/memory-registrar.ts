@@ -2,8 +2,6 @@
 import { applyToRegistry, emptyRegistry, type Registry } from '../../protocol/stored/registry.js';
 import type { Registrar } from './registrar.js';
 
-export type { Registrar } from './registrar.js';
-
 /** `later` must call back asynchronously. */
 export function createMemoryRegistrar(
   later: (callback: () => void) => void = setImmediate,

@@ -3,14 +3,14 @@
  * inputs. Files are written atomically.
  */
 import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync, writeSync } from 'node:fs';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, invalid, MeteError } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
 
 /** Size of a write; smaller pieces are buffered. */
 const BLOCK_BYTES = 64 * 1024;
 
 function unwritable(field: string, path: string, cause: unknown): MeteError {
-  const reason = `cannot write the file (${cause instanceof Error ? cause.message : String(cause)})`;
+  const reason = `cannot write the file (${errorMessage(cause)})`;
   return new MeteError('INVALID_ARGUMENT', { field, value: path, reason, hint: 'use another file', cause });
 }
 
@@ -46,7 +46,7 @@ export function checkOutputs(
     const field = taken.get(identityOf(input) ?? '');
     if (field === undefined) continue;
     const reason = `the result would overwrite an input file (${input})`;
-    throw new MeteError('INVALID_ARGUMENT', { field, value: outputs[field], reason, hint: 'use another file' });
+    throw invalid(field, outputs[field], reason, 'use another file');
   }
 }
 

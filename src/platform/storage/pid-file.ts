@@ -3,7 +3,9 @@
  * are reused; NAMESPACE is its PID namespace, BOOT the boot id of its kernel. Older versions read and write only the
  * first two.
  */
-import { linkSync, readFileSync, readlinkSync, renameSync, rmSync } from 'node:fs';
+import { linkSync, readlinkSync, renameSync, rmSync } from 'node:fs';
+import { orElse } from '../../base/or-else.js';
+import { readIfPresent } from '../system/files.js';
 import { isAlive, readProcess } from '../system/processes.js';
 import { readBootId } from '../system/system.js';
 
@@ -14,11 +16,7 @@ export type LockOwner =
 
 /** `-` if the system does not provide the value. */
 function readOrDash(read: () => string): string {
-  try {
-    return read().trim() || '-';
-  } catch {
-    return '-';
-  }
+  return orElse(() => read().trim() || '-', '-');
 }
 
 function ownNamespace(): string {
@@ -48,16 +46,6 @@ export function lockOwnerOf(mark: string): LockOwner {
   return { state: isAlive(pid, ticks) ? 'alive' : 'ended', pid };
 }
 
-/** Null if the file does not exist. */
-export function readPidFile(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
-}
-
 /** Links a file as `path`; returns false if that exists. */
 export function tryLink(file: string, path: string): boolean {
   try {
@@ -76,6 +64,6 @@ export function removeStalePidFile(path: string, stale: string, aside: string): 
   } catch {
     return;
   }
-  if (readPidFile(aside) !== stale) tryLink(aside, path);
+  if (readIfPresent(aside) !== stale) tryLink(aside, path);
   rmSync(aside, { force: true });
 }

@@ -11,8 +11,10 @@
 import { closeSync, fstatSync, openSync, rmSync, statfsSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { orElse } from '../../base/or-else.js';
+import { readIfPresent } from '../system/files.js';
 import { type FileLock, lockFile } from './file-lock.js';
-import { removeStalePidFile, type LockOwner, lockOwnerOf, pidFileText, readPidFile, tryLink } from './pid-file.js';
+import { removeStalePidFile, type LockOwner, lockOwnerOf, pidFileText, tryLink } from './pid-file.js';
 
 export interface ProcessLock {
   /** Resolves if another process has taken over the lock: this process must stop writing. */
@@ -63,12 +65,12 @@ function isSharedFileSystem(directory: string): boolean {
 export async function lockProcess(options: ProcessLockOptions): Promise<ProcessLock> {
   const { path, inUse, warn = () => undefined, isShared = isSharedFileSystem(dirname(path)) } = options;
   // Without kernel locks only the pid file detects a second lock of the same process.
-  const before = lockOwnerOf(readPidFile(path) ?? '');
+  const before = lockOwnerOf(readIfPresent(path) ?? '');
   if (before.state === 'alive') throw inUse(nameOf(before));
   const file = openLocked(path.replace(/\.lock$/, '.flock'));
   try {
     const locked = await lockInKernel(file);
-    if (locked === 'held') throw inUse(nameOf(lockOwnerOf(readPidFile(path) ?? '')));
+    if (locked === 'held') throw inUse(nameOf(lockOwnerOf(readIfPresent(path) ?? '')));
     if (locked !== 'taken') warn(`no kernel lock on the work directory: ${locked.unavailable}`);
     const { leaseMs = LEASE_MS } = options;
     await createPidFile({ path, inUse, warn, isShared, leaseMs });
@@ -112,7 +114,7 @@ async function createPidFile(options: Settled & { readonly warn: (text: string) 
   writeFileSync(fresh, pidFileText(), { mode: 0o644 });
   try {
     for (let attempt = 1; !tryLink(fresh, path); attempt++) {
-      const mark = readPidFile(path);
+      const mark = readIfPresent(path);
       if (mark === null) continue;
       const owner = lockOwnerOf(mark);
       const isHeld = owner.state === 'alive' || attempt > ATTEMPTS || (await isRenewed(owner, options));
@@ -142,12 +144,8 @@ async function isRenewed(
 
 /** A value that changes when the pid file is created or renewed. Opening the file makes NFS query its server. */
 function renewalOf(path: string): string | null {
-  let file: number;
-  try {
-    file = openSync(path, 'r');
-  } catch {
-    return null;
-  }
+  const file = orElse(() => openSync(path, 'r'), null);
+  if (file === null) return null;
   try {
     const { ino, mtimeMs } = fstatSync(file);
     return `${ino} ${mtimeMs}`;
@@ -184,7 +182,7 @@ class HeldLock implements ProcessLock {
     this.isHeld = false;
     clearInterval(this.timer);
     try {
-      if (readPidFile(this.options.path) === this.own) rmSync(this.options.path, { force: true });
+      if (readIfPresent(this.options.path) === this.own) rmSync(this.options.path, { force: true });
     } finally {
       closeSync(this.file);
     }
@@ -194,7 +192,7 @@ class HeldLock implements ProcessLock {
     const { path, inUse, isShared } = this.options;
     if (!this.isHeld || this.loss !== null) return;
     try {
-      const mark = readPidFile(path);
+      const mark = readIfPresent(path);
       if (mark !== null && mark !== this.own) {
         this.loss = inUse(nameOf(lockOwnerOf(mark)));
         this.lose(this.loss);

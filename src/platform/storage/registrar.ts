@@ -7,9 +7,9 @@
  * stops at the first failure: it reports the failure once and completes no more operations. The owner exits the
  * process; the next one reads the stored state.
  */
-import { startTimer } from '../../base/long-timer.js';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import type { RegistryBackend, RegistryWrite } from '../../base/registry-backend.js';
+import { withTimeout } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import {
   applyToRegistry, emptyRegistry, type Registry, type RegistryOperation, type RegistryOutcome,
@@ -59,7 +59,7 @@ interface Queued {
 export async function openRegistrar(options: RegistrarOptions): Promise<Registrar> {
   const { backend, leader, fetchTimeoutMs, storeTimeoutMs, stopwatch = () => performance.now() } = options;
   const started = stopwatch();
-  const image = await withTimeout(fetchTimeoutMs, 'registry_fetch_timeout', backend, backend.load());
+  const image = await inTime(fetchTimeoutMs, 'registry_fetch_timeout', backend, backend.load());
   const fetchMs = stopwatch() - started;
   const registry = emptyRegistry();
   const read = image === null ? null : readRegistry(image.entries, backend.location);
@@ -67,7 +67,7 @@ export async function openRegistrar(options: RegistrarOptions): Promise<Registra
   const form = read?.form ?? new RegistryForm(registry);
   const writes = form.writesOfLeader(leader);
   const commit = backend.commit(image?.version ?? 0, writes);
-  const version = await withTimeout(storeTimeoutMs, 'registry_store_timeout', backend, commit);
+  const version = await inTime(storeTimeoutMs, 'registry_store_timeout', backend, commit);
   const opened = { version, fetchMs, stopwatch, previousLeader: read?.leader?.id };
   return new StoringRegistrar(options, read?.registry ?? registry, form, opened);
 }
@@ -81,17 +81,8 @@ function refuseMissingCapabilities({ minimumCapabilities }: Registry, leader: Ma
 }
 
 /** Rejects with TIMED_OUT if the promise takes too long; late results are dropped. */
-async function withTimeout<T>(limitMs: number, flag: string, backend: RegistryBackend, work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    const expire = (): void => reject(timeoutError(limitMs, flag, backend));
-    timer = startTimer(expire, limitMs);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+function inTime<T>(limitMs: number, flag: string, backend: RegistryBackend, work: Promise<T>): Promise<T> {
+  return withTimeout(limitMs, work, () => timeoutError(limitMs, flag, backend));
 }
 
 function timeoutError(limitMs: number, flag: string, backend: RegistryBackend): MeteError {
@@ -200,7 +191,7 @@ class StoringRegistrar implements Registrar {
     const started = this.opened.stopwatch();
     try {
       const commit = backend.commit(this.version, writes);
-      this.version = await withTimeout(storeTimeoutMs, 'registry_store_timeout', backend, commit);
+      this.version = await inTime(storeTimeoutMs, 'registry_store_timeout', backend, commit);
       this.durations.add(this.opened.stopwatch() - started);
       return null;
     } catch (error) {
@@ -214,7 +205,7 @@ function isChange(outcome: RegistryOutcome): boolean {
 }
 
 function unknownFailure(cause: unknown, location: string): MeteError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   const hint = 'check its disk or its servers, then restart the master';
   return new MeteError('REGISTRY_UNAVAILABLE', { field: 'registry', value: location, reason, hint, cause });
 }

@@ -3,7 +3,9 @@
  * and of a single process it is only known whether it exists.
  */
 import { Buffer } from 'node:buffer';
-import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
+import { orElse } from '../../base/or-else.js';
+import { namesIn } from './files.js';
 import { hasProc, systemOutput } from './system.js';
 
 /** Clock ticks per second in /proc/<pid>/stat. Linux reports 100 to user space whatever the kernel uses. */
@@ -29,19 +31,11 @@ export interface ProcessEntry {
 const LINE = Buffer.allocUnsafe(2048);
 
 function readLine(path: string): string | null {
-  let file: number;
-  try {
-    file = openSync(path, 'r');
-  } catch {
-    return null;
-  }
-  try {
-    return LINE.toString('latin1', 0, readSync(file, LINE, 0, LINE.length, 0));
-  } catch {
-    return null;
-  } finally {
-    closeSync(file);
-  }
+  const file = orElse(() => openSync(path, 'r'), null);
+  if (file === null) return null;
+  const line = orElse(() => LINE.toString('latin1', 0, readSync(file, LINE, 0, LINE.length, 0)), null);
+  closeSync(file);
+  return line;
 }
 
 /** Parses /proc/<pid>/stat. The name in parentheses can contain any character. Null if the process has exited. */
@@ -129,10 +123,5 @@ export function isAlive(pid: number, startTicks: number): boolean {
 /** All visible processes except zombies and dead ones. */
 export function listProcesses(): ProcessEntry[] {
   if (!hasProc()) return [...runPs().values()].filter(runs);
-  try {
-    return readdirSync('/proc').filter((name) => /^\d+$/.test(name)).map(Number).map(readFromProc).filter(runs);
-  } catch {
-    // No file descriptor is left.
-    return [];
-  }
+  return namesIn('/proc').filter((name) => /^\d+$/.test(name)).map(Number).map(readFromProc).filter(runs);
 }

@@ -3,9 +3,10 @@
  * asks here. Containers, cgroups and the native launcher exist only on Linux, and read /proc themselves.
  */
 import { spawnSync } from 'node:child_process';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { closeSync, existsSync, mkdtempSync, openSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { readOrEmpty } from './files.js';
 
 let isProcMounted: boolean | undefined;
 
@@ -37,11 +38,7 @@ export function systemOutput(program: string, ...args: string[]): string {
 /** Changes with each boot; '' if the system has none. */
 export function readBootId(): string {
   if (process.platform === 'darwin') return systemOutput('/usr/sbin/sysctl', '-n', 'kern.bootsessionuuid').trim();
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return readOrEmpty('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 }
 
 /** A path to an open file. With /proc it leads there even if `path`, by which it was opened, has been replaced. */

@@ -6,7 +6,7 @@
  */
 import { pino } from 'pino';
 import type { LogFields, LogLevel } from '../../base/core.js';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import { hidePasswords } from '../../base/url-passwords.js';
 import { prettyLine } from './pretty-line.js';
 
@@ -56,7 +56,7 @@ function openFile(path: string): ReturnType<typeof pino.destination> {
     throw new MeteError('INVALID_ARGUMENT', {
       field: 'logFile',
       value: path,
-      reason: cause instanceof Error ? cause.message : String(cause),
+      reason: errorMessage(cause),
       hint: 'use a writable file',
       cause,
     });

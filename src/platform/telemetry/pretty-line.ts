@@ -1,4 +1,5 @@
 /** Readable log lines: `15:04:05.123 warn  master  text  key=value`. Control characters are escaped. */
+import { orElse } from '../../base/or-else.js';
 
 const COLORS: Readonly<Record<string, string>> = { debug: '\x1b[2m', warn: '\x1b[33m', error: '\x1b[31m' };
 const PLAIN = '\x1b[0m';
@@ -15,12 +16,8 @@ function fieldText(name: string, value: unknown): string {
 
 /** Formats a JSON line of the logger; other lines are returned escaped. */
 export function prettyLine(line: string, inColor = false): string {
-  let parsed: Record<string, unknown>;
-  try {
-    parsed = JSON.parse(line) as Record<string, unknown>;
-  } catch {
-    return printable(line.trimEnd());
-  }
+  const parsed = orElse(() => JSON.parse(line) as Record<string, unknown>, null);
+  if (parsed === null) return printable(line.trimEnd());
   const { time, level, process, pid: _pid, text, ...fields } = parsed;
   const clock = typeof time === 'string' ? time.slice(11, 23) : '';
   const rank = String(level).padEnd(5);

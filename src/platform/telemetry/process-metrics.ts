@@ -19,7 +19,7 @@ const LATEST_MS = 900;
 const NANOSECONDS = 1e6;
 
 /** Metrics of the machine, with Mesos' names. */
-function systemFigures(): Record<string, number> {
+export function systemFigures(): Record<string, number> {
   const [one = 0, five = 0, fifteen = 0] = loadavg();
   return {
     'system/cpus_total': availableParallelism(),

@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import type { LineSink } from '../../base/audit.js';
 import type { LogFields } from '../../base/core.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { lossEntry, MAX_WAITING_BYTES } from './audit-file.js';
 
 const PROGRAM = 'logger';
@@ -20,7 +20,7 @@ const RETRY_MS = 1000;
 const CLOSE_TIMEOUT_MS = 2000;
 
 function unusable(reason: string, hint: string): never {
-  throw new MeteError('INVALID_ARGUMENT', { field: '--audit-log', value: 'syslog', reason, hint });
+  throw invalid('--audit-log', 'syslog', reason, hint);
 }
 
 /** The arguments of `logger`. Throws MeteError INVALID_ARGUMENT if it is missing, or if nothing receives its lines. */

@@ -2,7 +2,7 @@
  * Selects the transport for WebSocket and HTTP: uWebSockets.js if it has a binary for this version of Node, otherwise
  * `ws` with node:http. They behave the same and differ only in speed.
  */
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, invalid, MeteError } from '../../base/errors.js';
 import type { Connector, Transport, TransportLoad } from './transport.js';
 import { connect } from './ws-connect.js';
 
@@ -22,7 +22,7 @@ let loaded: Promise<TransportLoad> | null = null;
 function loadOnce(): Promise<TransportLoad> {
   loaded ??= import('./uws-transport.js').then(
     ({ loadUws }) => loadUws(),
-    (error: unknown) => ({ reasons: [error instanceof Error ? error.message : String(error)] }),
+    (error: unknown) => ({ reasons: [errorMessage(error)] }),
   );
   return loaded;
 }
@@ -47,12 +47,8 @@ export async function chooseTransport(
 ): Promise<ChosenTransport> {
   const choice = wanted ?? (environment['METE_TRANSPORT'] || 'auto');
   if (!CHOICES.includes(choice)) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: wanted === undefined ? 'METE_TRANSPORT' : 'transport',
-      value: choice,
-      reason: 'unknown transport',
-      hint: "use 'auto', 'uws' or 'ws'",
-    });
+    const hint = "use 'auto', 'uws' or 'ws'";
+    throw invalid(wanted === undefined ? 'METE_TRANSPORT' : 'transport', choice, 'unknown transport', hint);
   }
   const found = choice === 'ws' ? null : await load();
   if (found !== null && 'transport' in found) return { transport: found.transport, reasons: [] };

@@ -2,7 +2,7 @@
  * The limit of HTTP connections of a process. Each connection needs an open file. Beyond its limit of open files the
  * system drops new connections without a response; this limit is lower, so clients get a response.
  */
-import { readFileSync } from 'node:fs';
+import { readOrEmpty } from '../system/files.js';
 import { DEFAULT_LIMITS } from './transport.js';
 
 /** Share of the open files for clients; the others are for agents, frameworks, logs and the registry. */
@@ -14,11 +14,7 @@ export function openFileLimit(limits: string = readLimits()): number {
 }
 
 function readLimits(): string {
-  try {
-    return readFileSync('/proc/self/limits', 'latin1');
-  } catch {
-    return '';
-  }
+  return readOrEmpty('/proc/self/limits');
 }
 
 /** Returns the effective limit; warns if the system allows less than `wanted`. */

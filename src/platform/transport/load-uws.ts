@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type * as UwsModule from 'uWebSockets.js';
+import { orElse } from '../../base/or-else.js';
 import { findPackageFolder } from '../../base/package-folder.js';
 
 export type Uws = typeof UwsModule;
@@ -19,12 +20,8 @@ const firstLine = (error: unknown): string => String((error as Error).message).s
 function loadInstalled(folder: string | null): UwsLoad | null {
   if (folder === null) return null;
   const load = createRequire(join(folder, 'package.json'));
-  let path: string;
-  try {
-    path = load.resolve(NAME);
-  } catch {
-    return null;
-  }
+  const path = orElse(() => load.resolve(NAME), null);
+  if (path === null) return null;
   try {
     const { version } = JSON.parse(readFileSync(join(dirname(path), 'package.json'), 'utf8')) as { version: string };
     return { uws: load(path) as Uws, origin: `${NAME} ${version} in ${dirname(path)}` };

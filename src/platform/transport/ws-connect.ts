@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { Link } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
@@ -40,12 +40,8 @@ export function unreachable(
 export function checkedUrl(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || url.protocol !== 'ws:' || url.hostname === '' || !['/', '', LINK_PATH].includes(url.pathname)) {
-    throw new MeteError('INVALID_ARGUMENT', {
-      field: 'url',
-      value: text,
-      reason: 'not a WebSocket URL of mete',
-      hint: `write ws://host:port${LINK_PATH}, with brackets around an IPv6 address`,
-    });
+    const hint = `write ws://host:port${LINK_PATH}, with brackets around an IPv6 address`;
+    throw invalid('url', text, 'not a WebSocket URL of mete', hint);
   }
   url.pathname = LINK_PATH;
   return url;

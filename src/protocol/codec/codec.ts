@@ -10,6 +10,7 @@
  */
 import { Unpackr } from 'msgpackr';
 import { MeteError } from '../../base/errors.js';
+import type { Fields } from '../../base/fields.js';
 import {
   addColumns, appendRows, canFollow, type Columns, COLUMNS_OPCODE, columnsSchema, intoColumns, intoRows,
   type WithColumns,
@@ -266,8 +267,6 @@ function readCanonical(bytes: Uint8Array, keepsColumns: boolean): WithColumns<Me
 
 /** More than senders may repeat, since a message that is measured alone includes its field names. */
 const MAX_ROW_BYTES = 4 * MAX_REPEATED_FRAME_BYTES;
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function readGeneral<Invalid>(
   bytes: Uint8Array,

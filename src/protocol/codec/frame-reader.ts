@@ -5,6 +5,7 @@
  * Recent short texts are cached, such as the ids of agents and frameworks: a cached string already has its hash, so map
  * lookups are faster, and it causes no garbage.
  */
+import type { Fields } from '../../base/fields.js';
 import { FORBIDDEN_KEYS, MAP_ENTRIES } from '../schema/shape.js';
 import { MAX_REPEATED_BYTES, MAX_REPEATED_FRAME_BYTES, MAX_REPEATED_TEXT, REPEAT } from './repeats.js';
 
@@ -52,7 +53,6 @@ export interface ReadSchema {
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-type Fields = Readonly<Record<string, unknown>>;
 const NO_FIELDS: Fields = Object.freeze({});
 const NOTHING = new Uint8Array(0);
 

@@ -4,7 +4,7 @@
  * rejected with its path. Class instances are sent as plain objects of their fields; they are rejected if that would
  * lose data, such as private fields or accessors.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 
 /** An object with a key that msgpackr renames to protect prototypes: it is sent as its entries (pack.ts). */
 export class EntriesOf {
@@ -145,7 +145,7 @@ class Walk {
   private invalid(shown: string, reason: string, hint: string): MeteError {
     const keys = this.path.slice(0, PLACE_KEYS).map(keyText).join('');
     const place = `${this.name}${keys}${this.path.length > PLACE_KEYS ? '…' : ''}`;
-    return new MeteError('INVALID_ARGUMENT', { field: place, value: shown, reason, hint });
+    return invalid(place, shown, reason, hint);
   }
 }
 

@@ -15,18 +15,6 @@ import {
   text,
 } from '../schema/schema.js';
 
-export const FRAMEWORK_CAPABILITIES = [
-  'REVOCABLE_RESOURCES',
-  'TASK_KILLING_STATE',
-  'GPU_RESOURCES',
-  'SHARED_RESOURCES',
-  'PARTITION_AWARE',
-  'MULTI_ROLE',
-  'RESERVATION_REFINEMENT',
-  'REGION_AWARE',
-  'DEMAND',
-] as const;
-
 export const AGENT_CAPABILITIES = [
   'MULTI_ROLE',
   'HIERARCHICAL_ROLE',

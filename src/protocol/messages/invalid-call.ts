@@ -3,6 +3,7 @@
  * a new ACCEPT; invalid tasks and operations are returned with their errors.
  */
 import type { ErrorDetail } from '../../base/errors.js';
+import type { Fields } from '../../base/fields.js';
 import type { InvalidMessage } from '../codec/codec.js';
 import type { FiltersMessage } from './common.js';
 import { type MessageOf, MESSAGES } from './messages.js';
@@ -34,8 +35,6 @@ export interface SplitAccept {
   readonly tasks: readonly InvalidTask[];
   readonly operations: readonly InvalidOperation[];
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 const operationNode = nodeOf(operation);
 const taskNode = nodeOf(taskInfo);

@@ -3,9 +3,11 @@
  * body for each type. All bodies must be valid, as in Mesos, although only the one of the type is used.
  */
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
+import type { OperatorForm } from '../messages/operator.js';
 import { findFault } from '../schema/refusal.js';
-import type { Node } from '../schema/shape.js';
+import { type Node, nodeOf } from '../schema/shape.js';
 import type { ObjectNode } from '../v1/fields.js';
+import { absent } from '../v1/forms.js';
 import { type FieldLayout, type Layouts, type MessageLayout, messageOf, type Numbers, wordsOf } from './layout.js';
 import { readProtobuf, Unreadable } from './read.js';
 import { compileProtobufWrites, type WriteMessage } from './write.js';
@@ -111,4 +113,37 @@ function parsed<T>(name: string, read: () => T): T {
 export function unparsable(name: string, { field, value, reason, hint }: ErrorDetail, cause?: unknown): MeteError {
   const text = `Failed to parse body into ${name} protobuf`;
   return new MeteError('INVALID_MESSAGE', { field, value, reason: text, hint: `${hint} (${reason})`, cause });
+}
+
+/** Calls, responses or events of an operator API. The field of a body is named after its type. */
+export function operatorEnvelope(
+  layouts: Layouts,
+  name: string,
+  table: Readonly<Record<string, OperatorForm>>,
+  numbers: Readonly<Partial<Record<string, Numbers>>>,
+): OperatorEnvelope {
+  const forms = Object.entries(table).map(([type, { number, field, body }]) => {
+    const node = body === null ? null : (nodeOf(body) as ObjectNode);
+    return { type, number, field, key: type.toLowerCase(), body: node, numbers: numbers[type] };
+  });
+  const envelope = createEnvelope(layouts, { name, type: 1, forms });
+  return {
+    encode: ({ type, body }) => envelope.encode(type, type.toLowerCase(), body ?? null),
+    decode(bytes) {
+      const { type, bodies } = envelope.decode(bytes);
+      if (type === undefined) throw absent('type');
+      if (type === 'UNKNOWN') return { type };
+      const key = type.toLowerCase();
+      const form = table[type]!;
+      const body = bodies[key] ?? (form.bodyIsOptional === true ? {} : undefined);
+      if (body === undefined && form.body !== null) throw absent(key);
+      return body === undefined ? { type } : { type, body };
+    },
+  };
+}
+
+export interface OperatorEnvelope {
+  readonly encode: (message: { readonly type: string; readonly body?: object | undefined }) => Uint8Array;
+  /** Throws MeteError with Mesos' text: INVALID_MESSAGE for invalid bytes, INCOMPLETE_CALL without type or body. */
+  readonly decode: (bytes: Uint8Array) => { readonly type: string; readonly body?: object };
 }

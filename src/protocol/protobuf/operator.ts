@@ -11,10 +11,8 @@ import {
   type OperatorResponseType,
 } from '../messages/operator.js';
 import { nodeOf } from '../schema/shape.js';
-import type { ObjectNode } from '../v1/fields.js';
-import { absent } from '../v1/forms.js';
-import { createEnvelope, type Envelope } from './envelope.js';
-import { createLayouts, type Numbers } from './layout.js';
+import { operatorEnvelope } from './envelope.js';
+import { createLayouts } from './layout.js';
 import { SCHEMA_NUMBERS } from './numbers.js';
 import {
   OPERATOR_CALL_NUMBERS, OPERATOR_EVENT_NUMBERS, OPERATOR_RESPONSE_NUMBERS, OPERATOR_SCHEMA_NUMBERS,
@@ -23,68 +21,28 @@ import { ProtobufWriter } from './protobuf-writer.js';
 import { compileProtobufWrites, type WriteMessage } from './write.js';
 
 type Forms = Readonly<Record<string, OperatorForm>>;
-type Tables = Readonly<Partial<Record<string, Numbers>>>;
 
-const CALL_FORMS: Forms = OPERATOR_CALLS;
 const RESPONSE_FORMS: Forms = OPERATOR_RESPONSES;
 const EVENT_FORMS: Forms = OPERATOR_EVENTS;
 
 const layouts = createLayouts([...SCHEMA_NUMBERS, ...OPERATOR_SCHEMA_NUMBERS]);
 
-function envelopeOf(name: string, table: Forms, numbers: Tables): Envelope {
-  const forms = Object.entries(table).map(([type, { number, field, body }]) => {
-    const node = body === null ? null : (nodeOf(body) as ObjectNode);
-    return { type, number, field, key: type.toLowerCase(), body: node, numbers: numbers[type] };
-  });
-  return createEnvelope(layouts, { name, type: 1, forms });
-}
+export const CALLS = operatorEnvelope(layouts, 'Call', OPERATOR_CALLS, OPERATOR_CALL_NUMBERS);
+export const RESPONSES = operatorEnvelope(layouts, 'Response', OPERATOR_RESPONSES, OPERATOR_RESPONSE_NUMBERS);
+export const EVENTS = operatorEnvelope(layouts, 'Event', OPERATOR_EVENTS, OPERATOR_EVENT_NUMBERS);
 
-const CALLS = envelopeOf('Call', OPERATOR_CALLS, OPERATOR_CALL_NUMBERS);
-const RESPONSES = envelopeOf('Response', OPERATOR_RESPONSES, OPERATOR_RESPONSE_NUMBERS);
-const EVENTS = envelopeOf('Event', OPERATOR_EVENTS, OPERATOR_EVENT_NUMBERS);
-
-/**
- * Parses a call. Throws MeteError with Mesos' text as `reason`: INVALID_MESSAGE for invalid bytes, INCOMPLETE_CALL if
- * type or body is missing.
- */
 export function operatorCallFromProtobuf(bytes: Uint8Array): OperatorRequest {
-  const { type, bodies } = CALLS.decode(bytes);
-  if (type === undefined) throw absent('type');
-  if (type === 'UNKNOWN') return { type };
-  const key = type.toLowerCase();
-  const body = bodies[key];
-  if (body === undefined && CALL_FORMS[type]!.body !== null) throw absent(key);
-  return { type, body } as OperatorRequest;
-}
-
-/** Encodes a call. */
-export function operatorCallToProtobuf(request: OperatorRequest): Uint8Array {
-  return CALLS.encode(request.type, request.type.toLowerCase(), 'body' in request ? (request.body ?? null) : null);
+  return CALLS.decode(bytes) as OperatorRequest;
 }
 
 /** Encodes a response. */
 export function responseToProtobuf<T extends OperatorResponseType>(type: T, body: OperatorResponseBody<T>): Uint8Array {
-  return RESPONSES.encode(type, type.toLowerCase(), body);
+  return RESPONSES.encode({ type, body });
 }
 
 /** Encodes an event, without its length. */
 export function operatorEventToProtobuf(event: OperatorEvent | { readonly type: 'HEARTBEAT' }): Uint8Array {
-  return EVENTS.encode(event.type, event.type.toLowerCase(), 'body' in event ? event.body : null);
-}
-
-/** Decodes a response, for clients. Throws MeteError (INVALID_MESSAGE). */
-export function responseFromProtobuf(bytes: Uint8Array): { readonly type: string; readonly body: object | undefined } {
-  const { type, bodies } = RESPONSES.decode(bytes);
-  if (type === undefined) throw absent('type');
-  return { type, body: bodies[type.toLowerCase()] };
-}
-
-/** Decodes an event, for clients. Throws MeteError (INVALID_MESSAGE). */
-export function operatorEventFromProtobuf(bytes: Uint8Array): { readonly type: string; readonly body?: object } {
-  const { type, bodies } = EVENTS.decode(bytes);
-  if (type === undefined) throw absent('type');
-  const body = bodies[type.toLowerCase()];
-  return body === undefined ? { type } : { type, body };
+  return EVENTS.encode(event);
 }
 
 /** The bytes before a message field of this length. */

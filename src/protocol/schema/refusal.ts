@@ -4,6 +4,7 @@
  * (check-compiler.ts).
  */
 import type { ErrorDetail } from '../../base/errors.js';
+import { isPlainObject } from '../../base/fields.js';
 import { FORBIDDEN_KEYS, type Node } from './shape.js';
 
 const UNIDENTIFIED = 'its field';
@@ -62,12 +63,8 @@ function listFault(node: Node & { kind: 'list' }, value: unknown, path: string):
   return null;
 }
 
-function isPlain(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
-}
-
 function mapFault(node: Node & { kind: 'map' }, value: unknown, path: string): ErrorDetail | null {
-  if (!isPlain(value)) return fault(path, value, 'it is not an object', 'give an object of values by name');
+  if (!isPlainObject(value)) return fault(path, value, 'it is not an object', 'give an object of values by name');
   const keys = Object.keys(value);
   if (keys.length > node.maxEntries) return tooLong(path, keys.length, node.maxEntries, 'entries');
   for (const key of keys) {
@@ -80,7 +77,7 @@ function mapFault(node: Node & { kind: 'map' }, value: unknown, path: string): E
 }
 
 function objectFault(node: Node & { kind: 'object' }, value: unknown, path: string): ErrorDetail | null {
-  if (!isPlain(value)) return fault(path, value, 'it is not an object', 'give an object');
+  if (!isPlainObject(value)) return fault(path, value, 'it is not an object', 'give an object');
   for (const field of node.fields) {
     const inner = value[field.name];
     const at = path === '' ? field.name : `${path}.${field.name}`;

@@ -4,7 +4,7 @@
  * `master@ip:port`, as older masters wrote them. The lowest number is the leader. Other names are not masters
  * (`log_replicas`).
  */
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import { type MasterInfo, masterInfo } from '../messages/framework.js';
 import { masterInfoFromProtobuf } from '../protobuf/master-info.js';
 import { fromV1Json, printV1Json } from '../v1/json.js';
@@ -48,7 +48,7 @@ export function parseMasterEntry({ name, form }: Pick<MasterEntry, 'name' | 'for
     const text = new TextDecoder().decode(data);
     return form === 'json' ? fromV1Json(masterInfo, JSON.parse(text)) : masterOfPid(text);
   } catch (cause) {
-    const reason = `it does not contain a master address: ${cause instanceof Error ? cause.message : String(cause)}`;
+    const reason = `it does not contain a master address: ${errorMessage(cause)}`;
     const hint = 'remove the entry, or stop the process that wrote it';
     throw new MeteError('INVALID_MESSAGE', { field: 'entry of a master', value: name, reason, hint, cause });
   }

@@ -2,6 +2,7 @@
  * Calls and events of Mesos' v1 scheduler and executor APIs in JSON, with the structure of v1/forms.ts and the field
  * formats of v1/read.ts and v1/json.ts.
  */
+import { type Fields, isObject } from '../../base/fields.js';
 import {
   type ExecutorCall, type ExecutorEvent, MESSAGES, type SchedulerCall, type SchedulerEvent,
 } from '../messages/messages.js';
@@ -15,7 +16,7 @@ import { type Json, textOf, treeOf } from './json.js';
 import { type Reading, readV1, refusal, refuseMissing } from './read.js';
 import { checkMessage } from '../schema/validate.js';
 
-export type { Caller, V1Api, V1Call } from './forms.js';
+export type { V1Call } from './forms.js';
 
 const callerNode = nodeOf(MESSAGES.EXECUTOR_SUBSCRIBE) as ObjectNode;
 const idNodes: ReadonlyMap<string, Node> = new Map(callerNode.fields.map(({ name, node }) => [name, node]));
@@ -62,18 +63,22 @@ export function eventFromV1(api: V1Api, json: unknown): SchedulerEvent | Executo
   return checkMessage({ type: form.ours, ...body }) as SchedulerEvent | ExecutorEvent;
 }
 
-function outerOf(json: unknown): Readonly<Record<string, unknown>> {
-  if (typeof json === 'object' && json !== null && !Array.isArray(json)) return json as Record<string, unknown>;
+export function outerOf(json: unknown): Readonly<Record<string, unknown>> {
+  if (isObject(json)) return json;
   throw refusal('', json, 'Expecting a JSON object', 'send an object with the field type');
 }
 
-/** Finds a call or event by its type. An unknown type is dropped, as in Mesos, and then counts as absent. */
-function findForm(table: FormTable, { type }: Readonly<Record<string, unknown>>): ReadCall['form'] {
-  if (type === undefined || type === null) return 'absent';
-  if (type === 'UNKNOWN') return 'UNKNOWN';
-  if (typeof type === 'string') return table.byV1.get(type) ?? 'absent';
+/** The type of a call or event; undefined if it is unset. */
+export function typeOf({ type }: Fields): string | undefined {
+  if (type === undefined || type === null || typeof type === 'string') return type ?? undefined;
   const kind = Array.isArray(type) ? 'array' : typeof type;
   throw refusal('type', type, `Not expecting a JSON ${kind} for field 'type'`, 'give the name of the type');
+}
+
+/** Finds a call or event by its type. An unknown type is dropped, as in Mesos, and then counts as absent. */
+function findForm(table: FormTable, outer: Fields): ReadCall['form'] {
+  const type = typeOf(outer);
+  return type === 'UNKNOWN' ? type : (table.byV1.get(type ?? '') ?? 'absent');
 }
 
 /** Parses the body of a type, if present. */
@@ -93,12 +98,6 @@ export function callToV1(api: V1Api, { message, ...caller }: V1Call<SchedulerCal
   if (executorId !== undefined && api === 'executor') out.executor_id = { value: executorId };
   if (form !== null && form.body.fields.length > 0) out[form.key] = treeOf(form.body, message);
   return out;
-}
-
-/** Converts an event to v1 JSON. */
-export function eventToV1(message: SchedulerEvent | ExecutorEvent): Json {
-  const { v1, key, body } = eventForm(message);
-  return body.fields.length === 0 ? { type: v1 } : { type: v1, [key]: treeOf(body, message) };
 }
 
 /** Prints an event as v1 JSON, like Mesos (see `printV1Json`). */

@@ -135,9 +135,9 @@ export function absentType(type: unknown): MeteError {
 }
 
 /** The error for a field that is missing. */
-export function absent(key: string): MeteError {
+export function absent(key: string, value?: unknown): MeteError {
   const reason = `Expecting '${key}' to be present`;
-  return new MeteError('INCOMPLETE_CALL', { field: key, value: undefined, reason, hint: 'set the field' });
+  return new MeteError('INCOMPLETE_CALL', { field: key, value, reason, hint: 'set the field' });
 }
 
 /** The v1 form of an event. Throws MeteError (INTERNAL) for other messages. */

@@ -10,8 +10,10 @@ import {
 } from '../messages/operator.js';
 import { findFault } from '../schema/refusal.js';
 import { type Node, nodeOf } from '../schema/shape.js';
+import { outerOf, typeOf } from './calls.js';
+import { absent } from './forms.js';
 import { textOf } from './json.js';
-import { type Reading, readV1, refusal, refuseMissing } from './read.js';
+import { type Reading, readV1, refuseMissing } from './read.js';
 
 /** A call with its body, by type. UNKNOWN is a type of the API that is not supported. */
 export type OperatorRequest =
@@ -49,15 +51,8 @@ export function agentOperatorCallFromV1(json: unknown): AgentOperatorRequest {
 }
 
 function callFrom(forms: readonly CallForm[], json: unknown): { readonly type: string; readonly body?: unknown } {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw refusal('', json, 'Expecting a JSON object', 'send an object with the field type');
-  }
-  const outer = json as Readonly<Record<string, unknown>>;
-  const type = outer['type'] ?? undefined;
-  if (type !== undefined && typeof type !== 'string') {
-    const kind = Array.isArray(type) ? 'array' : typeof type;
-    throw refusal('type', type, `Not expecting a JSON ${kind} for field 'type'`, 'give the name of the type');
-  }
+  const outer = outerOf(json);
+  const type = typeOf(outer);
   const reading: Reading = { missing: [] };
   const bodies = new Map<string, unknown>();
   for (const { type: name, key, node } of forms) {
@@ -70,15 +65,10 @@ function callFrom(forms: readonly CallForm[], json: unknown): { readonly type: s
   const form = forms.find((candidate) => candidate.type === type);
   if (form === undefined) throw absent('type', type);
   const body = bodies.get(form.type) ?? (form.bodyIsOptional ? {} : undefined);
-  if (form.node !== null && body === undefined) throw absent(form.key, undefined);
+  if (form.node !== null && body === undefined) throw absent(form.key);
   const fault = form.node === null ? null : findFault(form.node, body, form.key);
   if (fault !== null) throw new MeteError('INVALID_MESSAGE', fault);
   return { type: form.type, body };
-}
-
-function absent(key: string, value: unknown): MeteError {
-  const reason = `Expecting '${key}' to be present`;
-  return new MeteError('INCOMPLETE_CALL', { field: key, value, reason, hint: 'set the field' });
 }
 
 /** Prints a response of a master. */

@@ -3,6 +3,7 @@
  * declines others with a long filter. holder: keeps offers for some time, then merges those of one agent. churning:
  * short tasks, many killed early, suppresses and revives. manual: does nothing by itself.
  */
+import { groupBy } from '../../base/group-by.js';
 import type { Resource } from '../../protocol/messages/common.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import type { AgentId, ExecutorId, TaskId } from '../../protocol/schema/schema.js';
@@ -115,14 +116,8 @@ function randomPlay(state: FrameworkModelState): TaskBehavior {
 }
 
 function byAgent(state: FrameworkModelState): OfferMessage[][] {
-  const groups = new Map<string, OfferMessage[]>();
-  for (const offer of state.offers.values()) {
-    const key = `${offer.agentId} ${offer.allocationInfo?.role ?? ''}`;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [offer]);
-    else group.push(offer);
-  }
-  return [...groups.values()];
+  const keyOf = (offer: OfferMessage): string => `${offer.agentId} ${offer.allocationInfo?.role ?? ''}`;
+  return [...groupBy(state.offers.values(), keyOf).values()];
 }
 
 function fillAll(state: FrameworkModelState, at: number, effects: FrameworkEffects): void {

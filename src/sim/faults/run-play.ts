@@ -3,6 +3,7 @@
  * continuously, and at the end that all work has finished. The first violation ends the run.
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
+import { stackText } from '../../base/errors.js';
 import type { MasterEffect, MasterEvent, OperatorCall } from '../../master/core/events.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { TaskState } from '../../protocol/messages/task.js';
@@ -112,7 +113,7 @@ class PlayRun {
       },
       executorFate: () => randomFate(fates),
       defect: (name, error, event) => {
-        this.fail(`${name} threw ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`, event);
+        this.fail(`${name} threw ${stackText(error)}`, event);
       },
       observe: (owner, event, effects) => {
         this.observe(owner, event, effects);

@@ -1,5 +1,6 @@
 /** HTTP requests of a load test to its master: metrics, and the quota guarantees of roles. */
 import { MeteError } from '../../base/errors.js';
+import { withTimeout } from '../../base/wait.js';
 import type { RoleQuota } from '../workloads/model/amounts.js';
 
 type Metrics = Readonly<Record<string, number>>;
@@ -60,22 +61,9 @@ export function createMasterMetrics({ leader, all: addresses, requestAt }: Maste
     read() {
       // One request at a time: a stopped master would otherwise find all of them when it resumes.
       pending ??= fetchMetrics('/metrics/process').finally(() => (pending = null));
-      return withTimeout(pending).catch(cpuSecs);
+      return withTimeout(TIMEOUT_MS, pending, () => new Error('request timed out')).catch(cpuSecs);
     },
   };
-}
-
-/** Rejects after TIMEOUT_MS. */
-async function withTimeout<T>(response: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error('request timed out')), TIMEOUT_MS);
-  });
-  try {
-    return await Promise.race([response, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 /** CPU time of all processes that have run at one address. */

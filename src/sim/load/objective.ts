@@ -1,6 +1,6 @@
 /** The objective of a load test: a figure, an operator and a bound, such as `offerLatencyMs.p99 > 100`. */
 import { DURATION_EXAMPLES, parseDuration } from '../../base/duration.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { FIGURE_NAMES, type Row } from './figures.js';
 
 export interface Objective {
@@ -30,7 +30,7 @@ function boundOf(text: string, unit: string): number | null {
 export function parseObjective(text: string): Objective {
   const [, figure = '', operator = '', bound = ''] = FORM.exec(text) ?? [];
   const throwInvalid = (reason: string, hint: string): never => {
-    throw new MeteError('INVALID_ARGUMENT', { field: '--until', value: text, reason, hint });
+    throw invalid('--until', text, reason, hint);
   };
   if (figure === '') return throwInvalid('it is not an objective', 'write "offerLatencyMs.p99 > 100"');
   if (!FIGURE_NAMES.has(figure)) {

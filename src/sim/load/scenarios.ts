@@ -1,5 +1,5 @@
 /** The scenarios of `mete load` with their parameters; a flag can override each parameter. */
-import { invalid, MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { type JobTraits, withJobTraits } from '../workloads/model/job-traits.js';
 import { PRESETS } from '../workloads/model/presets.js';
 import type { TraceFormatName } from '../workloads/model/trace-formats.js';
@@ -242,7 +242,7 @@ function sized(name: string, scenario: Scenario, size: string): Scenario {
   const names = Object.keys(sizes);
   if (!names.includes(size)) {
     const hint = names.length === 0 ? 'remove it, or use the scenario kueue' : `use one of ${names.join(', ')}`;
-    throw new MeteError('INVALID_ARGUMENT', { field: '--size', value: size, reason: `${name} has no such size`, hint });
+    throw invalid('--size', size, `${name} has no such size`, hint);
   }
   const { preset, ...own } = sizes[size]!;
   return { ...scenario, preset, parameters: { ...parameters, ...own } };

@@ -1,6 +1,6 @@
 /** IPC between the main process of a load test and its workers, over Node's channel. */
 import type { ChildProcess } from 'node:child_process';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import type { WorkerSample } from './measures.js';
 import { createWorker, type LoadWorker, type WorkerOptions } from './load-worker.js';
 import type { Setup } from './scenarios.js';
@@ -91,7 +91,7 @@ export function serveParent(open: (setup: Setup) => Promise<Workload>): () => vo
   let handled = Promise.resolve();
   process.on('message', (message) => {
     handled = handled.then(() => handle(message as Command)).catch((error: unknown) => {
-      reply({ fault: error instanceof Error ? error.message : String(error) });
+      reply({ fault: errorMessage(error) });
       process.exitCode = 1;
       process.disconnect(); // the parent reports that this process has gone
     });
@@ -106,7 +106,7 @@ function createFaultLimiter(reply: (text: string) => void): (error: unknown) => 
   let count = 0;
   return (error) => {
     if (++count > MAX_FAULTS) return;
-    reply(error instanceof Error ? error.message : String(error));
+    reply(errorMessage(error));
     if (count === MAX_FAULTS) reply('further errors of this process are not shown');
   };
 }

@@ -2,7 +2,7 @@
  * Digests of a replay at intervals, as text, so that another version can find its first different decision. The first
  * line is a header; each other one is `event effects state`.
  */
-import { MeteError } from '../../base/errors.js';
+import { invalid } from '../../base/errors.js';
 import { createDigest, digestOf } from '../../platform/runner/journal-digest.js';
 import { snapshotMaster } from './replay-cores.js';
 import type { JournalReplay } from './journal-replay.js';
@@ -27,8 +27,7 @@ export function intervalOf(lines: readonly string[], path: string): number {
   const every = Number(HEAD.exec(lines[0] ?? '')?.[1]);
   if (every >= 1) return every;
   const reason = 'it is neither a journal nor a file of digests';
-  const hint = 'give a journal, or a file written by mete replay --digests';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'against', value: path, reason, hint });
+  throw invalid('against', path, reason, 'give a journal, or a file written by mete replay --digests');
 }
 
 export interface DigestDifference {

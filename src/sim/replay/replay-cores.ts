@@ -29,11 +29,6 @@ export function snapshotMaster(state: MasterState): unknown {
   };
 }
 
-/** The recorded configuration of a master; the replay provides the engine. */
-export function recordableConfig(config: MasterConfig): unknown {
-  return { ...config, allocator: { ...config.allocator, engine: undefined, stopwatch: undefined } };
-}
-
 /** Creates a master from the header of its journal. */
 export function masterTarget(
   config: unknown,

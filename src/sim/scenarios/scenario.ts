@@ -4,6 +4,7 @@
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AgentConfig } from '../../agent/core/config.js';
+import { stackText } from '../../base/errors.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEvent } from '../../master/core/events.js';
 import type { Message } from '../../protocol/messages/messages.js';
@@ -122,7 +123,7 @@ export class Scenario {
         this.check(owner);
       },
       defect: (name, error) => {
-        this.log(`DEFECT in ${name}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+        this.log(`DEFECT in ${name}: ${stackText(error)}`);
       },
     });
     this.made = cluster;

@@ -4,7 +4,7 @@
  * workload, settings and seed.
  */
 import type { AllocatorOptions } from '../../allocator/state.js';
-import { MeteError } from '../../base/errors.js';
+import { invalid, MeteError } from '../../base/errors.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { AgentEvent, SchedulerEvent } from '../../protocol/messages/messages.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
@@ -233,8 +233,7 @@ function addFramework(
 }
 
 function rejectedError({ plan }: SimulatedFramework, reason: string): MeteError {
-  const hint = 'use a framework that masters accept';
-  return new MeteError('INVALID_ARGUMENT', { field: 'framework', value: plan.name, reason, hint });
+  return invalid('framework', plan.name, reason, 'use a framework that masters accept');
 }
 
 /** Schedules one batch at a time, so that a long workload is never completely in memory. */

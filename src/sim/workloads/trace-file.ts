@@ -3,7 +3,7 @@ import { createReadStream, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, invalid, MeteError } from '../../base/errors.js';
 import { createTextReader } from '../../base/text-decoder.js';
 import type { TraceFormat, TraceShape } from './model/trace-formats.js';
 import { cellsOf, cellsOfObject, hasOpenQuote, publishedHeader, type TraceLine } from './model/trace-line.js';
@@ -21,7 +21,7 @@ const CELL_LIMIT = 1 << 16;
 const PIECE_BYTES = 1 << 18;
 
 function readError(path: string, cause: unknown): MeteError {
-  const reason = `it cannot be read (${cause instanceof Error ? cause.message : String(cause)})`;
+  const reason = `it cannot be read (${errorMessage(cause)})`;
   const hint = 'give a trace file, or a workload listed by mete sim workload';
   return new MeteError('INVALID_ARGUMENT', { field: 'trace', value: path, reason, hint, cause });
 }
@@ -188,11 +188,10 @@ function createRowReader(file: string, format: TraceFormat, decimal: DecimalSign
 const JSON_ARRAY = /^\s*\[\s*(\{|$)/;
 
 function arrayError(file: string, line: number, value: string): MeteError {
-  const hint = "write one object on each line, as jq -c '.[]' does";
-  return new MeteError('INVALID_ARGUMENT', { field: `${file}:${line}`, value, reason: 'it is a JSON array', hint });
+  return invalid(`${file}:${line}`, value, 'it is a JSON array', "write one object on each line, as jq -c '.[]' does");
 }
 
 function unclosedQuoteError(file: string, line: number): MeteError {
   const reason = 'a quoted cell is not closed';
-  return new MeteError('INVALID_ARGUMENT', { field: `${file}:${line}`, value: '"', reason, hint: 'close the quote' });
+  return invalid(`${file}:${line}`, '"', reason, 'close the quote');
 }

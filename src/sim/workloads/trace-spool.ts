@@ -5,7 +5,7 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MeteError } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import type { OrderedRows } from './model/trace-reader.js';
 
 /** The first number of a row is its sort key. */
@@ -71,7 +71,7 @@ export function createSpool(width: number, partRows = PART_ROWS): Spool {
 }
 
 function writeError(cause: unknown): MeteError {
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = errorMessage(cause);
   const reason = `temporary data cannot be written there (${text})`;
   const hint = 'set TMPDIR to a directory with more free space, or set --limit';
   return new MeteError('INVALID_ARGUMENT', { field: 'TMPDIR', value: tmpdir(), reason, hint, cause });

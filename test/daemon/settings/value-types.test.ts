@@ -4,20 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
+import { printBytes } from '../../../src/base/size.js';
 import fc from '../../property.js';
 import {
-  bytes,
-  duration,
-  FLAG,
-  integer,
-  json,
-  LIST,
-  number,
-  oneOf,
-  PATH,
-  PORT,
-  printBytes,
-  TEXT,
+  bytes, duration, FLAG, integer, json, LIST, number, oneOf, PATH, PORT, TEXT,
 } from '../../../src/daemon/settings/value-types.js';
 import { printDuration } from '../../../src/base/duration.js';
 import { reads, refuses } from './refuses.js';

@@ -1,14 +1,15 @@
 /** Validation of scheduler and executor calls: required fields. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { refusalOf } from '../../../src/master/core/validation/refusal.js';
 import type { FrameworkId, ExecutorId } from '../../../src/protocol/schema/schema.js';
 import type { TaskStatus } from '../../../src/protocol/messages/task.js';
 import {
-  validateExecutorCall,
   validateExecutorStatus,
   validateSchedulerMessage,
   validateUpdateTarget,
 } from '../../../src/master/core/validation/index.js';
+import { callFromV1 } from '../../../src/protocol/v1/calls.js';
 import { AGENT, expectTexts, FRAMEWORK, frameworkInfo, taskId } from './fixtures.js';
 
 const id = { framework_id: { value: 'M-0000' } };
@@ -37,16 +38,16 @@ test('[B172] scheduler calls: rules beyond the schema', () => {
 test('[B172] executor calls in JSON: required fields', () => {
   const expecting = (field: string): string => `Expecting '${field}' to be present`;
   const ids = { ...id, executor_id: { value: 'e' } };
-  expectTexts(validateExecutorCall, [
+  expectTexts((json: object) => refusalOf(() => callFromV1('executor', json), ({ reason }) => reason), [
     [{}, expecting('type')],
     [{ type: 'HEARTBEAT' }, expecting('executor_id')],
     [{ type: 'HEARTBEAT', executor_id: { value: 'e' } }, expecting('framework_id')],
     [{ type: 'HEARTBEAT', ...ids }, null],
-    [{ type: 'SUBSCRIBE', ...ids }, expecting('subscribe')],
+    [{ type: 'SUBSCRIBE', ...ids }, null],
     [{ type: 'UPDATE', ...ids }, expecting('update')],
     [{ type: 'MESSAGE', ...ids }, expecting('message')],
-    [{ type: 'MESSAGE', ...ids, message: {} }, null],
-    [{ type: 'toString', ...ids }, null],
+    [{ type: 'MESSAGE', ...ids, message: { data: '' } }, null],
+    [{ type: 'toString', ...ids }, expecting('type')],
   ]);
 });
 

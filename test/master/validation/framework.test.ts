@@ -1,15 +1,10 @@
 /** Validation of frameworks: texts and order of errors. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { validateFramework } from '../../../src/master/core/validation/framework.js';
 import type { FrameworkInfo, OfferConstraintsMessage } from '../../../src/protocol/messages/framework.js';
 import {
-  frameworkRoles,
-  keepImmutable,
-  validateAdmission,
-  validateFramework,
-  validatePrincipal,
-  validateRolesOfOptions,
-  validateUpdateFramework,
+  frameworkRoles, keepImmutable, validateAdmission, validatePrincipal, validateRolesOfOptions, validateUpdateFramework,
 } from '../../../src/master/core/validation/index.js';
 import type { FrameworkId } from '../../../src/protocol/schema/schema.js';
 import { expectOrder, expectTexts, frameworkInfo } from './fixtures.js';

@@ -1,8 +1,8 @@
 /** Validation of ids and uuids. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { validateId, validateUuid } from '../../../src/master/core/validation/ids.js';
 import fc from '../../property.js';
-import { validateId, validateUuid } from '../../../src/master/core/validation/index.js';
 import { expectTexts } from './fixtures.js';
 
 test('[B174] ids are valid file names: not empty, at most 255 bytes, no slashes, no control characters', () => {

@@ -1,11 +1,8 @@
 /** Validation of offers and inverse offers: texts and order of errors. */
 import test from 'node:test';
+import type { OfferFacts } from '../../../src/master/core/validation/offers.js';
 import type { AgentId, FrameworkId, OfferId } from '../../../src/protocol/schema/schema.js';
-import {
-  type OfferFacts,
-  validateInverseOffers,
-  validateOffers,
-} from '../../../src/master/core/validation/index.js';
+import { validateInverseOffers, validateOffers } from '../../../src/master/core/validation/index.js';
 import { AGENT, expectTexts, FRAMEWORK } from './fixtures.js';
 
 const facts: OfferFacts = { frameworkId: FRAMEWORK, agentId: AGENT, role: 'ads' };

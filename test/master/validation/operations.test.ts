@@ -1,16 +1,13 @@
 /** Validation of operations: their form, and the text of each error. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import type { OperationContext } from '../../../src/master/core/validation/operation-context.js';
+import { toResources } from '../../../src/master/core/validation/resources.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 import type { OperationMessage } from '../../../src/protocol/messages/offer.js';
 import type { OperationId, ResourceProviderId } from '../../../src/protocol/schema/schema.js';
 import {
-  type OperationContext,
-  type Refusal,
-  toResources,
-  validateOperation,
-  validateOperationForm,
-  validateOperationId,
+  type Refusal, validateOperation, validateOperationForm, validateOperationId,
 } from '../../../src/master/core/validation/index.js';
 import { Resources } from '../../../src/resources/resources.js';
 import {

@@ -2,12 +2,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import {
-  type QuotaConfig,
-  validateCapacity,
-  validateConsumption,
-  validateQuota,
-  validateWeight,
+  validateCapacity, validateConsumption, validateQuota, validateWeight,
 } from '../../../src/master/core/validation/index.js';
+import type { QuotaConfig } from '../../../src/master/core/validation/quota.js';
 import { limitsFromRecord } from '../../../src/resources/limits.js';
 import { quantitiesFromRecord } from '../../../src/resources/quantities.js';
 import { expectTexts } from './fixtures.js';

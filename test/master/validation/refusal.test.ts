@@ -1,8 +1,8 @@
 /** Formatting of numbers and sets, and equality of messages. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { equalMessages, printDouble, printSet } from '../../../src/master/core/validation/index.js';
-import { printAmount, printMegabytes } from '../../../src/master/core/validation/refusal.js';
+import { equalMessages } from '../../../src/master/core/validation/index.js';
+import { printAmount, printDouble, printMegabytes, printSet } from '../../../src/master/core/validation/refusal.js';
 import { expectTexts } from './fixtures.js';
 
 test('numbers are formatted like C++ streams', () => {

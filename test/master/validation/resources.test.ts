@@ -1,24 +1,15 @@
 /** Validation and formatting of resources: single resources, lists and sums. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import {
+  printResource, printResourceList, printResources,
+} from '../../../src/master/core/validation/print-resources.js';
 import type { DiskInfo, Reservation, Resource } from '../../../src/protocol/messages/common.js';
 import type { ResourceProviderId } from '../../../src/protocol/schema/schema.js';
+import { validateResourceList } from '../../../src/master/core/validation/index.js';
 import {
-  printResource,
-  printResourceList,
-  printResources,
-  toResources,
-  validateResource,
-  validateResourceList,
-  validateUsedResources,
-} from '../../../src/master/core/validation/index.js';
-import {
-  overlap,
-  validateRevocable,
-  validateSingleProvider,
-  validateSingleRole,
-  validateUniquePersistence,
-  validateVolumes,
+  overlap, toResources, validateResource, validateRevocable, validateSingleProvider, validateSingleRole,
+  validateUniquePersistence, validateUsedResources, validateVolumes,
 } from '../../../src/master/core/validation/resources.js';
 import { Resources } from '../../../src/resources/resources.js';
 import { AVAILABLE, expectTexts, ranges, rawDisk, RESERVED, scalar, volume } from './fixtures.js';

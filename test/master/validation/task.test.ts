@@ -1,18 +1,13 @@
 /** Validation of tasks and their executors: the text of each error, and the order of the checks. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { type TaskContext, validateTaskInfo } from '../../../src/master/core/validation/task.js';
 import fc from '../../property.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 import type { CheckInfo, HealthCheck } from '../../../src/protocol/messages/container.js';
 import type { AgentId, FrameworkId } from '../../../src/protocol/schema/schema.js';
 import type { ExecutorInfo, TaskInfo } from '../../../src/protocol/messages/task.js';
-import {
-  completeTask,
-  type Refusal,
-  type TaskContext,
-  validateTask,
-  validateTaskInfo,
-} from '../../../src/master/core/validation/index.js';
+import { completeTask, type Refusal, validateTask } from '../../../src/master/core/validation/index.js';
 import { Resources } from '../../../src/resources/resources.js';
 import {
   AGENT, AVAILABLE, EXECUTOR, EXECUTOR_TASK, executorId, expectOrder, expectTexts, FRAMEWORK, ranges, scalar, TASK,

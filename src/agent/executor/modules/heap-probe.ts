@@ -7,7 +7,7 @@
 import { Session } from 'node:inspector';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { pause } from '../retry.js';
+import { sleep } from '../../../base/wait.js';
 
 interface Attached {
   readonly sessionId: string;
@@ -80,7 +80,7 @@ export function createHeapProbe(): HeapProbe {
       if (error !== null) answers.set(id, null);
     });
     const endMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    do await pause(POLL_MS);
+    do await sleep(POLL_MS);
     while (!answers.has(id) && performance.now() < endMs);
     const value = answers.get(id);
     awaited.delete(id);

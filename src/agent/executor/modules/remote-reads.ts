@@ -4,8 +4,9 @@
  * consumes it (backpressure). A broken transfer is resumed a few times.
  */
 import { MeteError } from '../../../base/errors.js';
+import { sleep } from '../../../base/wait.js';
 import type { HttpClient } from '../../../platform/http/client.js';
-import { mayRetry, pause } from '../retry.js';
+import { mayRetry } from '../retry.js';
 import { END, FAILED, HALF_BYTES, halfOf, lengthsOf, type WorkerMessage } from './worker-protocol.js';
 
 type ReadMessage = Extract<WorkerMessage, { type: 'read' }>;
@@ -60,7 +61,7 @@ function startRead(message: ReadMessage, http: HttpClient): RemoteRead {
         if (!mayRetry(error)) break;
       }
       if (at > before) attempt = 0;
-      if (at < to && !stopped) await pause(PAUSE_MS);
+      if (at < to && !stopped) await sleep(PAUSE_MS);
     }
     await free();
     if (stopped) return;

@@ -9,6 +9,7 @@
  * characters split into letters) aborts the process in any case: the executor is lost and its tasks are retried.
  */
 import { Piscina } from 'piscina';
+import { errorMessage } from '../../../base/errors.js';
 import type { HttpClient } from '../../../platform/http/client.js';
 import { threadOptions } from './closed-directory.js';
 import { createRemoteReads } from './remote-reads.js';
@@ -49,7 +50,7 @@ const WORKER_FILE = import.meta.url.endsWith('.ts') ? COMPILED.replace(/\.js$/, 
 
 function endOf(error: unknown): SlotEnd {
   if ((error as { code?: unknown } | null)?.code === 'ERR_WORKER_OUT_OF_MEMORY') return { type: 'out-of-memory' };
-  return { type: 'died', message: error instanceof Error ? error.message : String(error) };
+  return { type: 'died', message: errorMessage(error) };
 }
 
 /** Starts a slot. `onDeath` is called once if its thread dies other than by `destroy`. */

@@ -2,28 +2,22 @@
  * The processes that a worker thread has started end with it. On Linux they are found as children of the thread, and by
  * a variable in their environment: the kernel gives the children of an ended thread to another one.
  */
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { orElse } from '../../../base/or-else.js';
 import { killAll } from '../../../containers/processes/members.js';
+import { readOrEmpty } from '../../../platform/system/files.js';
 
 const VARIABLE = 'METE_THREAD';
 
 /** Called in the thread, which has an environment of its own. Returns the kernel's id of the thread; 0 if unknown. */
 export function markThread(threadId: number): number {
   process.env[VARIABLE] = `${process.pid}.${threadId}`;
-  try {
-    return Number(basename(readlinkSync('/proc/thread-self')));
-  } catch {
-    return 0; // not Linux
-  }
+  return orElse(() => Number(basename(readlinkSync('/proc/thread-self'))), 0); // not Linux
 }
 
 function childrenOf(kernelId: number): number[] {
-  try {
-    return readFileSync(`/proc/self/task/${kernelId}/children`, 'latin1').split(' ').filter(Boolean).map(Number);
-  } catch {
-    return []; // the thread has ended, or the kernel has no such file
-  }
+  return readOrEmpty(`/proc/self/task/${kernelId}/children`).split(' ').filter(Boolean).map(Number);
 }
 
 /** Terminates a thread with `terminate`, and kills its processes: one that it waits for would keep it alive. */

@@ -4,8 +4,9 @@
  * converted to UTF-8 if the module requests it.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { MeteError } from '../../../base/errors.js';
+import { errorMessage, MeteError } from '../../../base/errors.js';
 import { pathOf } from '../../../base/file-names.js';
+import { orElse } from '../../../base/or-else.js';
 import { WHOLE_FILE } from '../../../modules/byte-work.js';
 import { type Conversion, sourceOf, type TaskInput } from '../../../modules/module-task.js';
 import { decompressed, prepareDecompression } from './decompress.js';
@@ -24,12 +25,8 @@ export interface Inputs {
 
 /** Opens the local file of an input; null if it does not match. */
 function openSame(input: TaskInput): number | null {
-  let descriptor: number;
-  try {
-    descriptor = openSync(pathOf(input.path), 'r');
-  } catch {
-    return null;
-  }
+  const descriptor = orElse(() => openSync(pathOf(input.path), 'r'), null);
+  if (descriptor === null) return null;
   const stat = fstatSync(descriptor);
   if (stat.isFile() && stat.size === input.bytes && stat.mtimeMs === input.mtimeMs) return descriptor;
   closeSync(descriptor);
@@ -152,7 +149,7 @@ function* readConverted(
     }
   } catch (cause) {
     if (cause instanceof MeteError) throw cause;
-    const reason = `truncated or corrupted (${kind}: ${cause instanceof Error ? cause.message : String(cause)})`;
+    const reason = `truncated or corrupted (${kind}: ${errorMessage(cause)})`;
     const hint = 'compress it again, or leave it out';
     throw new MeteError('INVALID_ARGUMENT', { field: 'input', value: input.path, reason, hint, cause });
   }

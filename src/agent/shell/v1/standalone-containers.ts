@@ -6,6 +6,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { MIB } from '../../../base/size.js';
+import { amountOf } from '../../../containers/docker/describe-container.js';
 import { commandOf } from '../../../containers/launch/command.js';
 import { variablesOf } from '../../../containers/launch/command-variables.js';
 import type { Container } from '../../../containers/container.js';
@@ -19,7 +20,6 @@ import { hasImage } from '../../../protocol/container-images.js';
 import type { ResolveSecret } from '../../../containers/sandbox/secrets.js';
 import { canSwitchUser, currentUser, userToRunAs } from '../../../containers/launch/users.js';
 import type { AgentContainer, AgentOperatorCallBody } from '../../../protocol/messages/agent-operator.js';
-import type { Resource } from '../../../protocol/messages/common.js';
 import { deviceVariables } from '../../../resources/devices.js';
 import type { ContainerId, ExecutorId } from '../../../protocol/schema/schema.js';
 import { pickDevices } from '../../core/device-state.js';
@@ -54,10 +54,6 @@ interface Entry {
 }
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-
-function amountOf(resources: readonly Resource[], name: string): number {
-  return resources.reduce((sum, resource) => sum + (resource.name === name ? (resource.scalar ?? 0) : 0), 0);
-}
 
 export class StandaloneContainers {
   /** Null: it is being started. */

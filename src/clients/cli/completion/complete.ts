@@ -3,6 +3,7 @@
  * them; ids, roles and names come from the cluster, within a second.
  */
 import type { Command, Option } from 'commander';
+import { atMost } from '../../../base/wait.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
 import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -110,11 +111,8 @@ export async function complete(
   current: string,
   context: CommandContext,
 ): Promise<Candidates> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<Candidates>((resolve) => (timer = setTimeout(resolve, TIMEOUT_MS, [])));
   const found = candidatesFor(readWords(program, words), current, context).catch((): Candidates => []);
-  const candidates = await Promise.race([found, late]);
-  clearTimeout(timer);
+  const candidates = await atMost<Candidates, Candidates>(TIMEOUT_MS, found, []);
   if (candidates === 'files') return candidates;
   // Control characters cannot be typed, and a name that begins with a dash would be a flag.
   const isUsable = ({ value }: Candidate): boolean => {

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MeteError } from '../../../base/errors.js';
+import { errorMessage, MeteError } from '../../../base/errors.js';
 import { replaceFile } from '../../../base/replace-file.js';
 import { rejectValue } from '../../../daemon/settings/setting.js';
 import { readJsonFile } from '../../../daemon/settings/text-file.js';
@@ -117,7 +117,7 @@ export async function changeContexts(
     return { before, after };
   } catch (cause) {
     if (cause instanceof MeteError) throw cause;
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     return rejectValue(SOURCE, known, reason, 'make its directory writable, or set XDG_CONFIG_HOME', cause);
   } finally {
     if (lock !== null) closeSync(lock);

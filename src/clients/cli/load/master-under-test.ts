@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type EnsembleUrl, ensembleUrlText, printEnsembleUrl, printServer } from '../../../base/ensemble-url.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import type { TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { findMaster } from '../../../platform/ha/master-watch.js';
 import { openElection } from '../../../platform/ha/open-election.js';
@@ -56,7 +56,7 @@ export async function openMaster(
     if (journal !== undefined && (zk !== undefined || restartAtMs > 0)) {
       const hint = 'remove it, or run a scenario with a single master and no restart';
       const reason = 'a journal records one master and is overwritten when it restarts';
-      throw new MeteError('INVALID_ARGUMENT', { field: '--master-flag', value: journal, reason, hint });
+      throw invalid('--master-flag', journal, reason, hint);
     }
     const flags = flagsOf(setup, config, tls);
     if (zk === undefined) return openAlone(setup, flags, processes);
@@ -67,8 +67,7 @@ export async function openMaster(
   if (flag !== undefined) throw notForOthers('--master-flag', flag);
   if (restartAtMs > 0) {
     const reason = 'only a master that is started for the test can be killed';
-    const hint = 'omit --master, or set --restart-at 0secs';
-    throw new MeteError('INVALID_ARGUMENT', { field: '--restart-at', value: `${restartAtMs}ms`, reason, hint });
+    throw invalid('--restart-at', `${restartAtMs}ms`, reason, 'omit --master, or set --restart-at 0secs');
   }
   const address = await findMaster(master, tls === null ? null : new Tls(tls), processes.signal);
   return { address: () => address, addresses: [address], isOwn: false, kill: null, check: () => undefined };
@@ -76,7 +75,7 @@ export async function openMaster(
 
 function notForOthers(field: string, value: string): MeteError {
   const reason = 'it applies to masters started for the test, not to the master given by --master';
-  return new MeteError('INVALID_ARGUMENT', { field, value, reason, hint: 'remove one of the two flags' });
+  return invalid(field, value, reason, 'remove one of the two flags');
 }
 
 /** Flags of the master. Those of the user come last and take precedence. */

@@ -1,6 +1,6 @@
 /** Finds a job of the master from what a user typed, and the tasks of its instances. */
 import { randomBytes } from 'node:crypto';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { hasEnded, instanceTasks } from '../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
@@ -37,7 +37,7 @@ export async function jobCalled(request: MasterClient, text: string, isTarget = 
   const active = named.filter((job) => !hasEnded(job));
   if (isTarget && active.length > 1) {
     const hint = `select one: ${active.slice(0, 10).map(({ name }) => name).join(', ')}`;
-    throw new MeteError('INVALID_ARGUMENT', { field: 'job', value: text, reason: 'it is ambiguous', hint });
+    throw invalid('job', text, 'it is ambiguous', hint);
   }
   const found = active[0] ?? named[0];
   return found === undefined ? null : view(found.name);
@@ -97,8 +97,7 @@ export async function taskTextOf(request: MasterClient, text: string, isTarget =
   if (job === null) return text;
   if (job.count > 1) {
     const reason = `it has ${job.count} instances`;
-    const hint = `select one, such as ${job.name}.0`;
-    throw new MeteError('INVALID_ARGUMENT', { field: 'job', value: text, reason, hint });
+    throw invalid('job', text, reason, `select one, such as ${job.name}.0`);
   }
   const task = await currentTask(request, job);
   if (task === undefined) throw noTaskError(job);

@@ -1,5 +1,5 @@
 /** `mete reserve`: resources of agents that only one role is offered. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { RESOURCES } from '../../../daemon/settings/cluster-types.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import type { Reservation } from '../../../resources/descriptor.js';
@@ -76,8 +76,7 @@ export async function addReservation(
   const wanted = RESOURCES.read(amounts, 'resources');
   if (wanted.isEmpty || !wanted.reserved().isEmpty) {
     const reason = wanted.isEmpty ? 'there is nothing to reserve' : 'they already name a role';
-    const hint = "write amounts only, as 'cpus:2;mem:1024'";
-    throw new MeteError('INVALID_ARGUMENT', { field: 'resources', value: amounts, reason, hint });
+    throw invalid('resources', amounts, reason, "write amounts only, as 'cpus:2;mem:1024'");
   }
   const request = clientOf(flags, context);
   const principal = credentialOf(flags, context)?.principal;

@@ -1,5 +1,5 @@
 /** `mete quota` and `mete weight`: shares of roles. Amounts of mem and disk are in MB. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { resourceText } from '../../columns/column.js';
 import type { AgentJson, RoleJson } from '../../../protocol/master-responses.js';
 import { type ChangeFlags, reportChanges } from '../changes.js';
@@ -86,15 +86,13 @@ async function checkNames(request: MasterClient, { guarantee = {}, limit = {} }:
   const unknown = names.find((name) => !known.has(name));
   if (unknown === undefined) return;
   const reason = 'no agent has this resource';
-  const hint = `use one of ${[...known].join(', ')}, or add --force`;
-  throw new MeteError('INVALID_ARGUMENT', { field: 'resource', value: unknown, reason, hint });
+  throw invalid('resource', unknown, reason, `use one of ${[...known].join(', ')}, or add --force`);
 }
 
 /** Sets guarantee, limit or both; the other one stays. The role may be new. */
 export async function setQuota(role: string, flags: QuotaFlags, context: CommandContext): Promise<void> {
   if (flags.guarantee === undefined && flags.limit === undefined) {
-    const hint = "add --guarantee 'cpus:4;mem:2048', --limit, or both";
-    throw new MeteError('INVALID_ARGUMENT', { field: 'quota', value: role, reason: 'it has no amounts', hint });
+    throw invalid('quota', role, 'it has no amounts', "add --guarantee 'cpus:4;mem:2048', --limit, or both");
   }
   const request = clientOf(flags, context);
   if (flags.force !== true) await checkNames(request, flags);

@@ -1,5 +1,5 @@
 /** `mete volume`: persistent volumes on the reserved disk of agents. Their data survives the tasks that use them. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import { fromMilli } from '../../../resources/amount.js';
 import type { Lot } from '../../../resources/lot.js';
@@ -97,7 +97,7 @@ function findVolume(agent: AgentJson, id: string, role: string | undefined): { l
   if (named.length === 1) return found;
   const hint = `add --role ${named.map(({ shown }) => shown.role).join(' or ')}`;
   const reason = 'several roles have a volume with this id';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'volume', value: id, reason, hint });
+  throw invalid('volume', id, reason, hint);
 }
 
 /** Destroys a volume and its data. Its disk stays reserved. */

@@ -1,6 +1,6 @@
 /** The backup file of a registry: JSON, readable for administrators. */
 import { existsSync, readFileSync } from 'node:fs';
-import { MeteError } from '../../../base/errors.js';
+import { errorMessage, MeteError } from '../../../base/errors.js';
 import { replaceFile } from '../../../base/replace-file.js';
 import { decodeText } from '../../../base/text-decoder.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
@@ -43,7 +43,7 @@ export function readBackup(path: string): Registry {
   try {
     bytes = readFileSync(path);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new MeteError('NOT_FOUND', { field: 'file', value: path, reason, hint: 'give the path of a backup', cause });
   }
   const backup = parse(path, decodeText(bytes, { field: 'file', value: path }));

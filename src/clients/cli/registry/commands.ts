@@ -6,9 +6,10 @@
 import { printEnsembleUrl } from '../../../base/ensemble-url.js';
 import { renameSync } from 'node:fs';
 import type { Command } from 'commander';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import type { RegistryBackend, RegistryImage } from '../../../base/registry-backend.js';
+import { withTimeout } from '../../../base/wait.js';
 import { ENSEMBLE } from '../../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../../daemon/settings/tls-settings.js';
@@ -54,8 +55,7 @@ function locationOf(flags: Flags, environment: CommandContext['environment']): R
   if (directory !== undefined && servers === undefined) return directoryLocation(directory);
   if (servers !== undefined && directory === undefined) return electionLocation(servers, flags, environment);
   const reason = 'exactly one registry is required';
-  const hint = 'set --work-dir DIRECTORY or --zk zk://host:2181/path';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'registry', value: directory, reason, hint });
+  throw invalid('registry', directory, reason, 'set --work-dir DIRECTORY or --zk zk://host:2181/path');
 }
 
 function directoryLocation(workDir: string): RegistryLocation {
@@ -103,19 +103,11 @@ function electionLocation(
   };
 }
 
-async function withinLimit<T>(value: string, backend: RegistryBackend, work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => {
-      const { reason = 'no response', hint = 'check that the servers are running' } = backend.retryError?.() ?? {};
-      reject(new MeteError('UNREACHABLE', { field: '--zk', value, reason, hint }));
-    }, 2 * TIMEOUT_MS);
+function withinLimit<T>(value: string, backend: RegistryBackend, work: Promise<T>): Promise<T> {
+  return withTimeout(2 * TIMEOUT_MS, work, () => {
+    const { reason = 'no response', hint = 'check that the servers are running' } = backend.retryError?.() ?? {};
+    return new MeteError('UNREACHABLE', { field: '--zk', value, reason, hint });
   });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 interface Found extends StoredRegistry {

@@ -1,6 +1,6 @@
 /** Implements `mete replay`: replays journals, compares engines and versions, and explains offers. */
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { packageVersion } from '../../../base/package-folder.js';
 import { duration } from '../../../daemon/settings/value-types.js';
 import { readTextFile } from '../../../daemon/settings/text-file.js';
@@ -65,18 +65,17 @@ export async function replayJournal(path: string, flags: ReplayFlags, context: C
   if (given.some((name) => !names.includes(name) && !compatible.includes(String(name)))) {
     const reason = 'they cannot be combined';
     const hint = 'use one of them';
-    throw new MeteError('INVALID_ARGUMENT', { field: 'flags', value: given.join(' '), reason, hint });
+    throw invalid('flags', given.join(' '), reason, hint);
   }
   if (flags.serve !== true && (flags.ip !== undefined || flags.port !== undefined)) {
     const reason = 'it has no effect without --serve';
     const hint = 'add --serve';
     const [field, value] = flags.ip === undefined ? ['--port', flags.port] : ['--ip', flags.ip];
-    throw new MeteError('INVALID_ARGUMENT', { field, value, reason, hint });
+    throw invalid(field, value, reason, hint);
   }
   if (flags.every !== undefined && flags.digests === undefined) {
     const reason = 'it has no effect without --digests';
-    const hint = 'add --digests FILE';
-    throw new MeteError('INVALID_ARGUMENT', { field: '--every', value: flags.every, reason, hint });
+    throw invalid('--every', flags.every, reason, 'add --digests FILE');
   }
   checkOutputs({ '--export': flags.export, '--digests': flags.digests }, [path]);
   return run(path, flags, context);
@@ -113,7 +112,7 @@ function timeOf(text: string, startMs: number, context: CommandContext): number 
   const date = parseTime(text);
   if (!Number.isNaN(date)) return date - startMs;
   const hint = 'write 2026-12-18T12:00:00Z, or a time since the first event as 90secs';
-  throw new MeteError('INVALID_ARGUMENT', { field: '--at', value: text, reason: 'it is not a date', hint });
+  throw invalid('--at', text, 'it is not a date', hint);
 }
 
 async function showSteps(path: string, flags: ReplayFlags, context: CommandContext): Promise<number> {
@@ -182,8 +181,7 @@ function printComparison(comparison: Comparison, names: readonly [string, string
 function engineNamed(name: string): EngineFactory {
   if (name === 'native' || name === 'typescript') return chooseEngine(name).factory;
   const reason = 'unknown engine';
-  const hint = 'use native,typescript';
-  throw new MeteError('INVALID_ARGUMENT', { field: '--diff', value: name, reason, hint });
+  throw invalid('--diff', name, reason, 'use native,typescript');
 }
 
 function diffEngines(path: string, flags: ReplayFlags, context: CommandContext): number {

@@ -3,9 +3,9 @@
  * the current event, `POST /journal` moves to another one.
  */
 import { join } from 'node:path';
+import { invalid } from '../../../base/errors.js';
 import { packageFolder } from '../../../base/package-folder.js';
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
-import { MeteError } from '../../../base/errors.js';
 import type { Exchange, ExchangeHandler } from '../../../base/exchange.js';
 import { createAccess } from '../../../platform/http/access.js';
 import { readBody } from '../../../platform/http/body.js';
@@ -71,8 +71,7 @@ function targetIn(body: Uint8Array, { events, startMs, endMs }: JournalExtent): 
   if (Number.isInteger(event)) return { event: within(event as number, 1, events) };
   if (Number.isFinite(time)) return { atMs: within(Math.round(1000 * (time as number)), startMs, endMs) };
   if (next === 'offers' || next === 'change') return { next };
-  const hint = 'send {"event": 12}, {"time": SECONDS} or {"next": "change"}';
-  throw new MeteError('INVALID_ARGUMENT', { field: 'body', value, reason: 'it has no target', hint });
+  throw invalid('body', value, 'it has no target', 'send {"event": 12}, {"time": SECONDS} or {"next": "change"}');
 }
 
 /** Serves the current state. Going back creates a new state, and so new routes. */

@@ -1,5 +1,5 @@
 /** `mete sim … --forecasts`: how many real waits are in the intervals that `mete why` forecasts. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { valueText } from '../../../sim/report/units.js';
 import { type CheckedForecast, checkForecasts } from '../../../sim/workloads/forecast-check.js';
 import { writeOutput } from '../../../platform/storage/output-file.js';
@@ -28,7 +28,7 @@ export function measureForecasts(
   for (const other of ['policy', 'compare', 'html'] as const) {
     if (flags[other] === undefined) continue;
     const reason = 'it cannot be combined with --forecasts';
-    throw new MeteError('INVALID_ARGUMENT', { field: `--${other}`, value: flags[other], reason, hint: 'leave it out' });
+    throw invalid(`--${other}`, flags[other], reason, 'leave it out');
   }
   const { factory } = engineOfFlags({ ...flags }, context);
   const live = createSyncLiveDisplay();

@@ -1,5 +1,5 @@
 /** `mete sim workload`, `load`, `synthetic` and `trace`: run simulations, print results, write files. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
 import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
 import { findScenario, type Turnover, workloadOf } from '../../../sim/load/scenarios.js';
@@ -129,8 +129,7 @@ export function simulateLoadScenario(
   const { durationMs, warmUpMs, restartAtMs } = setup.parameters;
   if (restartAtMs > 0) {
     const reason = 'master failover is not simulated in virtual time';
-    const hint = `use mete load ${scenario}, or another scenario`;
-    throw new MeteError('INVALID_ARGUMENT', { field: 'scenario', value: scenario, reason, hint });
+    throw invalid('scenario', scenario, reason, `use mete load ${scenario}, or another scenario`);
   }
   const { about, offerTimeoutMs } = findScenario(scenario);
   const notes = notesOnTurnover(setup.parameters);

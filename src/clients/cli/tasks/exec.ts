@@ -1,5 +1,5 @@
 /** `mete exec TASK -- COMMAND`: runs a command beside a running task, in its container, with its user and variables. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { isNested } from '../../../containers/container-names.js';
 import { exitCodeIn } from '../../../containers/launch/wait-status.js';
 import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
@@ -54,8 +54,7 @@ function commandOf(
   const variables = given.map((text) => {
     const at = text.indexOf('=');
     if (at > 0) return { name: text.slice(0, at), value: text.slice(at + 1) };
-    const hint = 'use --env NAME=value';
-    throw new MeteError('INVALID_ARGUMENT', { field: '--env', value: text, reason: 'it has no name and value', hint });
+    throw invalid('--env', text, 'it has no name and value', 'use --env NAME=value');
   });
   return {
     shell: false,
@@ -106,7 +105,7 @@ export async function runInTask(
   if (tty && interactive && !stdin.isTTY) {
     const reason = 'standard input is not a terminal';
     const hint = 'use -i alone to pass input from a pipe or file';
-    throw new MeteError('INVALID_ARGUMENT', { field: '--tty', value: true, reason, hint });
+    throw invalid('--tty', true, reason, hint);
   }
   const request = clientOf(flags, context);
   const { record } = await findTarget(request, ['task'], await taskTextOf(request, text, true));

@@ -2,7 +2,8 @@
  * Credentials for registries, from the `auths` of a Docker `config.json`. Errors and logs never contain them.
  * Credential helpers are programs on the machine of a user; they are not run.
  */
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
+import { type Fields, isObject } from '../../../base/fields.js';
 import { registryHost } from '../reference.js';
 
 export type RegistryCredentials =
@@ -22,15 +23,13 @@ interface Entry {
   readonly credentials: RegistryCredentials;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 function invalidConfig(reason: string): MeteError {
   const hint = 'give the content of a Docker config.json: {"auths": {"HOST": {"auth": "…"}}}';
-  return new MeteError('INVALID_ARGUMENT', { field: 'docker config', value: '(hidden)', reason, hint });
+  return invalid('docker config', '(hidden)', reason, hint);
 }
 
 function fieldsOf(value: unknown, name: string): Fields {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  if (isObject(value)) return value;
   throw invalidConfig(`${name} is not an object`);
 }
 

@@ -1,6 +1,6 @@
 /** The registry of names without host: a server, or a folder with files of `docker save`, as in Mesos. */
 import { join } from 'node:path';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { type ImageReference, parseReference, registryHost } from '../reference.js';
 
 export interface DefaultRegistry {
@@ -14,7 +14,7 @@ const FOLDER_HOST = 'folder.invalid';
 
 function invalidRegistry(value: string, reason: string): MeteError {
   const hint = 'give https://host[:port], or the absolute path of a directory with images';
-  return new MeteError('INVALID_ARGUMENT', { field: 'docker registry', value, reason, hint });
+  return invalid('docker registry', value, reason, hint);
 }
 
 /** Throws MeteError INVALID_ARGUMENT. */

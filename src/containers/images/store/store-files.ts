@@ -16,7 +16,8 @@ import { createHash, randomUUID } from 'node:crypto';
 import { readlinkSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { invalid } from '../../../base/errors.js';
+import { invalid, isMissing } from '../../../base/errors.js';
+import { orElse } from '../../../base/or-else.js';
 
 export const STORE_FORMAT = 1;
 
@@ -30,11 +31,7 @@ export const OWNER = `${process.pid}n${NAMESPACE}`;
 const ABANDONED_MS = 24 * 3600 * 1000;
 
 function pidNamespace(): string {
-  try {
-    return readlinkSync('/proc/self/ns/pid').replace(/\D/g, '');
-  } catch {
-    return '';
-  }
+  return orElse(() => readlinkSync('/proc/self/ns/pid').replace(/\D/g, ''), '');
 }
 
 /** A short name: mount options with many layers must fit into a page. 120 bits are unique enough for checksums. */
@@ -44,10 +41,6 @@ export function layerIdOf(diffId: string): string {
 
 export function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 40);
-}
-
-export function isMissing(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'ENOENT';
 }
 
 /** Resolves with null if the file does not exist. */
@@ -85,11 +78,7 @@ export async function writeJson(root: string, path: string, value: unknown): Pro
 /** Null if the file is missing or damaged; it is a copy of what a registry has. */
 export async function readJson<T>(path: string): Promise<T | null> {
   const text = await ifPresent(readFile(path, 'utf8'));
-  try {
-    return text === null ? null : (JSON.parse(text) as T);
-  } catch {
-    return null;
-  }
+  return orElse(() => text === null ? null : (JSON.parse(text) as T), null);
 }
 
 /** Moves a folder away before its content is removed, so that it is never seen half empty. */

@@ -2,22 +2,21 @@
  * Makes equal tasks of a launch share their objects. A frame then has their description once, and the master validates
  * it once.
  */
+import { type Fields, isPlainObject } from '../../../base/fields.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** An operation with the same meaning; the given objects are not changed. */
 export function shareEqualTasks(operation: OperationMessage): OperationMessage {
   const given = operation.launch?.taskInfos ?? [];
-  if (given.length < 2 || !isPlain(operation)) return operation;
+  if (given.length < 2 || !isPlainObject(operation)) return operation;
   let before: TaskInfo | undefined;
   const taskInfos = given.map((task) => (before = before === undefined ? task : sharing(task, before)));
   return { ...operation, launch: { taskInfos } };
 }
 
 function sharing(task: Fields, before: Fields): TaskInfo {
-  if (!isPlain(task)) return task;
+  if (!isPlainObject(task)) return task;
   let shared: Record<string, unknown> | undefined;
   for (const name in task) {
     const value = task[name];
@@ -26,11 +25,6 @@ function sharing(task: Fields, before: Fields): TaskInfo {
     (shared ??= { ...task })[name] = other;
   }
   return (shared ?? task) as TaskInfo;
-}
-
-/** Instances of classes may have fields that cannot be listed, so they are never equal. */
-function isPlain(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }
 
 /** Deeper than any schema: fields that are not sent may have cycles. */
@@ -42,7 +36,7 @@ function isEqual(a: unknown, b: unknown, depth: number): boolean {
   if (Array.isArray(a)) {
     return Array.isArray(b) && a.length === b.length && a.every((item, i) => isEqual(item, b[i], depth + 1));
   }
-  if (!isPlain(a) || !isPlain(b)) return false;
+  if (!isPlainObject(a) || !isPlainObject(b)) return false;
   for (const name in a) if (!isEqual(a[name], b[name], depth + 1)) return false;
   for (const name in b) if (!(name in a)) return false;
   return true;

@@ -3,7 +3,7 @@
  * that at most one part is in memory beside the sum. An invalid result is rejected before it changes the sum. An error
  * in the module's `start` or `merge` ends the module, since the sum is then unreliable.
  */
-import { invalid } from '../../../base/errors.js';
+import { errorMessage, invalid } from '../../../base/errors.js';
 import { checkTaskResult } from '../../../modules/module-task.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { unpackInPlace } from '../../../protocol/codec/pack.js';
@@ -29,10 +29,6 @@ export interface Merger {
   readonly sum: unknown;
   /** Time spent in `merge`, in milliseconds. */
   readonly mergeMs: number;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /**
@@ -84,7 +80,7 @@ export function createMerger(options: MergerOptions): Merger {
       runMs = result.runMs;
       part = result.type === 'inline' ? result.part : unpackInPlace(await server.takeResult(taskId, result.sha256));
     } catch (error) {
-      push({ type: 'ResultRejected', at: now(), piece, reason: messageOf(error) });
+      push({ type: 'ResultRejected', at: now(), piece, reason: errorMessage(error) });
       return;
     } finally {
       server.dropResult(taskId);

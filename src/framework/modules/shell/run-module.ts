@@ -9,7 +9,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LogFunction } from '../../../base/core.js';
 import { defined } from '../../../base/defined.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { ownUser } from '../../../base/own-user.js';
 import type { AnyModule, InputFile, OptionValue, Work } from '../../../modules/definition.js';
 import { readOptions } from '../../../modules/check-module.js';
@@ -190,7 +190,7 @@ function givenConfig({ maxAttempts, masterTimeoutMs, reconnectTimeoutMs, driver 
 }
 
 function missing(field: string, hint: string): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field, value: undefined, reason: 'it is missing', hint });
+  return invalid(field, undefined, 'it is missing', hint);
 }
 
 /** Calls the module's `split` and validates its result. */
@@ -217,8 +217,7 @@ function splitWork(
 }
 
 function badSplit(value: unknown, reason: string): MeteError {
-  const hint = 'return { units, unit, piece(from, to) }';
-  return new MeteError('INVALID_ARGUMENT', { field: 'split of the job', value, reason, hint });
+  return invalid('split of the job', value, reason, 'return { units, unit, piece(from, to) }');
 }
 
 function failoverSecondsOf({ failoverTimeoutSeconds: given, driver }: RunModuleOptions): number {

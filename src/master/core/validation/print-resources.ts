@@ -1,5 +1,6 @@
 /** Formats resources as in Mesos' texts, with all reservation layers and allocation roles. */
-import type { DiskInfo, Label, Reservation, Resource } from '../../../protocol/messages/common.js';
+import type { DiskInfo, Resource } from '../../../protocol/messages/common.js';
+import { printReservation } from '../../../resources/print-text.js';
 import type { Resources } from '../../../resources/resources.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import { lotsToJson } from '../../../resources/print-json.js';
@@ -43,17 +44,6 @@ function printValue(resource: Resource): string {
     case 'SET':
       return `{${(resource.set ?? []).join(', ')}}`;
   }
-}
-
-function printReservation({ type, role, principal, labels }: Reservation): string {
-  let text = `${type},${role}`;
-  if (principal !== undefined) text += `,${principal}`;
-  return labels === undefined ? text : `${text},${printLabels(labels)}`;
-}
-
-/** `{key: value, key}` */
-export function printLabels(labels: readonly Label[]): string {
-  return `{${labels.map(({ key, value }) => (value === undefined ? key : `${key}: ${value}`)).join(', ')}}`;
 }
 
 function printDisk({ source, persistence, volume }: DiskInfo): string {

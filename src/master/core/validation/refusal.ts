@@ -4,6 +4,7 @@
  * like C++ streams, sets like Mesos' stringify.
  */
 import { MeteError } from '../../../base/errors.js';
+import { printBytes } from '../../../base/size.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 
 /** Why input is rejected, in Mesos' words; null if it is valid. */
@@ -47,17 +48,9 @@ export function printSet(items: Iterable<string>): string {
   return list.length === 0 ? '{  }' : `{ ${list.join(', ')} }`;
 }
 
-const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB'];
-
 /** Formats megabytes in the largest unit without a fraction: `32MB`, `1GB`. */
 export function printMegabytes(megabytes: number): string {
-  let amount = Math.floor(megabytes * 1024 * 1024);
-  let unit = 0;
-  while (amount > 0 && amount % 1024 === 0 && unit < BYTE_UNITS.length - 1) {
-    amount /= 1024;
-    unit++;
-  }
-  return `${amount}${BYTE_UNITS[unit]!}`;
+  return printBytes(Math.floor(megabytes * 1024 * 1024));
 }
 
 /** Deep equality of messages; unset and undefined fields are equal. */

@@ -3,6 +3,7 @@
  * operators are converted when they arrive, so the rest of the master knows `reservations` only. Invalid resources stay
  * as they are: validation reports them.
  */
+import type { Fields } from '../../../base/fields.js';
 import { type Resource, resource as resourceSchema } from '../../../protocol/messages/common.js';
 import { operation as operationSchema, type OperationMessage } from '../../../protocol/messages/offer.js';
 import { type Node, nodeOf } from '../../../protocol/schema/shape.js';
@@ -10,8 +11,6 @@ import { validateReservations } from './resources.js';
 
 /** Converts a value; returns the same value if there is nothing to convert. */
 type Upgrade = (value: unknown) => unknown;
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** Converts all resources of an operation, also those of its tasks and executors. */
 export function upgradeOperation(operation: OperationMessage): OperationMessage {

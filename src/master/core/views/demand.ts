@@ -3,8 +3,9 @@ import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
 import type { PlannedStartView } from '../../../allocator/planner/state/view.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
+import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { Framework, MasterState } from '../state.js';
-import { amountMap, seconds } from './json.js';
+import { seconds } from './json.js';
 
 /** What a framework waits for, by role; empty if it has not stated it. */
 export function demandOf(
@@ -49,7 +50,7 @@ function requestJson(role: string, request: DemandState): DemandJson {
   const { resources, count, wanted, constraints, gang, near, priority, durationMs, id } = request;
   return {
     role,
-    resources: amountMap(resources),
+    resources: quantitiesToRecord(resources),
     count,
     waiting: wanted,
     ...(constraints === undefined ? {} : { constraints }),

@@ -1,14 +1,8 @@
 /** Shared JSON formats: amounts by name, times, v1 JSON of resources. */
-import { fromMilli } from '../../../resources/amount.js';
 import type { Resources } from '../../../resources/resources.js';
 
 export type Json = string | number | boolean | null | Json[] | { [name: string]: Json };
 export type JsonObject = Record<string, Json>;
-
-/** Amounts in units by name. */
-export function amountMap(quantities: ReadonlyMap<string, number>): Record<string, number> {
-  return Object.fromEntries([...quantities].map(([name, milli]) => [name, fromMilli(milli)]));
-}
 
 export function seconds(milliseconds: number): number {
   return milliseconds / 1000;

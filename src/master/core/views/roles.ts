@@ -1,9 +1,8 @@
 /** The endpoint /roles: weight, quota and resource usage of each role. */
 import { countUsage, knownRoles, type RoleUsage } from '../frameworks/roles.js';
-import { addQuantities } from '../../../resources/quantities.js';
+import { addQuantities, quantitiesToRecord } from '../../../resources/quantities.js';
 import type { RoleJson } from '../../../protocol/master-responses.js';
 import type { MasterState } from '../state.js';
-import { amountMap } from './json.js';
 import { printViews, printWithLists } from './print.js';
 
 /** /roles in chunks. */
@@ -27,14 +26,14 @@ function viewRole(state: MasterState, name: string, use: RoleUsage): RoleJson {
     ...(usage === null ? {} : { usage }),
     quota: {
       role: name,
-      guarantee: amountMap(guarantees),
-      limit: amountMap(limits),
-      consumed: amountMap(consumed),
+      guarantee: quantitiesToRecord(guarantees),
+      limit: quantitiesToRecord(limits),
+      consumed: quantitiesToRecord(consumed),
     },
-    resources: amountMap(addQuantities(allocated, offered)),
-    allocated: amountMap(allocated),
-    offered: amountMap(offered),
-    reserved: amountMap(reserved),
+    resources: quantitiesToRecord(addQuantities(allocated, offered)),
+    allocated: quantitiesToRecord(allocated),
+    offered: quantitiesToRecord(offered),
+    reserved: quantitiesToRecord(reserved),
     frameworks: frameworks.map((framework) => framework.id),
   };
 }

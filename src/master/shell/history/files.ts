@@ -55,10 +55,6 @@ export function newFile(directory: string, kind: HistoryFile['kind'], first: num
   return { path, kind, first, last, bytes: 0, head: NO_HEAD, times: NO_TIMES, gaps: [], corrupted: [] };
 }
 
-export function isMissing(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'ENOENT';
-}
-
 /** The files, oldest first. Removes what a crash has left: unfinished totals, and files that totals have replaced. */
 export async function listFiles(directory: string): Promise<HistoryFile[]> {
   await mkdir(directory, { recursive: true, mode: 0o700 });

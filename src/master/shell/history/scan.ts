@@ -1,7 +1,8 @@
 /** Reads the blocks of a history, one file at a time and with pauses, so that the master keeps responding. */
+import { isMissing } from '../../../base/errors.js';
 import { pause } from '../../../platform/http/time-slices.js';
 import { type Block, blocksIn, type Times, type Visitor } from './block.js';
-import { type HistoryFile, isMissing, readBody } from './files.js';
+import { type HistoryFile, readBody } from './files.js';
 
 /** Time after which work pauses. */
 const SLICE_MS = 2;

@@ -6,11 +6,10 @@
  */
 import { rm } from 'node:fs/promises';
 import type { LogFunction } from '../../../base/core.js';
+import { isMissing } from '../../../base/errors.js';
 import { MIB } from '../../../base/size.js';
 import { type Block, BlockWriter, joinTimes, NO_TIMES } from './block.js';
-import {
-  appendBlocks, HISTORY_FORMAT, type HistoryFile, isMissing, listFiles, newFile, writeTotals,
-} from './files.js';
+import { appendBlocks, HISTORY_FORMAT, type HistoryFile, listFiles, newFile, writeTotals } from './files.js';
 import type { Gap, HistoryRecord } from './record.js';
 import { readBlocks, scan, Slices, type Snapshot } from './scan.js';
 import { HOUR_MS, Totals } from './totals.js';

@@ -147,7 +147,7 @@ export function readHeader(
     else if (!optional.includes(name)) {
       const hint = `name the columns in the first line: ${columns.map(([own]) => own).join(',')}`;
       const reason = `column ${name} is missing`;
-      throw new MeteError('INVALID_ARGUMENT', { field: `${file}:1`, value: cells.join(','), reason, hint });
+      throw invalid(`${file}:1`, cells.join(','), reason, hint);
     }
   }
   for (const [name] of namedColumns) if (names.includes(name)) positions[name] = names.indexOf(name);

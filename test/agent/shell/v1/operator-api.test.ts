@@ -6,11 +6,9 @@ import { join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import type { RunningAgent } from '../../../../src/agent/shell/start-agent.js';
 import type { AgentOperatorRequest } from '../../../../src/protocol/messages/agent-operator.js';
-import {
-  agentOperatorCallToProtobuf, agentResponseFromProtobuf,
-} from '../../../../src/protocol/protobuf/agent-operator.js';
 import type { AgentId, TaskId } from '../../../../src/protocol/schema/schema.js';
 import type { RawAnswer } from '../../../master/shell/v1/raw-http.js';
+import { agentOperatorCallToProtobuf, agentResponseFromProtobuf } from '../../../protocol/client-forms.js';
 import { startCluster, type TestCluster, type TestScheduler } from '../cluster.js';
 import { ask, type Json, JSON_LINE, sleeper, taskOf } from './fixtures.js';
 

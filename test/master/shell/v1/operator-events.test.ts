@@ -1,12 +1,12 @@
 /** The event stream of the operator API, over real sockets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { operatorCallToProtobuf, operatorEventFromProtobuf } from '../../../protocol/client-forms.js';
 import { type Json, master, TestAgent, TestFramework } from './fixtures.js';
 import { operate, OPERATOR, readOut, running, Watching } from './operator-fixtures.js';
 import { RawConnection, request } from './raw-http.js';
 import type { OperatorEvent } from '../../../../src/protocol/messages/operator.js';
 import { printOperatorEventV1 } from '../../../../src/protocol/v1/operator-json.js';
-import { operatorCallToProtobuf, operatorEventFromProtobuf } from '../../../../src/protocol/protobuf/operator.js';
 
 test('[B139] [D4] [D5] [D6] [D15] a stream starts with the state and a heartbeat', async (t) => {
   const { port } = await master(t, { core: { heartbeatIntervalMs: 100 } });

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { createRecordReader } from '../../../../src/platform/http/record-io.js';
 import { callToProtobuf, eventFromProtobuf } from '../../../../src/protocol/protobuf/calls.js';
-import { operatorCallToProtobuf, responseFromProtobuf } from '../../../../src/protocol/protobuf/operator.js';
 import type { SchedulerCall } from '../../../../src/protocol/messages/messages.js';
 import type { FrameworkId } from '../../../../src/protocol/schema/schema.js';
+import { operatorCallToProtobuf, responseFromProtobuf } from '../../../protocol/client-forms.js';
 import { master } from './fixtures.js';
 
 const PROTOBUF = 'application/x-protobuf';

@@ -2,13 +2,13 @@
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson, ReasonJson, ResourceMap } from '../../../../protocol/master-responses.js';
 import { fromMilli } from '../../../../resources/amount.js';
-import { type Quantities, quantitiesFromRecord } from '../../../../resources/quantities.js';
+import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../../../../resources/quantities.js';
 import { forecastWait } from '../../forecast/index.js';
 import { claimantKey } from '../../preemption/model.js';
 import { preemptionReasons } from '../../preemption/views.js';
 import type { Framework, MasterState } from '../../state.js';
 import { demandFields } from '../demand.js';
-import { amountMap, seconds } from '../json.js';
+import { seconds } from '../json.js';
 import type { Visibility } from '../visibility.js';
 import { demandMet, isOnlyRequest, statedNeed } from './demand.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
@@ -100,7 +100,7 @@ export function* explainFramework(
     summary: `${name} ${summary}.`,
     framework: about,
     ...lastOffer,
-    ...(need === null ? {} : { needs: amountMap(need) }),
+    ...(need === null ? {} : { needs: quantitiesToRecord(need) }),
     ...demandFields(state, framework, named === null ? undefined : context.request),
     ...(plan === null ? when : { plan }),
     reasons,
@@ -255,7 +255,7 @@ function reasonJson(obstacle: Obstacle, texts: TextContext): ReasonJson {
 /** Amounts with the usual resources first. */
 function amountsOf(quantities: Quantities): ResourceMap {
   const names = new Set(['cpus', 'mem', 'disk', ...quantities.keys()]);
-  return amountMap(new Map([...names].flatMap((name) => {
+  return quantitiesToRecord(new Map([...names].flatMap((name) => {
     const milli = quantities.get(name);
     return milli === undefined ? [] : [[name, milli] as const];
   })));

@@ -2,12 +2,13 @@
  * /why: why a framework, a task or a role waits for resources. Not part of Mesos. Objects that the principal may not
  * see do not exist for it.
  */
-import { MeteError } from '../../../../base/errors.js';
+import { invalid, MeteError } from '../../../../base/errors.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
 import type { TaskId } from '../../../../protocol/schema/schema.js';
+import { quantitiesToRecord } from '../../../../resources/quantities.js';
 import { knownRoles } from '../../frameworks/roles.js';
 import type { Framework, Task } from '../../state.js';
-import { amountMap, seconds } from '../json.js';
+import { seconds } from '../json.js';
 import { explainFramework, type WhyContext } from './framework.js';
 import { explainTask } from './task.js';
 import { cutName } from './text.js';
@@ -35,8 +36,7 @@ export function* printWhy(
     yield JSON.stringify(yield* explainFramework(context, named, roles.length > 0 ? roles : undefined));
   } else {
     const reason = 'it does not select one object';
-    const hint = 'give framework=ID, task=ID or role=NAME';
-    throw new MeteError('INVALID_ARGUMENT', { field: 'query', value: { framework, task, role }, reason, hint });
+    throw invalid('query', { framework, task, role }, reason, 'give framework=ID, task=ID or role=NAME');
   }
 }
 
@@ -64,8 +64,7 @@ function findOne<T>(
   }
   const ids = found.slice(0, MAX_LISTED).map((object) => textsOf(object)[0]);
   const more = found.length > MAX_LISTED ? ` and ${found.length - MAX_LISTED} more` : '';
-  const hint = `give one of ${ids.join(', ')}${more}`;
-  throw new MeteError('INVALID_ARGUMENT', { field: kind, value: text, reason: 'it is ambiguous', hint });
+  throw invalid(kind, text, 'it is ambiguous', `give one of ${ids.join(', ')}${more}`);
 }
 
 function frameworkNamed(context: WhyContext, text: string): Framework {
@@ -101,7 +100,7 @@ function* explainRole(context: WhyContext, text: string): Generator<'', Explanat
   const names = knownRoles(state).filter((name) => visibility === null || visibility.role(name));
   const name = findOne('role', text, names, (one) => [one, one]);
   const { guarantees, limits, share } = state.allocator.role(name);
-  const role = { name, share, quota: { guarantee: amountMap(guarantees), limit: amountMap(limits) } };
+  const role = { name, share, quota: { guarantee: quantitiesToRecord(guarantees), limit: quantitiesToRecord(limits) } };
   const frameworks = visibleFrameworks(context)
     .filter(({ id, roles }) => state.frameworks.has(id) && roles.has(name))
     .sort((a, b) => rankIn(name, a) - rankIn(name, b) || waitingSince(a) - waitingSince(b));

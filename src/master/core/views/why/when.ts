@@ -1,9 +1,9 @@
 /** When the work of a framework starts: the forecast as text and as JSON. */
 import type { ForecastJson } from '../../../../protocol/master-responses.js';
 import { fromMilli } from '../../../../resources/amount.js';
-import type { Quantities } from '../../../../resources/quantities.js';
+import { type Quantities, quantitiesToRecord } from '../../../../resources/quantities.js';
 import type { Forecast, Never } from '../../forecast/index.js';
-import { amountMap, seconds } from '../json.js';
+import { seconds } from '../json.js';
 import { amountText, cutName } from './text.js';
 
 const UNITS = [
@@ -62,7 +62,7 @@ function assumption({ type, source, needs }: Forecast): string {
 
 /** The field `forecast` of an explanation. `doubt`: why there is no estimate. */
 export function forecastJson(forecast: Forecast, nowMs: number, doubt: string | null): ForecastJson {
-  const about = { needs: forecast.needs.map((need) => amountMap(need)), needs_source: forecast.source };
+  const about = { needs: forecast.needs.map((need) => quantitiesToRecord(need)), needs_source: forecast.source };
   if (doubt !== null && forecast.type !== 'never') return { text: `no estimate: ${doubt}`, ...about };
   const time = (name: 'from' | 'to', ms: number): Partial<ForecastJson> =>
     ms === Infinity ? {} : { [name]: seconds(nowMs + ms) };

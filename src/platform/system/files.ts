@@ -1,0 +1,36 @@
+/** Reads files that may be absent, or vanish at any time, such as those of /proc and of cgroups. */
+import { readdirSync, readFileSync, readSync } from 'node:fs';
+import { isMissing } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
+
+/** The text of a file; '' if it cannot be read. */
+export function readOrEmpty(path: string, encoding: BufferEncoding = 'latin1'): string {
+  return orElse(() => readFileSync(path, encoding), '');
+}
+
+/** The names in a directory; none if it cannot be read. */
+export function namesIn(directory: string): string[] {
+  return orElse(() => readdirSync(directory), []);
+}
+
+/** The text of a file; null if it does not exist. Other failures are thrown. */
+export function readIfPresent(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (isMissing(error)) return null;
+    throw error;
+  }
+}
+
+/** Reads `length` bytes from a position of an open file; fewer only at its end. */
+export function readAt(file: number, at: number, length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  let done = 0;
+  while (done < length) {
+    const count = readSync(file, bytes, done, length - done, at + done);
+    if (count === 0) break;
+    done += count;
+  }
+  return bytes.subarray(0, done);
+}
