@@ -125,6 +125,7 @@ const FAULTS: readonly Fault[] = [
       cluster.zooKeeper.servers.forEach((server) => server.freeze());
       await pause(PAST_SESSION_MS);
       cluster.zooKeeper.servers.forEach((server) => server.thaw());
+      await cluster.zooKeeper.repair();
     },
   },
   {

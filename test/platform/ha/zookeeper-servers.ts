@@ -3,6 +3,7 @@
  * 400 ms are allowed; fsync is off, because no machine fails here.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { askTcp, createServerProcess, freePorts, hasProgram, missing, type ServerProcess } from './server-process.js';
@@ -33,6 +34,11 @@ export interface ZooKeeperServers {
   url(path: string, credentials?: string): string;
   /** Waits for the leader of the ensemble. */
   leader(): Promise<ZooKeeperServer>;
+  /**
+   * Waits until the ensemble commits writes. After all servers were frozen, the leader of ZooKeeper 3.8.0 at times logs
+   * proposals for ever without committing one. Such a leader is restarted, as an operator would do.
+   */
+  repair(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -80,6 +86,23 @@ async function roleOf(host: string, port: number): Promise<ZooKeeperRole | null>
   return mode === undefined ? null : (mode as ZooKeeperRole);
 }
 
+/** Asks for a new session, which is a write; the bytes are those of a ConnectRequest with a timeout of 1 s. */
+function opensSession(host: string, port: number): Promise<boolean> {
+  const request = Buffer.alloc(48);
+  request.writeInt32BE(44, 0);
+  request.writeInt32BE(1000, 16);
+  request.writeInt32BE(16, 28);
+  return new Promise((resolve) => {
+    const socket = connect(port, host, () => socket.write(request));
+    const end = (isOpen: boolean): void => {
+      socket.destroy();
+      resolve(isOpen);
+    };
+    socket.setTimeout(2 * INIT_TICKS * TICK_MS, () => end(false));
+    socket.once('data', () => end(true)).on('error', () => end(false)).once('end', () => end(false));
+  });
+}
+
 /** Starts one server or an ensemble on an address of this machine; resolves when they respond. */
 export async function startZooKeeper(
   count = 1,
@@ -117,15 +140,24 @@ export async function startZooKeeper(
     await close();
     throw error;
   }
+  const leader = async (): Promise<ZooKeeperServer> => {
+    for (;;) {
+      const roles = await Promise.all(servers.map((server) => server.role()));
+      const index = roles.findIndex((role) => role === 'leader' || role === 'standalone');
+      if (index >= 0) return servers[index]!;
+    }
+  };
   const hosts = servers.map(({ port }) => `${host}:${port}`).join(',');
   return {
     servers,
     url: (path, credentials) => `zk://${credentials === undefined ? '' : `${credentials}@`}${hosts}${path}`,
-    async leader() {
-      for (;;) {
-        const roles = await Promise.all(servers.map((server) => server.role()));
-        const index = roles.findIndex((role) => role === 'leader' || role === 'standalone');
-        if (index >= 0) return servers[index]!;
+    leader,
+    async repair() {
+      for (let failures = 1, first = await leader(); !(await opensSession(host, first.port)); first = await leader()) {
+        // The first attempt may have met an election.
+        if (failures++ % 2 === 1) continue;
+        await first.kill();
+        await first.start();
       }
     },
     close,
