@@ -80,7 +80,8 @@ function tasksFor(ledger: Ledger, node: ShareNode, request: WaitingRequest, part
 
 /**
  * For a role below `part` of its fair share: tasks of roles above theirs, which keep at least that part. Both hold at
- * every level of the role tree below the closest common ancestor.
+ * every level of the role tree below the closest common ancestor. Tasks cannot be divided, so a role may also fall
+ * below that part if it keeps as much, by weight, as the claimant will have.
  */
 export function shareClaim(
   ledger: Ledger,
@@ -100,15 +101,20 @@ export function shareClaim(
   };
   const isAbove = (node: ShareNode): boolean => ledger.shareOf(node) > node.fair + EPSILON;
   const top = topLevelRole(claimant.role);
+  const claimed = own.map((node) => ledger.shareOf(node, request.resources, claim.tasks) / ledger.weightOf(node));
   return {
     ...claim,
     concerns: (role) => branchOf(role).length > 0 && branchOf(role).every(isAbove),
     allows(role, resources) {
       if (topLevelRole(role) !== top && isGuaranteed(ledger, role, resources)) return false;
       const amounts = resources.scalarQuantities();
-      return branchOf(role).every((node) => {
-        return isAbove(node) && ledger.shareOf(node, amounts, -1) >= part * node.fair - EPSILON;
-      });
+      const branch = branchOf(role);
+      const kept = (node: ShareNode): number => ledger.shareOf(node, amounts, -1);
+      const [sibling] = branch;
+      const level = ledger.chainOf(role).length - branch.length;
+      const staysAhead =
+        sibling !== undefined && kept(sibling) / ledger.weightOf(sibling) >= (claimed[level] ?? Infinity) - EPSILON;
+      return branch.every((node) => isAbove(node) && (staysAhead || kept(node) >= part * node.fair - EPSILON));
     },
   };
 }

@@ -86,6 +86,10 @@ export class Ledger {
     return this.tree.shareWith(this.vectorOf(more, factor), id);
   }
 
+  weightOf({ id }: ShareNode): number {
+    return this.tree.weightOf(id);
+  }
+
   private vectorOf(amounts: Quantities, factor = 1): number[] {
     return this.kinds.map((name) => factor * (amounts.get(name) ?? 0));
   }
@@ -125,7 +129,7 @@ export class Ledger {
   /** Weighted max-min fairness among siblings. */
   private divide(siblings: readonly ShareNode[], capacity: number): void {
     const wants = siblings.map((node) => {
-      return { node, share: this.share(node.wanted), weight: this.tree.weightOf(node.id) };
+      return { node, share: this.share(node.wanted), weight: this.weightOf(node) };
     });
     let weights = wants.reduce((sum, { weight }) => sum + weight, 0);
     wants.sort((a, b) => a.share / a.weight - b.share / b.weight);
