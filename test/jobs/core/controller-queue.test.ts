@@ -243,3 +243,11 @@ test('mete why blames neither the ports of a job nor the size of an agent that i
   assert.equal(summary, 'Job second needs 5 cpus; the largest free agent has 3.');
   assert.equal(agents.find(({ hostname }) => hostname === 'a2')!.text, 'excluded by constraints');
 });
+
+test('mete why names the one agent that the constraints allow and that is full, not the many others', () => {
+  const on = clusterOf(3);
+  const constraints = { hostname: 'a1' };
+  submit(on, 'first', 8, { constraints });
+  submit(on, 'second', 1, { constraints });
+  assert.match(why(on, 'second').summary, /^Job second needs 1 cpus: none of .* 1 of 3 agents\.$/);
+});

@@ -77,7 +77,9 @@ export function* explainFramework(
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
   const cause = (stated?.impossible ?? null) === null ? (queued?.cause ?? null) : null;
   const own = job === undefined || lacking !== null ? lacking : 'waits:';
-  const summary = cause === null ? summaryOf(framework, obstacles, own, texts) : `waits: ${cause}`;
+  // If the agents that the constraints allow are full, that is the cause, however few they are.
+  const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
+  const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
   // The allocation cycle, which gives the obstacles, does not know the rules of the queue.
   const shown = obstacles.filter(({ reason }) => cause === null || (reason !== 'next' && reason !== 'planned'));
@@ -106,6 +108,10 @@ export function* explainFramework(
     reasons,
     agents: nearest.map((near) => agentJson(near, need !== null, nowMs)),
   };
+}
+
+function isNoConstraint({ reason }: Obstacle): boolean {
+  return reason !== 'constraints';
 }
 
 /**
