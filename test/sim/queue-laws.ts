@@ -54,6 +54,8 @@ interface Progress {
   /** Since when it has had a waiting instance without interruption; and when it last had one. */
   waitingSinceMs: number | null;
   waitedMs: number;
+  /** When it last waited and fitted an agent, if only by preempting services. */
+  claimedMs: number;
   promise: { readonly startMs: number; readonly madeMs: number } | null;
 }
 
@@ -64,11 +66,14 @@ function fitsInto(need: Size, free: Size): boolean {
 export class QueueLaws {
   readonly violations: string[] = [];
   /** What the plays have exercised. */
-  readonly seen = { starts: 0, held: 0, promises: 0, restarts: 0, retries: 0, preemptions: 0, contests: 0 };
+  readonly seen = {
+    starts: 0, held: 0, promises: 0, restarts: 0, retries: 0, preemptions: 0, contests: 0, causes: 0,
+  };
   private readonly progress = new Map<Submitted, Progress>();
   private readonly byName = new Map<string, Submitted>();
   private readonly tasks = new Map<string, Running & { readonly startMs: number }>();
   private readonly idleSince = new Map<string, number>();
+  private readonly misexplainedSince = new Map<Submitted, number>();
   private nowMs = 0;
 
   constructor(
@@ -78,7 +83,8 @@ export class QueueLaws {
 
   submit(job: Submitted): void {
     this.byName.set(job.name, job);
-    this.progress.set(job, { runs: new Map(), waitingSinceMs: null, waitedMs: -Infinity, promise: null });
+    const times = { waitingSinceMs: null, waitedMs: -Infinity, claimedMs: -Infinity };
+    this.progress.set(job, { ...times, runs: new Map(), promise: null });
   }
 
   /** The jobs with instances that have not started, although an agent could run them beside its services. */
@@ -100,10 +106,38 @@ export class QueueLaws {
     for (const [job, progress] of this.progress) {
       progress.waitingSinceMs = isWaiting.has(job) ? (progress.waitingSinceMs ?? atMs) : null;
       if (isWaiting.has(job)) progress.waitedMs = atMs;
+      if (this.waits(job) && this.machines.some((machine) => this.suits(job, machine))) progress.claimedMs = atMs;
       this.checkPromise(job, progress, promises.get(job.name));
     }
     this.checkIdle(waiting);
     for (const job of waiting) if (job.isService) this.checkService(job);
+  }
+
+  /** Law 11: the first sentence of `mete why` for a job that waits. It may lag behind a change for a moment. */
+  observeCause(job: Submitted, summary: string): void {
+    if (!this.waits(job) || this.isTrueCause(job, summary)) {
+      this.seen.causes++;
+      this.misexplainedSince.delete(job);
+      return;
+    }
+    const sinceMs = this.misexplainedSince.get(job) ?? this.nowMs;
+    this.misexplainedSince.set(job, sinceMs);
+    if (this.nowMs - sinceMs >= SLACK_MS) this.violate(11, summary);
+  }
+
+  private isTrueCause(job: Submitted, summary: string): boolean {
+    const suitable = this.machines.filter((machine) => this.suits(job, machine));
+    const roomy = suitable.filter((machine) => fitsInto(job, this.freeOn(machine)));
+    if (/(the largest|no) (suitable )?agent has|constraints/.test(summary)) return suitable.length === 0;
+    if (suitable.length === 0) return false;
+    if (/services leave too little/.test(summary)) return !suitable.some((machine) => this.couldUse(job, machine));
+    if (/the largest free agent has|no free resources|fits into the free/.test(summary)) return roomy.length === 0;
+    if (/held for planned starts/.test(summary)) return this.hasPlans() && roomy.length > 0;
+    if (/it avoids/.test(summary)) return job.fails;
+    const [, host, name = ''] = /resources of (\w+).* are held for job (\w+)/.exec(summary) ?? [];
+    const holder = this.byName.get(name);
+    const machine = roomy.find((one) => one.name === host);
+    return holder !== undefined && machine !== undefined && this.waits(holder) && this.suits(holder, machine);
   }
 
   private violate(law: number, text: string): void {
@@ -114,7 +148,7 @@ export class QueueLaws {
     return [...this.tasks.values()].filter((task) => task.job === job.name);
   }
 
-  private waits(job: Submitted): boolean {
+  waits(job: Submitted): boolean {
     if (job.stoppedMs !== null) return false;
     if (job.isService) return this.tasksOf(job).length < job.count;
     const { runs } = this.progress.get(job)!;
@@ -166,8 +200,12 @@ export class QueueLaws {
     this.seen.starts++;
     if (before.length > 0) this.seen[job.isService ? 'restarts' : 'retries']++;
     const hasServices = [...this.byName.values()].some(({ isService }) => isService);
-    const hasOther = this.machines.some((machine) => machine.name !== task.host && this.suits(job, machine));
-    if (job.fails && before.at(-1) === task.host && hasOther && !hasServices && !this.mayPreempt) {
+    // After three failures on an agent, the job avoids that one, too.
+    const runsOn = (name: string): number => [...progress.runs.values()].flat().filter((host) => host === name).length;
+    const hasOther = job.fails && this.machines.some((machine) => {
+      return machine.name !== task.host && this.suits(job, machine) && runsOn(machine.name) < 3;
+    });
+    if (before.at(-1) === task.host && hasOther && !hasServices && !this.mayPreempt) {
       this.violate(9, `${task.id} is retried on the agent on which it has failed`);
     }
   }
@@ -181,10 +219,10 @@ export class QueueLaws {
     const { runs } = this.progress.get(job)!;
     runs.get(task.index)!.pop();
     if (runs.get(task.index)!.length === 0) runs.delete(task.index);
-    const hasClaimant = [...this.progress].some(([other, { waitedMs }]) => {
+    const hasClaimant = [...this.progress].some(([other, { claimedMs }]) => {
       const isJustChanged = [job, other].some((one) => one.wasChanged && this.nowMs - one.changedMs <= 2000);
       const isHigher = other.priority > job.priority || isJustChanged;
-      return other.role === job.role && other !== job && isHigher && this.nowMs - waitedMs <= 1500;
+      return other.role === job.role && other !== job && isHigher && this.nowMs - claimedMs <= 1500;
     });
     if (!this.mayPreempt || !hasClaimant) this.violate(2, `${task.id} was killed for no waiting job`);
   }

@@ -3,6 +3,9 @@
  * priority, impossible jobs, and an array that never ends. queue-laws.ts judges them.
  */
 import { createRandom, type Random } from '../../src/base/random.js';
+import { viewJob } from '../../src/jobs/core/view.js';
+import { printWhy } from '../../src/master/core/views/why/index.js';
+import type { ExplanationJson } from '../../src/protocol/master-responses.js';
 import { demandFields } from '../../src/master/core/views/demand.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { chooseEngine } from '../../src/allocator/native/create-engine.js';
@@ -11,6 +14,7 @@ import { Cluster } from '../../src/sim/cluster/cluster.js';
 import { Network } from '../../src/sim/cluster/network.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 import { type Machine, QueueLaws, type Running, type Submitted } from './queue-laws.js';
+import { playShares } from './share-plays.js';
 
 const { factory: engine } = chooseEngine('typescript');
 
@@ -49,6 +53,10 @@ class Play {
   private readonly jobs: Submitted[] = [];
   /** Each play uses only some features, so that the laws of the others are checked strictly. */
   private readonly has: Readonly<Record<'durations' | 'priorities' | 'roles' | 'services' | 'preemption', boolean>>;
+  /** The job whose user asks why it waits, in each step until it has started; null: nobody asks in this play. */
+  private asked: Submitted | null | undefined;
+  /** An agent that was started; the checker counts on it from this time on. */
+  private joining: { readonly machine: Machine; readonly dueMs: number } | null = null;
 
   constructor(private readonly random: Random, seed: number, private readonly log?: (line: string) => void) {
     const { world } = this;
@@ -68,11 +76,14 @@ class Play {
       jobAnswered: () => undefined,
       defect: (name, error) => this.laws.violations.push(`${name}: ${error instanceof Error ? error.stack : ''}`),
     });
-    for (const { name, cpus, gpus } of this.machines) {
-      this.cluster.addAgent(name, `cpus:${cpus};mem:65536;gpus:${gpus}`);
-    }
+    for (const machine of this.machines) this.startAgent(machine);
+    this.asked = random.chance(0.3) ? undefined : null;
     this.laws = new QueueLaws(this.machines, preemption);
     world.runUntil(world.nowMs + 4000);
+  }
+
+  private startAgent({ name, cpus, gpus }: Machine): void {
+    this.cluster.addAgent(name, `cpus:${cpus};mem:65536;gpus:${gpus}`);
   }
 
   private submit(fields: Partial<Submitted>): Submitted {
@@ -122,6 +133,41 @@ class Play {
     this.cluster.callJobs({ type: 'STOP', name: job.name });
   }
 
+  /** Law 11. At times the user removes the cause; the other laws then say that the job starts, or has a new cause. */
+  private ask(): void {
+    const { random, laws, cluster, world } = this;
+    if (this.asked === null) return;
+    if (this.asked === undefined || !laws.waits(this.asked)) {
+      const waiting = this.jobs.slice(-10).filter((job) => laws.waits(job));
+      this.asked = waiting.length === 0 ? undefined : random.pick(waiting);
+    }
+    const job = this.asked;
+    const stored = job && cluster.jobs!.state.jobs.get(job.name);
+    if (job === undefined || stored === undefined) return;
+    const { framework_id: framework, request_id: request } = viewJob(cluster.jobs!.state, stored, 0);
+    if (request === undefined) return;
+    const context = { state: cluster.master.state, nowMs: world.nowMs, visibility: null, request };
+    const printed = [...printWhy({ framework, task: null, role: null }, context)].join('');
+    const { summary } = JSON.parse(printed) as ExplanationJson;
+    this.log?.(summary);
+    laws.observeCause(job, summary);
+    if (random.chance(0.08)) this.removeCause(job, summary);
+  }
+
+  private removeCause(job: Submitted, summary: string): void {
+    const holder = this.jobs.find(({ name }) => summary.endsWith(`held for job ${name}.`));
+    if (holder !== undefined) return holder.stoppedMs === null ? this.stop(holder) : undefined;
+    const name = job.host ?? `a${this.machines.length}`;
+    const isPossible = this.joining === null && job.cpus <= 8 && this.machines.every((one) => one.name !== name);
+    if (!isPossible || this.machines.length >= 4) {
+      this.asked = undefined;
+      return;
+    }
+    this.joining = { machine: { name, cpus: job.cpus, gpus: job.gpus }, dueMs: this.world.nowMs + 2 * STEP_MS };
+    this.log?.(`add ${JSON.stringify(this.joining.machine)}`);
+    this.startAgent(this.joining.machine);
+  }
+
   private demand(): ReturnType<typeof demandFields>['demand'] & object {
     const { state } = this.cluster.master;
     return [...state.frameworks.values()].flatMap((framework) => demandFields(state, framework).demand ?? []);
@@ -132,6 +178,10 @@ class Play {
     world.runUntil(world.nowMs + STEP_MS);
     const { agents, allocator } = cluster.master.state;
     allocator.queue.checkInvariants();
+    if (this.joining !== null && world.nowMs >= this.joining.dueMs) {
+      this.machines.push(this.joining.machine);
+      this.joining = null;
+    }
     const running = [...cluster.executors.values()].flatMap(({ process, ended }): Running[] => {
       return (ended || process === null ? [] : [...process.state.tasks.values()]).map(({ info }) => {
         const [job = '', index] = info.name.split('.');
@@ -159,6 +209,7 @@ class Play {
     for (let step = 0; step < ARRIVAL_STEPS; step++) {
       this.act();
       if (!this.step()) return null;
+      this.ask();
     }
     // Law 4: it starts by the time that all others would take one after the other.
     const open = (): Submitted[] => laws.waiting.filter((job) => job !== endless && !job.isService);
@@ -175,6 +226,8 @@ class Play {
   }
 }
 
+/** Every twentieth play is one of fair-share preemption. */
 export function playQueue(seed: number, log?: (line: string) => void): QueuePlay {
+  if (seed % 20 === 0) return playShares(createRandom(seed), log);
   return new Play(createRandom(seed), seed, log).run();
 }
