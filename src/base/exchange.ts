@@ -58,3 +58,6 @@ export type ExchangeHandler = (exchange: Exchange) => void;
 
 /** Programs of mete send this header. Web pages cannot: browsers reserve names with `Sec-` (Fetch standard, 2.2.2). */
 export const PROGRAM_HEADER = 'sec-mete-program';
+
+/** A header of all requests of the web UI to its own server; `/session` requires it. */
+export const UI_HEADER = 'x-mete-ui';

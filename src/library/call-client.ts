@@ -1,5 +1,6 @@
 /** `run` and `map`: what a real cluster and a test cluster have in common. */
-import { invalid } from '../base/errors.js';
+import type { LogFunction } from '../base/core.js';
+import { invalid, MeteError } from '../base/errors.js';
 import type { Masters } from '../framework/driver/shell/master-source.js';
 import { noMasterError } from '../framework/task/shell/execute-errors.js';
 import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
@@ -9,7 +10,7 @@ import { interruptible, mapCalls } from './map-calls.js';
 import { onAbort } from './on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './remote-function.js';
 import { RoleClient, type RoleHost } from './role-client.js';
-import { closed } from './role-framework.js';
+import { closed, warnOnce } from './role-framework.js';
 import { COMMON_OPTIONS, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
 import { encodeValue } from './values.js';
 
@@ -47,7 +48,10 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     private readonly options: ConnectOptions,
   ) {}
 
-  /** Resolves when the master has accepted the default role. Throws MeteError: UNAVAILABLE, FORBIDDEN. */
+  /**
+   * Resolves when the master has accepted the default role. Throws MeteError: UNAVAILABLE, FORBIDDEN,
+   * NOT_AUTHENTICATED.
+   */
   async open(): Promise<void> {
     await this.clientOf(this.options.role);
   }
@@ -65,16 +69,24 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   }
 
   private async openRole(role: string): Promise<RoleClient> {
-    const { connectTimeoutMs = CONNECT_MS, onLog } = this.options;
+    const { connectTimeoutMs = CONNECT_MS, onLog = warnOnce() } = this.options;
     const masters = this.host.connection.masters as Masters;
-    const client = new RoleClient(role, this.host, onLog);
+    let cause: string | undefined;
+    let fail!: (error: MeteError) => void;
+    const failed = new Promise<never>((_done, reject) => (fail = reject));
+    const log: LogFunction = (level, text, fields) => {
+      onLog(level, text, fields);
+      if (level !== 'warn' || typeof fields?.['reason'] !== 'string') return;
+      cause = fields['reason'];
+      const [, reason, hint = ''] = /Certificate rejected: ([^;]+); ([^;]*)/.exec(cause) ?? [];
+      if (reason === undefined) return;
+      fail(new MeteError('NOT_AUTHENTICATED', { field: 'option', value: 'tls', reason, hint }));
+    };
+    const client = new RoleClient(role, this.host, log);
     this.clients.add(client);
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_done, fail) => {
-      timer = setTimeout(() => fail(noMasterError({ masters, connectTimeoutMs })), connectTimeoutMs);
-    });
+    const timer = setTimeout(() => fail(noMasterError({ masters, connectTimeoutMs }, cause)), connectTimeoutMs);
     try {
-      await Promise.race([client.start(), late]);
+      await Promise.race([client.start(), failed]);
       return client;
     } catch (error) {
       this.roles.delete(role);

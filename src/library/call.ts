@@ -36,6 +36,7 @@ const HINTS = {
   CRASHED: 'fix the function; the sandbox of its executor has the output',
   IMPORT_FAILED: 'fix the module; agents need the packages that are external or have native code',
   UNSENDABLE_RESULT: 'return data that structuredClone copies, such as plain objects, arrays, strings and Buffers',
+  FORBIDDEN: 'check its user and priority',
   UNAVAILABLE: 'see the log of the agent',
 };
 

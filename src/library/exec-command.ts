@@ -44,6 +44,7 @@ function failureOf(status: TaskStatus, limitMs: number | null): readonly [ErrorC
   const { state, reason, message = state } = status;
   if (reason === 'REASON_MAX_COMPLETION_TIME_REACHED') return ['TIMED_OUT', `it took over ${limitMs} ms`, 'allow more'];
   if (reason?.startsWith('REASON_CONTAINER_LIMITATION') === true) return ['LIMIT_EXCEEDED', message, 'allow more'];
+  if (reason === 'REASON_TASK_UNAUTHORIZED') return ['FORBIDDEN', message, 'check its user and priority'];
   const interruption = interruptionOf(status);
   if (interruption !== null) return ['UNAVAILABLE', `it ${interruption}`, 'run it again'];
   if (state === 'TASK_FINISHED' || exitCodeIn(message) !== undefined) return null;

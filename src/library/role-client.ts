@@ -252,7 +252,7 @@ export class RoleClient implements LeaseOwner {
   }
 
   /** Other agents are tried first. If no lease starts anywhere, the waiting calls fail. */
-  private launchFailed(queue: CallQueue, agentId: AgentId, { state, message = state }: TaskStatus): void {
+  private launchFailed(queue: CallQueue, agentId: AgentId, { state, reason, message = state }: TaskStatus): void {
     const nowMs = this.clock.now();
     const { failures = 0, untilMs = 0 } = this.avoided.get(agentId) ?? {};
     if (state === 'TASK_FAILED') {
@@ -263,7 +263,8 @@ export class RoleClient implements LeaseOwner {
       if ([...queue.leases].some(({ hasConnected }) => hasConnected)) return;
       if (++queue.failedLaunches < MAX_FAILED_LAUNCHES) return;
     }
-    queue.rejectAll((call) => call.errorOf('UNAVAILABLE', `it cannot start: ${message}`));
+    const code = reason === 'REASON_TASK_UNAUTHORIZED' ? 'FORBIDDEN' : 'UNAVAILABLE';
+    queue.rejectAll((call) => call.errorOf(code, `it cannot start: ${message}`));
     this.avoided.delete(agentId);
   }
 

@@ -10,6 +10,7 @@ import { type Scheduler, SchedulerDriver } from '../framework/driver/shell/sched
 import type { SchedulerDriverOptions } from '../framework/driver/shell/scheduler-options.js';
 import { thrownText } from '../framework/modules/shell/stack-mapper.js';
 import { requestOf } from '../framework/task/core/template.js';
+import { rejectedError } from '../framework/task/shell/execute-errors.js';
 import { LEASES_LABEL } from '../protocol/messages/scheduler.js';
 import type { CallQueue } from './call-queues.js';
 import { EXECUTOR_NEEDS } from './role-executors.js';
@@ -85,8 +86,7 @@ export class RoleFramework {
       this.stated = new Map();
       const ended = async ({ error: reason }: { readonly error: string | null }): Promise<void> => {
         if (reason === null || this.isStopped) throw closed();
-        const hint = 'check role and credentials';
-        const error = new MeteError('FORBIDDEN', { field: 'master', value: role, reason, hint });
+        const error = rejectedError(role, reason, 'role');
         if (!isReturning && !this.refusePriority(error)) throw error;
         const next = this.start();
         events.removed(reason);

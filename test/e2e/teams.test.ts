@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { connect } from '../../src/library/connect.js';
 import type { HistoryTasksJson } from '../../src/protocol/history-responses.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
@@ -23,8 +24,8 @@ describe('two teams', { skip: SECURED.missing }, () => {
     cluster = await startCluster(ground, PORTABLE, {
       setup: SECURED,
       agents: 1,
-      resources: 'cpus:4;mem:2048;ports:[31000-31009]',
-      masterFlags: ['--work-dir', join(ground.directory, 'master')],
+      resources: 'cpus:4;mem:2048;disk:100;ports:[31000-31009]',
+      masterFlags: ['--work-dir', join(ground.directory, 'master'), '--audit-log', join(ground.directory, 'audit')],
       agentFlags: ['--secret-dir', secrets],
     });
   });
@@ -112,6 +113,39 @@ describe('two teams', { skip: SECURED.missing }, () => {
     }
   });
 
+  test('forbidden frameworks and tasks exit with 64, and are in the audit log', async () => {
+    const refused = [['--role', 'ads', '--', 'id'], ['--role', 'ads', 'pi'], ['-d', '--user', 'daemon', '--', 'id']];
+    for (const args of refused) assert.equal((await mete('bob', 'run', ...args)).code, 64, args.join(' '));
+    assert.equal((await mete('ops', 'exec', 'shop', '--', 'true')).code, 64);
+    const denied = (action: string): RegExp => new RegExp(`"action":"${action}","principal":"bob".*"result":"denied"`);
+    const audit = (): string => readFileSync(join(ground.directory, 'audit'), 'utf8');
+    await waitFor('the entries', () => denied('SUBSCRIBE').test(audit()) && denied('LAUNCH_TASK').test(audit()), audit);
+    assert.match(await post('bob', '/jobs', { name: 'x', role: 'web', command: 'id', user: 'mete-task' }), /^403/);
+  });
+
+  test('reservations and volumes are made in the name of the certificate', async () => {
+    const steps = [
+      ['reserve', 'add', 'S0', 'ads', 'disk:10'],
+      ['volume', 'create', 'S0', 'ads', 'db', '10'],
+      ['volume', 'destroy', 'S0', 'db'],
+      ['reserve', 'remove', 'S0', 'ads'],
+    ];
+    for (const step of steps) await ground.succeed([...step, '--master', cluster.master]);
+  });
+
+  test('a principal with a password reads its output, although agents know no passwords', async () => {
+    const certs = join(ground.directory, 'mete-certs');
+    const env = { METE_TLS_CERT: '', METE_TLS_KEY: '', METE_CREDENTIAL: join(ground.directory, 'admin.json') };
+    const known = JSON.parse(readFileSync(join(certs, 'credentials.json'), 'utf8')) as { credentials: object[] };
+    writeFileSync(env.METE_CREDENTIAL, JSON.stringify(known.credentials[0]), { mode: 0o600 });
+    const admin = async (command: string, ...args: string[]): Promise<string> => {
+      const { stdout, stderr } = await ground.run([command, '--master', cluster.master, ...args], { env });
+      return stdout || stderr;
+    };
+    assert.equal(await admin('run', '--cpus', '0.1', '--', 'echo', 'mine'), 'mine\n');
+    assert.equal(await admin('logs', 'shop'), 'up\n');
+  });
+
   test('another team cannot change a job, or take its name', async () => {
     for (const verb of ['stop', 'restart', 'retry', 'rollback', 'scale']) {
       assert.match(await post('bob', `/jobs/shop/${verb}`, { count: 0 }), /^404/, verb);
@@ -159,6 +193,12 @@ describe('two teams', { skip: SECURED.missing }, () => {
   });
 
   test('the jobs of a revoked certificate start nothing until they are applied with a new one', async () => {
+    const gate = join(ground.directory, 'gate');
+    const command = `[ $METE_INDEX = 0 ] || until [ -e ${gate} ]; do sleep 0.1; done`;
+    const rows = { ...SMALL, name: 'rows', role: 'ads', command, count: 3, parallelism: 1 };
+    assert.equal(await post('alice', '/jobs', rows), 'ok');
+    const firstTask = ({ instances }: JobView): unknown => instances.find(({ index }) => index === 0)!.task_id;
+    const first = firstTask(await jobWhen('rows', ({ succeeded, running }) => succeeded === 1 && running === 1));
     await ground.succeed(['certs', 'revoke', 'alice']);
     copyFileSync(join(ground.directory, 'mete-certs', 'ca.crt'), join(ground.directory, 'etc', 'ca.crt'));
     await jobWhen('shop', ({ message }) => message.includes('is revoked'));
@@ -166,7 +206,14 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.equal(await post('bob', '/jobs', { ...SMALL, name: 'later', role: 'web', command: 'true' }), 'ok');
     await jobWhen('later', ({ state }) => state === 'SUCCEEDED');
     assert.equal((await jobWhen('shop', () => true)).instances[2]!.state, 'WAITING');
+    writeFileSync(gate, '');
+    await jobWhen('rows', ({ succeeded, message }) => succeeded === 2 && message.includes('is revoked'));
+    const connecting = connect(cluster.master, { role: 'ads', tls: cluster.site.filesOf('alice')!, onLog: () => {} });
+    await assert.rejects(connecting, { code: 'NOT_AUTHENTICATED', reason: /is revoked \(CN=alice\)/ });
     await ground.succeed(['certs', 'issue', 'alice', '--renew']);
+    assert.equal(await post('alice', '/jobs/rows/restart'), 'ok');
+    const ended = await jobWhen('rows', ({ state }) => state === 'SUCCEEDED');
+    assert.equal(firstTask(ended), first, 'what has succeeded does not run again');
     assert.equal(await post('alice', '/jobs/shop', { ...SERVICE, name: 'shop', role: 'ads', count: 3 }), 'ok');
     await jobWhen('shop', ({ running }) => running === 3);
   });

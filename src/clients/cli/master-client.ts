@@ -1,5 +1,6 @@
 /** HTTP client of masters for the commands that show the state of a cluster. */
 import { MeteError } from '../../base/errors.js';
+import { UI_HEADER } from '../../base/exchange.js';
 import { DEFAULT_MASTER } from '../../base/mesos-defaults.js';
 import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { basicAuthorization, type PrincipalSecret } from '../../daemon/settings/credentials.js';
@@ -7,6 +8,7 @@ import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
 import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
+import { explainTls } from '../../platform/tls/tls-errors.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
 import { printableCell } from './table.js';
 
@@ -107,7 +109,7 @@ const CERTIFICATE_REASON = /^(?:Certificate rejected|401 Unauthorized): (.+)$/s;
 
 function accessDenied(
   address: string,
-  path: string,
+  action: string,
   { status, text }: { readonly status: number; readonly text: string },
   { credential, tls }: Pick<RequestOptions, 'credential' | 'tls'>,
 ): MeteError {
@@ -120,11 +122,15 @@ function accessDenied(
   const signIn = 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential';
   if (status === 401) {
     const reason = `authentication with the master at ${address} failed`;
-    const value = credential?.principal;
+    if (credential === null) {
+      const hint = tls === null ? signIn : `set --tls-cert and --tls-key; or ${signIn}`;
+      return new MeteError('NOT_AUTHENTICATED', { field: 'master', value: address, reason, hint });
+    }
+    const value = credential.principal;
     return new MeteError('NOT_AUTHENTICATED', { field: '--principal', value, reason, hint: signIn });
   }
   const given = printableCell(text.trim().replace(/^403 Forbidden[.:]\s*/, '').slice(0, 500));
-  const reason = given === '' ? `its ACLs do not permit ${path}` : given;
+  const reason = given === '' ? `its ACLs do not permit ${action}` : given;
   const isAnonymous = credential === null && tls?.material.identity == null;
   const needsPrincipal = isAnonymous && (given === '' || /authenticated|\(ACL /.test(given));
   const hint = needsPrincipal ? signIn : 'change the request, or ask the operator of the cluster';
@@ -135,6 +141,9 @@ function accessDenied(
 function rejection(address: string, path: string, status: number, text: string): MeteError {
   const code = status === 404 ? 'NOT_FOUND' : status === 409 ? 'NOT_AVAILABLE' : 'INVALID_ARGUMENT';
   const reason = printableCell(text.trim().slice(0, 500)) || `HTTP status ${status} for ${path}`;
+  // The text of a MeteError has its own code and hint.
+  const [, field, value, own = '', hint = ''] = /^NOT_FOUND: (\w+) "([\w-]*)": ([^;]+); (.+)$/.exec(reason) ?? [];
+  if (field !== undefined) return new MeteError(code, { field, value, reason: own, hint });
   return new MeteError(code, { field: 'master', value: address, reason, hint: REJECTION_HINTS[code] });
 }
 
@@ -198,7 +207,10 @@ async function request(
   const failure = (error: unknown): MeteError => {
     cancel?.throwIfAborted();
     const cause = error instanceof Error ? (error.cause ?? error) : error;
-    return unavailable(`no response from a master (${cause instanceof Error ? cause.message : String(cause)})`, error);
+    const reason = `no response from a master (${cause instanceof Error ? cause.message : String(cause)})`;
+    const hint = cause instanceof Error && tls !== null ? explainTls(cause, 'server')?.hint : undefined;
+    if (hint === undefined) return unavailable(reason, error);
+    return new MeteError('UNAVAILABLE', { field: flagName, value: address, reason, hint, cause: error });
   };
   const isForm = body instanceof URLSearchParams;
   const deadline = deadlineAfter(timeoutMs, cancel);
@@ -207,6 +219,7 @@ async function request(
   try {
     const headers = {
       accept: 'application/json',
+      ...(path.startsWith('/session/') ? { [UI_HEADER]: '1' } : {}),
       ...(credential === null ? {} : { authorization: basicAuthorization(credential) }),
       ...(body === undefined || isForm ? {} : { 'content-type': 'application/json' }),
     };
@@ -228,7 +241,8 @@ async function request(
   }
   if (response.ok) return text === '' ? null : JSON.parse(text);
   if (response.status === 401 || response.status === 403) {
-    throw accessDenied(address, path, { status: response.status, text }, options);
+    const { type = path } = (body ?? {}) as { readonly type?: string };
+    throw accessDenied(address, type, { status: response.status, text }, options);
   }
   if (response.status >= 400 && response.status < 500) throw rejection(address, path, response.status, text);
   throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 200)}`);

@@ -68,7 +68,7 @@ function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] |
       given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined;
     const missing = predecessorsOf(spec).find((name) => name === spec.name || !exists(name));
     if (missing === undefined) continue;
-    return conflict(`job ${spec.name}: after: there is no other job ${missing}; submit it first`);
+    return conflict(`job ${spec.name}: after: there is no other job ${missing} of this principal; submit it first`);
   }
   const specOf = (name: string): JobSpec | undefined => {
     const job = state.jobs.get(name);

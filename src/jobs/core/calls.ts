@@ -11,8 +11,8 @@ import { countOf, isService } from './policies.js';
 import { announceRun } from './runs.js';
 import { changeRun, runIfDue, startRun } from './schedule.js';
 import {
-  amend, type ControllerState, forgetTask, hasTasks, isBetweenRuns, isIdle, isOver, type Job, lastRunOf, latestSpecOf,
-  mayRun, setCancelled, setPhase,
+  amend, type ControllerState, forgetTask, hasTasks, isBetweenRuns, isIdle, isOver, isStartable, type Job, lastRunOf,
+  latestSpecOf, mayRun, setCancelled, setPhase,
 } from './state.js';
 import { continueUpdateSoon, matchCount, rollBack, startUpdate } from './update.js';
 import { changeSpec, isCompatible, previousOf } from './versions.js';
@@ -116,7 +116,10 @@ function revert(state: ControllerState, job: Job, to: number | undefined, effect
   return null;
 }
 
-/** Runs all instances of a job that has ended again; those of a service are replaced step by step. */
+/**
+ * Runs all instances of a job that has ended again; those of a service are replaced step by step. An unfinished job
+ * that may not start instances only gets the credential of this call, and continues with it.
+ */
 function restart(state: ControllerState, job: Job, effects: ControllerEffects): Refusal | null {
   const { spec, pending, revision, stopped } = job.stored;
   if (stopped === true && !isIdle(job)) return conflict(`job ${spec.name} is stopping; restart it when it has ended`);
@@ -126,7 +129,9 @@ function restart(state: ControllerState, job: Job, effects: ControllerEffects): 
     amend(state, job, { revision: revision + 1 });
     startUpdate(state, job, effects);
   } else if (isOver(job) || job.isHeld) recreateJob(state, job, spec, effects);
-  else return conflict(`job ${spec.name} is ${hasTasks(job) ? 'running' : 'waiting'}; stop it first`);
+  else if (isStartable(job)) {
+    return conflict(`job ${spec.name} is ${hasTasks(job) ? 'running' : 'waiting'}; stop it first`);
+  }
   return null;
 }
 

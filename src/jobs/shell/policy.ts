@@ -91,6 +91,7 @@ export class JobPolicy {
     if (user === 'root' && settings.rootSubmissions === false) {
       return "User 'root' is not allowed to run frameworks without --root_submissions set";
     }
+    if (user?.split('/')[0] === TASK_USER) return `${user} is no account; a job without user runs as ${TASK_USER}`;
     const users = user === undefined ? this.defaultUsers : [user];
     if (authorizer === null || users.some((name) => authorizer.approves(principal, 'RUN_TASK', name))) return null;
     return `${denied} run tasks as user ${users.join(' or ')} (ACL run_tasks)`;

@@ -86,6 +86,10 @@ export function priorityRefusal(state: MasterState, principal: string | null, pr
   return `${who} is not authorized to set the priority ${priority} (ACL set_priorities)`;
 }
 
+export function isPriorityRefusal(refusal: string): boolean {
+  return refusal.endsWith('(ACL set_priorities)');
+}
+
 function taskPriorityRefusal(state: MasterState, { info }: Framework, { labels }: TaskInfo): Refusal {
   const priority = labels === undefined ? 0 : Number(labelValue(labels, PREEMPTION_LABELS.priority));
   return priorityRefusal(state, info.principal ?? null, priority);

@@ -1,4 +1,5 @@
 /** Events and effects of the master's core, in addition to those of every core (base/core.ts). */
+import type { AuditEntry } from '../../base/audit.js';
 import type { DriverEffect, DriverEvent, LinkId } from '../../base/core.js';
 import type { Purpose } from '../../base/peer-certificate.js';
 import type { Resource, UnavailabilityMessage } from '../../protocol/messages/common.js';
@@ -162,6 +163,8 @@ export type MasterEffect =
   | { readonly type: 'StoreRegistry'; readonly store: number; readonly operations: RegistryOperation[] }
   /** The process must exit; no effect follows. */
   | { readonly type: 'Exit'; readonly reason: string; readonly code: number }
+  /** An entry of the audit log: a framework or an agent was not authorized. */
+  | { readonly type: 'Audit'; readonly entry: AuditEntry }
   /** An event for subscribers of the operator API. */
   | { readonly type: 'Publish'; readonly event: OperatorEvent }
   /** The response to an operator call: HTTP status and one line of text. */

@@ -1,8 +1,9 @@
 /** Helpers that append effects: messages to frameworks and agents, log lines, timers. */
+import type { AuditDetails } from '../../base/audit.js';
 import type { LinkId, LogFields } from '../../base/core.js';
 import type { AgentEvent, SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import type { MasterEffect } from './events.js';
-import type { Agent, Framework, MasterState } from './state.js';
+import type { Agent, Framework, LinkRecord, MasterState } from './state.js';
 
 /** Sends an event to a framework, if it is connected. */
 export function toFramework(framework: Framework, message: SchedulerEvent, effects: MasterEffect[]): void {
@@ -26,6 +27,25 @@ export function info(effects: MasterEffect[], text: string, fields?: LogFields):
 
 export function warn(effects: MasterEffect[], text: string, fields?: LogFields): void {
   effects.push({ type: 'Log', level: 'warn', text, ...(fields === undefined ? {} : { fields }) });
+}
+
+/** Records a denied call of a connection in the audit log. */
+export function auditDenial(link: LinkRecord, action: string, details: AuditDetails, effects: MasterEffect[]): void {
+  const { principal, remote } = link;
+  effects.push({ type: 'Audit', entry: { action, principal, remote, result: 'denied', details } });
+}
+
+/** The same for a framework, which may have named a principal without authentication. */
+export function auditFrameworkDenial(
+  { links }: MasterState,
+  { id, link, info: { principal } }: Framework,
+  action: string,
+  details: AuditDetails,
+  effects: MasterEffect[],
+): void {
+  const record = link === null ? undefined : links.get(link);
+  if (record === undefined) return;
+  auditDenial({ ...record, principal: principal ?? null }, action, { frameworkId: id, ...details }, effects);
 }
 
 /** Logs a call that is dropped without a response, as in Mesos. */

@@ -7,11 +7,9 @@
  * that other pages cannot add (UI_HEADER), and for downloads, which are links without headers.
  */
 import { createHmac, randomBytes, scryptSync, timingSafeEqual } from 'node:crypto';
-import type { ExchangeRequest } from '../../base/exchange.js';
+import { type ExchangeRequest, UI_HEADER } from '../../base/exchange.js';
 import type { Credentials } from '../tls/password-hash.js';
 
-/** A header of all requests of the web UI to its own server. */
-export const UI_HEADER = 'x-mete-ui';
 
 const LIFE_SECONDS = 12 * 60 * 60;
 /** Sign-outs to remember; only clients with a valid cookie can add one. */

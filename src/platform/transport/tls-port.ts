@@ -78,7 +78,10 @@ function clientOf(socket: TLSSocket, { verify, requiresPurpose = false }: TlsIde
   }
   const code = socket.authorized ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
   const { reason, hint } = explainTls({ code, message: code }, 'client') ?? { reason: code, hint: '' };
-  return { refusal: { status: 403, text: `Certificate rejected: ${reason}; ${hint}` }, isLocal: false };
+  // The audit log should say whose certificate is still in use.
+  const name = code === 'CERT_REVOKED' || code === 'CERT_HAS_EXPIRED' ? peerOf(certificate)?.name : undefined;
+  const named = name === undefined ? reason : `${reason} (CN=${name})`;
+  return { refusal: { status: 403, text: `Certificate rejected: ${named}; ${hint}` }, isLocal: false };
 }
 
 export interface TlsPortOptions extends Pick<ListenOptions, 'localPaths' | 'onRefused'> {

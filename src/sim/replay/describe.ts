@@ -67,6 +67,7 @@ export function effectText(effect: MasterEffect, names: MasterNames): string | n
       return `master || ${peerText(effect.link, names)}  ${effect.reason}`;
     case 'SetTimer':
     case 'ClearTimer':
+    case 'Audit':
       return null;
     case 'Log':
       return `log ${effect.level}: ${effect.text}${effect.fields === undefined ? '' : ` ${shortJson(effect.fields)}`}`;

@@ -113,6 +113,19 @@ test('[B90] masters get hashes of the passwords: the same ones until a password 
   assert.equal(hashOf('m1'), hashOf('m2'));
 });
 
+test('a password can be removed, and revoke says so', async (t) => {
+  const { dir, certs } = certsIn(t);
+  await certs('init');
+  await certs('issue', 'm1=10.77.0.1', 'eve');
+  for (const name of ['dave', 'eve']) await certs('password', name);
+  assert.match((await certs('revoke', 'dave')).err, /use mete certs password dave --remove/);
+  assert.match((await certs('revoke', 'eve')).out, /eve also has a password/);
+  for (const name of ['dave', 'eve']) assert.match((await certs('password', name, '--remove')).out, /^removed/);
+  assert.doesNotMatch(readFileSync(join(dir, 'm1', 'credentials.json'), 'utf8'), /"dave"|"eve"/);
+  assert.match((await certs('password', 'dave', '--remove')).err, /it has no password/);
+  assert.match((await certs('password', '--remove')).err, /the only password/);
+});
+
 test('[B90] a password of its own is stored only as a hash', async (t) => {
   const { dir, certs } = certsIn(t);
   assert.match((await certs('password')).err, /it has no passwords; run mete certs init first/);

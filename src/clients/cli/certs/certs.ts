@@ -17,7 +17,7 @@ import {
 import type { CommandContext } from '../context.js';
 import { isNameOfPurpose } from '../../../platform/tls/purposes.js';
 import { configurationsFor, type ConfigurationName, FILES, isGenerated } from './configuration.js';
-import { hashedCredentials, randomPassword } from './passwords.js';
+import { hashedCredentials, hasPassword, randomPassword } from './passwords.js';
 import { writeFile as write } from './write-file.js';
 
 export interface InitFlags {
@@ -224,8 +224,10 @@ export function revokeCertificates(
 ): void {
   const authority = readAuthority(dir);
   const atMs = Date.now();
+  const removal = (name: string): string => `mete certs password ${name} --remove`;
   const revoked = names.flatMap((name): Revocation[] => {
-    const cert = readTextFile(join(dir, name, FILES.cert), 'name', 'give a name used with mete certs issue');
+    const hint = hasPassword(dir, name) ? `use ${removal(name)}` : 'give a name used with mete certs issue';
+    const cert = readTextFile(join(dir, name, FILES.cert), 'name', hint);
     const former = renewedIn(dir).filter(([other]) => other === name).map(([, serialNumber]) => serialNumber);
     return [...former, new X509Certificate(cert).serialNumber].map((serialNumber) => ({ serialNumber, atMs }));
   });
@@ -239,5 +241,6 @@ export function revokeCertificates(
   const places = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.ca)));
   for (const place of ['.', ...places]) write(join(dir, place, FILES.ca), ca);
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
+  for (const name of names) if (hasPassword(dir, name)) out(`${name} also has a password; to end it: ${removal(name)}`);
 }
 

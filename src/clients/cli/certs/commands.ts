@@ -69,6 +69,7 @@ function addPasswordCommands(group: Command, context: CommandContext): void {
     .argument('[principal]', 'for the web UI and for clients without a certificate', 'admin')
     .option(...DIRECTORY)
     .option('--secret-file <path>', 'file with the new password; default: a random one')
+    .option('--remove', 'remove the principal with its password')
     .action(async (principal: string, flags: PasswordFlags) => {
       (await import('./passwords.js')).changePassword(principal, flags, context);
     });

@@ -105,22 +105,33 @@ export async function printHash(principal: string, { secretFile }: HashFlags, co
 
 export interface PasswordFlags extends HashFlags {
   readonly dir: string;
+  readonly remove?: boolean;
 }
 
-/** Sets a password and updates the files of the masters. */
-export function changePassword(principal: string, { dir, secretFile }: PasswordFlags, context: CommandContext): void {
+export function hasPassword(dir: string, principal: string): boolean {
+  const path = join(dir, FILES.credentials);
+  return existsSync(path) && knownIn(path).some(([name]) => name === principal);
+}
+
+/** Sets or removes a password, and updates the files of the masters. */
+export function changePassword(principal: string, flags: PasswordFlags, context: CommandContext): void {
+  const { dir, secretFile, remove = false } = flags;
   const path = join(dir, FILES.credentials);
   if (!existsSync(path)) rejectValue('--dir', dir, 'it has no passwords', 'run mete certs init first, or set --dir');
   const known = new Map(knownIn(path));
   const isNew = !known.has(principal);
   const chosen = secretFile === undefined ? null : readSecret(secretFile, '--secret-file', context.err);
-  known.set(principal, chosen === null ? randomPassword() : readHash(hashPassword(chosen))!);
+  if (remove && isNew) rejectValue('principal', principal, 'it has no password', `${path} lists the principals`);
+  if (remove && known.size === 1) rejectValue('principal', principal, 'it has the only password', 'change it instead');
+  if (remove) known.delete(principal);
+  else known.set(principal, chosen === null ? randomPassword() : readHash(hashPassword(chosen))!);
   const entries = [...known].map(([name, secret]) => entryOf(name, secret));
   writeFile(path, printed(entries), true);
   const masters = mastersIn(dir);
   const copy = hashedCredentials(dir);
   for (const name of masters) writeFile(join(dir, name, FILES.credentials), copy, true);
-  context.out(`${isNew ? 'added' : 'changed'} the password of ${principal}${chosen === null ? `: see ${path}` : ''}`);
+  const done = `${isNew ? 'added' : 'changed'} the password of ${principal}${chosen === null ? `: see ${path}` : ''}`;
+  context.out(remove ? `removed the password of ${principal}` : done);
   const files = masters.map((name) => join(dir, name, FILES.credentials)).join(', ');
   if (masters.length > 0) context.out(`next: copy ${files} to the masters, and restart them`);
 }

@@ -91,6 +91,7 @@ export function report(module: string, outcome: ModuleOutcome, context: CommandC
       return ExitCode.CANCELLED;
     case 'failed':
       for (const reason of outcome.reasons) context.err(`mete: ${module} failed: ${reason}`);
+      if (/^master error: .*not authorized/i.test(outcome.reasons[0] ?? '')) return ExitCode.USAGE;
       return outcome.unavailable ? ExitCode.TRY_AGAIN : ExitCode.FAILED;
   }
 }

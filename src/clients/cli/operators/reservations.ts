@@ -7,7 +7,7 @@ import type { Lot } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
 import { pushReservation } from '../../../resources/transform.js';
 import { type ChangeFlags, reportChanges } from '../changes.js';
-import { type ClientFlags, clientOf, credentialOf } from '../client-flags.js';
+import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findObject, findTarget } from '../lookup/find-object.js';
 import type { MasterClient } from '../master-client.js';
@@ -15,6 +15,7 @@ import { nameOfAgent, shortId } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { printableCell, printTable } from '../table.js';
 import { amountsOf, isDynamic, isVolume, resourcesOf, takeFrom } from './agent-resources.js';
+import { principalOf } from './own-principal.js';
 
 export interface ListFlags extends ClientFlags {
   readonly json?: boolean;
@@ -79,7 +80,7 @@ export async function addReservation(
     throw invalid('resources', amounts, reason, "write amounts only, as 'cpus:2;mem:1024'");
   }
   const request = clientOf(flags, context);
-  const principal = credentialOf(flags, context)?.principal;
+  const principal = principalOf(flags, context);
   const { record: agent } = await findTarget(request, ['agent'], agentText);
   const taken = takeFrom(resourcesOf(agent).free, wanted, 'free');
   const reservation: Reservation = { type: 'DYNAMIC', role, ...(principal === undefined ? {} : { principal }) };

@@ -5,13 +5,14 @@ import { fromMilli } from '../../../resources/amount.js';
 import type { Lot } from '../../../resources/lot.js';
 import { Resources } from '../../../resources/resources.js';
 import { type ChangeFlags, reportChanges } from '../changes.js';
-import { clientOf, credentialOf } from '../client-flags.js';
+import { clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTarget } from '../lookup/find-object.js';
 import { nameOfAgent, shortId } from '../object-text.js';
 import { operatorCall } from '../operator-call.js';
 import { printableCell, printTable } from '../table.js';
 import { isVolume, resourcesOf, takeFrom } from './agent-resources.js';
+import { principalOf } from './own-principal.js';
 import { agentsFor, type ListFlags, type ResourceFlags } from './reservations.js';
 
 export interface VolumeFlags extends ResourceFlags, ChangeFlags {
@@ -65,7 +66,7 @@ export async function createVolume(
   context: CommandContext,
 ): Promise<void> {
   const request = clientOf(flags, context);
-  const principal = credentialOf(flags, context)?.principal;
+  const principal = principalOf(flags, context);
   const { record: agent } = await findTarget(request, ['agent'], agentText);
   const { reserved, used } = resourcesOf(agent);
   const disk = reserved.reserved(role).filter((lot) => lot.descriptor.name === 'disk' && !isVolume(lot)).minus(used);

@@ -1,7 +1,8 @@
 /** Reads files of an agent, at its hostname or else its IP address. */
 import { MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
-import { basicAuthorization, type PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
 import type { LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
@@ -75,33 +76,27 @@ export interface AgentAccess {
   readonly tls: TlsIdentity | null;
 }
 
-export function filesOfAgent({ hostname, port, pid }: AgentJson, { credential, tls }: AgentAccess): AgentFiles {
+export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: AgentReader): AgentFiles {
+  const { hostname, port, pid } = agent;
   const scheme = tls === null ? 'http' : 'https';
   let servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
-  let authorization: string | undefined;
   /** Runs a request at the first address that responds. */
-  const send = async <T>(request: (server: string) => Promise<T>): Promise<T> => {
+  const send = async <T>(request: (server: string, authorization: string | undefined) => Promise<T>): Promise<T> => {
     let last: MeteError | null = null;
     for (const server of servers) {
       try {
-        const result = await request(server);
+        const result = await reader((authorization) => request(server, authorization));
         servers = [server];
         return result;
       } catch (error) {
-        const isDenied = error instanceof StatusError && error.status === 401;
-        if (isDenied && credential !== null && authorization === undefined) {
-          authorization = basicAuthorization(credential);
-          servers = [server];
-          return send(request);
-        }
         last = failure(server, error);
         if (error instanceof StatusError) break;
       }
     }
     throw last!;
   };
-  const json = (path: string): Promise<unknown> => 
-    send((server) => requestJson(`${scheme}://${server}${path}`, authorization, tls));
+  const json = (path: string): Promise<unknown> =>
+    send((server, authorization) => requestJson(`${scheme}://${server}${path}`, authorization, tls));
   const statusOf = (error: unknown): number | null =>
     error instanceof MeteError && error.cause instanceof StatusError ? error.cause.status : null;
   return {
@@ -123,8 +118,8 @@ export function filesOfAgent({ hostname, port, pid }: AgentJson, { credential, t
       }
     },
     read: (path, part, onData) =>
-      send((server) => readRemoteFile({ server, path, ...part, authorization, tls, onData })),
+      send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, onData })),
     readLog: (path, request, onData) =>
-      send((server) => readRemoteLog({ server, path, authorization, tls }, request, onData)),
+      send((server, authorization) => readRemoteLog({ server, path, authorization, tls }, request, onData)),
   };
 }

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { MeteError } from '../../../base/errors.js';
+import { type ErrorCode, MeteError } from '../../../base/errors.js';
 import { PROGRAM_HEADER } from '../../../base/exchange.js';
 import { hostPort } from '../../../base/host-port.js';
 import { basicAuthorization } from '../../../daemon/settings/credentials.js';
@@ -57,8 +57,10 @@ interface OutputRecord {
   readonly data?: { readonly type: 'STDOUT' | 'STDERR'; readonly data?: string };
 }
 
+const CODES: Readonly<Record<number, ErrorCode>> = { 401: 'NOT_AUTHENTICATED', 403: 'FORBIDDEN', 404: 'NOT_FOUND' };
+
 const HINTS: Readonly<Record<number, string>> = {
-  401: 'set --principal and --secret-file, or --credential',
+  401: "use a certificate, or a principal in the agent's --http-credentials (--principal, --secret-file)",
   404: 'the task may have ended',
 };
 
@@ -89,8 +91,9 @@ class AgentClient {
   async failureOf(response: IncomingMessage, acl: string): Promise<MeteError> {
     const { statusCode = 0 } = response;
     const reason = (await readText(response)).trim() || `status ${statusCode}`;
-    const code = statusCode === 404 ? 'NOT_FOUND' : 'NOT_AVAILABLE';
-    const missing = `the principal needs ${acl} in the ACLs of the master or agent`;
+    const code = CODES[statusCode] ?? 'NOT_AVAILABLE';
+    const permission = reason.includes('it needs a') ? 'this permission' : acl;
+    const missing = `the principal needs ${permission} in the ACLs of the master or agent`;
     const hint = statusCode === 403 ? missing : HINTS[statusCode];
     return new MeteError(code, { field: 'agent', value: this.servers[0], reason, hint: hint ?? 'see its log' });
   }

@@ -1,5 +1,6 @@
 /** The directory of a task on its agent. */
 import { MeteError } from '../../../base/errors.js';
+import { agentReader, tokenPath } from '../../../framework/task/shell/agent-reader.js';
 import { ownerOf } from '../../../containers/container-names.js';
 import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
 import type { MasterClient } from '../master-client.js';
@@ -47,7 +48,7 @@ export async function openSandbox(
       hint,
     });
   }
-  const files = filesOfAgent(agent, { credential, tls });
+  const files = filesOfAgent(agent, tls, agentReader(credential, () => request(tokenPath(agent.id))));
   return {
     files,
     async findDirectory() {

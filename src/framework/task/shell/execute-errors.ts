@@ -44,14 +44,18 @@ interface Connection {
   readonly connectTimeoutMs: number;
 }
 
-export function noMasterError({ masters, connectTimeoutMs }: Connection): MeteError {
+/** `cause`: why the last connection failed. */
+export function noMasterError({ masters, connectTimeoutMs }: Connection, cause?: string): MeteError {
   const place = parseMasters(masters);
   const value = place.type === 'election' ? printEnsembleUrl(place.url) : place.addresses.map(printServer).join(',');
-  const reason = `no master responded within ${connectTimeoutMs} ms`;
+  const reason = `no master responded within ${connectTimeoutMs} ms${cause === undefined ? '' : ` (${cause})`}`;
   return new MeteError('UNAVAILABLE', { field: 'master', value, reason, hint: 'check that a master runs there' });
 }
 
-export function rejectedError(name: string, reason: string): MeteError {
-  const hint = 'check its role, user and principal';
-  return new MeteError('FORBIDDEN', { field: 'framework', value: name, reason, hint });
+/** The master has rejected a framework. Mesos' text for a forbidden role does not name the ACL, so the hint does. */
+export function rejectedError(name: string, reason: string, field = 'framework'): MeteError {
+  const hint = reason.startsWith('Not authorized to register')
+    ? 'choose a role that the ACL register_frameworks permits to your principal'
+    : 'check its role, user and principal';
+  return new MeteError('FORBIDDEN', { field, value: name, reason, hint });
 }

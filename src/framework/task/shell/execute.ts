@@ -1,20 +1,22 @@
 /** Runs one command on a cluster, with its input and output, and waits for its end, like mesos-execute. */
 import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
+import { UI_HEADER } from '../../../base/exchange.js';
 import { ownUser } from '../../../base/own-user.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
 import { basicAuthorization } from '../../../daemon/settings/credentials.js';
+import { sendRequest } from '../../../platform/tls/fetch.js';
 import { hostPort } from '../../../platform/transport/transport.js';
 import { commandFramework } from '../../../protocol/messages/command-framework.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
-import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
 import { outcomeOf } from '../core/outcome.js';
 import { roleOf, type TaskTemplate } from '../core/template.js';
+import { agentReader, tokenPath } from './agent-reader.js';
 import { rejectedError } from './execute-errors.js';
-import { type ClientOptions, type OneTask, runOneTask } from './run-one-task.js';
+import { type ClientOptions, type OneTask, type Placement, runOneTask } from './run-one-task.js';
 import { sendInput } from './task-input.js';
 import { followOutput, type TaskOutput, type TaskOutputOptions } from './task-output.js';
 
@@ -50,9 +52,9 @@ export async function executeCommand(options: ExecuteOptions): Promise<TaskStatu
     template: input === null ? template : { ...template, env: { ...template.env, [INPUT_VARIABLE]: '1' } },
     name,
     subscribed: () => name as TaskId,
-    running(status, offer, fail) {
+    running(status, placement, fail) {
       onStatus?.(status);
-      if (status.state === 'TASK_RUNNING') output ??= followTask(options, offer, fail);
+      if (status.state === 'TASK_RUNNING') output ??= followTask(options, placement, fail);
     },
     async ended(status) {
       const problem = outcomeOf(status) === 'unreachable' ? null : ((await output?.finish()) ?? null);
@@ -84,22 +86,34 @@ function frameworkInfoOf(options: ExecuteOptions, user: string): FrameworkInfo {
   };
 }
 
+const TOKEN_TIMEOUT_MS = 10_000;
+
+type Sandbox = Omit<TaskOutputOptions, 'onOutput'> & { readonly authorization: string | undefined };
+
 /** Where the files of a command are; null if the offer has no address. The command executor has the id of its task. */
 export function sandboxOf(
-  { url, frameworkId }: OfferMessage,
+  { offer: { url, frameworkId, agentId }, master }: Placement,
   executorId: string,
   { credential, tls }: ClientOptions,
-): Omit<TaskOutputOptions, 'onOutput'> | null {
+): Sandbox | null {
   const { ip, hostname, port } = url?.address ?? {};
   const host = ip ?? hostname;
   if (host === undefined || port === undefined) return null;
   const authorization = credential === undefined ? undefined : basicAuthorization(credential);
-  return { agent: hostPort(host, port), frameworkId, executorId, authorization, tls };
+  const authenticated = agentReader(credential ?? null, async () => {
+    const leader = master()?.address;
+    const server = hostPort(leader?.ip ?? leader?.hostname ?? '', leader?.port ?? 0);
+    const address = `${tls === undefined ? 'http' : 'https'}://${server}${tokenPath(agentId)}`;
+    const headers = { authorization: authorization ?? '', [UI_HEADER]: '1' };
+    const signal = AbortSignal.timeout(TOKEN_TIMEOUT_MS);
+    return (await sendRequest(tls ?? null, address, { headers, signal, server: 'master' })).json();
+  });
+  return { agent: hostPort(host, port), frameworkId, executorId, authorization, authenticated, tls };
 }
 
-function followTask(options: ExecuteOptions, offer: OfferMessage, fail: (error: MeteError) => void): TaskOutput | null {
+function followTask(options: ExecuteOptions, place: Placement, fail: (error: MeteError) => void): TaskOutput | null {
   const { name, onOutput, input = null } = options;
-  const sandbox = sandboxOf(offer, name, options);
+  const sandbox = sandboxOf(place, name, options);
   if (onOutput === undefined || sandbox === null) return null;
   const output = followOutput({ ...sandbox, onOutput });
   if (input === null) return output;
@@ -120,6 +134,8 @@ function followTask(options: ExecuteOptions, offer: OfferMessage, fail: (error: 
 }
 
 function inputError(agent: string, reason: string): MeteError {
-  const hint = 'it needs permission (attach_containers_input) and an agent of this release; < /dev/null sends none';
+  const hint =
+    'it needs permission (attach_containers_input), credentials that the agent knows, and an agent of this release; ' +
+    '< /dev/null sends none';
   return new MeteError('NOT_AVAILABLE', { field: 'standard input', value: agent, reason, hint });
 }

@@ -4,12 +4,12 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
-import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
 import { outcomeOf } from '../core/outcome.js';
 import { sandboxOf } from './execute.js';
-import { type ClientOptions, type OneTask, runOneTask } from './run-one-task.js';
+import { rejectedError } from './execute-errors.js';
+import { type ClientOptions, type OneTask, type Placement, runOneTask } from './run-one-task.js';
 import { followOutput } from './task-output.js';
 
 /** The driver must subscribe with the principal of `frameworkInfo`. */
@@ -22,10 +22,11 @@ export interface DriverOptions extends ClientOptions, Pick<OneTask, 'frameworkIn
 const SHOWN_BYTES = 2000;
 
 /** Throws why the driver has ended before it took over: its error output, or the message of its status. */
-async function reportFailure(options: DriverOptions, status: TaskStatus, offer: OfferMessage): Promise<never> {
+async function reportFailure(options: DriverOptions, status: TaskStatus, placement: Placement): Promise<never> {
   const { taskId, message, state, reason } = status;
+  if (reason === 'REASON_TASK_UNAUTHORIZED') throw rejectedError(options.name, message ?? reason);
   let text = '';
-  const sandbox = sandboxOf(offer, taskId, options);
+  const sandbox = sandboxOf(placement, taskId, options);
   if (sandbox !== null && outcomeOf(status) !== 'unreachable') {
     const output = followOutput({
       ...sandbox,
@@ -46,7 +47,7 @@ async function reportFailure(options: DriverOptions, status: TaskStatus, offer: 
 
 /**
  * Resolves to the id of the driver's task when it has taken over; to null if the launch was cancelled. Throws MeteError
- * UNAVAILABLE if the driver ends before, and the errors of `runOneTask`.
+ * UNAVAILABLE if the driver ends before, FORBIDDEN if it may not start, and the errors of `runOneTask`.
  */
 export async function launchDriver(options: DriverOptions): Promise<TaskId | null> {
   let driverId: TaskId | null = null;
@@ -57,7 +58,7 @@ export async function launchDriver(options: DriverOptions): Promise<TaskId | nul
       driverId = `${frameworkId}-driver` as TaskId;
       return driverId;
     },
-    ended: (status, offer) => reportFailure(options, status, offer),
+    ended: (status, placement) => reportFailure(options, status, placement),
   };
   return (await runOneTask(task, options)) === 'taken-over' ? driverId : null;
 }

@@ -37,6 +37,13 @@ export interface ClientOptions extends Pick<SchedulerDriverOptions, 'sessionTime
   readonly signal?: AbortSignal;
 }
 
+export interface Placement {
+  /** The offer on which the task was launched. */
+  readonly offer: OfferMessage;
+  /** The current leader. */
+  readonly master: () => MasterInfo | undefined;
+}
+
 export interface OneTask {
   /** With an id, this process is a task of the framework, and takes it over. */
   readonly frameworkInfo: FrameworkInfo;
@@ -45,9 +52,9 @@ export interface OneTask {
   /** Called at each subscription; returns the id of the task. */
   subscribed(frameworkId: FrameworkId, master: MasterInfo | undefined): TaskId;
   /** Called for each status before the end. `fail` ends the run with an error. */
-  running?(status: TaskStatus, offer: OfferMessage, fail: (error: MeteError) => void): void;
+  running?(status: TaskStatus, placement: Placement, fail: (error: MeteError) => void): void;
   /** The task has ended, or its agent is unreachable. The framework ends afterwards. */
-  ended(status: TaskStatus, offer: OfferMessage): Promise<void>;
+  ended(status: TaskStatus, placement: Placement): Promise<void>;
 }
 
 /** `taken-over`: another scheduler has subscribed with the id of the framework. */
@@ -64,6 +71,7 @@ class OneTaskScheduler {
   private taskId: TaskId | null = null;
   /** The offer on which the task was launched; null while it waits. */
   private offer: OfferMessage | null = null;
+  private master: MasterInfo | undefined;
   private hasEnded = false;
   private end: OneTaskEnd = 'cancelled';
   private failure: Error | null = null;
@@ -106,9 +114,11 @@ class OneTaskScheduler {
     return {
       registered: (_driver, frameworkId, master) => {
         clearTimeout(this.connectTimer);
+        this.master = master;
         this.taskId = this.task.subscribed(frameworkId, master);
         this.notice.start(frameworkId);
       },
+      reregistered: (_driver, master) => (this.master = master),
       resourceOffers: (_driver, offers) => this.useOffers(offers),
       demandUnmet: (_driver, requests) => {
         this.notice.end();
@@ -159,17 +169,18 @@ class OneTaskScheduler {
     const { offer } = this;
     if (status.taskId !== this.taskId || offer === null || this.hasEnded) return;
     const outcome = outcomeOf(status);
+    const placement = { offer, master: () => this.master };
     if (outcome === 'not-launched') {
       this.offer = null;
       this.driver.reviveOffers();
     } else if (outcome === 'running') {
       if (status.state === 'TASK_RUNNING') this.notice.end();
-      this.task.running?.(status, offer, (error) => this.fail(error));
+      this.task.running?.(status, placement, (error) => this.fail(error));
     } else {
       this.hasEnded = true;
       // The driver acknowledges the status when this call has returned.
       setImmediate(() => {
-        this.task.ended(status, offer).then(() => this.endFramework(), (error: Error) => this.fail(error));
+        this.task.ended(status, placement).then(() => this.endFramework(), (error: Error) => this.fail(error));
       });
     }
   }

@@ -6,6 +6,7 @@ import { nextBackoffMs } from '../../../base/backoff.js';
 import { LogReader, type LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
+import type { AgentReader } from './agent-reader.js';
 
 export type OutputStream = 'stdout' | 'stderr';
 
@@ -14,8 +15,8 @@ export interface TaskOutputOptions {
   readonly agent: string;
   readonly frameworkId: string;
   readonly executorId: string;
-  /** Value of the Authorization header, if the agent requires authentication. */
-  readonly authorization?: string | undefined;
+  /** Absent: reads have no Authorization header. */
+  readonly authenticated?: AgentReader;
   /** Certificates for the agent; absent: clear text. */
   readonly tls?: TlsIdentity | undefined;
   /** A promise delays the next read. */
@@ -49,17 +50,19 @@ export function followOutput(options: TaskOutputOptions): TaskOutput {
 
 async function follow(
   name: OutputStream,
-  { agent, frameworkId, executorId, authorization, tls, onOutput }: TaskOutputOptions,
+  { agent, frameworkId, executorId, authenticated = (read) => read(undefined), tls, onOutput }: TaskOutputOptions,
   stop: AbortSignal,
   end: AbortController,
 ): Promise<string | null> {
   const path = `/frameworks/${frameworkId}/executors/${executorId}/runs/latest/${name}`;
-  const remote = { server: agent, authorization, tls, signal: stop };
+  const remote = { server: agent, tls, signal: stop };
   const source: LogSource = {
     // Only for agents of former releases.
     size: () => Promise.resolve(null),
-    read: (from, part, onData) => readRemoteFile({ ...remote, path: from, ...part, onData }),
-    readLog: (from, request, onData) => readRemoteLog({ ...remote, path: from }, request, onData),
+    read: (from, part, onData) =>
+      authenticated((authorization) => readRemoteFile({ ...remote, authorization, path: from, ...part, onData })),
+    readLog: (from, request, onData) =>
+      authenticated((authorization) => readRemoteLog({ ...remote, authorization, path: from }, request, onData)),
   };
   const reader = new LogReader(source, path);
   let isNew = false;

@@ -17,7 +17,7 @@ import { addAgent, closeLink, disconnectAgent, ipOfAgent, isStale, newAgent, typ
 import type { MasterEffect } from '../events.js';
 import { startPings } from './pings.js';
 import { bindPrincipal, ownerRefusal } from './principals.js';
-import { info, toAgent, warn } from '../send.js';
+import { auditDenial, info, toAgent, warn } from '../send.js';
 import type { Agent, LinkRecord, MasterState } from '../state.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { refusalOf, validateRegisterAgent } from '../validation/index.js';
@@ -76,6 +76,7 @@ export function registerAgent(
 ): void {
   state.counters.plain.messages_register_slave++;
   const forbidden = agentAccessRefusal(state, link, call.agentInfo, 'register');
+  if (forbidden !== null) auditDenial(link, call.type, { reason: forbidden }, effects);
   const refusal = forbidden ?? validateRegisterAgent(call) ?? agentRefusal(state, call);
   if (refusal !== null) {
     refuseAgent(link, refusal, effects);

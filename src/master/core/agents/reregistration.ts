@@ -40,7 +40,7 @@ import { aclsForAgent, agentAccessRefusal } from '../authorization.js';
 import { agentRefusal, createAgent, refuseAgent, totalPingTimeoutSeconds, totalRefusal } from './registration.js';
 import { beginTransition, endTransition, isChanging } from './transitions.js';
 import { cancelRemoval } from './unreachable.js';
-import { info, toAgent, warn } from '../send.js';
+import { auditDenial, info, toAgent, warn } from '../send.js';
 import type { Agent, LinkRecord, MasterState } from '../state.js';
 import { storeInRegistry } from '../registry-writes.js';
 import { equalMessages, validateReregisterAgent } from '../validation/index.js';
@@ -67,6 +67,7 @@ export function reregisterAgent(state: MasterState, link: LinkRecord, call: Call
   }
   if (isChanging(state, id)) return;
   const forbidden = agentAccessRefusal(state, link, call.agentInfo, 'reregister');
+  if (forbidden !== null) auditDenial(link, call.type, { reason: forbidden }, effects);
   const refusal =
     forbidden ?? validateReregisterAgent(call) ?? ownerRefusal(state, link, id) ?? agentRefusal(state, call);
   if (refusal !== null) {

@@ -2,8 +2,9 @@
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
 import { roleRefusal } from '../../../resources/role-name.js';
+import { isPriorityRefusal } from '../authorization.js';
 import type { MasterEffect } from '../events.js';
-import { drop, toFramework } from '../send.js';
+import { auditFrameworkDenial, drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { changeQueue } from './queue.js';
 import { NO_DEMAND, stateDemand, validateDemand, validateRequest } from './stated-demand.js';
@@ -89,6 +90,7 @@ function requestDemand(
   }
   const refusal = validateRequest(state, framework, call);
   if (refusal !== null) {
+    if (isPriorityRefusal(refusal)) auditFrameworkDenial(state, framework, call.type, { reason: refusal }, effects);
     reject(framework, call.type, refusal, effects);
     return;
   }

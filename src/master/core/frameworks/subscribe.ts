@@ -7,7 +7,7 @@ import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { NO_DEMAND, stateDemand, validateDemand } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
-import { identityRefusal, isOfJobs, registrationRefusal } from '../authorization.js';
+import { identityRefusal, isOfJobs, isPriorityRefusal, registrationRefusal } from '../authorization.js';
 import { frameworkUpdated } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import {
@@ -24,7 +24,7 @@ import {
   withdrawOffers,
 } from './frameworks.js';
 import { isRemovedFramework } from './removed.js';
-import { info, toFramework, toLink } from '../send.js';
+import { auditDenial, auditFrameworkDenial, info, toFramework, toLink } from '../send.js';
 import type { Framework, LinkRecord, MasterState } from '../state.js';
 import {
   frameworkRoles,
@@ -93,6 +93,8 @@ export function subscribe(
   const invalid = admissionRefusal(state, call) ?? identity ?? optionsRefusal(state, call) ?? demand();
   const refusal = invalid ?? registrationRefusal(state, frameworkInfo, link);
   if (refusal !== null) {
+    const isDenied = invalid === null || refusal === identity || isPriorityRefusal(refusal);
+    if (isDenied) auditDenial(link, call.type, { reason: refusal }, effects);
     sendError(link, call, refusal, effects);
     return;
   }
@@ -218,7 +220,10 @@ export function replaceInfo(
   const refusal = updateRefusal(state, framework, call);
   if (refusal !== null) return { status: 400, body: refusal };
   const forbidden = registrationRefusal(state, call.frameworkInfo, link);
-  if (forbidden !== null) return { status: 403, body: forbidden };
+  if (forbidden !== null) {
+    auditFrameworkDenial(state, framework, call.type, { reason: forbidden }, effects);
+    return { status: 403, body: forbidden };
+  }
   const before = framework.info;
   updateFramework(state, framework, call.frameworkInfo, optionsOf(call), effects);
   frameworkUpdated(state, framework);

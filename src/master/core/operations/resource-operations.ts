@@ -15,7 +15,7 @@ import type { MasterEffect } from '../events.js';
 import { nameOf } from '../views/describe.js';
 import { rescindOffer } from '../offers/offers.js';
 import { requestFeedback } from './feedback.js';
-import { toAgent, toFramework, warn } from '../send.js';
+import { auditFrameworkDenial, toAgent, toFramework, warn } from '../send.js';
 import type { Agent, Framework, MasterState } from '../state.js';
 import { usedByFramework } from '../usage.js';
 import { validateOperation } from '../validation/index.js';
@@ -78,6 +78,7 @@ export function applyResourceOperation(
   }
   const forbidden = operationRefusal(state, framework, operation);
   if (forbidden !== null) {
+    auditFrameworkDenial(state, framework, operation.type ?? 'ACCEPT', { reason: forbidden }, effects);
     dropOperation(state, framework, operation, forbidden, effects);
     return;
   }

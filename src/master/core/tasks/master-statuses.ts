@@ -6,7 +6,7 @@ import type { AgentId, ExecutorId, TaskId } from '../../../protocol/schema/schem
 import { type Reason, shortMessage, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
 import { countReason } from '../counters.js';
 import type { MasterEffect } from '../events.js';
-import { toFramework } from '../send.js';
+import { auditFrameworkDenial, toFramework } from '../send.js';
 import type { Framework, RecordedStatus, MasterState, Task } from '../state.js';
 
 export interface StatusDetail {
@@ -52,6 +52,9 @@ export function refuseTask(
   detail: StatusDetail,
   effects: MasterEffect[],
 ): void {
+  if (detail.reason === 'REASON_TASK_UNAUTHORIZED' || detail.reason === 'REASON_TASK_GROUP_UNAUTHORIZED') {
+    auditFrameworkDenial(state, framework, 'LAUNCH_TASK', { taskId: detail.taskId, reason: detail.message }, effects);
+  }
   countTerminated(state, framework, detail.state);
   countReason(state.counters, detail.state, 'SOURCE_MASTER', detail.reason);
   toFramework(framework, { type: 'UPDATE', status: masterStatus(state, detail) }, effects);

@@ -6,6 +6,8 @@ import { type TestContext, test } from 'node:test';
 import { MeteError } from '../../../../src/base/errors.js';
 import { type AgentFiles, filesOfAgent } from '../../../../src/clients/cli/tasks/agent-files.js';
 import type { PrincipalSecret } from '../../../../src/daemon/settings/credentials.js';
+import { agentReader } from '../../../../src/framework/task/shell/agent-reader.js';
+import { StatusError } from '../../../../src/platform/http/read-remote-file.js';
 import type { AgentJson } from '../../../../src/protocol/master-responses.js';
 
 const OPS: PrincipalSecret = { principal: 'ops', secret: 's3' };
@@ -21,7 +23,8 @@ async function filesAt(
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   t.after(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  return filesOfAgent({ hostname, port, pid: `slave(1)@127.0.0.1:${port}` } as AgentJson, { credential, tls: null });
+  const reader = agentReader(credential, () => Promise.resolve({ token: null }));
+  return filesOfAgent({ hostname, port, pid: `slave(1)@127.0.0.1:${port}` } as AgentJson, null, reader);
 }
 
 const isError = (code: string, text: RegExp) => (error: unknown): boolean =>
@@ -31,6 +34,25 @@ test('the IP address is used if the hostname cannot be reached', async (t) => {
   // Nothing listens on the other loopback address.
   const files = await filesAt(t, (_request, response) => void response.end('{"offset": 7}'), null, '127.0.0.2');
   assert.equal(await files.size('/f'), 7);
+});
+
+test('a token of the master comes before the password, and is renewed when it has expired', async () => {
+  let tokens = 0;
+  let valid = 'Bearer 1';
+  const seen: (string | undefined)[] = [];
+  const reader = agentReader(OPS, () => Promise.resolve({ token: String(++tokens) }));
+  const read = (): Promise<void> => reader((authorization) => {
+    seen.push(authorization);
+    return authorization === valid ? Promise.resolve() : Promise.reject(new StatusError(401, ''));
+  });
+  await read();
+  await read();
+  valid = 'Bearer 2';
+  await read();
+  assert.deepEqual(seen.splice(0), [undefined, 'Bearer 1', 'Bearer 1', 'Bearer 1', 'Bearer 2']);
+  valid = 'none';
+  await assert.rejects(read(), StatusError);
+  assert.deepEqual(seen, ['Bearer 2', 'Bearer 3', 'Basic b3BzOnMz']);
 });
 
 test('the credential is sent only if the agent requires authentication', async (t) => {

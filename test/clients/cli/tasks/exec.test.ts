@@ -118,7 +118,7 @@ test('[C94] a session fails if the agent refuses its input, but only if there is
   const { session } = await run('cat', refusing);
   session.write(Buffer.from('x'));
   const hint = 'the principal needs attach_containers_input in the ACLs of the master or agent';
-  await assert.rejects(session.ended, { code: 'NOT_AVAILABLE', reason: '403 Forbidden.', hint });
+  await assert.rejects(session.ended, { code: 'FORBIDDEN', reason: '403 Forbidden.', hint });
   const { session: silent } = await run('true', refusing);
   silent.endInput();
   assert.equal(await silent.ended, null);

@@ -90,12 +90,11 @@ export function tooLarge(files: readonly PackedFile[]): MeteError {
 }
 
 /** `--after import` also means a detached job that was given this name. */
-async function withPredecessors(request: MasterClient, spec: JobSpec, context: CommandContext): Promise<JobSpec> {
+async function withPredecessors(request: MasterClient, spec: JobSpec): Promise<JobSpec> {
   if (spec.after === undefined) return spec;
   const after: NonNullable<JobSpec['after']> = {};
   for (const [text, state] of Object.entries(spec.after)) {
     const job = await jobCalled(request, text, true);
-    if (job === null) context.err(`mete: there is no job ${JSON.stringify(text)} yet; ${spec.name} waits for it`);
     after[job?.name ?? text] = state;
   }
   return { ...spec, after };
@@ -154,7 +153,7 @@ export async function submitJob(
   detach: boolean,
   context: CommandContext,
 ): Promise<number> {
-  const summary = await createOrUpdate(request, await withPredecessors(request, spec, context), context);
+  const summary = await createOrUpdate(request, await withPredecessors(request, spec), context);
   const { name, count, service, schedule, changed } = summary;
   printWarning(summary, context);
   if (detach || service || schedule !== null) {

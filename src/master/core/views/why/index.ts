@@ -111,7 +111,7 @@ function* explainRole(context: WhyContext, text: string): Generator<'', Explanat
   }));
   const [first] = frameworks;
   if (first === undefined) {
-    const why = 'no framework is subscribed to it';
+    const why = `no framework ${visibility === null ? '' : 'that you may view '}is subscribed to it`;
     const reasons = [{ reason: 'not-subscribed', text: why }];
     return { summary: `Role ${cutName(name)}: ${why}.`, role, frameworks: [], reasons, agents: [] };
   }
