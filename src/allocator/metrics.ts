@@ -1,4 +1,5 @@
 /** The allocator's metrics under Mesos' names, computed when they are read. Percentiles are of the latest runs. */
+import { timerMetrics } from '../base/timer-metrics.js';
 import { fromMilli } from '../resources/amount.js';
 import { Resources } from '../resources/resources.js';
 import { isDefaultQuota } from './roles/role-tree.js';
@@ -6,14 +7,6 @@ import { sendTotals } from './program/send.js';
 import type { AllocatorState } from './state.js';
 
 const PREFIX = 'allocator/mesos';
-const PERCENTILES = [
-  ['p50', 0.5],
-  ['p90', 0.9],
-  ['p95', 0.95],
-  ['p99', 0.99],
-  ['p999', 0.999],
-  ['p9999', 0.9999],
-] as const;
 
 /** A node as the engine reads it: share, grants, amounts. */
 function readNode(state: AllocatorState, node: number): Float64Array {
@@ -82,19 +75,6 @@ function roleMetrics(state: AllocatorState, metrics: Record<string, number>): vo
   }
 }
 
-/** A timer's last value and statistics; they appear when there are two values to compare. */
-function timerMetrics(name: string, values: readonly number[], metrics: Record<string, number>): void {
-  if (values.length < 2) return;
-  const sorted = [...values].sort((a, b) => a - b);
-  metrics[name] = values[values.length - 1]!;
-  metrics[`${name}/count`] = values.length;
-  metrics[`${name}/min`] = sorted[0]!;
-  metrics[`${name}/max`] = sorted[sorted.length - 1]!;
-  for (const [label, share] of PERCENTILES) {
-    metrics[`${name}/${label}`] = sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)]!;
-  }
-}
-
 /** All metrics by name. Amounts are in units, durations in milliseconds. */
 export function collectMetrics(state: AllocatorState): Record<string, number> {
   const metrics: Record<string, number> = {
@@ -108,9 +88,9 @@ export function collectMetrics(state: AllocatorState): Record<string, number> {
 }
 
 /** Duration and delay of the latest runs: the metrics that stay cheap in a large cluster. */
-export function collectRunTimes(state: AllocatorState): Record<string, number> {
-  const metrics: Record<string, number> = {};
-  timerMetrics(`${PREFIX}/allocation_run_ms`, state.times.runMs, metrics);
-  timerMetrics(`${PREFIX}/allocation_run_latency_ms`, state.times.latencyMs, metrics);
-  return metrics;
+export function collectRunTimes({ times }: AllocatorState): Record<string, number> {
+  // They appear when there are two values to compare.
+  if (times.runMs.length < 2) return {};
+  const runs = timerMetrics(`${PREFIX}/allocation_run_ms`, times.runMs);
+  return { ...runs, ...timerMetrics(`${PREFIX}/allocation_run_latency_ms`, times.latencyMs) };
 }

@@ -8,7 +8,6 @@
  * stored data is corrupted), REGISTRY_TOO_NEW (a later version of mete wrote it), REGISTRY_IN_USE (another process has
  * locked it).
  */
-import { MeteError } from './errors.js';
 
 /** A consistent snapshot of a registry. */
 export interface RegistryImage {
@@ -38,14 +37,4 @@ export interface RegistryBackend {
   retryError?(): { readonly reason: string; readonly hint: string } | null;
   /** Waits for pending calls, then closes the storage. */
   close(): Promise<void>;
-}
-
-/** The error for a conflict with another writer. */
-export function conflict(location: string, expectedVersion: number, version: number): MeteError {
-  return new MeteError('REGISTRY_CONFLICT', {
-    field: `registry (${location})`,
-    value: `version ${version}`,
-    reason: `another master has written to it since version ${expectedVersion}`,
-    hint: 'restart this master: it has lost leadership',
-  });
 }

@@ -6,7 +6,7 @@
 import type { ResourceLimits } from './cgroups/cgroup-files.js';
 import type { ContainerGroup } from './cgroups/cgroups.js';
 import type { Child } from './launch/child.js';
-import { killAll, signalAll, CONTAINER_VARIABLE, type Marks } from './processes/members.js';
+import { killAll, CONTAINER_VARIABLE, type Marks } from './processes/members.js';
 import { readProcess } from './processes/proc.js';
 import { untilCopied } from './launch/output-copies.js';
 import { type RunningProcess, startProcess } from './launch/process.js';
@@ -37,8 +37,6 @@ export interface Container {
   readonly ended: Promise<number>;
   /** How its members are identified at the moment. */
   marks(): Marks;
-  /** Sends SIGTERM to all members. */
-  terminate(): void;
   /** Kills all members and resolves when they are gone. */
   destroy(): Promise<void>;
   /** Lets the container outlive this process. `ended` is meaningless afterwards. */
@@ -84,7 +82,6 @@ export async function startContainer(options: ContainerOptions): Promise<Contain
     startTicks: readProcess(started.pid)?.startTicks ?? 0,
     ended,
     marks,
-    terminate: () => signalAll(marks(), 'SIGTERM'),
     destroy: async () => {
       await endMembers(marks(), group);
       await ended;

@@ -11,7 +11,7 @@ import { after, test } from 'node:test';
 import { MeteError } from '../../src/base/errors.js';
 import { findContainers } from '../../src/containers/processes/adopt.js';
 import { startContainer, type Container } from '../../src/containers/container.js';
-import { findMembers } from '../../src/containers/processes/members.js';
+import { findMembers, signalAll } from '../../src/containers/processes/members.js';
 import { readProcess } from '../../src/containers/processes/proc.js';
 import { commandOf, type Command } from '../../src/containers/launch/command.js';
 import { openSessionRecords, readSessions } from '../../src/containers/processes/sessions.js';
@@ -125,7 +125,7 @@ test('destroy also kills processes that ignore SIGTERM, left the session or lost
   const pids = (await printed(container, 4)).map(Number);
   assert.ok(pids.every(isAlive), `${pids.join(' ')} should live`);
   assert.ok(usageOf(container).processes >= 5);
-  container.terminate();
+  signalAll(container.marks(), 'SIGTERM');
   assert.ok(isAlive(container.pid), 'it ignores SIGTERM');
   await container.destroy();
   assert.equal(await container.ended, 9);

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parseEnsembleUrl } from '../../src/base/ensemble-url.js';
-import { openZooKeeper } from '../../src/platform/ha/zookeeper-session.js';
+import { ZooKeeperSession } from '../../src/platform/ha/zookeeper-session.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
 import { NO_ZOOKEEPER, startZooKeeper } from '../platform/ha/zookeeper-servers.js';
 import { type Ground, openGround, waitFor } from './ground.js';
@@ -101,7 +101,7 @@ test('one of three masters is killed: another is elected, all agents come back, 
       assert.deepEqual(master.elected, { from: 3, sessionTimeoutMs: 8000 });
     }
     await ground.nothingButLives([zooKeeper.servers[0]!.pid]);
-    const zk = openZooKeeper({ url: parseEnsembleUrl(zooKeeper.url('/tests'), 'url'), timeoutMs: 1000 });
+    const zk = new ZooKeeperSession({ url: parseEnsembleUrl(zooKeeper.url('/tests'), 'url'), timeoutMs: 1000 });
     const left = await zk.children('/tests').finally(() => zk.close());
     assert.deepEqual(left, [], 'nothing of the masters stays with ZooKeeper');
   } finally {

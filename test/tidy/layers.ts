@@ -35,8 +35,8 @@ const IMPURE = { pure: false };
 
 export const MODULES: readonly SourceModule[] = [
   moduleAt('base', 0),
-  // The interface of registry backends, which is asynchronous.
-  moduleAt('base/registry-backend.ts', 1, {}, IMPURE),
+  // Only types: the interface of registry backends, which is asynchronous.
+  moduleAt('base/registry-backend.ts', 0, {}, IMPURE),
   // Names of files as bytes.
   moduleAt('base/file-names.ts', 0, {}, IMPURE),
   moduleAt('base/replace-file.ts', 0, {}, IMPURE),

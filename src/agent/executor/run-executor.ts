@@ -1,5 +1,6 @@
 /** The process `mete executor`: connects an executor to its agent. It kills all running tasks before it exits. */
 import { join } from 'node:path';
+import { createExecutor } from './executor.js';
 import { HOST_VARIABLE } from './protocol/messages.js';
 import { openSessionRecords } from '../../containers/processes/sessions.js';
 import { SpawnLauncher } from '../../containers/launch/spawn-launcher.js';
@@ -9,7 +10,6 @@ import { connect } from '../../platform/transport/ws-connect.js';
 import { openAgentLink, type AgentLink } from './agent-link.js';
 import { startCommandTask } from './command-task.js';
 import { readEnvironment, TOKEN_VARIABLE, type Variables, variablesForTasks } from './environment.js';
-import { createExecutor } from './executor.js';
 import { isClosed, OWN_DIRECTORY } from './modules/closed-directory.js';
 import { createModuleCodeCache } from './modules/module-code.js';
 import type { ModulePool } from './modules/module-pool.js';
@@ -34,12 +34,12 @@ function log(text: string): void {
 
 /** Piscina and its threads are loaded with the first job task; executors of commands do not need them. */
 async function openPool(cacheDirectory: string, link: () => AgentLink): Promise<OpenPool> {
-  const [{ createModulePool }, { createHttpClient }] = await Promise.all([
+  const [pools, { createHttpClient }] = await Promise.all([
     import('./modules/module-pool.js'),
     import('../../platform/http/client.js'),
   ]);
   const http = createHttpClient();
-  const pool = createModulePool({
+  const pool = new pools.ModulePool({
     code: createModuleCodeCache(cacheDirectory, http),
     http,
     progress: (taskId, doneUnits) =>

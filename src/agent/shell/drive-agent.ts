@@ -16,7 +16,7 @@ import { shortenMessage } from '../../protocol/messages/long-messages.js';
 import { repairMessage } from '../../protocol/schema/repair.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import type { Clock } from '../../platform/runner/clock.js';
-import { type CoreLinks, createCoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
+import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
 import { createRunner, type EffectBatch, type PushResult } from '../../platform/runner/runner.js';
 import { LINK_PATH, type Transport, type TransportLimits } from '../../platform/transport/transport.js';
 import type { Cgroups } from '../../containers/cgroups/cgroups.js';
@@ -285,7 +285,7 @@ function linksOf(
   runner: RunnerAccess,
   push: (event: Incoming) => PushResult,
 ): CoreLinks<AgentMessage | ExecutorCall> {
-  return createCoreLinks<AgentMessage | ExecutorCall>({
+  return new CoreLinks<AgentMessage | ExecutorCall>({
     accepts: TAKES,
     now: () => runner.now(),
     push,

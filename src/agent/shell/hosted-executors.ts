@@ -80,10 +80,6 @@ export class HostedExecutor implements Container {
     return { variable: `${CONTAINER_VARIABLE}=${this.containerId}`, sessions };
   }
 
-  terminate(): void {
-    // Executors are shut down by a message.
-  }
-
   async destroy(): Promise<void> {
     this.hosts.destroy(this.containerId);
     await this.ended;

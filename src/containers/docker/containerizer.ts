@@ -200,7 +200,6 @@ class DockerContainerizer implements Containerizer {
       group: undefined,
       ended,
       marks: () => ({ variable: `${CONTAINER_VARIABLE}=${containerId}`, sessions: new Set([pid]) }),
-      terminate: () => void container.then((found) => found?.stop()),
       destroy: async () => {
         await signal('SIGKILL');
         await ended;

@@ -6,7 +6,7 @@ import { basename, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerGroup } from '../cgroups/cgroups.js';
 import { type Container, endMembers } from '../container.js';
-import { CONTAINER_VARIABLE, killAll, type Marks, signal, signalAll, TASK_VARIABLE } from './members.js';
+import { CONTAINER_VARIABLE, killAll, type Marks, signal, TASK_VARIABLE } from './members.js';
 import { environmentOf, listProcesses } from './proc.js';
 import { untilEnded } from './process-watch.js';
 import { readSessions } from './sessions.js';
@@ -69,7 +69,6 @@ export function adoptContainer(found: FoundContainer, group?: ContainerGroup): C
     startTicks,
     ended,
     marks,
-    terminate: () => signalAll(marks(), 'SIGTERM'),
     destroy: async () => {
       await endMembers(marks(), group);
       await ended;

@@ -247,10 +247,10 @@ function topReservation(resource: Resource): Reservation | undefined {
 }
 
 /** One permission for each role. */
-function byRole(action: Action, resources: readonly Resource[], roleOf = reservedRole): Permission[] {
+function byRole(action: Action, resources: readonly Resource[]): Permission[] {
   const permissions = new Map<string, Permission>();
   for (const resource of resources) {
-    const object = roleOf(resource);
+    const object = reservedRole(resource);
     if (!permissions.has(object)) permissions.set(object, { action, object, resource });
   }
   return permissions.size === 0 ? [{ action }] : [...permissions.values()];

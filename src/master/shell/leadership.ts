@@ -22,25 +22,10 @@ export interface LeadershipOptions {
   readonly leave: (reason: string) => void;
 }
 
-export interface Leadership {
-  /** Starts to contend. Resolves when this master is elected and has read the registry, however long that takes. */
-  begin(): Promise<void>;
-  status(): LeadershipStatus;
-  /** False after the leadership is lost; then the master is exiting. */
-  mayAct(): boolean;
-  readonly isElected: boolean;
-  /** Ends the candidacy and the session. */
-  close(): Promise<void>;
-}
-
 /** Interval to recheck the session while it is not confirmed. */
 const RECHECK_INTERVAL_MS = 200;
 
-export function createLeadership(options: LeadershipOptions): Leadership {
-  return new ElectedLeadership(options);
-}
-
-class ElectedLeadership implements Leadership {
+export class Leadership {
   isElected = false;
   private leader: MasterInfo | null = null;
   private candidacy: Candidacy | null = null;
@@ -51,6 +36,7 @@ class ElectedLeadership implements Leadership {
 
   constructor(private readonly options: LeadershipOptions) {}
 
+  /** Starts to contend. Resolves when this master is elected and has read the registry, however long that takes. */
   begin(): Promise<void> {
     const done = new Promise<void>((resolve, reject) => {
       this.resolveStart = resolve;
@@ -72,6 +58,7 @@ class ElectedLeadership implements Leadership {
     return { type: 'following', leader: { hostname, port: leader.port } };
   }
 
+  /** False after the leadership is lost; then the master is exiting. */
   mayAct(): boolean {
     if (this.hasEnded) return false;
     if (!this.isElected || this.candidacy?.isCertain() === true) return true;
@@ -79,6 +66,7 @@ class ElectedLeadership implements Leadership {
     return false;
   }
 
+  /** Ends the candidacy and the session. */
   async close(): Promise<void> {
     this.hasEnded = true;
     await this.options.election.close();

@@ -8,7 +8,7 @@ import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { type AgentCall, type MessageType, OPCODES, type SchedulerCall } from '../../protocol/messages/messages.js';
 import { SCHEDULER_CALLS } from '../../protocol/messages/scheduler.js';
 import { commonVersion, PROTOCOL_VERSION } from '../../protocol/versions.js';
-import { createCoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
+import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
 import type { PushResult } from '../../platform/runner/runner.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
 import {
@@ -101,7 +101,7 @@ export function createLinks(
   runner: MasterRunner,
   enter: (event: Incoming) => Entered,
 ): MasterLinks {
-  const links: MasterLinks = createCoreLinks<SchedulerCall | AgentCall>({
+  const links: MasterLinks = new CoreLinks<SchedulerCall | AgentCall>({
     accepts: ACCEPTED_TYPES,
     // Journals and rate limits have one entry for each message.
     takesColumns: journal === undefined && messageLimit === undefined,

@@ -38,8 +38,8 @@ import { createJobControllers, type JobControllersOptions } from '../../jobs/she
 import { JobPolicy, type Trust } from '../../jobs/shell/policy.js';
 import { createWebhooks } from '../../jobs/shell/webhooks.js';
 import { type HistorySettings, TaskHistory } from './history/history.js';
-import { createLeadership, type Leadership } from './leadership.js';
 import { MESOS_VERSION } from '../../protocol/mesos-version.js';
+import { Leadership } from './leadership.js';
 import { MessageLimit } from './message-limit.js';
 import { watchRecentUse } from './recent-use.js';
 import { createRoutes } from './routes.js';
@@ -299,7 +299,7 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     ? null
     : createJobControllers({ ...common, ...jobOptions(options, masterInfo, state) });
   let registrar: MasterRegistrar | null = null;
-  const leadership = createLeadership({
+  const leadership = new Leadership({
     election: options.election ?? createStandaloneElection(),
     masterInfo,
     log,

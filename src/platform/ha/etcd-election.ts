@@ -21,15 +21,7 @@ import { LeaderRefresh } from './leader-refresh.js';
 const INITIAL_BACKOFF_MS = 200;
 const MAX_BACKOFF_MS = 2_000;
 
-export interface EtcdElection extends Election {
-  readonly client: Etcd3;
-}
-
-export function createEtcdElection(options: ElectionOptions): EtcdElection {
-  return new EtcdLeaderElection(options);
-}
-
-class EtcdLeaderElection implements EtcdElection {
+export class EtcdElection implements Election {
   readonly client: Etcd3;
   private readonly notifier = new LeaderNotifier();
   private readonly prefix: string;

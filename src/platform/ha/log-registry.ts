@@ -18,9 +18,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { MeteError } from '../../base/errors.js';
-import {
-  conflict, type RegistryBackend, type RegistryEntry, type RegistryImage, type RegistryWrite,
-} from '../../base/registry-backend.js';
+import type { RegistryBackend, RegistryEntry, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
+import { conflict } from '../../protocol/stored/registry-conflict.js';
 import { decodeWrites, encodeWrites, joinParts, splitParts } from './registry-cells.js';
 import { corruptionError, parseHead, type RegistryHead, REGISTRY_LAYOUT } from './registry-head.js';
 

@@ -11,9 +11,9 @@ export type OpenElection =
 /** Imports only the client that the URL needs, so that other processes start faster. */
 export async function openElection(options: ElectionOptions): Promise<OpenElection & { readonly election: Election }> {
   if (options.url.scheme === 'zk') {
-    const { createZooKeeperElection } = await import('./zookeeper-election.js');
-    return { scheme: 'zk', election: createZooKeeperElection(options) };
+    const zookeeper = await import('./zookeeper-election.js');
+    return { scheme: 'zk', election: new zookeeper.ZooKeeperElection(options) };
   }
-  const { createEtcdElection } = await import('./etcd-election.js');
-  return { scheme: 'etcd', election: createEtcdElection(options) };
+  const etcd = await import('./etcd-election.js');
+  return { scheme: 'etcd', election: new etcd.EtcdElection(options) };
 }

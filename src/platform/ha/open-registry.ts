@@ -30,8 +30,9 @@ export async function openRegistryAt({ url, timeoutMs, log, tls = null }: Regist
   const where = { path: url.path, location: printEnsembleUrl(url) };
   if (url.scheme === 'zk') {
     const { createZooKeeperRegistry } = await import('./zookeeper-registry.js');
-    const { openZooKeeper } = await import('./zookeeper-session.js');
-    return createZooKeeperRegistry(openZooKeeper({ url, timeoutMs, log, tls }), { ...where, ownsSession: true });
+    const zookeeper = await import('./zookeeper-session.js');
+    const session = new zookeeper.ZooKeeperSession({ url, timeoutMs, log, tls });
+    return createZooKeeperRegistry(session, { ...where, ownsSession: true });
   }
   const { createEtcdRegistry } = await import('./etcd-registry.js');
   const { openEtcd } = await import('./etcd-client.js');

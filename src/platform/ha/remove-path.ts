@@ -1,7 +1,7 @@
 /** Removes the data of a decommissioned cluster from ZooKeeper or etcd. */
 import { ignoreCode } from './zookeeper-errors.js';
 import type { OpenElection } from './open-election.js';
-import type { ZooKeeperSession } from './zookeeper-api.js';
+import type { ZooKeeperSession } from './zookeeper-session.js';
 
 /** Removes an absolute path and everything below it; does nothing if it does not exist. Throws MeteError. */
 export async function removePath(opened: OpenElection, path: string): Promise<void> {

@@ -19,21 +19,12 @@ import {
 } from '../../protocol/stored/master-znode.js';
 import { LeaderNotifier, type Candidacy, type Election, type ElectionOptions } from './election.js';
 import { LeaderRefresh } from './leader-refresh.js';
-import type { ZooKeeperSession } from './zookeeper-api.js';
-import { openZooKeeper } from './zookeeper-session.js';
+import { ZooKeeperSession } from './zookeeper-session.js';
 
 const RETRY_DELAY_MS = 200;
 
-export interface ZooKeeperElection extends Election {
+export class ZooKeeperElection implements Election {
   /** The current session; replaced after a session expiry. */
-  readonly session: ZooKeeperSession;
-}
-
-export function createZooKeeperElection(options: ElectionOptions): ZooKeeperElection {
-  return new ZooKeeperLeaderElection(options);
-}
-
-class ZooKeeperLeaderElection implements ZooKeeperElection {
   session: ZooKeeperSession;
   private readonly notifier = new LeaderNotifier();
   private isClosed = false;
@@ -47,7 +38,7 @@ class ZooKeeperLeaderElection implements ZooKeeperElection {
 
   private open(): ZooKeeperSession {
     const { url, sessionTimeoutMs, log, tls = null } = this.options;
-    const session = openZooKeeper({ url, timeoutMs: sessionTimeoutMs, log, tls });
+    const session = new ZooKeeperSession({ url, timeoutMs: sessionTimeoutMs, log, tls });
     session.onConnection((isConnected) => {
       if (isConnected && this.isWatching) this.refresh.trigger();
     });

@@ -7,7 +7,8 @@ import { dirname } from 'node:path/posix';
 import { MeteError } from '../../base/errors.js';
 import { type CellStore, LogRegistry, type LogRegistryOptions } from './log-registry.js';
 import { ignoreCode } from './zookeeper-errors.js';
-import type { ZooKeeperOperation, ZooKeeperSession } from './zookeeper-api.js';
+import type { ZooKeeperOperation } from './zookeeper-api.js';
+import type { ZooKeeperSession } from './zookeeper-session.js';
 
 export interface ZooKeeperRegistryOptions extends LogRegistryOptions {
   /** Path of the cluster, absolute. */
@@ -100,12 +101,8 @@ async function write(session: ZooKeeperSession, path: string, data: Uint8Array):
 }
 
 async function remove(session: ZooKeeperSession, paths: readonly string[]): Promise<void> {
-  const removed = paths.map((path) =>
-    session.remove(path, -1).catch((error: unknown) => {
-      if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
-    }),
-  );
-  await Promise.all(removed);
+  const ignoreAbsent = (error: unknown): null => ignoreCode(error, 'NOT_FOUND');
+  await Promise.all(paths.map((path) => session.remove(path, -1).catch(ignoreAbsent)));
 }
 
 /** Rethrows retryable errors unchanged. */

@@ -12,9 +12,7 @@ import { type ErrorCode, MeteError } from '../../base/errors.js';
 import { atMost } from '../../base/wait.js';
 import { Tls } from '../tls/tls.js';
 import { ConnectFailures } from './connect-failures.js';
-import type {
-  CreateOptions, ZnodeStat, ZooKeeperOperation, ZooKeeperOptions, ZooKeeperSession,
-} from './zookeeper-api.js';
+import type { CreateOptions, ZnodeStat, ZooKeeperOperation, ZooKeeperOptions } from './zookeeper-api.js';
 import { type ClientState, createZooKeeperClient, type ZooKeeperClient } from './zookeeper-client.js';
 import { ignoreCode, zookeeperCode, zookeeperError } from './zookeeper-errors.js';
 
@@ -33,12 +31,9 @@ interface Request {
   readonly reject: (error: MeteError) => void;
 }
 
-/** Opens a session; it connects and reconnects by itself. */
-export function openZooKeeper(options: ZooKeeperOptions): ZooKeeperSession {
-  return new Session(options);
-}
-
-class Session implements ZooKeeperSession {
+/** Errors are MeteErrors: NOT_FOUND, ALREADY_EXISTS, WRONG_VERSION, FORBIDDEN, UNREACHABLE, SESSION_EXPIRED, … */
+export class ZooKeeperSession {
+  /** Resolves when the session ends: SESSION_EXPIRED, or FORBIDDEN if authentication failed. */
   readonly ended: Promise<MeteError>;
   private readonly client: ZooKeeperClient;
   /** Of znodes that everyone may read. */
@@ -77,6 +72,7 @@ class Session implements ZooKeeperSession {
     this.client.api.connect();
   }
 
+  /** The negotiated session timeout. */
   get timeoutMs(): number {
     return this.client.api.getSessionTimeout();
   }
@@ -85,19 +81,18 @@ class Session implements ZooKeeperSession {
     return this.phase === 'connected';
   }
 
+  /** The session id, once connected. */
   get id(): Buffer | null {
     return this.hasSession ? this.client.api.getSessionId() : null;
   }
 
-  lastContactMs(): number {
-    return this.contactMs;
-  }
-
+  /** Calls the listener on every connect and disconnect. Returns a function that removes it. */
   onConnection(listener: (isConnected: boolean) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
+  /** Returns the path of the new znode. With credentials, only their user can change it. */
   async create(path: string, data: Uint8Array, options: CreateOptions = {}): Promise<string> {
     checkSize(path, data.length);
     const { CreateMode } = zookeeper;
@@ -116,6 +111,7 @@ class Session implements ZooKeeperSession {
     return isPrivate ? this.privateAcls : this.acls;
   }
 
+  /** Makes znodes private, except if the first one is private already. Without credentials nothing is private. */
   async hide(paths: readonly string[]): Promise<void> {
     const { api } = this.client;
     if (this.acls === this.privateAcls || paths.length === 0) return;
@@ -129,6 +125,7 @@ class Session implements ZooKeeperSession {
     await set(paths[0]!); // last, so that it is repeated if this process ends before
   }
 
+  /** Creates the missing znodes of a path, without data. */
   async ensurePath(path: string): Promise<void> {
     const parts = path.split('/').slice(1);
     const paths = parts.map((_, index) => `/${parts.slice(0, index + 1).join('/')}`);
@@ -140,6 +137,7 @@ class Session implements ZooKeeperSession {
     }
   }
 
+  /** Null if there is no such znode. */
   async read(path: string): Promise<{ data: Buffer; stat: ZnodeStat } | null> {
     try {
       const { api } = this.client;
@@ -150,6 +148,7 @@ class Session implements ZooKeeperSession {
     }
   }
 
+  /** Null if the znode does not exist. `changed` is called once, when it is created, changed or removed. */
   async exists(path: string, changed?: () => void): Promise<ZnodeStat | null> {
     const { api } = this.client;
     const [stat] = await this.submit('look for', path, true, (done) =>
@@ -158,6 +157,10 @@ class Session implements ZooKeeperSession {
     return stat === null ? null : statOf(stat);
   }
 
+  /**
+   * Names of the children, unordered; null if the znode does not exist. `changed` is called once, when children are
+   * added or removed.
+   */
   async children(path: string, changed?: () => void): Promise<string[] | null> {
     const { api } = this.client;
     try {
@@ -170,6 +173,7 @@ class Session implements ZooKeeperSession {
     }
   }
 
+  /** Returns the new version. `version` -1: any version. */
   async write(path: string, data: Uint8Array, version: number): Promise<number> {
     checkSize(path, data.length);
     const [stat] = await this.submit('write', path, false, (done) =>
@@ -182,6 +186,7 @@ class Session implements ZooKeeperSession {
     await this.submit('remove', path, false, (done) => this.client.api.remove(path, version, done as never));
   }
 
+  /** Applies all operations atomically, in order. */
   async transact(operations: readonly ZooKeeperOperation[]): Promise<void> {
     const paths = operations.map(({ path }) => path).join(' ');
     const sizes = operations.map((one) => one.path.length + 64 + ('data' in one ? one.data.length : 0));
@@ -207,6 +212,7 @@ class Session implements ZooKeeperSession {
     this.client.setVersion(transaction, operation.version);
   }
 
+  /** Closes the session, which removes its ephemeral znodes. */
   async close(): Promise<void> {
     if (this.phase === 'connected') {
       this.phase = 'closing';
@@ -345,8 +351,8 @@ const LOSS = { getCode: () => zookeeper.Exception.CONNECTION_LOSS };
 const AGAIN = 'open a new session when the servers are reachable';
 
 function statOf(stat: unknown): ZnodeStat {
-  const { version, numChildren, ephemeralOwner: owner } = stat as zookeeper.Stat;
-  return { version, childCount: numChildren, owner: owner.every((byte) => byte === 0) ? null : owner };
+  const { version, ephemeralOwner: owner } = stat as zookeeper.Stat;
+  return { version,  owner: owner.every((byte) => byte === 0) ? null : owner };
 }
 
 function checkSize(path: string, bytes: number): void {

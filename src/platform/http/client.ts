@@ -42,9 +42,10 @@ export interface DownloadOptions extends FetchOptions {
 export interface HttpClient {
   /** Streams a body. Throws for any status but 200 and 206: NOT_FOUND, LIMIT_EXCEEDED, UNREACHABLE … */
   get(url: string, options?: FetchOptions): Promise<HttpResponse>;
-  /** Reads a body into memory. Throws LIMIT_EXCEEDED above `maxBytes`, WRONG_DIGEST. */
-  getBytes(url: string, options: DownloadOptions): Promise<Uint8Array>;
-  /** Downloads a file; it appears at `path` only when it is complete and verified. Throws like `getBytes`. */
+  /**
+   * Downloads a file; it appears at `path` only when it is complete and verified. Throws LIMIT_EXCEEDED above
+   * `maxBytes`, WRONG_DIGEST.
+   */
   getFile(url: string, path: string, options: DownloadOptions): Promise<Received>;
   /** Uploads bytes or a file. Throws for any status but 2xx. */
   put(url: string, body: Uint8Array | { readonly path: string }, contentType?: string): Promise<void>;
@@ -76,13 +77,6 @@ export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
   };
   return {
     get,
-    async getBytes(url, { maxBytes, sha256, ...fetching }) {
-      const { chunks } = await get(url, fetching);
-      const all: Uint8Array[] = [];
-      const received = await receiveChunks(url, chunks, maxBytes, (chunk) => void all.push(chunk));
-      checkDigest(received, sha256);
-      return all.length === 1 ? all[0]! : Buffer.concat(all);
-    },
     async getFile(url, path, { maxBytes, sha256, ...fetching }) {
       const partial = `${path}.${randomUUID()}.partial`;
       // Opened first: a response that is not read would keep its connection.

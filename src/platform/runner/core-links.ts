@@ -77,33 +77,6 @@ export interface MessageLink {
   readonly waitingBytes?: number;
 }
 
-export interface CoreLinks<M extends Message> {
-  /** Number of open connections. */
-  readonly count: number;
-  readonly counters: Readonly<LinkCounters>;
-  /** Assigns a number before frames can arrive; `handlers` belong to the connection. */
-  reserve(): { readonly id: LinkId; readonly handlers: LinkHandlers };
-  /** The connection with a reserved number is open. */
-  opened(id: LinkId, link: Link): void;
-  /** Assigns a number to an open message connection; the caller reports its end with `gone`. */
-  openMessageLink(link: MessageLink): LinkId;
-  /** A message connection has closed; only the first call counts. */
-  gone(id: LinkId, reason: string): void;
-  /** Sends messages in one frame; does nothing if the connection is closed. */
-  send(id: LinkId, messages: readonly WithColumns<Message>[]): void;
-  close(id: LinkId, reason: string): void;
-  closeAll(reason: string): void;
-  remoteOf(id: LinkId): string | undefined;
-  /** Buffered bytes because of a slow receiver. */
-  waitingBytesOf(id: LinkId): number;
-  /** Processes queued frames, as long as there is no backpressure. */
-  release(): void;
-  /** Processes the next slow frames; called when the core has handled the previous ones. */
-  takeSlow(): void;
-  /** Only for the type parameter: the union of received messages. */
-  readonly messages?: M;
-}
-
 export interface LinkCounters {
   framesIn: number;
   framesOut: number;
@@ -116,11 +89,7 @@ export interface LinkCounters {
   held: number;
 }
 
-export function createCoreLinks<M extends Message>(options: CoreLinksOptions<M>): CoreLinks<M> {
-  return new LinkTable(options);
-}
-
-class LinkTable<M extends Message> implements CoreLinks<M> {
+export class CoreLinks<M extends Message> {
   readonly counters: LinkCounters = {
     framesIn: 0,
     framesOut: 0,
@@ -142,10 +111,12 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
 
   constructor(private readonly options: CoreLinksOptions<M>) {}
 
+  /** Number of open connections. */
   get count(): number {
     return this.links.size + this.messageLinks.size;
   }
 
+  /** Assigns a number before frames can arrive; `handlers` belong to the connection. */
   reserve(): { readonly id: LinkId; readonly handlers: LinkHandlers } {
     const id = this.nextId++;
     const { push, now } = this.options;
@@ -163,21 +134,25 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
     return { id, handlers };
   }
 
+  /** The connection with a reserved number is open. */
   opened(id: LinkId, link: Link): void {
     this.links.set(id, link);
   }
 
+  /** Assigns a number to an open message connection; the caller reports its end with `gone`. */
   openMessageLink(link: MessageLink): LinkId {
     const id = this.nextId++;
     this.messageLinks.set(id, link);
     return id;
   }
 
+  /** A message connection has closed; only the first call counts. */
   gone(id: LinkId, reason: string): void {
     const { push, now } = this.options;
     if (this.messageLinks.delete(id)) push({ type: 'LinkClosed', at: now(), link: id, reason });
   }
 
+  /** Sends messages in one frame; does nothing if the connection is closed. */
   send(id: LinkId, messages: readonly WithColumns<Message>[]): void {
     const link = this.links.get(id);
     if (link === undefined) {
@@ -210,15 +185,13 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
     for (const link of [...this.links.values(), ...this.messageLinks.values()]) link.close(reason);
   }
 
-  remoteOf(id: LinkId): string | undefined {
-    return this.find(id)?.remote;
-  }
-
+  /** Buffered bytes because of a slow receiver. */
   waitingBytesOf(id: LinkId): number {
     const { waitingBytes } = this.messageLinks.get(id) ?? {};
     return waitingBytes ?? this.sendBuffers.bytesOf(id) + (this.links.get(id)?.bufferedBytes ?? 0);
   }
 
+  /** Processes queued frames, as long as there is no backpressure. */
   release(): void {
     while (this.pressure === 'none') {
       const next = this.urgent.take() ?? this.deferrable.take();
@@ -227,6 +200,7 @@ class LinkTable<M extends Message> implements CoreLinks<M> {
     }
   }
 
+  /** Processes the next slow frames; called when the core has handled the previous ones. */
   takeSlow(): void {
     for (this.slowTaken = 0; this.slowTaken < MAX_SLOW && this.pressure !== 'all'; this.slowTaken++) {
       const next = this.slow.take();

@@ -1,5 +1,6 @@
 /** The registry in memory. It lives as long as the given store, which a restarted master can get again. */
-import { conflict, type RegistryBackend } from '../../base/registry-backend.js';
+import type { RegistryBackend } from '../../base/registry-backend.js';
+import { conflict } from '../../protocol/stored/registry-conflict.js';
 
 /** The stored state. */
 export interface MemoryStore {

@@ -16,14 +16,6 @@ import { readIfPresent } from '../system/files.js';
 import { type FileLock, lockFile } from './file-lock.js';
 import { removeStalePidFile, type LockOwner, lockOwnerOf, pidFileText, tryLink } from './pid-file.js';
 
-export interface ProcessLock {
-  /** Resolves if another process has taken over the lock: this process must stop writing. */
-  readonly lost: Promise<Error>;
-  /** Call before a write. Throws if the lock is lost. */
-  check(): void;
-  release(): void;
-}
-
 export interface ProcessLockOptions {
   /** Path of the pid file; ends with `.lock`. */
   readonly path: string;
@@ -74,7 +66,7 @@ export async function lockProcess(options: ProcessLockOptions): Promise<ProcessL
     if (locked !== 'taken') warn(`no kernel lock on the work directory: ${locked.unavailable}`);
     const { leaseMs = LEASE_MS } = options;
     await createPidFile({ path, inUse, warn, isShared, leaseMs });
-    return new HeldLock({ path, inUse, isShared, leaseMs }, file);
+    return new ProcessLock({ path, inUse, isShared, leaseMs }, file);
   } catch (error) {
     closeSync(file);
     throw error;
@@ -154,7 +146,8 @@ function renewalOf(path: string): string | null {
   }
 }
 
-class HeldLock implements ProcessLock {
+export class ProcessLock {
+  /** Resolves if another process has taken over the lock: this process must stop writing. */
   readonly lost: Promise<Error>;
   private readonly own = pidFileText();
   private readonly timer: NodeJS.Timeout;
@@ -171,6 +164,7 @@ class HeldLock implements ProcessLock {
     this.timer = setInterval(() => this.renew(), options.leaseMs / 8).unref();
   }
 
+  /** Call before a write. Throws if the lock is lost. */
   check(): void {
     // The lease may have expired while this process was suspended.
     if (this.options.isShared && performance.now() - this.renewedMs > this.options.leaseMs / 2) this.renew();

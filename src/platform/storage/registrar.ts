@@ -9,6 +9,7 @@
  */
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { RegistryBackend, RegistryWrite } from '../../base/registry-backend.js';
+import { timerMetrics } from '../../base/timer-metrics.js';
 import { withTimeout } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import {
@@ -16,7 +17,6 @@ import {
 } from '../../protocol/stored/registry.js';
 import { bad } from '../../protocol/stored/registry-entries.js';
 import { readRegistry, RegistryForm } from '../../protocol/stored/registry-form.js';
-import { createDurations, type Durations } from './durations.js';
 
 /** Called once: whether all operations succeeded, and the result of each. */
 export type Stored = (ok: boolean, outcomes: readonly RegistryOutcome[]) => void;
@@ -49,6 +49,7 @@ export interface RegistrarOptions {
 
 /** Maximum number of operations in a write: so many agents stay below the request limits of distributed backends. */
 export const MAX_OPERATIONS = 500;
+const DURATIONS_KEPT = 1000;
 
 interface Queued {
   readonly operations: readonly RegistryOperation[];
@@ -108,7 +109,8 @@ interface Opened {
 class StoringRegistrar implements Registrar {
   readonly previousLeader: string | undefined;
   private readonly queue: Queued[] = [];
-  private readonly durations: Durations = createDurations();
+  /** Of the latest writes. */
+  private readonly durations: number[] = [];
   private version: number;
   private pendingWrite: Promise<void> | null = null;
   private queuedOperations = 0;
@@ -139,7 +141,7 @@ class StoringRegistrar implements Registrar {
       'registrar/registry_size_bytes': this.form.bytes,
       'registrar/state_fetch_ms': this.opened.fetchMs,
       'registrar/log/recovered': 1,
-      ...this.durations.metrics('registrar/state_store_ms'),
+      ...timerMetrics('registrar/state_store_ms', this.durations),
     };
   }
 
@@ -192,7 +194,7 @@ class StoringRegistrar implements Registrar {
     try {
       const commit = backend.commit(this.version, writes);
       this.version = await inTime(storeTimeoutMs, 'registry_store_timeout', backend, commit);
-      this.durations.add(this.opened.stopwatch() - started);
+      if (this.durations.push(this.opened.stopwatch() - started) > DURATIONS_KEPT) this.durations.shift();
       return null;
     } catch (error) {
       return error instanceof MeteError ? error : unknownFailure(error, backend.location);

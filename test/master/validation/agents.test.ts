@@ -1,5 +1,4 @@
 /** Validation of agents: the text of each error, and the order of the checks. */
-import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { MessageOf } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, ExecutorId, FrameworkId } from '../../../src/protocol/schema/schema.js';
@@ -36,9 +35,6 @@ test('[B28] REGISTER_AGENT is rejected with these texts', () => {
     [{ agentInfo: { ...agentInfo, resources: BAD } }, BAD_TEXT],
     [{ checkpointedResources: BAD }, BAD_TEXT],
   ]);
-  const message: Register = { type: 'REGISTER_AGENT', agentInfo, version: '1', checkpointedResources: BAD };
-  const disabled = 'Checkpointed resources provided when checkpointing is not enabled';
-  assert.equal(validateRegisterAgent(message, false), disabled);
 });
 
 const tasks = (more: Partial<TaskMessage>): Partial<Reregister> => ({ tasks: [{ ...running, ...more }] });

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import type { Etcd3 } from 'etcd3';
 import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import { openEtcd } from '../../../src/platform/ha/etcd-client.js';
-import { createEtcdElection } from '../../../src/platform/ha/etcd-election.js';
+import { EtcdElection } from '../../../src/platform/ha/etcd-election.js';
 import { createEtcdRegistry } from '../../../src/platform/ha/etcd-registry.js';
 import { watchPrefix } from '../../../src/platform/ha/etcd-watch.js';
 import { openRegistrar } from '../../../src/platform/storage/registrar.js';
@@ -97,7 +97,7 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       const elections = [1, 2].map(() => electionAt(server.url('/mete'), 2_000));
       const [one, two] = (await Promise.all(elections)) as [Awaited<typeof elections[0]>, Awaited<typeof elections[0]>];
       const warnings: string[] = [];
-      const three = createEtcdElection({
+      const three = new EtcdElection({
         url: parseEnsembleUrl(server.url('/mete'), 'url'),
         sessionTimeoutMs: 2_000,
         log: (_level, _text, fields) => warnings.push(JSON.stringify(fields)),

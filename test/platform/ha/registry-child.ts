@@ -6,7 +6,7 @@
 import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import type { LogStep } from '../../../src/platform/ha/log-registry.js';
 import { createZooKeeperRegistry } from '../../../src/platform/ha/zookeeper-registry.js';
-import { openZooKeeper } from '../../../src/platform/ha/zookeeper-session.js';
+import { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-session.js';
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { openRegistrar } from '../../../src/platform/storage/registrar.js';
 
@@ -18,7 +18,7 @@ async function print(line: string): Promise<void> {
 
 async function main(): Promise<void> {
   const url = parseEnsembleUrl(address, 'url');
-  const session = openZooKeeper({ url, timeoutMs: 30_000 });
+  const session = new ZooKeeperSession({ url, timeoutMs: 30_000 });
   let left = Number(count);
   const backend = createZooKeeperRegistry(session, {
     path: url.path,

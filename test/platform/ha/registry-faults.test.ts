@@ -9,7 +9,7 @@ import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import type { RegistryImage } from '../../../src/base/registry-backend.js';
 import { LOG_STEPS } from '../../../src/platform/ha/log-registry.js';
 import { openRegistryAt } from '../../../src/platform/ha/open-registry.js';
-import { openZooKeeper } from '../../../src/platform/ha/zookeeper-session.js';
+import { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-session.js';
 import { readRegistry } from '../../../src/protocol/stored/registry-form.js';
 import { programArguments } from '../../base/child-program.js';
 import { admit, registrarOn } from '../storage/conformance.js';
@@ -40,7 +40,7 @@ async function stored(address: string): Promise<number> {
 
 async function cellsAt(address: string): Promise<string[]> {
   const url = parseEnsembleUrl(address, 'url');
-  const session = openZooKeeper({ url, timeoutMs: 30_000 });
+  const session = new ZooKeeperSession({ url, timeoutMs: 30_000 });
   try {
     return (await session.children(`${url.path}/registry`)) ?? [];
   } finally {
@@ -142,7 +142,7 @@ describe('a registry in ZooKeeper', { skip: NO_ZOOKEEPER, timeout: 240_000 }, ()
       const { registrar } = await registrarOn(await openRegistryAt({ url, timeoutMs: 30_000, log: () => undefined }));
       await admit(registrar, 'S0');
       await registrar.close();
-      const session = openZooKeeper({ url, timeoutMs: 30_000 });
+      const session = new ZooKeeperSession({ url, timeoutMs: 30_000 });
       const at = (name: string): string => `${url.path}/registry/${name}`;
       const change = async (name: string, data: Uint8Array): Promise<void> => {
         const before = (await session.read(at(name)))!.data;

@@ -5,9 +5,8 @@ import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import type { RegistryBackend } from '../../../src/base/registry-backend.js';
 import type { Election } from '../../../src/platform/ha/election.js';
 import { openRegistryAt } from '../../../src/platform/ha/open-registry.js';
-import { createZooKeeperElection } from '../../../src/platform/ha/zookeeper-election.js';
-import type { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-api.js';
-import { openZooKeeper } from '../../../src/platform/ha/zookeeper-session.js';
+import { ZooKeeperElection } from '../../../src/platform/ha/zookeeper-election.js';
+import { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-session.js';
 import { type MasterInfo, masterInfo as masterSchema } from '../../../src/protocol/messages/framework.js';
 import { fieldsToProtobuf } from '../../../src/protocol/protobuf/operator.js';
 import { electionAt, listen, masterInfo } from './masters.js';
@@ -36,7 +35,7 @@ describe('election by ZooKeeper', { skip: NO_ZOOKEEPER, ...LIMIT }, () => {
   }
 
   function session(url: string, timeoutMs = 1000): ZooKeeperSession {
-    const made = openZooKeeper({ url: parseEnsembleUrl(url, 'url'), timeoutMs });
+    const made = new ZooKeeperSession({ url: parseEnsembleUrl(url, 'url'), timeoutMs });
     closers.push(() => made.close());
     return made;
   }
@@ -173,7 +172,7 @@ describe('election by ZooKeeper', { skip: NO_ZOOKEEPER, ...LIMIT }, () => {
   test('a master that contends twice in one session has one znode', async () => {
     const url = newUrl();
     const { path } = parseEnsembleUrl(url, 'url');
-    const made = createZooKeeperElection({
+    const made = new ZooKeeperElection({
       url: parseEnsembleUrl(url, 'url'),
       sessionTimeoutMs: 1000,
       log: () => undefined,
@@ -210,7 +209,7 @@ describe('faults of ZooKeeper', { skip: NO_ZOOKEEPER, ...LIMIT }, () => {
 
   test('the session moves to another server when its server is silent', async () => {
     const servers = await startZooKeeper(3);
-    const zk = openZooKeeper({ url: parseEnsembleUrl(servers.url('/mete'), 'url'), timeoutMs: 2000 });
+    const zk = new ZooKeeperSession({ url: parseEnsembleUrl(servers.url('/mete'), 'url'), timeoutMs: 2000 });
     const frozen = new Set<number>();
     try {
       await zk.ensurePath('/mete/a');

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import { createZooKeeperRegistry } from '../../../src/platform/ha/zookeeper-registry.js';
 import { zookeeperError } from '../../../src/platform/ha/zookeeper-errors.js';
-import { openZooKeeper } from '../../../src/platform/ha/zookeeper-session.js';
+import { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-session.js';
 import { NO_ZOOKEEPER, startZooKeeper } from './zookeeper-servers.js';
 
 test('an exceeded quota is reported; the connection stays open, and the registry retries until there is space',
@@ -14,7 +14,7 @@ test('an exceeded quota is reported; the connection stays open, and the registry
   async () => {
     const servers = await startZooKeeper(1, '127.0.0.1', ['enforceQuota=true']);
     const url = parseEnsembleUrl(servers.url('/mete'), 'url');
-    const session = openZooKeeper({ url, timeoutMs: 10_000 });
+    const session = new ZooKeeperSession({ url, timeoutMs: 10_000 });
     try {
       await session.ensurePath('/mete/registry');
       await session.ensurePath('/zookeeper/quota/mete');
@@ -78,7 +78,8 @@ test('a write with a mismatched response fails like one whose response was lost'
   const server = createServer(answerWrongly).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  const session = openZooKeeper({ url: parseEnsembleUrl(`zk://127.0.0.1:${port}/mete`, 'url'), timeoutMs: 10_000 });
+  const own = parseEnsembleUrl(`zk://127.0.0.1:${port}/mete`, 'url');
+  const session = new ZooKeeperSession({ url: own, timeoutMs: 10_000 });
   try {
     await assert.rejects(session.create('/mete', Buffer.alloc(0)), { code: 'UNREACHABLE' });
   } finally {

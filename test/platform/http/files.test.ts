@@ -2,14 +2,17 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
-import { mkdir, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer as createSocketServer } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
 import { respondJson } from '../../../src/platform/http/responses.js';
 import { receiveFile } from '../../../src/platform/http/body.js';
-import { createHttpClient, type HttpClient, type HttpClientOptions } from '../../../src/platform/http/client.js';
+import {
+  createHttpClient, type DownloadOptions, type HttpClient, type HttpClientOptions,
+} from '../../../src/platform/http/client.js';
 import { respondFile } from '../../../src/platform/http/files.js';
 import { parseRange, rangeHeader } from '../../../src/platform/http/ranges.js';
 import { folderFor, serving } from './fixtures.js';
@@ -18,6 +21,17 @@ const SIZE = 3_000_000;
 const BYTES = Buffer.from(Uint32Array.from({ length: SIZE / 4 }, (_, i) => i).buffer);
 
 const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+/** Downloads a body to a temporary file, and reads that. */
+async function getBytes(client: HttpClient, url: string, options: DownloadOptions): Promise<Buffer> {
+  const folder = await mkdtemp(join(tmpdir(), 'mete-download-'));
+  try {
+    await client.getFile(url, join(folder, 'body'), options);
+    return await readFile(join(folder, 'body'));
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
 
 function clientFor(t: TestContext, options: HttpClientOptions = {}): HttpClient {
   const client = createHttpClient(options);
@@ -64,7 +78,7 @@ test('a file that cannot be written keeps no connection', async (t) => {
   for (let i = 0; i < 2; i++) {
     await assert.rejects(client.getFile(`${url}/file`, join(folder, 'none', 'x'), options), { code: 'ENOENT' });
   }
-  assert.equal((await client.getBytes(`${url}/file`, options)).length, SIZE);
+  assert.equal((await getBytes(client, `${url}/file`, options)).length, SIZE);
 });
 
 test('parses single byte ranges as in RFC 9110, ignores invalid and multiple ones', () => {
@@ -131,9 +145,9 @@ test('the client downloads ranges as streams, into memory and to files', async (
     at += chunk.length;
   }
   assert.equal(at, 2_000_010);
-  const bytes = await client.getBytes(`${url}/file`, { maxBytes: SIZE, sha256: sha256(BYTES) });
+  const bytes = await getBytes(client, `${url}/file`, { maxBytes: SIZE, sha256: sha256(BYTES) });
   assert.ok(BYTES.equals(bytes));
-  assert.equal((await client.getBytes(`${url}/file`, { maxBytes: 1, range: { from: 5, to: 5 } })).length, 0);
+  assert.equal((await getBytes(client, `${url}/file`, { maxBytes: 1, range: { from: 5, to: 5 } })).length, 0);
   const copy = join(folder, 'copy');
   const received = await client.getFile(`${url}/file`, copy, { maxBytes: SIZE });
   assert.deepEqual(received, { bytes: SIZE, sha256: sha256(BYTES) });
@@ -141,7 +155,7 @@ test('the client downloads ranges as streams, into memory and to files', async (
   const wrong = { maxBytes: SIZE, sha256: '0'.repeat(64) };
   const mismatch = isError('WRONG_DIGEST', /checksum mismatch/);
   await assert.rejects(client.getFile(`${url}/file`, join(folder, 'bad'), wrong), mismatch);
-  const tooLong = client.getBytes(`${url}/file`, { maxBytes: SIZE - 1 });
+  const tooLong = getBytes(client, `${url}/file`, { maxBytes: SIZE - 1 });
   await assert.rejects(tooLong, isError('LIMIT_EXCEEDED', /longer than/));
   assert.deepEqual((await readdir(folder)).sort(), ['copy', 'file', 'in']);
 });
@@ -222,10 +236,10 @@ test('the client reports refused connections, timeouts, HTTP errors and incomple
   const impatient = clientFor(t, { idleTimeoutMs: 60 });
   const tooLong = isError('TIMED_OUT', /no data received for 60 ms; try again/);
   for (const path of ['/silent', '/stalls']) {
-    await assert.rejects(impatient.getBytes(url + path, { maxBytes: 100 }), tooLong);
+    await assert.rejects(getBytes(impatient, url + path, { maxBytes: 100 }), tooLong);
   }
   const client = clientFor(t);
-  const get = (path: string): Promise<unknown> => client.getBytes(url + path, { maxBytes: 100 });
+  const get = (path: string): Promise<unknown> => getBytes(client, url + path, { maxBytes: 100 });
   await assert.rejects(get('/half'), isError('PEER_GONE', /before the end/));
   await assert.rejects(get('/404'), isError('NOT_FOUND', /HTTP status 404 because/));
   await assert.rejects(get('/413'), isError('LIMIT_EXCEEDED', /HTTP status 413 because/));
@@ -254,7 +268,7 @@ test('the client retries once if a kept-alive connection is stale', async (t) =>
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   const client = clientFor(t);
   for (let i = 0; i < 2; i++) {
-    assert.equal((await client.getBytes(url, { maxBytes: 10 })).length, 4);
+    assert.equal((await getBytes(client, url, { maxBytes: 10 })).length, 4);
     await new Promise((resolve) => setTimeout(resolve, 10)); // the connection is idle now
   }
   assert.equal(connections, 2);

@@ -8,12 +8,12 @@ import type { Link } from '../../../src/base/link.js';
 import { encodeFrame } from '../../../src/protocol/codec/codec.js';
 import { type Message, OPCODES } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js';
-import { createCoreLinks, type LinkEvent, type Pressure } from '../../../src/platform/runner/core-links.js';
+import { CoreLinks, type LinkEvent, type Pressure } from '../../../src/platform/runner/core-links.js';
 
 function setUp() {
   const events: LinkEvent<Message>[] = [];
   const core: { pressure: Pressure } = { pressure: 'some' };
-  const links = createCoreLinks<Message>({
+  const links = new CoreLinks<Message>({
     accepts: new Set(['KILL', 'PONG', 'MESSAGE']),
     now: () => 1,
     push: (event) => {

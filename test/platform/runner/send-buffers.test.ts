@@ -1,9 +1,9 @@
 /** Send buffers for slow receivers: frames arrive in order; the connection closes only when the buffer is full. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CoreLinks } from '../../../src/platform/runner/core-links.js';
 import { decodeFrame } from '../../../src/protocol/codec/codec.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';
-import { createCoreLinks } from '../../../src/platform/runner/core-links.js';
 import { eventually, HOST, REAL, Recorder } from '../transport/fixtures.js';
 
 const MIB = 2 ** 20;
@@ -18,7 +18,7 @@ for (const transport of REAL) {
   for (const sendBufferBytes of [100 * MIB, 10 * MIB]) {
     const outcome = sendBufferBytes > 60 * MIB ? 'all arrive' : 'the connection closes';
     test(`transport ${transport.name}: 60 MiB at once, buffer ${sendBufferBytes / MIB} MiB: ${outcome}`, async (t) => {
-      const links = createCoreLinks<Message>({
+      const links = new CoreLinks<Message>({
         accepts: new Set(),
         now: () => 1,
         push: () => 'accepted',

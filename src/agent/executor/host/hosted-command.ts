@@ -4,6 +4,7 @@
  * sandbox, with the container id as id of the process.
  */
 import { rmSync } from 'node:fs';
+import { createExecutor, type Executor } from '../executor.js';
 import type { HostedContainer, HostedProcess, MessageFromHost } from '../protocol/messages.js';
 import type { Link, LinkHandlers } from '../../../base/link.js';
 import {
@@ -16,7 +17,6 @@ import { withDirectStarts } from '../../../containers/launch/direct-command.js';
 import { type CommandContext, reportOf, startCommandTask } from '../command-task.js';
 import { CommandInput, type InputPart } from './command-input.js';
 import { readEnvironment } from '../environment.js';
-import { createExecutor, type Executor } from '../executor.js';
 import { hasInput, launchOf } from './hosted-launch.js';
 import { isRange, startRangeTask } from './range-task.js';
 import { nestedCommand, type NestedContainers } from './nested-commands.js';

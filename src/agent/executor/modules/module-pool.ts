@@ -30,27 +30,13 @@ export interface ModulePoolOptions {
   readonly maxThreads?: number;
 }
 
-export interface ModulePool {
-  /** Starts a task when a thread is free, and reports its status to `events`. */
-  readonly start: (info: TaskInfo, events: TaskEvents) => TaskHandle;
-  /** Starts a first thread, so that it is ready for the next task. */
-  readonly warm: () => void;
-  readonly threads: number;
-  /** Terminates all threads and their tasks. */
-  readonly close: () => Promise<void>;
-}
-
 const PROGRESS_MS = 500;
 /** How long tasks wait while no thread becomes free. */
 const MAX_WAIT_MS = 1000;
 /** Heap that a thread needs for itself and the shared code; it does not count toward the limit of a task. */
 const THREAD_BYTES = 16 * MIB;
 
-export function createModulePool(options: ModulePoolOptions): ModulePool {
-  return new WorkerModulePool(options);
-}
-
-class WorkerModulePool implements ModulePool {
+export class ModulePool {
   private readonly options: ModulePoolOptions;
   private maxThreads: number;
   /** When a task last got a thread. */
@@ -73,6 +59,7 @@ class WorkerModulePool implements ModulePool {
     return this.slots.count;
   }
 
+  /** Starts a task when a thread is free, and reports its status to `events`. */
   readonly start = (info: TaskInfo, events: TaskEvents): TaskHandle => {
     let task: ModuleTask;
     try {
@@ -91,10 +78,12 @@ class WorkerModulePool implements ModulePool {
     return { kill: (graceMs) => this.kill(run, graceMs) };
   };
 
+  /** Starts a first thread, so that it is ready for the next task. */
   readonly warm = (): void => {
     if (!this.closed) this.slots.warm(MIN_HEAP_MB);
   };
 
+  /** Terminates all threads and their tasks. */
   readonly close = async (): Promise<void> => {
     this.closed = true;
     if (this.ticker !== null) clearInterval(this.ticker);

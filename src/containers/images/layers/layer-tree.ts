@@ -15,19 +15,6 @@ const MAX_PATH = 4096;
 /** Maximum length of all remembered paths together, so that no layer fills the memory. */
 const MAX_CHARACTERS = 1 << 26;
 
-export interface LayerTree {
-  /** The real path of an entry relative to the folder, '' for the folder itself. Throws Error if it is not allowed. */
-  place(header: TarHeader): string;
-  /** The path that a link names. Throws Error if it is outside. */
-  targetOf(header: TarHeader): string;
-  /** The real path of `name` in a directory, which needs no entry of its own. Throws Error if it is outside. */
-  placeIn(directory: string, name: string): string;
-  /** The real path of a directory with a deletion. Throws Error if it is outside. */
-  placeDirectory(directory: string): string;
-  /** Directories on the way to `path` that have had no entry; from now on they count as known. */
-  missingParents(path: string): string[];
-}
-
 function partsOf(path: string): string[] {
   if (path.length > MAX_PATH) throw new Error(`a path has ${path.length} bytes, more than ${MAX_PATH}`);
   if (path.includes('\0')) throw new Error(`the path ${JSON.stringify(path)} contains a NUL`);
@@ -40,11 +27,7 @@ function join(directory: string, name: string): string {
   return directory === '' ? name : `${directory}/${name}`;
 }
 
-export function createLayerTree(): LayerTree {
-  return new KnownTree();
-}
-
-class KnownTree implements LayerTree {
+export class LayerTree {
   private readonly links = new Map<string, string>();
   private readonly directories = new Set(['']);
   /** Directories with deletions: they may get an entry later, but no other file may take their place. */
@@ -53,6 +36,7 @@ class KnownTree implements LayerTree {
   /** The last resolved directory: most entries have the same one as the entry before. */
   private last = { given: '', real: '' };
 
+  /** The real path of an entry relative to the folder, '' for the folder itself. Throws Error if it is not allowed. */
   readonly place = (header: TarHeader): string => {
     const { name, type, linkName } = header;
     const path = this.real(name);
@@ -68,13 +52,16 @@ class KnownTree implements LayerTree {
     return path;
   };
 
+  /** The path that a link names. Throws Error if it is outside. */
   readonly targetOf = ({ linkName }: TarHeader): string => this.real(linkName);
 
+  /** The real path of `name` in a directory, which needs no entry of its own. Throws Error if it is outside. */
   readonly placeIn = (directory: string, name: string): string => {
     if (['', '.', '..'].includes(name)) throw new Error(`${JSON.stringify(name)} is not the name of a file`);
     return this.count(join(this.placeDirectory(directory), name));
   };
 
+  /** The real path of a directory with a deletion. Throws Error if it is outside. */
   readonly placeDirectory = (directory: string): string => {
     const path = this.resolve(partsOf(directory));
     for (let own = path; own !== '' && !this.expected.has(own); own = own.slice(0, Math.max(0, own.lastIndexOf('/')))) {
@@ -83,6 +70,7 @@ class KnownTree implements LayerTree {
     return path;
   };
 
+  /** Directories on the way to `path` that have had no entry; from now on they count as known. */
   readonly missingParents = (path: string): string[] => {
     const missing: string[] = [];
     for (let end = path.lastIndexOf('/'); end > 0; end = path.lastIndexOf('/', end - 1)) {

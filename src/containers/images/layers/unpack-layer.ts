@@ -11,7 +11,7 @@ import { MeteError } from '../../../base/errors.js';
 import { checkDiskSpace } from '../disk-space.js';
 import { writeDeletions } from './deletions.js';
 import type { LayerNotes } from './image-files.js';
-import { createLayerTree, type LayerTree } from './layer-tree.js';
+import { LayerTree } from './layer-tree.js';
 import { startTar, type TarProgram } from './tar-program.js';
 
 export interface LayerLimits {
@@ -167,7 +167,7 @@ export async function unpackLayer(options: UnpackOptions): Promise<LayerNotes> {
   const tar = startTar(folder);
   try {
     const implied = new Set<string>();
-    const deletions = await writeEntries(checked, { tree: createLayerTree(), tar, implied }, options);
+    const deletions = await writeEntries(checked, { tree: new LayerTree(), tar, implied }, options);
     await checked.finish();
     await tar.end();
     return { implied: [...implied], opaque: await writeDeletions(folder, deletions) };

@@ -6,7 +6,7 @@ import type { LinkId } from '../../../base/core.js';
 import type { SchedulerCall, SchedulerEvent } from '../../../protocol/messages/messages.js';
 import { repairMessage } from '../../../protocol/schema/repair.js';
 import { SCHEDULER_EVENTS } from '../../../protocol/messages/scheduler.js';
-import { createCoreLinks, type LinkEvent } from '../../../platform/runner/core-links.js';
+import { CoreLinks, type LinkEvent } from '../../../platform/runner/core-links.js';
 import type { LinkBatch, PushResult } from '../../../platform/runner/runner.js';
 import { type Connector, linkUrl } from '../../../platform/transport/transport.js';
 import type { SchedulerInput } from '../core/events.js';
@@ -33,7 +33,7 @@ export interface SchedulerLink {
 
 export function createSchedulerLink(options: SchedulerLinkOptions): SchedulerLink {
   const { transport, now, push, intercept } = options;
-  const links = createCoreLinks<SchedulerEvent>({
+  const links = new CoreLinks<SchedulerEvent>({
     accepts: ACCEPTED,
     now,
     push: (event: LinkEvent<SchedulerEvent>) => {

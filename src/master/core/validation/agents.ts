@@ -8,14 +8,9 @@ import { validateId } from './ids.js';
 import type { Refusal } from './refusal.js';
 import { validateResourceList } from './resources.js';
 
-/** REGISTER_AGENT. `checkpointing` is whether the agent supports checkpointed resources; agents of mete do. */
-export function validateRegisterAgent(message: MessageOf<'REGISTER_AGENT'>, checkpointing = true): Refusal {
-  const refusal = validateAgentInfo(message.agentInfo);
-  if (refusal !== null) return refusal;
-  if (!checkpointing && (message.checkpointedResources?.length ?? 0) > 0) {
-    return 'Checkpointed resources provided when checkpointing is not enabled';
-  }
-  return validateResourceList(message.checkpointedResources);
+/** REGISTER_AGENT. */
+export function validateRegisterAgent(message: MessageOf<'REGISTER_AGENT'>): Refusal {
+  return validateAgentInfo(message.agentInfo) ?? validateResourceList(message.checkpointedResources);
 }
 
 /** REREGISTER_AGENT: framework ids are unique; executors and tasks refer to reported frameworks. */

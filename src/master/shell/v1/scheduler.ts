@@ -87,7 +87,7 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
     if (call === null) return;
     const respond = (status: number, text: string): void => respondText(exchange, status, text);
     const { message } = call;
-    const invalid = validateCall(call) ?? validateAuthenticatedPrincipal(call, principal);
+    const invalid = validateCall(call, principal);
     if (invalid !== null) return respond(400, `Failed to validate scheduler::Call: ${invalid}`);
     const { accept, 'mesos-stream-id': streamId } = exchange.request.headers;
     const codec = SCHEDULER_CODECS.find(({ contentType }) => accepts(accept, contentType));
@@ -132,21 +132,14 @@ function wrongStream(streamId: string, frameworkId: FrameworkId): string {
 }
 
 /** Validates what the schema does not cover, such as empty ids. */
-function validateCall({ message, frameworkId }: V1Call<SchedulerCall>): string | null {
+function validateCall({ message, frameworkId }: V1Call<SchedulerCall>, principal: string | null): string | null {
   if (message === null) return null;
   if (message.type === 'UPDATE_FRAMEWORK') return validateUpdateTarget(frameworkId ?? '', message.frameworkInfo);
-  return validateSchedulerMessage(message);
+  return validateSchedulerMessage(message, principal ?? undefined);
 }
 
 function validateDemandOf(state: MasterState, message: SchedulerCall, framework: Framework): string | null {
   return message.type === 'REQUEST' ? validateRequest(state, framework, message) : null;
-}
-
-/** An authenticated framework cannot subscribe with another principal. */
-function validateAuthenticatedPrincipal({ message }: V1Call<SchedulerCall>, principal: string | null): string | null {
-  if (message?.type !== 'SUBSCRIBE' || principal === null) return null;
-  const { principal: claimed } = message.frameworkInfo;
-  return claimed === undefined || claimed === principal ? null : principalMismatch(principal, claimed);
 }
 
 function principalMismatch(authenticated: string, claimed: string): string {

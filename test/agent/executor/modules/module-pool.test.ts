@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { createModuleCodeCache } from '../../../../src/agent/executor/modules/module-code.js';
-import { createModulePool } from '../../../../src/agent/executor/modules/module-pool.js';
+import { ModulePool } from '../../../../src/agent/executor/modules/module-pool.js';
 import { WHOLE_FILE } from '../../../../src/modules/byte-work.js';
 import type { TaskInput } from '../../../../src/modules/module-task.js';
 import { unpack } from '../../../../src/protocol/codec/pack.js';
@@ -64,7 +64,7 @@ test('threads are reused, and scale with the cpus of the tasks', async () => {
 
 test('as many tasks run at the same time as the agent has cpus, also on fewer processors', async () => {
   const code = createModuleCodeCache(join(root, 'many'), http);
-  const wide = createModulePool({ http, code, progress: () => undefined });
+  const wide = new ModulePool({ http, code, progress: () => undefined });
   try {
     const running: Promise<void>[] = [];
     for (let i = 0; i < availableParallelism() + 3; i++) {

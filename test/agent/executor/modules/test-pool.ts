@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { ModulePool } from '../../../../src/agent/executor/modules/module-pool.js';
 import { createHttpClient } from '../../../../src/platform/http/client.js';
 import { createModuleCodeCache } from '../../../../src/agent/executor/modules/module-code.js';
-import { createModulePool, type ModulePool } from '../../../../src/agent/executor/modules/module-pool.js';
 import type { TaskHandle } from '../../../../src/agent/executor/task-handle.js';
 import type { TaskReport } from '../../../../src/agent/executor/updates.js';
 import { CODE, jobTask, partOf, startFramework, type TaskOptions, type TestFramework } from '../jobs.js';
@@ -41,7 +41,7 @@ export async function startTestPool(): Promise<TestPool> {
   const progress: [string, number][] = [];
   const http = createHttpClient();
   const framework = await startFramework(CODE, inputPath);
-  const pool = createModulePool({
+  const pool = new ModulePool({
     http,
     code: createModuleCodeCache(join(root, 'cache'), http),
     progress: (taskId, doneUnits) => progress.push([taskId, doneUnits]),
