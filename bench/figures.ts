@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { splitLine } from '../src/clients/cli/completion/shell-words.js';
-import { barChart } from '../src/sim/report/bar-chart.js';
+import { barChart } from './harness/bar-chart.js';
 import { escaped } from '../src/sim/report/markup.js';
 import { calibrate, describeMachine } from './harness/machine.js';
 import type { BenchRecord } from './harness/record.js';
@@ -29,7 +29,7 @@ function chartOf(title: string, { runs }: BenchRecord): string {
       return { label: run.contender, value: phaseMs(run, metric, 'warm') ?? 0, color: COLORS[i]! };
     }),
   }));
-  const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({ kind: 'bars', title, unit: 'ms', groups })) ?? [];
+  const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({  title, unit: 'ms', groups })) ?? [];
   const key = shown.map(({ contender }, i) =>
     `<text x="735" y="${34 + 14 * i}" text-anchor="end" fill="${COLORS[i]}">■ ${escaped(contender)}</text>`);
   return `<svg xmlns="http://www.w3.org/2000/svg" ${inner}<style>${STYLE}</style>${key.join('')}</svg>\n`;

@@ -1,6 +1,7 @@
 /** The benchmark report as one HTML file, with a chart and a table of ratios per case. */
 import { reportPage } from '../../src/sim/report/page.js';
-import type { Bar, BarChart, BarGroup, Cell, Part, Section, Table } from '../../src/sim/report/report.js';
+import type { Cell, Figure, Part, Section, Table } from '../../src/sim/report/report.js';
+import { type Bar, barFigure, type BarGroup } from './bar-chart.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
 import { digits, duration, times } from './numbers.js';
@@ -36,7 +37,7 @@ const COLORS: Readonly<Record<ContenderName | 'mesos', string>> = {
   mesos: '#9a9a9a',
 };
 
-function chartOf(runs: readonly RunRecord[], rows: readonly Row[]): BarChart {
+function chartOf(runs: readonly RunRecord[], rows: readonly Row[]): Figure {
   const groups = rows.map((row): BarGroup => {
     const { unit } = row.metric;
     const bars = row.cells.flatMap((cell, i): Bar[] => {
@@ -55,7 +56,7 @@ function chartOf(runs: readonly RunRecord[], rows: readonly Row[]): BarChart {
     return { text: `${contender}: ${CONTENDERS[contender].title}`, color: COLORS[contender] };
   });
   if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos, from another run', color: COLORS.mesos });
-  return { kind: 'bars', title: `Medians of ${sizeText(runs[0]!.size)}`, unit: 'ms', groups, key };
+  return barFigure({ title: `Medians of ${sizeText(runs[0]!.size)}`, unit: 'ms', groups, key });
 }
 
 function rowOf(row: Row): Cell[] {
@@ -85,7 +86,7 @@ function tableOf(problem: Problem, runs: readonly RunRecord[], rows: readonly Ro
 }
 
 /** The overview: a chart of the first samples, and one of the later ones. */
-function phaseCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
+function phaseCharts(problem: Problem, runs: readonly RunRecord[]): Figure[] {
   return PHASES.map((phase) => {
     const rows = rowsOf(problem, runs).map((row) => {
       const cells = row.cells.map((cell, i) => cell && { ...cell, medianMs: phaseMs(runs[i], row.name, phase) ?? NaN });
@@ -96,8 +97,8 @@ function phaseCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
 }
 
 /** The growth: for each step, and for memory, a chart by the number of agents. */
-function growthCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] {
-  const chart = (title: string, unit: 'ms' | 'MB', valueOf: (run: RunRecord) => number | undefined): BarChart => {
+function growthCharts(problem: Problem, runs: readonly RunRecord[]): Figure[] {
+  const chart = (title: string, unit: 'ms' | 'MB', valueOf: (run: RunRecord) => number | undefined): Figure => {
     const groups = [...new Set(runs.map((run) => run.case))].map((name): BarGroup => {
       const own = runs.filter((run) => run.case === name);
       const bars = own.map((run): Bar => {
@@ -106,7 +107,7 @@ function growthCharts(problem: Problem, runs: readonly RunRecord[]): BarChart[] 
       });
       return { label: sizeText({ agents: own[0]!.size['agents']! }), bars };
     });
-    return { kind: 'bars', title, unit, groups };
+    return barFigure({ title, unit, groups });
   };
   const steps = Object.keys(problem.metrics).map((name) => {
     return chart(name, 'ms', (run) => run.measurements.find(({ metric }) => metric === name)?.median);

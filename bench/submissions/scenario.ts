@@ -1,11 +1,11 @@
 /** One more job for a master with a long queue: the work of the job controller, the master and the allocator. */
 import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
-import { Cluster } from '../../src/sim/cluster/cluster.js';
 import { Network } from '../../src/sim/cluster/network.js';
 import { RegistryDisk } from '../../src/sim/cluster/registry-disk.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 import { type Benchmark, problem, us } from '../harness/problem.js';
+import { JobCluster } from './job-cluster.js';
 
 type Size = { waiting: number };
 
@@ -38,7 +38,7 @@ function jobOf(number: number): JobSpec {
 function runWith(engine: 'native' | 'typescript'): Benchmark<Size> {
   return (run, { waiting }) => {
     const world = createWorld();
-    const cluster = new Cluster({
+    const cluster = new JobCluster({
       world,
       network: new Network({ world, delayMs: () => 0, timeoutMs: () => 5000, deliveredOnBreak: () => 0 }),
       engine: createEngineFactory(engine),

@@ -2,6 +2,7 @@
  * Random plays of the job controller: users change jobs at any time while masters, agents, tasks and connections fail.
  * At the end the faults stop, and what runs must be what was asked for.
  */
+import { JobCluster } from '../../bench/submissions/job-cluster.js';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { obstacleFor } from '../../src/jobs/core/after.js';
@@ -9,7 +10,6 @@ import { type JobCall, namesOf } from '../../src/jobs/core/events.js';
 import { countOf, isService } from '../../src/jobs/core/policies.js';
 import { isBetweenRuns, isOver, type Job } from '../../src/jobs/core/state.js';
 import type { Message } from '../../src/protocol/messages/messages.js';
-import { Cluster } from '../../src/sim/cluster/cluster.js';
 import { Network } from '../../src/sim/cluster/network.js';
 import { createWorld, type World } from '../../src/sim/cluster/world.js';
 import { NAMES, randomCall, randomFile, randomSpec } from './job-choices.js';
@@ -63,7 +63,7 @@ class Play {
   readonly world: World = createWorld();
   readonly random: Random;
   readonly network: Network;
-  readonly cluster: Cluster;
+  readonly cluster: JobCluster;
   failure: string | null = null;
   private readonly invariants: JobInvariants;
   private isSettling = false;
@@ -87,7 +87,7 @@ class Play {
         },
       },
     });
-    this.cluster = new Cluster({
+    this.cluster = new JobCluster({
       world: this.world,
       network: this.network,
       engine: options.engine,

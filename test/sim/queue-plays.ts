@@ -2,6 +2,7 @@
  * Random plays of the queue on a cluster that is too small: many users, shapes and priorities, with stops, changes of
  * priority, impossible jobs, and an array that never ends. queue-laws.ts judges them.
  */
+import { JobCluster } from '../../bench/submissions/job-cluster.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { viewJob } from '../../src/jobs/core/view.js';
 import { printWhy } from '../../src/master/core/views/why/index.js';
@@ -10,7 +11,6 @@ import { demandFields } from '../../src/master/core/views/demand.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
-import { Cluster } from '../../src/sim/cluster/cluster.js';
 import { Network } from '../../src/sim/cluster/network.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 import { type Machine, QueueLaws, type Running, type Submitted } from './queue-laws.js';
@@ -48,7 +48,7 @@ const PLAIN = {
 class Play {
   private readonly world = createWorld();
   private readonly machines: Machine[];
-  private readonly cluster: Cluster;
+  private readonly cluster: JobCluster;
   private readonly laws: QueueLaws;
   private readonly jobs: Submitted[] = [];
   /** Each play uses only some features, so that the laws of the others are checked strictly. */
@@ -67,7 +67,7 @@ class Play {
       return { name: `a${at}`, cpus: random.pick([2, 4, 4, 8]), gpus: at === 0 ? 1 : 0 };
     });
     const times = { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
-    this.cluster = new Cluster({
+    this.cluster = new JobCluster({
       world, engine, seed,
       network: new Network({ world, delayMs: () => 1, timeoutMs: () => 5000, deliveredOnBreak: () => 0 }),
       master: preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {},

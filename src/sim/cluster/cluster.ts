@@ -7,7 +7,6 @@ import type { AgentConfig } from '../../agent/core/config.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEvent, OperatorCall } from '../../master/core/events.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
-import type { JobCall } from '../../jobs/core/events.js';
 import { parseAttributes } from '../../resources/attributes.js';
 import { attributesToMessages } from '../../resources/message-form.js';
 import { parseResources } from '../../resources/parse-text.js';
@@ -22,8 +21,7 @@ import {
 } from './hosts.js';
 import { type MasterProcess, Masters, type MastersOptions } from './masters.js';
 import type { Network } from './network.js';
-import { type ControllerProcess, type JobAnswer, startJobController, type Webhook } from './job-controller.js';
-import { type LogSink, type Process, startProcess } from './process.js';
+import { type LogSink, type Process, type ProcessOptions, startProcess } from './process.js';
 import { RegistryDisk, type WriteFate } from './registry-disk.js';
 import type { World } from './world.js';
 
@@ -65,10 +63,7 @@ export interface ClusterOptions {
   readonly journal?: EventSink<MasterEvent>;
   readonly log?: LogSink;
   readonly answered?: (request: number, status: number, body: string | undefined) => void;
-  /** Leading masters run jobs; called with the answers to calls of `jobCall`. */
-  readonly jobAnswered?: (answer: JobAnswer) => void;
-  /** Gets the notifications of jobs; default: they are delivered. */
-  readonly webhook?: Webhook;
+  readonly recovered?: NonNullable<MastersOptions['recovered']>;
   /** A master has exited by itself. */
   readonly masterEnded?: (name: string, reason: string) => void;
   readonly elected?: (address: string | null) => void;
@@ -90,14 +85,22 @@ export function masterConfigOf(options: MasterOptions, startMs: number, id = 'M'
   };
 }
 
+type Common = Omit<ProcessOptions<unknown, Typed, Typed>, 'core' | 'state' | 'perform' | 'journal'>;
+
+/** The options that all processes of a cluster have. */
+export function processOptions(options: ClusterOptions, name: string, host: string): Common {
+  const { world, network, log, defect, observe } = options;
+  const common = { name, host, world, network, defect, ...(log === undefined ? {} : { log }) };
+  if (observe === undefined) return common;
+  return { ...common, observe: (event, all, from) => observe(name, event, from === 0 ? all : all.slice(from)) };
+}
+
 export class Cluster {
   readonly masters: Masters;
   readonly frameworks = new Map<string, FrameworkProcess>();
-  /** The job controller of the last master that has led. */
-  jobs: ControllerProcess | null = null;
   private readonly hosts: Hosts;
   private readonly options: ClusterOptions;
-  private requests = 0;
+  protected requests = 0;
   private failOvers = 0;
 
   constructor(options: ClusterOptions) {
@@ -108,7 +111,7 @@ export class Cluster {
       world,
       network,
       seed,
-      common: (name, host) => this.common(name, host),
+      common: (name, host) => processOptions(options, name, host),
       executorFate: options.executorFate,
       syncMs: options.syncMs ?? (() => 0),
       survivesCrash: options.survivesCrash ?? (() => false),
@@ -127,7 +130,7 @@ export class Cluster {
       detectMs,
       writeFate: options.writeFate ?? (() => 'lost'),
       config: (id) => masterConfigOf(options, world.nowMs, id),
-      common: (name) => this.common(name, name),
+      common: (name) => processOptions(options, name, name),
       ...(options.journal === undefined ? {} : { journal: options.journal }),
       listen: (address, process) => {
         network.listen(address, process);
@@ -137,7 +140,7 @@ export class Cluster {
       },
       answer: ({ request, status, body }) => options.answered?.(request, status, body),
       ...(options.masterEnded === undefined ? {} : { ended: options.masterEnded }),
-      ...(options.jobAnswered === undefined ? {} : { recovered: this.startJobs(options.jobAnswered) }),
+      ...(options.recovered === undefined ? {} : { recovered: options.recovered }),
     });
   }
 
@@ -205,40 +208,6 @@ export class Cluster {
     this.hosts.killExecutor(node, status);
   }
 
-  /** Sends the call of a user to the leading master; returns the number of the request. */
-  callJobs(call: JobCall): number {
-    const { jobs } = this;
-    jobs?.push({ type: 'JobCalled', at: jobs.now(), request: ++this.requests, call });
-    return this.requests;
-  }
-
-  private startJobs(answered: (answer: JobAnswer) => void): NonNullable<MastersOptions['recovered']> {
-    const { network, webhook = () => ({ outcome: 'delivered' }) } = this.options;
-    return (name, master, registrar, masterState) => {
-      const common = this.common(`${name}/jobs`, name);
-      return (this.jobs = startJobController({ common, network, master, masterState, registrar, answered, webhook }));
-    };
-  }
-
-  private common(name: string, host: string) {
-    const { world, network, log, defect, observe } = this.options;
-    return {
-      name,
-      host,
-      world,
-      network,
-      defect,
-      ...(log === undefined ? {} : { log }),
-      ...(observe === undefined
-        ? {}
-        : {
-            observe: (event: Typed, effects: readonly Typed[], from: number) => {
-              observe(name, event, from === 0 ? effects : effects.slice(from));
-            },
-          }),
-    };
-  }
-
   /** Announces the leader to all processes. With a single master there is no election. */
   private announceLeader(address: string | null, detectMs: () => number): void {
     this.options.elected?.(address);
@@ -263,7 +232,7 @@ export class Cluster {
 
   private startFramework(name: string, state: FrameworkModelState, host = name): FrameworkProcess {
     const process: FrameworkProcess = startProcess<FrameworkModelState, FrameworkModelEvent, FrameworkModelEffect>({
-      ...this.common(name, host),
+      ...processOptions(this.options, name, host),
       core: { reduce: reduceFrameworkModel },
       state,
       perform: (effect, self) => {

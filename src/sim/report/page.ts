@@ -1,5 +1,4 @@
 /** Renders a report as one self-contained HTML file that works offline, in print and without script. */
-import { barChart } from './bar-chart.js';
 import { lineChart } from './line-chart.js';
 import { attribute, escaped } from './markup.js';
 import type { Part, Report, Section } from './report.js';
@@ -13,16 +12,14 @@ function partOf(part: Part): string {
   switch (part.kind) {
     case 'lines':
       return lineChart(part);
-    case 'bars':
-      return barChart(part);
+    case 'figure':
+      return part.html;
     case 'table':
       return table(part);
     case 'comparison':
       return comparison(part);
     case 'text':
       return `<p${attribute('class', part.tone)}>${escaped(part.text)}</p>`;
-    case 'heading':
-      return `<h3>${escaped(part.text)}</h3>`;
   }
 }
 

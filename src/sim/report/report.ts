@@ -26,7 +26,7 @@ export interface Section {
   readonly parts: readonly Part[];
 }
 
-export type Part = LineChart | BarChart | Table | Comparison | Paragraph | Heading;
+export type Part = LineChart | Figure | Table | Comparison | Paragraph ;
 
 /** Lines over time. Consecutive charts are shown side by side if the page is wide enough. */
 export interface LineChart {
@@ -62,28 +62,10 @@ export interface Series {
 /** x, then one value, or one per level; null (or NaN) is a gap. */
 export type Point = readonly [x: number, ...values: (number | null)[]];
 
-/** Grouped bars on a logarithmic scale. */
-export interface BarChart {
-  readonly kind: 'bars';
-  readonly title: string;
-  readonly unit: Unit;
-  readonly groups: readonly BarGroup[];
-  /** The legend of the colors. */
-  readonly key?: readonly { readonly text: string; readonly color: string }[];
-}
-
-export interface BarGroup {
-  readonly label: string;
-  readonly bars: readonly Bar[];
-}
-
-export interface Bar {
-  readonly label: string;
-  readonly value: number;
-  /** Text at the end of the bar; absent: the value. */
-  readonly text?: string;
-  /** A CSS color. */
-  readonly color: string;
+/** A figure that the caller has rendered. It must escape its texts. */
+export interface Figure {
+  readonly kind: 'figure';
+  readonly html: string;
 }
 
 export interface Table {
@@ -133,10 +115,4 @@ export interface Paragraph {
   readonly text: string;
   /** `note` is small, `bad` is highlighted. */
   readonly tone?: 'note' | 'bad';
-}
-
-/** Below the title of the section. */
-export interface Heading {
-  readonly kind: 'heading';
-  readonly text: string;
 }

@@ -17,7 +17,6 @@ export const STYLE = `
 body { font: 15px/1.5 system-ui, sans-serif; max-width: 76rem; margin: 0 auto; padding: 1.5rem 1rem 4rem;
   color: var(--ink); background: var(--paper); }
 h1 { font-size: 1.6rem; line-height: 1.25; margin: 0; } h2 { font-size: 1.2rem; margin: 2.5rem 0 0.3rem; }
-h3 { font-size: 1rem; margin: 1.2rem 0 0; grid-column: 1 / -1; }
 p { margin: 0.3rem 0; max-width: 60rem; } .note { color: var(--soft); font-size: 0.9em; }
 a { color: var(--c0); } nav { margin: 1rem 0; }
 dl { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(11rem, 42%), 1fr)); gap: 0.7rem 1.5rem;
@@ -54,7 +53,7 @@ th.text, td.text, tbody th { text-align: left; } td.text { white-space: normal; 
 .good { color: var(--good); } .bad { color: var(--bad); font-weight: 600; }
 @media print { body { max-width: none; padding: 0; font-size: 10pt; } nav { display: none; }
   .parts { grid-template-columns: 1fr 1fr; gap: 0.5rem 1rem; } .key i, .band { print-color-adjust: exact; }
-  h2, h3 { break-after: avoid; } tr { break-inside: avoid; } .table { overflow: visible; } }
+  h2 { break-after: avoid; } tr { break-inside: avoid; } .table { overflow: visible; } }
 `;
 
 /**

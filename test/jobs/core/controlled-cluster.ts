@@ -1,5 +1,6 @@
 /** A simulated cluster without faults of its own, for tests of the job controller. */
 import assert from 'node:assert/strict';
+import { type JobAnswer, JobCluster } from '../../../bench/submissions/job-cluster.js';
 import { checkJob } from '../../../src/jobs/core/check-job.js';
 import type { JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
 import { summarizeJob, viewJob, viewService } from '../../../src/jobs/core/view.js';
@@ -8,8 +9,7 @@ import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
-import { Cluster, type ClusterOptions } from '../../../src/sim/cluster/cluster.js';
-import type { JobAnswer } from '../../../src/sim/cluster/job-controller.js';
+import type { ClusterOptions } from '../../../src/sim/cluster/cluster.js';
 import { Network } from '../../../src/sim/cluster/network.js';
 import { createWorld } from '../../../src/sim/cluster/world.js';
 
@@ -23,7 +23,7 @@ export class ControlledCluster {
     timeoutMs: () => 5000,
     deliveredOnBreak: () => 0,
   });
-  readonly cluster: Cluster;
+  readonly cluster: JobCluster;
   /** The requests that the webhook has got, and how it responds. */
   readonly notified: JobNotification[] = [];
   response: WebhookResult = { outcome: 'delivered' };
@@ -32,7 +32,7 @@ export class ControlledCluster {
   private readonly answers = new Map<number, JobAnswer>();
 
   constructor(agents = 2, attributes: readonly string[] = [], master: ClusterOptions['master'] = {}) {
-    this.cluster = new Cluster({
+    this.cluster = new JobCluster({
       world: this.world,
       network: this.network,
       engine,

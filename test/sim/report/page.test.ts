@@ -1,6 +1,7 @@
 /** Reports: escaping, self-contained pages, the structure of a small chart, tables and comparisons. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { barFigure } from '../../../bench/harness/bar-chart.js';
 import { reportPage } from '../../../src/sim/report/page.js';
 import type { Part, Report } from '../../../src/sim/report/report.js';
 
@@ -17,11 +18,10 @@ test('all texts of a report are escaped', () => {
   const parts: Part[] = [
     { kind: 'lines', title: EVIL, unit: EVIL, xUnit: EVIL, series, marks: [{ at: 1, text: EVIL }] },
     { kind: 'lines', title: EVIL, unit: EVIL, series, limits: [{ value: 1, text: EVIL }], scale: 'log' },
-    { kind: 'bars', title: EVIL, unit: EVIL, groups: [{ label: EVIL, bars: [bars] }], key: [bars] },
+    barFigure({ title: EVIL, unit: EVIL, groups: [{ label: EVIL, bars: [bars] }], key: [bars] }),
     { kind: 'table', title: EVIL, columns: [{ title: EVIL }, { title: EVIL, unit: EVIL }], rows: [[cell, 1], [EVIL]] },
     { kind: 'comparison', title: EVIL, runs: [EVIL, EVIL], rows: [{ name: EVIL, unit: EVIL, values: [1, 2] }] },
     { kind: 'text', text: EVIL },
-    { kind: 'heading', text: EVIL },
   ];
   const sections = Array.from({ length: 4 }, (_, i) => ({ id: `${EVIL}${i}`, title: EVIL, about: EVIL, parts }));
   const report: Report = { title: EVIL, subtitle: EVIL, facts: [[EVIL, EVIL]], sections };

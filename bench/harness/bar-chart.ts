@@ -1,8 +1,31 @@
 /** Bar charts as SVG: one group per step, one bar per contender, on a logarithmic scale. */
-import { escaped } from './markup.js';
-import type { BarChart } from './report.js';
-import { logScale } from './scale.js';
-import { valueText } from './units.js';
+import { escaped } from '../../src/sim/report/markup.js';
+import type { Figure, Unit } from '../../src/sim/report/report.js';
+import { logScale } from '../../src/sim/report/scale.js';
+import { valueText } from '../../src/sim/report/units.js';
+
+/** Grouped bars on a logarithmic scale. */
+export interface BarChart {
+  readonly title: string;
+  readonly unit: Unit;
+  readonly groups: readonly BarGroup[];
+  /** The legend of the colors. */
+  readonly key?: readonly { readonly text: string; readonly color: string }[];
+}
+
+export interface BarGroup {
+  readonly label: string;
+  readonly bars: readonly Bar[];
+}
+
+export interface Bar {
+  readonly label: string;
+  readonly value: number;
+  /** Text at the end of the bar; absent: the value. */
+  readonly text?: string;
+  /** A CSS color. */
+  readonly color: string;
+}
 
 const LEFT = 150;
 const PLOT = 470;
@@ -49,4 +72,8 @@ export function barChart(chart: BarChart): string {
     `<svg viewBox="0 0 ${LEFT + PLOT + RIGHT} ${y}" role="img"><title>${escaped(chart.title)}</title>` +
     `${lines.join('')}${parts.join('')}</svg></figure>`
   );
+}
+
+export function barFigure(chart: BarChart): Figure {
+  return { kind: 'figure', html: barChart(chart) };
 }
