@@ -1,5 +1,7 @@
 /** `run` and `map`: what a real cluster and a test cluster have in common. */
 import type { LogFunction } from '../base/core.js';
+import { AsyncResource } from 'node:async_hooks';
+import { Interface } from 'node:readline';
 import { invalid, MeteError } from '../base/errors.js';
 import type { Masters } from '../framework/driver/shell/master-source.js';
 import { noMasterError } from '../framework/task/shell/execute-errors.js';
@@ -112,6 +114,8 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     items: Iterable<A> | AsyncIterable<A>,
     options: MapOptions = {},
   ): AsyncGenerator<Awaited<R>, void, undefined> {
+    // It drops its lines until it has an iterator, and the results may be read later.
+    if (items instanceof Interface) items[Symbol.asyncIterator]();
     return interruptible((left) => this.resultsOf(call, items, options, left));
   }
 
@@ -124,17 +128,25 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     checkNames(options, MAP_OPTIONS);
     const { concurrency = Infinity, ordered = true, signal } = options;
     const limit = count('concurrency', concurrency, 1);
-    const [client, spec] = await this.prepare(call as RemoteFunction, options);
-    /** The cost of its own calls: the function may have been quick for others. */
-    const own = { ...spec, code: { ...spec.code, cost: 1 } };
-    const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> =>
-      this.start(client, own, encodeValue(item, 'argument'), stop) as Promise<Awaited<R>>;
+    let prepared: [RoleClient, CallSpec] | undefined;
+    // It counts the cost of its own calls: the function may have been quick for others.
+    const ready = this.prepare(call as RemoteFunction, options).then(([client, spec]) =>
+      (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }]));
+    // The sequence may fail before it awaits this.
+    ready.catch(() => undefined);
+    const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> => {
+      const bytes = encodeValue(item, 'argument');
+      const [client, spec] = prepared ?? (await ready);
+      return this.start(client, spec, bytes, stop) as Promise<Awaited<R>>;
+    };
     // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
     const most = (): number => {
-      const batches = SPARE_BATCHES + HELD_BATCHES * client.leaseCount;
-      return Math.min(limit, Math.max(batches, Math.min(batches / own.code.cost, MAX_BATCHED_ITEMS)));
+      if (prepared === undefined) return 1;
+      const [{ leaseCount }, { code }] = prepared;
+      const batches = SPARE_BATCHES + HELD_BATCHES * leaseCount;
+      return Math.min(limit, Math.max(batches, Math.min(batches / code.cost, MAX_BATCHED_ITEMS)));
     };
-    yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left });
+    yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left, ready });
   }
 
   private start(client: RoleClient, spec: CallSpec, argument: Uint8Array, signal?: AbortSignal): Promise<unknown> {
@@ -167,7 +179,9 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   /** Checks the options, and makes the function available to agents. */
   private async prepare(call: RemoteFunction, options: CallOptions): Promise<[RoleClient, CallSpec]> {
     this.checkOpen();
-    const { onProgress, onOutput, timeout, backoff } = options;
+    const { timeout, backoff } = options;
+    const onProgress = options.onProgress && AsyncResource.bind(options.onProgress);
+    const onOutput = options.onOutput && AsyncResource.bind(options.onOutput);
     const shape = this.shapeOf(options);
     const timeoutMs = durationMsOf('timeout', timeout);
     const backoffMs = durationMsOf('backoff', backoff);

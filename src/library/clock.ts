@@ -3,12 +3,15 @@ import { startTimer } from '../base/long-timer.js';
 
 export interface Clock {
   now(): number;
+  /** Acts in this turn of the event loop, after the running code. */
+  soon(act: () => void): void;
   /** The result cancels the timer. */
   after(ms: number, act: () => void): () => void;
 }
 
 export const REAL_CLOCK: Clock = {
   now: () => performance.now(),
+  soon: (act) => process.nextTick(act),
   // After a blocked event loop, timers fire before the sockets are read. What has arrived must count first.
   after(ms, act) {
     let immediate: NodeJS.Immediate | undefined;

@@ -35,6 +35,7 @@ export class ClusterClient implements Cluster {
   /** The running commands. */
   private readonly commands = new Map<AbortController, Promise<unknown>>();
   private readonly server = new LeaseServer();
+  private hasWarnedOfTimers = false;
   private closing: Promise<void> | null = null;
 
   constructor(
@@ -58,6 +59,7 @@ export class ClusterClient implements Cluster {
 
   /** Throws MeteError UNAVAILABLE if no master responds. */
   async open(): Promise<this> {
+    this.checkTimers();
     try {
       const source = createMasterSource(this.place.masters, undefined, this.place.tls);
       await source.close();
@@ -70,7 +72,16 @@ export class ClusterClient implements Cluster {
     }
   }
 
+  /** The fake timers of Jest, Vitest and Sinon have a `clock`. They are no error: the test may advance them. */
+  private checkTimers(): void {
+    if (this.hasWarnedOfTimers || !('clock' in setTimeout || 'clock' in setImmediate)) return;
+    this.hasWarnedOfTimers = true;
+    const text = 'timers are faked, so a real cluster waits until they advance; use real timers, or mete/testing';
+    (this.options.onLog ?? warnOnce())('warn', text);
+  }
+
   private codeFor(call: AnyFunction): Promise<CallCode> {
+    this.checkTimers();
     const known = this.codes.get(call);
     if (known !== undefined) return known;
     const site = siteOf(call);
@@ -94,6 +105,7 @@ export class ClusterClient implements Cluster {
     const { signal } = options;
     signal?.throwIfAborted();
     this.calls.checkOpen();
+    this.checkTimers();
     const { masters, tls, credential } = this.place;
     const { connectTimeoutMs = CONNECT_MS, onLog, role } = this.options;
     const client = { masters, connectTimeoutMs, ...defined({ tls, credential }), onLog: onLog ?? warnOnce() };

@@ -1,4 +1,5 @@
 /** `exec`: runs a command, and turns its end into a result or an error. */
+import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
@@ -52,7 +53,8 @@ function failureOf(status: TaskStatus, limitMs: number | null): readonly [ErrorC
 }
 
 export async function execCommand(command: Command, options: ExecOptions, place: ExecPlace): Promise<ExecResult> {
-  const { files = [], image, onOutput } = options;
+  const { files = [], image } = options;
+  const onOutput = options.onOutput && AsyncResource.bind(options.onOutput);
   const { signal } = place.stop;
   const template = templateOf(options, place.role);
   const words: unknown[] = Array.isArray(command) ? [...(command as unknown[])] : [command];
@@ -91,7 +93,10 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   if (failure !== null) throw errorOf(...failure);
   if (lost !== null) {
     const reason = `it exited with ${exitCodeOf(last)}, but its output is missing: ${String(lost)}`;
-    throw errorOf('UNAVAILABLE', reason, 'it must not remove the files stdout and stderr of its working directory');
+    const hint = /\b404\b/.test(lost)
+      ? 'it must not remove the files stdout and stderr of its working directory'
+      : 'check its agent';
+    throw errorOf('UNAVAILABLE', reason, hint);
   }
   const text = (parts: readonly Uint8Array[]): string => Buffer.concat(parts).toString();
   return { stdout: text(output.stdout), stderr: text(output.stderr), exitCode: exitCodeOf(last) };

@@ -74,7 +74,7 @@ export function siteOf(code: AnyFunction): string | null {
   const at = inspect(code, (_session, internal) => internal('[[FunctionLocation]]')?.value as Location | undefined);
   const site = at == null ? null : `${at.scriptId}:${at.lineNumber}:${at.columnNumber}`;
   if (/import|require|__(dir|file)name/.test(text)) return site;
-  if (recentSites.size === 0) queueMicrotask(() => recentSites.clear());
+  if (recentSites.size === 0) void Promise.resolve().then(() => recentSites.clear());
   recentSites.set(text, site);
   return site;
 }

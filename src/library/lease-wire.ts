@@ -33,7 +33,7 @@ export const Frame = {
   LATE_ERROR: 11,
   /** The worker ends the lease. No unanswered call is at fault. */
   BYE: 12,
-  /** Progress of the running call; the body is the number as text. */
+  /** Progress of the running call; the body is the number as text, or empty if the function gave no number. */
   PROGRESS: 13,
 } as const;
 

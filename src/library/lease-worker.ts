@@ -159,10 +159,13 @@ class LeaseWorker {
     const found = this.functions.get(call.code)!;
     const startMs = performance.now();
     let sawCancel = false;
+    let wrongReports = 0;
     const isCancelled = (): boolean => (sawCancel ||= this.isClosed || this.job.cancelled);
     const context: RemoteContext = {
       progress: (done) => {
-        if (this.running === call && typeof done === 'number') this.progressed(done);
+        if (this.running !== call) return;
+        if (typeof done === 'number') this.progressed(done);
+        else if (wrongReports++ === 0) this.send([Frame.PROGRESS, 0]);
       },
       get cancelled() {
         return isCancelled();

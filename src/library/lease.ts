@@ -5,11 +5,13 @@
  * Invariants: a lease has at most one batch; only the first unanswered call of the batch, its head, can be running; and
  * each call that it takes is answered, settled or given back exactly once.
  */
+import { thrownText } from '../framework/modules/shell/stack-mapper.js';
 import type { TaskStatus } from '../protocol/messages/task.js';
 import type { Call } from './call.js';
 import { Alarm, type Clock } from './clock.js';
 import type { LeaseLimits } from './lease-terms.js';
 import { BATCH_MS, Frame, STREAMS } from './lease-wire.js';
+import { decodeValue } from './values.js';
 
 /** The connection to the worker. It passes frames to `Lease.received`, and calls `Lease.closed` once. */
 export interface LeaseLink {
@@ -29,7 +31,7 @@ export interface LeaseOwner {
   answered(call: Call, type: number, body: Buffer, runMs: number): void;
   /** These calls have not started. */
   giveBack(calls: readonly Call[]): void;
-  lateError(body: Buffer): void;
+  warn(text: string): void;
   /** Without `graceMs`, the policy of the task applies. */
   kill(lease: Lease, graceMs?: number): void;
   /** The task has ended and the link is closed. `head` was running. */
@@ -111,8 +113,10 @@ export class Lease {
     const { head, owner } = this;
     if (type === Frame.OUTPUT) return write(head, number, body);
     if (type === Frame.LATE_OUTPUT) return write(undefined, number, body);
-    if (type === Frame.PROGRESS) return report(head, Number(body.toString()));
-    if (type === Frame.LATE_ERROR) return owner.lateError(body);
+    if (type === Frame.PROGRESS) return report(head, body.toString(), owner);
+    if (type === Frame.LATE_ERROR) {
+      return owner.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
+    }
     this.sinceMs = owner.clock.now();
     if (type === Frame.HELLO) {
       [this.state, this.hasConnected, this.openedMs] = ['open', true, this.sinceMs];
@@ -216,12 +220,13 @@ export class Lease {
   }
 }
 
-function report(call: Call | undefined, done: number): void {
-  try {
-    if (call?.isSettled === false) call.spec.onProgress?.(done);
-  } catch {
-    // A listener that fails costs neither the call nor the lease.
-  }
+/** Passes progress to the listener of its call. A listener that fails costs neither the call nor the lease. */
+function report(call: Call | undefined, text: string, owner: LeaseOwner): void {
+  if (call?.isSettled !== false || call.spec.onProgress === undefined) return;
+  const { name, onProgress } = call.spec;
+  if (text === '') return owner.warn(`progress of call "${name}" is ignored: it is not a number`);
+  const failed = (error: unknown): void => owner.warn(`onProgress of call "${name}" has failed: ${thrownText(error)}`);
+  new Promise((done) => done(onProgress(Number(text)))).catch(failed);
 }
 
 /** Passes output to the listener of its call, or else to the stream of this process. */

@@ -20,6 +20,8 @@ export interface MapLimits {
   readonly closed?: AbortSignal;
   /** Aborted when the caller has stopped reading. */
   readonly left?: AbortSignal;
+  /** Awaited after the first item was asked for. Its rejection ends the sequence, also an empty one. */
+  readonly ready?: Promise<unknown>;
 }
 
 function iteratorOf<T>(items: Iterable<T> | AsyncIterable<T>): AsyncIterator<T> | Iterator<T> {
@@ -52,7 +54,7 @@ export function interruptible<R>(
 export async function* mapCalls<A, R>(
   items: Iterable<A> | AsyncIterable<A>,
   call: (item: A, signal: AbortSignal) => Promise<R>,
-  { ordered, most, signal, closed, left }: MapLimits,
+  { ordered, most, signal, closed, left, ready }: MapLimits,
 ): AsyncGenerator<R, void, undefined> {
   const source = iteratorOf(items);
   const stop = new AbortController();
@@ -104,6 +106,10 @@ export async function* mapCalls<A, R>(
     wake();
   };
   try {
+    signal?.throwIfAborted();
+    // At once, as `for await` does: a stream may drop its data or fail unheard until it is read.
+    void read();
+    await ready;
     while ((!isEnd || parts.size > 0) && left?.aborted !== true) {
       signal?.throwIfAborted();
       if (parts.size === 0) closed?.throwIfAborted();

@@ -138,7 +138,7 @@ export class RoleClient implements LeaseOwner {
 
   private feedSoon(queue: CallQueue): void {
     if (this.fresh.size === 0) {
-      process.nextTick(() => {
+      this.clock.soon(() => {
         const queues = [...this.fresh];
         this.fresh.clear();
         for (const each of queues) this.feed(each);
@@ -208,8 +208,8 @@ export class RoleClient implements LeaseOwner {
     };
   }
 
-  lateError(body: Buffer): void {
-    this.framework.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
+  warn(text: string): void {
+    this.framework.warn(text);
   }
 
   kill(lease: Lease, gracePeriodMs?: number): void {

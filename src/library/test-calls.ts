@@ -31,8 +31,8 @@ export interface TestConnectOptions extends Pick<ConnectOptions, 'role' | 'onLog
 /** What the client needs of its cluster. */
 export interface VirtualTime extends Clock {
   readonly masters: VirtualMasters;
-  /** Lets time pass until the promise settles, but not while `key` is in `hold`. */
-  wait<T>(promise: Promise<T>, key?: object): Promise<T>;
+  /** Lets time pass until the promise settles, but not while `call` is the key of a `hold`. */
+  wait<T>(promise: Promise<T>, call?: Call): Promise<T>;
   /** Virtual time waits for something that takes real time, at most `realMs` of it. */
   hold(promise: Promise<void>, key: object, realMs: number): void;
   /** Whether the test has set how long a task runs. It answers once. */
@@ -81,9 +81,11 @@ class TestLink implements LeaseLink {
 
   private async execute(call: Call): Promise<void> {
     const { lease } = this;
-    const { timeoutMs, onProgress, onOutput, shape } = call.spec;
+    const { timeoutMs, onOutput, shape } = call.spec;
     const context = {
-      progress: (done: number) => onProgress?.(done),
+      progress(done: number) {
+        lease.received(Frame.PROGRESS, 0, typeof done === 'number' ? Buffer.from(String(done)) : NO_BYTES);
+      },
       get cancelled() {
         return call.isSettled;
       },

@@ -2,8 +2,10 @@
  * `mete/testing`: a cluster in virtual time for unit tests of frameworks. Master and agents are the production cores;
  * executors, tasks and the network are models. An hour of the cluster takes milliseconds, and every run is the same.
  */
+// The fake timers of test runners replace the global ones.
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
+import { MAX_TIMER_MS } from '../base/duration.js';
 import { invalid, MeteError } from '../base/errors.js';
-import { startTimer } from '../base/long-timer.js';
 import { chooseEngine } from '../allocator/native/create-engine.js';
 import type { SchedulerEffect, SchedulerInput } from '../framework/driver/core/events.js';
 import { reduceScheduler } from '../framework/driver/core/reduce-scheduler.js';
@@ -16,6 +18,7 @@ import { Network } from '../sim/cluster/network.js';
 import { type Process, startProcess } from '../sim/cluster/process.js';
 import { type Ending, ENDINGS, behaviorLabels } from '../sim/cluster/task-behavior.js';
 import { createWorld, type World } from '../sim/cluster/world.js';
+import type { Call } from './call.js';
 import { checkNames } from './check-options.js';
 import type { Cluster } from './cluster-types.js';
 import { durationMsOf } from './task-options.js';
@@ -52,7 +55,7 @@ type Condition = () => boolean | Promise<boolean>;
 interface Awaiting {
   readonly untilMs: number;
   readonly fail: (error: unknown) => void;
-  readonly key: object | undefined;
+  readonly call: Call | undefined;
 }
 
 const LATENCY_MS = 1;
@@ -133,6 +136,8 @@ export class TestCluster {
     const time: VirtualTime = {
       masters: this.masters,
       now: () => this.world.nowMs,
+      // Jest fakes `process.nextTick`, too.
+      soon: (act) => void Promise.resolve().then(act),
       after: (ms, act) => {
         let isCancelled = false;
         this.at(Math.max(0, ms), () => {
@@ -141,8 +146,8 @@ export class TestCluster {
         });
         return () => (isCancelled = true);
       },
-      wait: <T>(promise: Promise<T>, key?: object) => new Promise<T>((done, fail) => {
-        const entry = { untilMs: this.world.nowMs + withinMs, fail, key };
+      wait: <T>(promise: Promise<T>, call?: Call) => new Promise<T>((done, fail) => {
+        const entry = { untilMs: this.world.nowMs + withinMs, fail, call };
         this.awaited.add(entry);
         promise.finally(() => this.awaited.delete(entry)).then(done, fail);
         if (!this.isServing) void this.serve();
@@ -155,7 +160,7 @@ export class TestCluster {
 
   private hold(promise: Promise<void>, key: object, realMs: number): void {
     const held = new Promise<void>((done) => {
-      const timer = startTimer(done, realMs);
+      const timer = setTimeout(done, Math.min(realMs, MAX_TIMER_MS));
       void promise.then(() => {
         clearTimeout(timer);
         this.executing.delete(key);
@@ -170,7 +175,7 @@ export class TestCluster {
 
   /** The oldest wait that virtual time can end. */
   private firstAwaited(): Awaiting | undefined {
-    for (const entry of this.awaited) if (!this.executing.has(entry.key)) return entry;
+    for (const entry of this.awaited) if (!this.executing.has(entry.call)) return entry;
     return undefined;
   }
 
@@ -182,7 +187,8 @@ export class TestCluster {
       if (this.advancing > 0) await pause();
       else if (this.defect !== null || this.world.nextMs() > first.untilMs) {
         const hint = 'add agents, or give connect a longer `within`';
-        const detail = { field: 'call', value: 'waiting', reason: 'it did not end in virtual time', hint };
+        const value = first.call?.spec.name ?? 'waiting';
+        const detail = { field: 'call', value, reason: 'it did not end in virtual time', hint };
         this.awaited.delete(first);
         first.fail(this.defect ?? new MeteError('TIMED_OUT', detail));
         await pause();

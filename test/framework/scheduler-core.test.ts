@@ -114,6 +114,16 @@ test('an unreachable or silent master: it tries the next one, with exponential b
   assert.deepEqual(addresses.slice(0, 4), ['m1:1', 'm2:2', 'm1:1', 'm2:2']);
 });
 
+test('attempts that fail for the same reason are one warning', () => {
+  const bench = new Bench().give({ type: 'Started', at: 1000 });
+  const levels = ['refused', 'refused', 'no route', 'no route'].flatMap((reason) => {
+    const logged = bench.give({ type: 'MasterUnreachable', at: bench.nowMs, reason }).of('Log');
+    bench.fire('connect');
+    return logged.map(({ level }) => level);
+  });
+  assert.deepEqual(levels, ['warn', 'debug', 'warn', 'debug']);
+});
+
 test('five missed heartbeats close the connection; any message resets the count', () => {
   const bench = new Bench().subscribe();
   bench.nowMs += 60_000;

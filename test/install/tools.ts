@@ -27,7 +27,14 @@ async function calls(): Promise<string> {
   }
 }`;
 const RESULT = 'b,49,.jpg,hi';
-const TEST = `test('calls', async () => expect(await calls()).toBe('${RESULT}'), 120_000);`;
+const TEST = `import { testCluster } from 'mete/testing';
+test('calls', async () => expect(await calls()).toBe('${RESULT}'), 120_000);
+test('fake timers', async () => {
+  (typeof jest === 'undefined' ? vi : jest).useFakeTimers();
+  const client = await (await testCluster()).connect();
+  expect(await client.run(base, '/a/b')).toBe('b');
+  await client.close();
+}, 120_000);`;
 const SOURCES = { 'words.ts': WORDS, 'memoize.ts': MEMOIZE };
 
 /** Compiles to CommonJS for an old target, for which TypeScript adds its helpers. */

@@ -1,5 +1,7 @@
 /** What a real cluster and a test cluster must agree on. */
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import type { Cluster, RemoteCall } from '../../src/library/cluster-types.js';
@@ -122,7 +124,43 @@ function endTests(kind: string, cluster: () => Cluster): void {
   });
 }
 
+function sourceTests(kind: string, cluster: () => Cluster): void {
+  test(`${kind}: map misses nothing of a source that does not wait for its reader`, async () => {
+    const lines = (): AsyncIterable<string> => createInterface({ input: new PassThrough().end('a\nb\nc\n') });
+    async function* wrapped(source: AsyncIterable<string>): AsyncGenerator<string> {
+      yield* source;
+    }
+    assert.equal((await all(cluster().map((line) => line + 1, lines()))).join(), 'a1,b1,c1');
+    assert.equal((await all(cluster().map((line) => line + 2, wrapped(lines())))).join(), 'a2,b2,c2');
+    const readLater = cluster().map(echo, lines());
+    await cluster().run(square, 1);
+    assert.equal((await all(readLater)).join(), 'a,b,c');
+  });
+
+  test(`${kind}: a stream of items that fails at once rejects its map`, async () => {
+    const items = new PassThrough();
+    const results = all(cluster().map((item) => String(item), items));
+    items.destroy(new Error('no such file'));
+    await assert.rejects(results, /no such file/);
+  });
+
+  test(`${kind}: listeners run in the async context of their caller`, async () => {
+    const user = new AsyncLocalStorage<string>();
+    const talks: RemoteCall<null, void> = (_, call) => {
+      console.log('hello');
+      call.progress(1);
+    };
+    await Promise.all(['ann', 'bob'].map((name) => user.run(name, async () => {
+      const seen: unknown[] = [];
+      const see = (): void => void seen.push(user.getStore());
+      await cluster().run(talks, null, { onOutput: see, onProgress: see });
+      assert.deepEqual(seen, [name, name]);
+    })));
+  });
+}
+
 export function callsSuite(kind: string, cluster: () => Cluster): void {
+  sourceTests(kind, cluster);
   valueTests(kind, cluster);
   endTests(kind, cluster);
 }

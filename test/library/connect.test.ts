@@ -77,6 +77,7 @@ test('exec runs commands with files, and returns output and exit code', async ()
   assert.equal((await cluster.exec(['echo', '$HOME'])).stdout, '$HOME\n');
   await assert.rejects(cluster.exec('true', { files: ['nothing'] }), /files "nothing": it is not a file/);
   for (const command of ['', 'a\0']) await assert.rejects(cluster.exec(command), { code: 'INVALID_ARGUMENT' });
+  await assert.rejects(cluster.exec('rm stdout'), /exited with 0, but its output is missing.*must not remove/);
   await assert.rejects(cluster.exec('sleep 60', { timeout: 100 }), { code: 'TIMED_OUT' });
 });
 
@@ -119,6 +120,14 @@ test('a call that fits on no agent is a warning of the process', async () => {
   assert.equal(await cluster.run(square, 2), 4);
   stop.abort();
   await call;
+});
+
+test('fake timers are a warning', async (t) => {
+  Object.assign(t.mock.method(globalThis, 'setImmediate'), { clock: {} });
+  t.after(() => Reflect.deleteProperty(setImmediate, 'clock'));
+  const warned = once(process, 'warning') as Promise<[Error]>;
+  assert.equal(await cluster.run(square, 2), 4);
+  assert.match((await warned)[0].message, /timers are faked/);
 });
 
 callsSuite('real', () => cluster);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { RemoteCall } from '../../src/library/cluster-types.js';
 import { testCluster } from '../../src/library/testing.js';
 import fc from '../property.js';
 import { callsSuite } from './calls-suite.js';
@@ -176,4 +177,31 @@ test('every call settles with its own result, whatever agents are lost and calls
     // Nothing is left: a call that needs a whole agent runs.
     assert.equal(await (await cluster.connect()).run(square, 2, { cpus: 2, memMb: 368 }), 4);
   }), { numRuns: 15 });
+});
+
+test('a listener of progress that fails, and progress that is no number, are warnings', async () => {
+  const warnings: string[] = [];
+  const onLog = (level: string, text: string): unknown => level === 'warn' && warnings.push(text);
+  const client = await (await testCluster()).connect({ onLog });
+  const reports: RemoteCall<unknown, number> = (done, call) => {
+    call.progress(done as number);
+    return 1;
+  };
+  const onProgress = (): unknown => Promise.reject(new Error('no database'));
+  for (const done of [5, { percent: 5 }]) assert.equal(await client.run(reports, done, { onProgress }), 1);
+  assert.equal(warnings.length, 2);
+  assert.match(warnings[0]!, /onProgress of call "reports" has failed: .*no database/);
+  assert.match(warnings[1]!, /progress of call "reports" is ignored: it is not a number/);
+});
+
+test('fake timers do not stop a test cluster', async (t) => {
+  const never = (): void => undefined;
+  const fakes = (['setTimeout', 'setImmediate', 'queueMicrotask'] as const).map((name) =>
+    t.mock.method(globalThis, name, never));
+  const client = await (await testCluster()).connect({ within: '1m', onLog: never });
+  const stuck = assert.rejects(client.run(square, 1, { cpus: 64 }), /TIMED_OUT: call "square"/);
+  assert.equal(await client.run(square, 3), 9);
+  await stuck;
+  await client.close();
+  for (const fake of fakes) fake.mock.restore();
 });

@@ -80,6 +80,8 @@ export interface SchedulerState {
   backoffMs: number;
   /** Connection attempts since the last subscription. */
   attempts: number;
+  /** Why it is not connected, as last warned of since the last subscription. */
+  warnedReason: string | null;
   lastMessageMs: number;
   subscribedMs: number;
   /** Delay until the next reconciliation. */
@@ -115,6 +117,7 @@ export function createScheduler(config: SchedulerConfig): SchedulerState {
     detectedMaster: null,
     nextMaster: 0,
     backoffMs: resolved.backoffMs,
+    warnedReason: null,
     attempts: 0,
     lastMessageMs: 0,
     subscribedMs: 0,

@@ -72,6 +72,7 @@ export function subscribed(state: SchedulerState, message: MessageOf<'SUBSCRIBED
   state.frameworkId = message.frameworkId;
   state.backoffMs = state.config.backoffMs;
   state.attempts = 0;
+  state.warnedReason = null;
   state.nextMaster = Math.max(0, state.nextMaster - 1); // try this one first after a disconnect
   state.heartbeatMs = (message.heartbeatIntervalSeconds ?? 0) * 1000;
   state.lastMessageMs = state.nowMs;
@@ -110,7 +111,9 @@ export function disconnect(state: SchedulerState, reason: string, effects: Effec
     state.backoffMs = nextBackoffMs(state.backoffMs, state.config.backoffMaxMs);
     effects.push({ type: 'SetTimer', timer: TIMERS.connect, atMs: state.nowMs + pauseMs });
   } else effects.push({ type: 'ClearTimer', timer: TIMERS.connect });
-  effects.push({ type: 'Log', level: 'warn', text: 'not connected to a master', fields: { reason } });
+  const level = reason === state.warnedReason ? 'debug' : 'warn';
+  state.warnedReason = reason;
+  effects.push({ type: 'Log', level, text: 'not connected to a master', fields: { reason } });
   return wasSubscribed ? [{ type: 'DISCONNECTED', reason }] : [];
 }
 

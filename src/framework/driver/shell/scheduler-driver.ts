@@ -5,6 +5,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+// Not the global one, which a test with a virtual cluster may have faked.
+import { setImmediate } from 'node:timers';
 import type { LogFields, LogLevel } from '../../../base/core.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { FiltersMessage } from '../../../protocol/messages/common.js';
