@@ -115,9 +115,7 @@ forEachSetup((setup) => {
     assert.equal(await succeeds('kill', 'huge'), `stopped job ${id}`);
   });
 
-  const skip = setup.name === 'secured' && 'the master does not run a detached module that needs a credential';
-
-  test('the driver of a detached module with a large input starts again when its agent is lost', { skip }, async () => {
+  test('the driver of a detached module with a large input starts again when its agent is lost', async () => {
     const ready = join(ground.directory, 'may-finish');
     writeFileSync(join(ground.directory, 'patient.mjs'), `
       import { existsSync } from 'node:fs';
@@ -137,7 +135,9 @@ forEachSetup((setup) => {
         },
       });`);
     writeFileSync(join(ground.directory, 'large'), randomBytes(300_000));
-    const id = await succeeds('run', '--detach', '--failover-timeout', '1s', './patient.mjs', '--input', 'large');
+    // With a credential, the master runs only modules that have a flag of jobs.
+    const flags = ['--detach', '--failover-timeout', '1s', ...(setup.name === 'secured' ? ['--count', '1'] : [])];
+    const id = await succeeds('run', ...flags, './patient.mjs', '--input', 'large');
     await waitFor('the driver', async () => (await mete('logs', '--stderr', id)).stdout.includes('waiting'));
     const [[, agentId] = []] = await tasksOf(id);
     const { port } = (await cluster.agentViews()).find((view) => view.id === agentId)!;
