@@ -34,6 +34,7 @@ test('output and files are found after many other tasks, and after restarts of m
   const check = async (directory: string): Promise<void> => {
     assert.equal(await mete('logs', 'sweep.1'), 'i1\n');
     assert.equal(await mete('logs', 'once'), 'attached\n');
+    assert.match(await mete('status', 'sweep.1'), /^State +TASK_FINISHED$/m);
     assert.equal(await mete('logs', '-f', 'flaky'), 'second\n');
     assert.equal(await mete('logs', '--previous', 'flaky'), 'first\n');
     assert.equal((await mete('logs', 'sweep')).match(/^i\d+$/gm)?.length, 12);
@@ -43,6 +44,10 @@ test('output and files are found after many other tasks, and after restarts of m
     assert.equal(readFileSync(join(directory, '0/out/a/b'), 'utf8'), 'x\n');
   };
   await check(join(sharedDirectory(ground), 'before'));
+  if (process.platform === 'linux') {
+    const refused = await ground.run(['files', '--master', cluster.master, 'sweep.1', '--download', '/proc/x']);
+    assert.match(refused.stderr, /give a directory that you can write to/);
+  }
   const [agent] = cluster.agents;
   agent!.running.child.kill('SIGKILL');
   await agent!.running.ended;

@@ -66,6 +66,8 @@ forEachSetup((setup) => {
     const refused = await ground.run(['delete', '--master', cluster.master, 'db']);
     assert.match(refused.stderr, /it has volumes; add --volumes/);
     assert.match(await mete('delete', '--volumes', 'db'), /^deleted the volume of db\.0\ndeleted job db$/m);
+    const unknown = await ground.run(['wait', '--master', cluster.master, 'db']);
+    assert.equal(unknown.stderr, 'mete: NOT_FOUND: job "db": there is no such job; mete jobs lists them\n');
     await deploy('3');
     assert.equal(redis('incr', 'visits'), '1', 'the disk was released, and the volume is new');
     await mete('delete', '--volumes', 'db');

@@ -44,3 +44,18 @@ test('after a failover, mete jobs says why a job that runs is STARTING', async (
   state = 'RUNNING';
   assert.equal((await meteIn({}, 'jobs', '--master', master)).err, '');
 });
+
+test('on a terminal, mete jobs shows active jobs, services, and the last ten that have ended', async (t) => {
+  const now = Date.now() / 1000;
+  const common = { role: '*', count: 1, running: 0, succeeded: 1, schedule: null, next_run: null, message: '' };
+  const job = (name: string, state: string, age: number, service = false): object =>
+    ({ ...common, name, state, service, created: 1, changed: now - age, ended: now - age });
+  const ended = Array.from({ length: 11 }, (_, i) => job(`done${i}`, 'SUCCEEDED', 60 * i));
+  const jobs = [job('old', 'FAILED', 90_000), ...ended, job('web', 'STOPPED', 90_000, true), job('busy', 'RUNNING', 0)];
+  const master = await masterWith(t, () => ({ jobs }));
+  const { out, err } = await meteIn({ columns: 120 }, 'jobs', '--master', master);
+  const isShown = (name: string): boolean => out.includes(`\n${name} `);
+  assert.deepEqual(['busy', 'web', 'done9', 'done10', 'old'].map(isShown), [true, true, true, false, false]);
+  assert.match(err, /2 more ended earlier/);
+  assert.match((await meteIn({ columns: 120 }, 'jobs', '--all', '--master', master)).out, /^old /m);
+});

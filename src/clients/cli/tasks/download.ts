@@ -1,12 +1,19 @@
 /** `mete files --download`: copies files and directories from the sandboxes of tasks to this machine. */
-import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
 import type { AgentFiles } from './agent-files.js';
 
+/** Node's recursive mkdir never returns where an existing parent answers ENOENT, as /proc does. */
+function makeDirectories(path: string): void {
+  if (existsSync(path)) return;
+  if (dirname(path) !== path) makeDirectories(dirname(path));
+  mkdirSync(path);
+}
+
 /** A file that cannot be read completely is removed. */
 async function copyFile(files: AgentFiles, from: string, to: string, isExecutable: boolean): Promise<void> {
-  mkdirSync(dirname(to), { recursive: true });
+  makeDirectories(dirname(to));
   // An existing link is replaced, not followed.
   rmSync(to, { force: true });
   const file = openSync(to, 'wx', isExecutable ? 0o777 : 0o666);
@@ -33,7 +40,7 @@ async function copyDirectory(files: AgentFiles, from: string, to: string, above:
   const entries = ((await files.list(from)) ?? []).map((entry) => ({ ...entry, path: posix.basename(entry.path) }));
   const listing = JSON.stringify(entries);
   if (above.includes(listing)) return 0;
-  mkdirSync(to, { recursive: true });
+  makeDirectories(to);
   let count = 0;
   for (const { path: name, mode } of entries) {
     if (['', '.', '..'].includes(name) || (process.platform === 'win32' && /[\\:]/.test(name))) continue;

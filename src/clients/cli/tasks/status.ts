@@ -8,17 +8,34 @@ import type { AgentJson, FrameworkJson, TaskJson } from '../../../protocol/maste
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { showJob } from '../jobs/managed/show.js';
+import { readingOnce } from '../lookup/find-object.js';
 import { currentTask, isSingleRun, jobInsteadOfTask } from '../lookup/job-tasks.js';
+import { listObjects } from '../lookup/list-objects.js';
 import { type ClusterObject, networksOf } from '../lookup/records.js';
 import type { MasterClient } from '../master-client.js';
 import { ageText, clockText, factLines, timeText } from '../object-text.js';
 import { printTable } from '../table.js';
 import { showCluster } from './cluster-status.js';
 import { findRun } from './find-run.js';
+import { runsCalled } from './task-runs.js';
 import { FAILED, searchTasks, taskTable } from './task-table.js';
 
 export interface StatusFlags extends ClientFlags {
   readonly json?: boolean;
+}
+
+const KINDS = ['task', 'framework', 'agent'] as const;
+type Shown = ClusterObject<(typeof KINDS)[number]>;
+
+/** A task of exactly this name in the history wins over objects in memory whose ids only contain the text. */
+async function findShown(client: MasterClient, text: string, context: CommandContext): Promise<Shown> {
+  const request = readingOnce(client);
+  const { objects } = await listObjects(request, KINDS, text);
+  const isKnown = text === '' || objects.some(({ id, name }) => id === text || name === text);
+  const [task] = isKnown ? [] : await runsCalled({ request, context, maxIndices: 1 }, text);
+  if (task === undefined || ![task.id, task.name].includes(text)) return findRun(request, KINDS, text, context);
+  // The history has no changes of state.
+  return { kind: 'task', id: task.id, name: task.name, isActive: false, record: { ...task, statuses: [] } };
 }
 
 function imageOf({ container }: TaskJson): string | undefined {
@@ -130,7 +147,7 @@ export async function showStatus(
   const job = await jobInsteadOfTask(request, text);
   const task = job !== null && isSingleRun(job) ? await currentTask(request, job) : undefined;
   if (job !== null && task === undefined) return showJob(job.name, flags, context);
-  const object = await findRun(request, ['task', 'framework', 'agent'], task?.id ?? text, context);
+  const object = await findShown(request, task?.id ?? text, context);
   if (flags.json === true) context.out(JSON.stringify({ kind: object.kind, ...object.record }, null, 2));
   else context.out(await statusOf(object, request, context));
 }

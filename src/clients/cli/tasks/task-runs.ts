@@ -120,7 +120,7 @@ function startOf({ statuses }: TaskJson): number {
 /**
  * The tasks with exactly this id or name, active and later ones first; or else those of a forgotten job with this name.
  */
-async function runsCalled(lookup: Lookup, text: string): Promise<TaskJson[]> {
+export async function runsCalled(lookup: Lookup, text: string): Promise<TaskJson[]> {
   const { objects } = await listObjects(lookup.request, ['task'], text);
   const live = objects.flatMap((object) =>
     (object.kind === 'task' && [object.id, object.name].includes(text) ? [object.record] : []));

@@ -104,7 +104,7 @@ async function destroyVolume(request: MasterClient, volume: VolumeView): Promise
 
 function volumeForbidden(name: string): MeteError {
   const reason = 'it is stopped, but you may not delete its volumes (ACLs destroy_volumes and unreserve_resources)';
-  const hint = `ask the user who submitted it, or use --keep-volumes; mete restart ${name} resumes it`;
+  const hint = `use --keep-volumes, or ask the user who submitted it to delete it or to run mete restart ${name}`;
   return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
 }
 

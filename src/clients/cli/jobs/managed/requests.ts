@@ -14,9 +14,18 @@ function pathOf(name: string): string {
   return `/jobs/${encodeURIComponent(name)}`;
 }
 
+/** A master that runs no jobs responds with 404, too; that error stays as it is. */
+function failFor(name: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND' || !/there is no /.test(error.reason)) throw error;
+    const reason = 'there is no such job';
+    throw new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint: 'mete jobs lists them' });
+  };
+}
+
 /** Throws MeteError NOT_FOUND, and those of the client. */
 export async function readJob(request: MasterClient, name: string, limit = 0): Promise<JobView> {
-  return (await request(`${pathOf(name)}?limit=${limit}`)) as JobView;
+  return (await request(`${pathOf(name)}?limit=${limit}`).catch(failFor(name))) as JobView;
 }
 
 /** Null if there is no job of this name. */
@@ -41,7 +50,7 @@ export async function changeJob(
   verb: string,
   body: object = {},
 ): Promise<JobSummary> {
-  return (await request(`${pathOf(name)}/${verb}`, body)) as JobSummary;
+  return (await request(`${pathOf(name)}/${verb}`, body).catch(failFor(name))) as JobSummary;
 }
 
 /**
