@@ -14,7 +14,7 @@ import { ROOT } from './lib/process.mjs';
 /** Other files have tests that read /proc themselves, or need `ps`, which on Linux does not work without it. */
 const TESTS = [
   'platform/system/', 'platform/http/files', 'platform/storage/process-lock', 'agent/shell/runtime-dir',
-  'agent/executor/host/', 'e2e/first-session',
+  'agent/executor/host/', 'e2e/tutorials', 'e2e/jobs.test',
 ];
 /** As /var/folders/ab/0123456789abcdefghijklmnopqrst/T. */
 const TMPDIR_LENGTH = 48;
