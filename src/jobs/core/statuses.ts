@@ -148,7 +148,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     return;
   }
   const chosen = Object.entries(address?.ports ?? {}).filter(([name]) => spec.hostPorts?.[name] === undefined);
-  instance.failedPort = isPortTaken ? 0 : Math.max(0, ...chosen.map(([, port]) => port));
+  instance.failedPort = isPortTaken ? 0 : Math.max(0, ...chosen.map(([, number]) => number));
   if (runningMs !== null && state.nowMs - runningMs >= RECOVERED_MS) instance.failures = 0;
   const restart = restartOf(spec);
   if (end === 'failed' || (end === 'finished' && restart === 'always')) instance.failures++;
