@@ -38,7 +38,8 @@ export function refusedConnection(remote: string, reason: string): AuditEntry {
 }
 
 /** Names of fields whose values may be secret, or contain secrets. */
-const HIDDEN = /secret|environment|password|credential|token|command|labels|parameters|^(?:env|args|files|notify)$/i;
+const HIDDEN =
+  /secret|environment|password|credential|token|command|labels|parameters|^(?:env|args|script|files|notify)$/i;
 
 const MAX_LENGTH = 2000;
 

@@ -81,7 +81,7 @@ const CALLS = [
 export function randomCall(random: Random, name: Name): JobCall {
   const type = random.pick(CALLS);
   if (type === 'CREATE' || type === 'APPLY') return { type, spec: randomSpec(random, name) };
-  if (type === 'CANCEL') return { type, name, first: random.whole(0, 1), last: random.whole(1, 2) };
+  if (type === 'CANCEL') return { type, name, indices: [0, 1, 2].slice(random.whole(0, 1), random.whole(2, 3)) };
   return type === 'SCALE' ? { type, name, count: random.whole(0, 7) } : { type, name };
 }
 

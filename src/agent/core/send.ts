@@ -1,6 +1,7 @@
 /** Helpers for common effects. */
 import type { LogFields, LogLevel } from '../../base/core.js';
 import type { AgentCall, ExecutorEvent } from '../../protocol/messages/messages.js';
+import { warningIn } from '../../protocol/messages/task-signals.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 import type { Effects } from './events.js';
 import { agentIdOf, type AgentState, type Executor, type ExecutorDeadline, type Task, TIMERS } from './state.js';
@@ -32,7 +33,8 @@ export function sendToExecutor(executor: Executor, message: ExecutorEvent, effec
 export function sendKill(task: Task, effects: Effects): void {
   const killPolicy = task.kill?.policy;
   const policy = killPolicy === undefined ? {} : { killPolicy };
-  sendToExecutor(task.executor, { type: 'EXECUTOR_KILL', taskId: task.id, ...policy }, effects);
+  const why = task.preemption !== undefined && warningIn(task.info.labels) !== null ? { preempted: true } : {};
+  sendToExecutor(task.executor, { type: 'EXECUTOR_KILL', taskId: task.id, ...policy, ...why }, effects);
 }
 
 /** Notifies the master that an executor has exited, or that an expected one was never started (status -1). */

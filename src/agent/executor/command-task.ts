@@ -7,12 +7,15 @@ import { startTimer } from '../../base/long-timer.js';
 import { atMost } from '../../base/wait.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
 import { readListening } from '../../containers/processes/listening-ports.js';
-import { TASK_VARIABLE } from '../../containers/processes/members.js';
+import { signal as signalProcess, TASK_VARIABLE } from '../../containers/processes/members.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
 import { describeWaitStatus, isSuccess } from '../../containers/launch/wait-status.js';
 import { type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS } from '../../containers/launch/launcher.js';
+import { readProcessTable } from '../../containers/processes/proc.js';
 import { exclusivePortsOf, takenPortText } from '../../protocol/messages/ports-label.js';
+import { STEP_VARIABLE, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
+import { setupFailureOf } from './setup-failure.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 import type { TaskReport } from './updates.js';
 
@@ -68,7 +71,17 @@ function checkPortsAreFree(info: TaskInfo): void {
   if (taken !== undefined) throw new Error(takenPortText(taken));
 }
 
+/** Steps may have been started beside the command, by `mete exec`. They inherit the variable of its task. */
+function signalSteps({ environment }: Launch, name: NodeJS.Signals): void {
+  const { processes, wasStartedWith, variableOf } = readProcessTable();
+  const mark = `${TASK_VARIABLE}=${environment[TASK_VARIABLE]}`;
+  for (const { pid } of processes) {
+    if (wasStartedWith(pid, mark) && variableOf(pid, STEP_VARIABLE) !== null) signalProcess(pid, name);
+  }
+}
+
 class CommandTask implements TaskHandle {
+  private launch: Launch | null = null;
   private process: LaunchedProcess | null = null;
   private killAtMs: number | null = null;
   private timer: NodeJS.Timeout | null = null;
@@ -88,16 +101,17 @@ class CommandTask implements TaskHandle {
       context.failed?.();
       throw error;
     });
+    this.launch = launch;
     context.started(process);
     const { networkInfos = [], healthCheck } = process;
     const { launcher, containerId } = context;
     const place = { launch, launcher, networkInfos, healthCheck };
     events.running(containerId === undefined ? place : { ...place, containerId });
-    await this.follow(process);
+    await this.follow(process, launch);
   }
 
   /** Follows the command until no process of it is left. */
-  async follow(process: LaunchedProcess): Promise<void> {
+  private async follow(process: LaunchedProcess, { directory }: Launch): Promise<void> {
     this.process = process;
     if (this.killAtMs !== null) {
       process.signal('SIGTERM');
@@ -109,7 +123,15 @@ class CommandTask implements TaskHandle {
     this.process = null;
     if (this.timer !== null) clearTimeout(this.timer);
     this.context.ended(process);
-    this.events.ended(reportOf(status, await process.exceeded?.(), process.missingOutput?.()));
+    const report = reportOf(status, await process.exceeded?.(), process.missingOutput?.());
+    this.events.ended(setupFailureOf(status, directory) ?? report);
+  }
+
+  signal({ signal, target }: TaskSignal): void {
+    const { process, launch } = this;
+    if (process === null || launch === null) return;
+    if (target === 'steps') signalSteps(launch, `SIG${signal}`);
+    else process.signal(`SIG${signal}`, target === 'all' ? 'members' : 'process');
   }
 
   kill(graceMs: number): void {

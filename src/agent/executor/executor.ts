@@ -8,16 +8,19 @@
  * has ended and the agent has acknowledged all updates. Facts: `default_executor.cpp`, which gives the other tasks
  * three seconds regardless of their kill policy.
  */
-import { printDuration } from '../../base/duration.js';
 import { startTimer } from '../../base/long-timer.js';
 import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/messages/messages.js';
-import type { ContainerId } from '../../protocol/schema/schema.js';
+import { signalIn, warningIn } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
+import {
+  containerStatusOf, endOverdue, finalReport, graceOf, type Group, KILL_GRACE_MS, type RunningTask, stopWatching,
+} from './running-task.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 import { createUpdates, type TaskReport, type Updates } from './updates.js';
 import type { ExecutorEnvironment } from './environment.js';
 import type { ProbePlace } from './probe.js';
-import { type CheckStatus, noCheckStatus, type TaskWatch, watchTask } from './task-watch.js';
+import { noCheckStatus, watchTask } from './task-watch.js';
+import { noticeMs, warningDelayMs } from './warning.js';
 
 export interface ExecutorOptions {
   readonly environment: ExecutorEnvironment;
@@ -43,48 +46,12 @@ export interface Executor {
   readonly close: () => void;
 }
 
-/** Default grace period between SIGTERM and SIGKILL. */
-const KILL_GRACE_MS = 3000;
 /** Part of the shutdown grace period reserved for the last updates. */
 const SHUTDOWN_MARGIN_MS = 1000;
 /** How long a terminating executor waits for the acknowledgement of its last updates. */
 const LAST_ACKNOWLEDGEMENTS_MS = 1000;
 /** The same for the default executor: as long as a restarted agent may need. */
 const DEFAULT_LAST_ACKNOWLEDGEMENTS_MS = 60_000;
-
-/** A task group: if one task fails, all are killed. */
-interface Group {
-  readonly tasks: RunningTask[];
-  /** A task failed or was killed. */
-  broken: boolean;
-}
-
-interface RunningTask {
-  readonly info: TaskInfo;
-  /** Null for a single task. */
-  readonly group: Group | null;
-  handle: TaskHandle | null;
-  killed: boolean;
-  timedOut: boolean;
-  timer: NodeJS.Timeout | null;
-  /** The running checks. */
-  watch: TaskWatch | null;
-  healthy: boolean | undefined;
-  checkStatus: CheckStatus | undefined;
-  /** What only the executor knows of its container. */
-  containerStatus: NonNullable<TaskReport['containerStatus']>;
-  /** Why the executor has ended it, as a sentence; '' if its framework has asked for that. */
-  cause: string;
-  /** It was killed by its health check. */
-  unhealthy: boolean;
-}
-
-function containerStatusOf({ containerId, networkInfos = [] }: ProbePlace): RunningTask['containerStatus'] {
-  return {
-    ...(containerId === undefined ? {} : { containerId: containerId as ContainerId }),
-    ...(networkInfos.length === 0 ? {} : { networkInfos }),
-  };
-}
 
 export function createExecutor(options: ExecutorOptions): Executor {
   return new TaskExecutor(options);
@@ -143,7 +110,7 @@ class TaskExecutor implements Executor {
   };
 
   readonly event = (event: ExecutorEvent): void => {
-    const { environment, log } = this.options;
+    const { environment } = this.options;
     switch (event.type) {
       case 'EXECUTOR_SUBSCRIBED':
         // Not before: another program may listen at the former address of the agent.
@@ -168,7 +135,7 @@ class TaskExecutor implements Executor {
       case 'EXECUTOR_ERROR':
         return this.shutdown(`error from the agent: ${event.message}`, environment.shutdownGracePeriodMs, 1);
       case 'FRAMEWORK_MESSAGE':
-        return log('ignored a framework message: not supported by this executor');
+        return this.signal(event.data);
     }
   };
 
@@ -210,8 +177,9 @@ class TaskExecutor implements Executor {
     }
     this.updates.launched(info);
     const flags = { killed: false, timedOut: false, unhealthy: false, cause: '' };
+    const timers = { timer: null, warningTimer: undefined };
     const checks = { watch: null, healthy: undefined, checkStatus: noCheckStatus(info), containerStatus: {} };
-    const task: RunningTask = { info, group, handle: null, timer: null, ...flags, ...checks };
+    const task: RunningTask = { info, group, handle: null, ...timers, ...flags, ...checks };
     this.tasks.set(info.taskId, task);
     group?.tasks.push(task);
     return task;
@@ -229,6 +197,10 @@ class TaskExecutor implements Executor {
       task.timer = startTimer(() => endOverdue(task, limitMs), Math.ceil(leftMs));
     };
     limitTime(0);
+    const warning = limitMs === undefined ? null : warningIn(info.labels);
+    if (warning !== null && limitMs !== undefined) {
+      task.warningTimer = startTimer(() => task.handle?.signal?.(warning), warningDelayMs(warning, limitMs));
+    }
     task.handle = this.options.startTask(info, this.alone, {
       running: (place) => {
         if (place === undefined) return this.sendUpdate(info.taskId, { state: 'TASK_RUNNING' });
@@ -279,8 +251,7 @@ class TaskExecutor implements Executor {
     const { taskId } = task.info;
     if (this.tasks.get(taskId) !== task) return;
     this.tasks.delete(taskId);
-    task.watch?.end();
-    if (task.timer !== null) clearTimeout(task.timer);
+    stopWatching(task);
     const judged = finalReport(task, report);
     this.sendUpdate(taskId, judged);
     if (task.group !== null && judged.state !== 'TASK_FINISHED') this.killGroup(task.group);
@@ -309,17 +280,34 @@ class TaskExecutor implements Executor {
       this.options.log(`cannot kill unknown task ${event.taskId}`);
       return;
     }
-    this.kill(task, event.killPolicy?.gracePeriodMs ?? graceOf(task));
+    const graceMs = event.killPolicy?.gracePeriodMs ?? graceOf(task);
+    const warning = event.preempted === true ? warningIn(task.info.labels) : null;
+    if (warning === null) return this.kill(task, graceMs);
+    if (task.killed) return;
+    this.noteKill(task, '');
+    task.handle?.signal?.(warning);
+    const delayMs = noticeMs(warning, graceMs, graceOf(task));
+    task.warningTimer = startTimer(() => task.handle?.kill(graceMs - delayMs), delayMs);
   }
 
   private kill(task: RunningTask, graceMs: number, cause = ''): void {
-    if (!task.killed) {
-      task.killed = true;
-      task.cause ||= cause;
-      task.watch?.end();
-      if (this.supportsTaskKilling) this.sendUpdate(task.info.taskId, { state: 'TASK_KILLING' });
-    }
+    if (!task.killed) this.noteKill(task, cause);
     task.handle?.kill(graceMs);
+  }
+
+  private noteKill(task: RunningTask, cause: string): void {
+    task.killed = true;
+    task.cause ||= cause;
+    task.watch?.end();
+    clearTimeout(task.warningTimer);
+    if (this.supportsTaskKilling) this.sendUpdate(task.info.taskId, { state: 'TASK_KILLING' });
+  }
+
+  /** The only framework message that this executor knows is a signal for its command. */
+  private signal(data: Uint8Array): void {
+    const signal = this.alone ? signalIn(new TextDecoder().decode(data.subarray(0, 100))) : null;
+    if (signal === null) this.options.log('ignored a framework message: not supported by this executor');
+    else for (const { handle } of this.tasks.values()) handle?.signal?.(signal);
   }
 
   /** Exits if all tasks have ended and all updates are acknowledged. */
@@ -348,10 +336,7 @@ class TaskExecutor implements Executor {
   }
 
   readonly close = (): void => {
-    for (const { watch, timer } of this.tasks.values()) {
-      watch?.end();
-      if (timer !== null) clearTimeout(timer);
-    }
+    for (const task of this.tasks.values()) stopWatching(task);
     this.tasks.clear();
     this.leave(0);
   };
@@ -373,25 +358,4 @@ class TaskExecutor implements Executor {
     if (this.recoveryTimer !== null) clearTimeout(this.recoveryTimer);
     this.recoveryTimer = null;
   }
-}
-
-function graceOf({ info }: RunningTask): number {
-  return info.killPolicy?.gracePeriodMs ?? KILL_GRACE_MS;
-}
-
-function endOverdue(task: RunningTask, limitMs: number): void {
-  if (task.killed) return;
-  task.timedOut = true;
-  task.cause = `It exceeded its time limit of ${printDuration(limitMs)}.`;
-  task.watch?.end();
-  task.handle?.kill(graceOf(task));
-}
-
-/** Adjusts a report: the reason for a kill takes precedence over the exit status. */
-function finalReport(task: RunningTask, report: TaskReport): TaskReport {
-  if (!task.killed && !task.timedOut) return report;
-  const { reason: _reason, ...rest } = report;
-  const ended = task.cause === '' ? rest : { ...rest, message: `${task.cause} ${report.message ?? ''}`.trimEnd() };
-  if (task.timedOut) return { ...ended, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
-  return { ...ended, state: 'TASK_KILLED', ...(task.unhealthy ? { healthy: false } : {}) };
 }

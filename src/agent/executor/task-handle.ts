@@ -1,4 +1,5 @@
 /** The interface between the executor and its tasks. */
+import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { ProbePlace } from './probe.js';
 import type { TaskReport } from './updates.js';
 
@@ -15,4 +16,6 @@ export interface TaskHandle {
    * The report only says how the task ended; the caller knows that it was killed.
    */
   kill(graceMs: number): void;
+  /** Only commands take signals, and only while they run. */
+  signal?(signal: TaskSignal): void;
 }

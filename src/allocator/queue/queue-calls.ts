@@ -54,6 +54,11 @@ export class QueueCalls {
     return null;
   }
 
+  /** What the services on an agent use of a resource, in thousandths. */
+  usedByServices(agentId: string, name: string): number {
+    return this.state.plan.queues.services.get(agentId)?.get(name) ?? 0;
+  }
+
   taskEnded(name: ClientName, taskName: string, agentId: string): void {
     const record = this.find(name)?.byId.get(requestOfTask(taskName));
     if (record !== undefined) noteTaskEnd(this.state, record, agentId);

@@ -70,6 +70,17 @@ export function resultOf(job: Job): boolean | null {
   return failed === 0 && (stopped !== true || (succeeded > 0 && succeeded >= countOf(spec)));
 }
 
+/** Whether all instances of a job have begun to run. */
+function hasStarted({ counts, instances, isHeld }: Job): boolean {
+  const { running, succeeded, failed } = counts;
+  return !isHeld && instances.size > 0 && running + succeeded + failed === instances.size;
+}
+
+/** The result of a predecessor for a follower with this description. `started` is met before the end. */
+function resultFor({ after = {} }: JobSpec, job: Job): boolean | null {
+  return resultOf(job) ?? (after[job.stored.spec.name] === 'started' && hasStarted(job) ? true : null);
+}
+
 /** Names are user input, so inherited properties such as `constructor` do not count. */
 export function inputOf(inputs: Inputs | undefined, name: string): Input | undefined {
   return inputs !== undefined && Object.hasOwn(inputs, name) ? inputs[name] : undefined;
@@ -87,7 +98,7 @@ export function inputsFor(
   for (const name of predecessorsOf(spec)) {
     const other = state.jobs.get(name);
     const input = inputOf(known, name);
-    const succeeded = other === undefined ? (input?.succeeded ?? null) : resultOf(other);
+    const succeeded = other === undefined ? (input?.succeeded ?? null) : resultFor(spec, other);
     if (succeeded !== null) inputs[name] = { succeeded, used: keepsUsed && input?.used === true };
   }
   return inputs;
@@ -100,17 +111,19 @@ export function allUsed(inputs: Inputs): Inputs {
 /** Copies the result of a job to the followers that wait for one, and returns them. */
 export function passResult(state: ControllerState, job: Job): Job[] {
   const { name } = job.stored.spec;
-  const succeeded = resultOf(job);
-  if (succeeded === null) return [];
-  const waiting = followersOf(state, job).filter(({ stored }) => inputOf(stored.inputs, name) === undefined);
-  for (const follower of waiting) {
-    amend(state, follower, { inputs: { ...follower.stored.inputs, [name]: { succeeded, used: false } } });
+  const informed: Job[] = [];
+  for (const follower of resultOf(job) === null && !hasStarted(job) ? [] : followersOf(state, job)) {
+    const { inputs } = follower.stored;
+    const succeeded = inputOf(inputs, name) === undefined ? resultFor(latestSpecOf(follower), job) : null;
+    if (succeeded === null) continue;
+    amend(state, follower, { inputs: { ...inputs, [name]: { succeeded, used: false } } });
+    informed.push(follower);
   }
-  return waiting;
+  return informed;
 }
 
 function isMet(condition: Condition, { succeeded }: Input): boolean {
-  return condition === 'ended' || (condition === 'succeeded') === succeeded;
+  return condition === 'ended' || condition === 'started' || (condition === 'succeeded') === succeeded;
 }
 
 /** The predecessor whose next result a follower needs: a set is new if each recurring predecessor has a new result. */

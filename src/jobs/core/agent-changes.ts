@@ -11,8 +11,14 @@ import { checkVolumes } from './volumes.js';
 
 export function agentsChanged(state: ControllerState, list: AgentList, effects: ControllerEffects): void {
   state.agents = list.agents;
+  for (const [id, { hostname }] of list.agents) state.hostnames.set(id, hostname);
   killUnknownTasks(state, list, effects);
   for (const job of state.jobs.values()) {
+    if (job.stored.spec.exclusive === true && job.ready.size > 0) {
+      // It could not use the offers of agents whose size it did not know.
+      job.placement.excluded.clear();
+      state.changedDemand.add(job);
+    }
     if (job.stored.volumes !== undefined) checkVolumes(state, job, list);
     if (job.stored.spec.everyAgent !== true) continue;
     startIfDue(state, job, effects);

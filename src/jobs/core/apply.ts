@@ -7,9 +7,10 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { inputOf, isRecurring, predecessorsOf } from './after.js';
 import { changedFields } from './changed-fields.js';
 import {
-  conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission,
+  conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission, UNNAMED,
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
+import { nextName } from './numbers.js';
 import { isService } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule, runIfDue } from './schedule.js';
@@ -19,7 +20,8 @@ import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
 /** Fields that running instances need not be replaced for. */
 const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'count', 'priority', 'parallelism', 'unreachable', 'update', 'shutdownDelay', 'notify', 'retries',
+  'count', 'priority', 'parallelism', 'unreachable', 'update', 'shutdownDelay', 'notify', 'retries', 'hold',
+  'notBefore', 'requeue',
 ]);
 
 /**
@@ -35,11 +37,18 @@ interface Plan {
   readonly hasCount: boolean;
   /** The job is stopped afterwards. */
   readonly isStopped: boolean;
+  readonly key?: string | undefined;
 }
 
 /** Returns what the call does to each job, predecessors first. */
 export function submit(state: ControllerState, call: Submission, effects: ControllerEffects): AppliedJob[] | Refusal {
-  const specs = inOrder(state, call.type === 'APPLY_ALL' ? call.specs : [call.spec]);
+  const key = call.type === 'CREATE' ? call.key : undefined;
+  const { spec: former, stopped = false } = (key === undefined ? undefined : state.byKey.get(key))?.stored ?? {};
+  if (former !== undefined) {
+    return [describe(state, { step: 'none', spec: former, hasCount: false, isStopped: stopped })];
+  }
+  const named = (spec: JobSpec): JobSpec => spec.name === UNNAMED ? { ...spec, name: nextName(state.numbering) } : spec;
+  const specs = inOrder(state, call.type === 'APPLY_ALL' ? call.specs : [named(call.spec)]);
   if ('status' in specs) return specs;
   // A change must not drop a run that is due.
   for (const job of specs.flatMap(({ name }) => state.jobs.get(name) ?? [])) runIfDue(state, job, effects);
@@ -47,7 +56,7 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   for (const spec of specs) {
     const plan = planFor(state, call, spec);
     if ('status' in plan) return plan;
-    plans.push(plan);
+    plans.push({ ...plan, key });
   }
   const applied = plans.map((plan) => describe(state, plan));
   if (isDryRun(call)) return applied;
@@ -104,7 +113,7 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
   if ((expectedVersion(call, name) ?? version) !== version) {
     return conflict(`job ${name} has changed in the meantime; apply the file again`);
   }
-  const hasCount = given.count !== undefined || given.everyAgent === true;
+  const hasCount = (given.count ?? given.indices) !== undefined || given.everyAgent === true;
   const created: Plan = { step: 'create', spec: given, hasCount, isStopped: suspend === true };
   if (job === undefined) return created;
   const before = latestSpecOf(job);
@@ -168,7 +177,7 @@ function describe(state: ControllerState, { step, spec, isStopped }: Plan): Appl
 function carryOut(state: ControllerState, plan: Plan, effects: ControllerEffects): void {
   const { step, spec, hasCount, isStopped } = plan;
   let job = state.jobs.get(spec.name);
-  if (job === undefined || step === 'create') job = createJob(state, spec, effects);
+  if (job === undefined || step === 'create') job = createJob(state, spec, effects, plan.key);
   else if (step === 'rerun') job = recreateJob(state, job, spec, effects);
   else if (step === 'adjust') adjust(state, job, spec, effects);
   else if (step === 'redescribe') redescribe(state, job, spec, effects);

@@ -5,27 +5,25 @@ import { countFault } from './check-job.js';
 import {
   type Change, conflict, type ControllerEffects, isDryRun, isSubmission, type JobCalled, namesOf, type Refusal,
 } from './events.js';
-import { stopTask } from './health.js';
+import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
 import { countOf, isService } from './policies.js';
-import { announceRun } from './runs.js';
 import { changeRun, runIfDue, startRun } from './schedule.js';
 import {
-  amend, type ControllerState, forgetTask, hasTasks, isBetweenRuns, isIdle, isOver, isStartable, type Job, lastRunOf,
-  latestSpecOf, mayRun, setCancelled, setPhase,
+  amend, type ControllerState, hasTasks, isBetweenRuns, isIdle, isOver, type Job, lastRunOf, latestSpecOf,
 } from './state.js';
-import { continueUpdateSoon, matchCount, rollBack, startUpdate } from './update.js';
+import { continueUpdateSoon, rollBack, startUpdate } from './update.js';
 import { changeSpec, isCompatible, previousOf } from './versions.js';
 
 export function handleCall(state: ControllerState, event: JobCalled, effects: ControllerEffects): void {
   const { request, call, credential } = event;
-  const names = namesOf(call);
-  const name = names[0] ?? '';
   const outcome = isSubmission(call) ? submit(state, call, effects) : (change(state, call, effects) ?? []);
   if ('status' in outcome) {
-    effects.push({ type: 'AnswerJobCall', request, name, ...outcome, applied: [] });
+    effects.push({ type: 'AnswerJobCall', request, name: namesOf(call)[0] ?? '', ...outcome, applied: [] });
     return;
   }
+  const names = call.type === 'CREATE' ? outcome.map((applied) => applied.name) : namesOf(call);
+  const name = names[0] ?? '';
   const isSigned = isSubmission(call) ? !isDryRun(call) : credential !== undefined;
   for (const job of isSigned ? names.flatMap((each) => state.jobs.get(each) ?? []) : []) {
     if (job.stored.credential !== credential) amend(state, job, { credential });
@@ -42,10 +40,19 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
     case 'SCALE':
       return scale(state, job, call.count, effects);
     case 'STOP':
-      if (job.stored.stopped !== true) stopJob(state, job);
+      if (job.stored.stopped !== true && !(call.ifActive === true && isOver(job))) stopJob(state, job);
       return null;
     case 'CANCEL':
-      return cancel(state, job, call.first, call.last);
+      return cancel(state, job, call.indices);
+    case 'HOLD':
+    case 'RELEASE':
+      return setHold(state, job, call.type === 'HOLD', effects);
+    case 'REQUEUE':
+      if (job.stored.stopped !== true) return requeue(state, job, call.indices);
+      if (call.indices === undefined) return restart(state, job, effects);
+      return conflict(`job ${call.name} is stopped; requeue all of it, or continue it with mete retry ${call.name}`);
+    case 'SIGNAL':
+      return sendSignal(state, job, call, effects);
     case 'RESTART':
       return restart(state, job, effects);
     case 'RETRY':
@@ -60,6 +67,7 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
 function scale(state: ControllerState, job: Job, count: number, effects: ControllerEffects): Refusal | null {
   const spec = { ...latestSpecOf(job), count };
   if (spec.everyAgent === true) return conflict(`job ${spec.name} runs on every agent; change its constraints instead`);
+  if (spec.indices !== undefined) return conflict(`job ${spec.name} has a set of indices; change that instead`);
   const fault = countFault(spec);
   if (fault !== null) return { status: 400, message: `count ${count}: ${fault.reason}; ${fault.hint}` };
   adjust(state, job, spec, effects);
@@ -67,21 +75,11 @@ function scale(state: ControllerState, job: Job, count: number, effects: Control
   return null;
 }
 
-/** Ends some indices for good. They count as failed, so `mete retry` runs them again. */
-function cancel(state: ControllerState, job: Job, first: number, last: number): Refusal | null {
-  const { spec } = job.stored;
-  const { name } = spec;
-  if (isService(spec)) return conflict(`job ${name} is a service; mete kill ${name}.${first} replaces an instance`);
-  if (last >= countOf(spec)) return { status: 400, message: `job ${name} has only the indices below ${countOf(spec)}` };
-  if (job.instances.size === 0) return conflict(`job ${name} has not started; mete stop ${name} stops all of it`);
-  changeSpec(state, job, spec);
-  for (let index = first; index <= last; index++) {
-    const instance = job.instances.get(index);
-    if (instance === undefined || instance.phase === 'succeeded' || instance.phase === 'failed') continue;
-    instance.isCancelled = true;
-    if (mayRun(instance)) stopTask(state, instance);
-    else setCancelled(state, instance);
-  }
+function setHold(state: ControllerState, job: Job, isOn: boolean, effects: ControllerEffects): Refusal | null {
+  const { hold = false, ...spec } = job.stored.spec;
+  if (isService(spec)) return conflict(`job ${spec.name} is a service; mete stop and mete restart pause and resume it`);
+  if (isOver(job)) return conflict(`job ${spec.name} has ended`);
+  if (hold !== isOn) adjust(state, job, isOn ? { ...spec, hold: true } : spec, effects);
   return null;
 }
 
@@ -129,7 +127,7 @@ function restart(state: ControllerState, job: Job, effects: ControllerEffects): 
     amend(state, job, { revision: revision + 1 });
     startUpdate(state, job, effects);
   } else if (isOver(job) || job.isHeld) recreateJob(state, job, spec, effects);
-  else if (isStartable(job)) {
+  else if (job.refusal === '') {
     return conflict(`job ${spec.name} is ${hasTasks(job) ? 'running' : 'waiting'}; stop it first`);
   }
   return null;
@@ -138,7 +136,7 @@ function restart(state: ControllerState, job: Job, effects: ControllerEffects): 
 /** Runs the failed instances again, and those that a stopped job has not run. */
 function retry(state: ControllerState, job: Job, effects: ControllerEffects): Refusal | null {
   const { spec, stopped } = job.stored;
-  const failed = [...job.instances.values()].filter(({ phase }) => phase === 'failed');
+  const failed = [...job.instances.values()].filter(({ phase }) => phase === 'failed' || phase === 'stopped');
   const missing = spec.schedule === undefined && stopped === true ? countOf(spec) - job.instances.size : 0;
   if (stopped === true && spec.schedule !== undefined) {
     return conflict(`job ${spec.name} is stopped; resume its schedule with mete restart ${spec.name}`);
@@ -147,7 +145,7 @@ function retry(state: ControllerState, job: Job, effects: ControllerEffects): Re
   if (failed.length === 0 && missing <= 0) return conflict(`no instance of job ${spec.name} has failed`);
   // The instances of one run work on one set of results.
   const isOutdated = stopped === true && Object.values(job.stored.inputs ?? {}).some(({ used }) => !used);
-  if (job.instances.size === 0 || isOutdated) return restart(state, job, effects);
+  if (job.instances.size === job.counts.stopped || isOutdated) return restart(state, job, effects);
   const unmet = unmetCondition(state, job);
   if (unmet !== null) return conflict(`job ${spec.name} ${unmet}`);
   changeSpec(state, job, spec);
@@ -155,13 +153,6 @@ function retry(state: ControllerState, job: Job, effects: ControllerEffects): Re
   if (lastRunOf(job) !== undefined) {
     changeRun(state, job, ({ endedMs: _ended, message: _failure, ...run }) => ({ ...run, state: 'RUNNING' }));
   }
-  for (const instance of failed) {
-    forgetTask(state, instance);
-    Object.assign(instance, { backoffs: 0, retries: 0, retryMs: 0, isCancelled: false });
-    setPhase(state, instance, 'ready');
-    state.changedInstances.add(instance);
-  }
-  announceRun(state, job, 'retry');
-  matchCount(state, job);
+  startAfresh(state, job, failed);
   return null;
 }

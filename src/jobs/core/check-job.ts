@@ -5,6 +5,7 @@ import { utf8Length } from '../../base/utf8.js';
 import { durationFault, fault, NAME, rangeFault, shapeFault, taskFault } from '../../framework/task/core/check-task.js';
 import { type JobSpec, jobSpec } from '../../protocol/messages/job.js';
 import { nodeOf } from '../../protocol/schema/shape.js';
+import { batchFault } from './check-batch.js';
 import { isBound, isService, maxSurgeOf, volumeMbOf, volumeNameOf } from './policies.js';
 import { templateOf } from './task.js';
 
@@ -30,6 +31,7 @@ const CHECKS: readonly Check[] = [
       ? null
       : fault('name', name, 'it is not a name of a job', 'use letters, digits, - and _, at most 63, such as web-1'),
   checkProgram,
+  batchFault,
   countFault,
   checkPortNumbers,
   checkVolume,
@@ -59,7 +61,7 @@ const CHECKS: readonly Check[] = [
 function checkProgram(spec: JobSpec): ErrorDetail | null {
   const { command, args, image, module, stdin } = spec;
   if (module === undefined) {
-    const isMissing = command === undefined && args === undefined && image === undefined;
+    const isMissing = (command ?? args ?? image ?? spec.script) === undefined;
     return isMissing ? fault('command', command, 'it is missing', 'give `command`, `args` or `image`') : null;
   }
   if (module === '' || module.startsWith('-')) return fault('module', module, 'it is not a name', 'name a module');

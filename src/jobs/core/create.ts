@@ -10,8 +10,9 @@ import { createScheduler, type SchedulerState } from '../../framework/driver/cor
 import { launchNumber } from './launch.js';
 import { addJob } from './lifecycle.js';
 import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
+import type { Numbering } from './numbers.js';
 import { rolesInUse, usersOf } from './permissions.js';
-import { countOf, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
+import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverFollowers } from './ranges.js';
 import {
   addInstance, type ControllerState, isBetweenRuns, isRegular, isWanted, type Job, type Phase, setTask,
@@ -26,6 +27,8 @@ export interface ControllerOptions {
   readonly user: string;
   /** Absent: all jobs may start. */
   readonly refusalOf?: ControllerState['refusalOf'];
+  /** Absent: it is the only controller. */
+  readonly numbering?: Numbering;
   /** The address in `ConnectMaster`, and for the drivers of modules. */
   readonly master: string;
   readonly timeZones: TimeZones;
@@ -73,9 +76,14 @@ export function createController(options: ControllerOptions): ControllerState {
     clockOffsetMs: 0,
     rejection: '',
     jobs: new Map(),
+    byKey: new Map(),
+    numbering: options.numbering ?? { last: registry.lastNumber, isNameTaken: (name) => state.jobs.has(name) },
+    usedNumber: 0,
+    forgotten: [],
     followers: new Map(),
     ended: new Set(),
     agents: null,
+    hostnames: new Map(),
     hasSubscribed: false,
     byTask: new Map(),
     delayed: new Set(),
@@ -138,6 +146,7 @@ function phaseOf({ state, retryMs = 0, stopping }: StoredInstance, isNeeded: boo
   if (state === 'SUCCEEDED') return 'succeeded';
   if (state === 'FAILED') return 'failed';
   if (state === 'LAUNCHED') return isNeeded && stopping !== true ? 'starting' : 'stopping';
+  if (!isNeeded) return 'stopped';
   return retryMs > nowMs ? 'delayed' : 'ready';
 }
 
@@ -149,7 +158,8 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + BACKOFF_MAX_MS);
   const isSurplus = !isWanted(job, index) && stored.healthy === true && isService(spec) && job.stored.stopped !== true;
   const isNeeded = isWanted(job, index) || isSurplus;
-  const isResult = stored.state === 'SUCCEEDED' || stored.state === 'FAILED';
+  const hasRun = ended !== null && job.stored.stopped === true && isBatch(spec) && isRegular(job, index);
+  const isResult = stored.state === 'SUCCEEDED' || stored.state === 'FAILED' || hasRun;
   if (!isNeeded && stored.state !== 'LAUNCHED' && !isResult) return;
   const instance = addInstance(state, job, index, phaseOf(stored, isNeeded, state.nowMs));
   Object.assign(instance, { revision, backoffs, failures, retries, retryMs, message, ended, isStored: true });

@@ -7,6 +7,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
+import { bySize } from './exclusive.js';
 import { FAILURES_TO_AVOID } from './failing-agents.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
@@ -109,7 +110,8 @@ export function stateDemand(state: ControllerState, effects: ControllerEffects):
   const waiting = jobs.filter((job) => job.ready.size > 0 && isStartable(job));
   joinRoles(state, waiting, effects);
   for (const job of jobs) {
-    const own = state.jobs.get(job.stored.spec.name) === job ? requestsOf(job) : [];
+    const plain = state.jobs.get(job.stored.spec.name) === job ? requestsOf(job) : [];
+    const own = job.stored.spec.exclusive === true ? plain.flatMap((request) => bySize(state, job, request)) : plain;
     const keys = new Set(own.map(({ role, id }) => `${role} ${id}`));
     for (const before of job.placement.stated) if (!keys.has(`${before.role} ${before.id}`)) removed.push(before);
     job.placement.stated = own.map(({ role, id }) => ({ role, id }));

@@ -15,6 +15,10 @@ const RUN_STATES = { succeeded: 'SUCCEEDED', failed: 'FAILED', stopped: 'STOPPED
 const MAX_ENDED_JOBS = 1000;
 
 export function handleEnds(state: ControllerState, effects: ControllerEffects): void {
+  for (const job of state.touched) {
+    if (isIdle(job) || state.jobs.get(job.stored.spec.name) !== job) continue;
+    for (const follower of passResult(state, job)) startIfDue(state, follower, effects);
+  }
   // The set grows meanwhile: a follower without instances ends at once.
   for (const job of state.ending) {
     state.ending.delete(job);

@@ -7,14 +7,19 @@
  */
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
+import type { TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { JobOperation, StoredNotification } from '../../protocol/stored/jobs.js';
 import type { SchedulerEffect, SchedulerInput } from '../../framework/driver/core/events.js';
 import type { AgentList } from './agent-watch.js';
+import type { Job } from './state.js';
+
+/** In `CREATE`: the job is named after its number. */
+export const UNNAMED = '';
 
 /** Calls with descriptions of jobs. */
 export type Submission =
-  /** Adds a job; fails if one with this name is active. */
-  | { readonly type: 'CREATE'; readonly spec: JobSpec }
+  /** Adds a job; fails if one with this name is active. A call with the `key` of an existing job changes nothing. */
+  | { readonly type: 'CREATE'; readonly spec: JobSpec; readonly key?: string }
   /** Adds or changes a job. With `version` it fails if the job has changed since that version (0: it is new). */
   | { readonly type: 'APPLY'; readonly spec: JobSpec; readonly version?: number }
   /** Applies a file: all its jobs or none. Unchanged ones do not run again, and stopped ones stay stopped. */
@@ -30,9 +35,15 @@ export type Submission =
 /** Calls that change a job. */
 export type Change =
   | { readonly type: 'SCALE'; readonly name: string; readonly count: number }
-  | { readonly type: 'STOP'; readonly name: string }
-  /** Stops the indices from `first` to `last`. */
-  | { readonly type: 'CANCEL'; readonly name: string; readonly first: number; readonly last: number }
+  /** `ifActive`: a job that has ended keeps its result. */
+  | { readonly type: 'STOP'; readonly name: string; readonly ifActive?: boolean }
+  /** Stops some indices. */
+  | { readonly type: 'CANCEL'; readonly name: string; readonly indices: readonly number[] }
+  | { readonly type: 'HOLD'; readonly name: string }
+  | { readonly type: 'RELEASE'; readonly name: string }
+  /** Starts instances again that run or have ended; by default all. */
+  | { readonly type: 'REQUEUE'; readonly name: string; readonly indices?: readonly number[] }
+  | ({ readonly type: 'SIGNAL'; readonly name: string; readonly indices?: readonly number[] } & TaskSignal)
   /** Replaces all instances, starts a job that has ended again, or a run of a job with a schedule. */
   | { readonly type: 'RESTART'; readonly name: string }
   /** Runs failed instances again. */
@@ -66,7 +77,7 @@ export function expectedVersion(call: JobCall, name: string): number | undefined
 
 /** The names of the jobs that a call changes. */
 export function namesOf(call: JobCall): string[] {
-  return 'name' in call ? [call.name] : specsOf(call).map(({ name }) => name);
+  return 'name' in call ? [call.name] : specsOf(call).map(({ name }) => name).filter((name) => name !== UNNAMED);
 }
 
 /** Why a call is rejected. */
@@ -111,6 +122,8 @@ export type ControllerEffect =
   | { readonly type: 'StoreJobs'; readonly write: number; readonly operations: readonly JobOperation[] }
   | { readonly type: 'PostWebhook'; readonly name: string; readonly notification: StoredNotification }
   | { readonly type: 'ListAgents' }
+  /** The job as it was before its removal. It precedes the write that removes it. */
+  | { readonly type: 'ArchiveJob'; readonly job: Job }
   /** The healthy instances of a job have changed. */
   | { readonly type: 'PublishService'; readonly name: string }
   /** `name`: the job that was changed; with an error status `message` is the reason. */

@@ -6,7 +6,8 @@ import { backoffMs } from '../../base/backoff.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import type { ControllerEffects } from './events.js';
 import { isService } from './policies.js';
-import { type ControllerState, type Instance, type Job, timerOf, updateRequest } from './state.js';
+import { type ControllerState, type Instance, type Job, updateRequest } from './state.js';
+import { timerOf } from './timers.js';
 
 /** A task that ends within this time has failed at once. */
 const AT_ONCE_MS = 10_000;

@@ -18,7 +18,7 @@ import type { Resources } from '../../resources/resources.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { countOf } from './policies.js';
-import { type ControllerState, forgetTask, type Instance, type Job, mayRun, setPhase } from './state.js';
+import { type ControllerState, forgetTask, type Instance, type Job, mayRun, type Phase, setPhase } from './state.js';
 import { templateOf } from './task.js';
 
 /** Call it after every event, before the ends of jobs are handled. */
@@ -32,6 +32,7 @@ function keepTogether(state: ControllerState, job: Job): void {
   const all = [...instances.values()];
   // A gang needs room for all instances at once, so none keeps a place.
   for (const instance of all) instance.keptOn = null;
+  if (stored.spec.firstOnly === true && instances.get(0)?.phase === 'succeeded') return endWithFirst(state, all);
   const { ready, delayed, queued, stopping } = counts;
   const isWhole = ready === all.length || ready + delayed + queued + stopping + counts.failed === 0;
   if (isWhole || stored.stopped === true) return;
@@ -48,7 +49,18 @@ function keepTogether(state: ControllerState, job: Job): void {
   for (const instance of all) change(state, Object.assign(instance, attempts), 'ready');
 }
 
-function change(state: ControllerState, instance: Instance, phase: 'queued' | 'ready' | 'failed'): void {
+/** With `firstOnly`, the others have done their part when the first instance has succeeded. */
+function endWithFirst(state: ControllerState, all: readonly Instance[]): void {
+  for (const instance of all) {
+    if (mayRun(instance)) stopTask(state, instance);
+    else if (instance.phase !== 'succeeded') {
+      instance.message = 'it has ended with instance 0';
+      change(state, instance, 'succeeded');
+    }
+  }
+}
+
+function change(state: ControllerState, instance: Instance, phase: Phase): void {
   forgetTask(state, instance);
   setPhase(state, instance, phase);
   state.changedInstances.add(instance);
@@ -56,9 +68,10 @@ function change(state: ControllerState, instance: Instance, phase: 'queued' | 'r
 
 const ENDED_WITH = 'it was stopped with its gang, since instance';
 
-function failWith(state: ControllerState, instance: Instance, { index, message }: Instance): void {
+function failWith(state: ControllerState, instance: Instance, { index, message, ended }: Instance): void {
   if (instance.phase === 'failed' || instance.phase === 'succeeded') return;
   instance.message = message.startsWith(ENDED_WITH) ? message : `${ENDED_WITH} ${index} failed: ${message}`;
+  if (instance.ended !== null && ended?.cause !== undefined) instance.ended = { ...instance.ended, cause: ended.cause };
   change(state, instance, 'failed');
 }
 
@@ -99,11 +112,13 @@ export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, 
 export function gangVariables(ranks: readonly Rank[]): (index: number) => Record<string, string> {
   const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
   const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');
+  const hosts = [...new Set(ranks.map(({ offer }) => offer.hostname))].join(',');
   const size = String(ranks.length);
   const host = ranks[0]!.offer.hostname;
   const port = String(portOf(ranks[0]!));
   return (index) => ({
     METE_PEERS: peers,
+    METE_HOSTS: hosts,
     // Each rank sees only its own GPUs, so it is the first on its machine.
     RANK: String(index),
     LOCAL_RANK: '0',

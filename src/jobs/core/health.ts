@@ -7,7 +7,8 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { hasHealth, isService, shutdownDelayMsOf } from './policies.js';
-import { amend, type ControllerState, type Instance, setHealthy, setPhase, timerOf } from './state.js';
+import { amend, type ControllerState, type Instance, setHealthy, setPhase } from './state.js';
+import { timerOf } from './timers.js';
 
 /** An instance without a health check is healthy when it has run for this time. */
 const WARM_MS = 5_000;

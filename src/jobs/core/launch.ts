@@ -7,6 +7,7 @@ import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import { stateDemand } from './demand.js';
 import type { ControllerEffects } from './events.js';
+import { withoutSize } from './exclusive.js';
 import { exclude } from './failing-agents.js';
 import { gangVariables, placeGang } from './gang.js';
 import type { Launch } from './placement.js';
@@ -44,7 +45,7 @@ export function matchOffers(state: ControllerState, offers: readonly OfferMessag
 /** Launches all instances of a job on the offers of a gang. Returns false if it launches none. */
 function launchGang(state: ControllerState, offers: readonly OfferMessage[], effects: ControllerEffects): boolean {
   const [{ request = '', allocationInfo }] = offers as [OfferMessage];
-  const job = state.jobs.get(request);
+  const job = state.jobs.get(withoutSize(request));
   if (job?.stored.spec.gang !== true) return false;
   state.changedDemand.add(job);
   if (!isStartable(job) || roleOf(job) !== (allocationInfo?.role ?? '*')) return false;
@@ -75,7 +76,7 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
   const room = mayRunOn(template, offer) ? Math.min(roomOn(job, offer), TASKS_PER_OFFER) : 0;
   const tasks: Launch[] = [];
   let left = resourcesFromMessages(offer.resources);
-  for (const instance of job.placement.waiting.get(offer.request!) ?? []) {
+  for (const instance of job.placement.waiting.get(withoutSize(offer.request!)) ?? []) {
     if (instance.phase !== 'ready') continue;
     const hasRoom = tasks.length < room && tasks.length * sizeOf(spec) <= SIZE_PER_OFFER;
     const share = hasRoom ? shareWithVolume(state, instance, offer.agentId, left) : null;
@@ -99,6 +100,7 @@ function newTask(
   const { spec, revision } = job.stored;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
   setTask(state, instance, `${spec.name}.${index}.${state.lastNumber.toString(36)}` as TaskId, offer.agentId);
+  state.hostnames.set(offer.agentId, offer.hostname);
   instance.revision = revision;
   instance.isChecked = spec.health !== undefined;
   if (hasHealth(spec)) {

@@ -1,16 +1,18 @@
 /** How a job is added, replaced, stopped and removed. */
+import { defined } from '../../base/defined.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { StoredJob } from '../../protocol/stored/jobs.js';
 import { addFollower, inputsFor, isRecurring, obstacleFor, predecessorsOf, removeFollower } from './after.js';
 import { changedFields } from './changed-fields.js';
 import type { ControllerEffects } from './events.js';
 import { needsOf } from './needs.js';
+import { takeNumbers } from './numbers.js';
 import { newPlacement } from './placement.js';
-import { isService } from './policies.js';
+import { beginMsOf, isService, numbersOf } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule } from './schedule.js';
 import {
-  amend, type ControllerState, type Job, PHASES, type Phase, removeInstance, setHeld,
+  amend, type ControllerState, isOver, type Job, type Phase, PHASES, removeInstance, setHeld, timeOfDayMs,
 } from './state.js';
 import { matchCount, startUpdate } from './update.js';
 import { changeSpec, fallbackOf, isCompatible, nextVersion } from './versions.js';
@@ -29,6 +31,7 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     agents: new Map(),
     healthy: 0,
     isHeld: stored.held === true,
+    isEarly: beginMsOf(stored.spec) > timeOfDayMs(state),
     surge: 0,
     placement: newPlacement(),
     progressMs: state.nowMs,
@@ -40,13 +43,14 @@ export function addJob(state: ControllerState, stored: StoredJob): Job {
     failingMs: -Infinity,
   };
   state.jobs.set(stored.spec.name, job);
+  if (stored.key !== undefined) state.byKey.set(stored.key, job);
   addFollower(state, job);
   return job;
 }
 
 /** Adds a job. It takes over only the counters, runs, notifications and volumes of an ended job with this name. */
-export function createJob(state: ControllerState, spec: JobSpec, effects: ControllerEffects): Job {
-  const job = replace(state, spec, false);
+export function createJob(state: ControllerState, spec: JobSpec, effects: ControllerEffects, key?: string): Job {
+  const job = replace(state, spec, false, { key });
   begin(state, job, 'new-job', effects);
   return job;
 }
@@ -57,7 +61,8 @@ export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, 
   const isChanged = changedFields(before, spec).length > 0;
   if (isChanged) nextVersion(state, former, spec);
   // A follower of a schedule that is resumed waits for the next run.
-  const job = replace(state, spec, stopped === true && isRecurring(state, spec));
+  const number = before.indices === spec.indices ? former.stored.number : undefined;
+  const job = replace(state, spec, stopped === true && isRecurring(state, spec), { number, key: former.stored.key });
   job.versions = former.versions;
   amend(state, job, { scaled, wasHealthy: isChanged ? undefined : wasHealthy });
   const isResumed = isCompatible(before, spec) && (isService(spec) || spec.schedule !== undefined);
@@ -67,15 +72,23 @@ export function recreateJob(state: ControllerState, former: Job, spec: JobSpec, 
   return job;
 }
 
-function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean): Job {
+interface Identity {
+  /** Absent: it gets a new one. */
+  readonly number?: number | undefined;
+  readonly key: string | undefined;
+}
+
+function replace(state: ControllerState, spec: JobSpec, keepsUsed: boolean, { number, key }: Identity): Job {
   const { nowMs, principal } = state;
   const former = state.jobs.get(spec.name);
   const { revision = 0, version = 0, runs, notifications, inputs, volumes, credential } = former?.stored ?? {};
-  if (former !== undefined) removeJob(state, former);
-  const owner = principal === null ? {} : { principal };
+  if (former !== undefined && number === undefined) archive(state, former);
+  if (former !== undefined) dropJob(state, former);
+  const owner = defined({ principal: principal ?? undefined, key });
   const times = { createdMs: nowMs, changedMs: nowMs };
   const job = addJob(state, { spec, ...owner, revision: revision + 1, version: version + 1, ...times });
   amend(state, job, {
+    number: number ?? takeNumbers(state, numbersOf(spec)),
     credential,
     notifications,
     volumes,
@@ -114,8 +127,29 @@ export function stopJob(state: ControllerState, job: Job): void {
   matchCount(state, job);
 }
 
+/** A job that is removed while it waits counts as stopped. */
+function archive(state: ControllerState, job: Job): void {
+  const copy = { ...job, instances: new Map(job.instances), counts: { ...job.counts } };
+  if (!isOver(job)) {
+    copy.stored = { ...job.stored, stopped: true, changedMs: state.nowMs };
+    copy.isHeld = false;
+    for (const { index, phase } of job.instances.values()) {
+      if (phase === 'succeeded' || phase === 'failed') continue;
+      copy.instances.delete(index);
+      copy.counts[phase]--;
+    }
+  }
+  state.forgotten.push(copy);
+}
+
 export function removeJob(state: ControllerState, job: Job): void {
-  const { spec } = job.stored;
+  archive(state, job);
+  dropJob(state, job);
+}
+
+function dropJob(state: ControllerState, job: Job): void {
+  const { spec, key } = job.stored;
+  if (key !== undefined) state.byKey.delete(key);
   for (const instance of [...job.instances.values()]) removeInstance(state, instance);
   removeFollower(state, job);
   state.jobs.delete(spec.name);

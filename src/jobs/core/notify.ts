@@ -5,7 +5,8 @@
 import { backoffMs } from '../../base/backoff.js';
 import type { JobNotification } from '../../protocol/job-responses.js';
 import type { ControllerEffects, WebhookResult } from './events.js';
-import { amend, type ControllerState, type Job, timerOf, wantedCount } from './state.js';
+import { amend, type ControllerState, type Job, wantedCount } from './state.js';
+import { timerOf } from './timers.js';
 
 /** Undelivered notifications of a job; beyond that the oldest one that waits is dropped. */
 const MAX_PENDING = 20;

@@ -1,10 +1,44 @@
 /** What the description of a job means, with the defaults of its fields. REQUIRES: `checkJob` has accepted it. */
+import { parseIndices } from '../../base/index-set.js';
 import { MIB, parseSize } from '../../base/size.js';
-import { msOf } from '../../framework/task/core/template.js';
+import { cached, msOf } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
-export function countOf({ count = 1 }: JobSpec): number {
-  return count;
+/** The position of each of `indices` in their ascending order. */
+const positionsOf = cached(({ indices = '' }: JobSpec): ReadonlyMap<number, number> =>
+  new Map((parseIndices(indices) ?? []).map((index, position) => [index, position])));
+
+export function countOf(spec: JobSpec): number {
+  return spec.indices === undefined ? (spec.count ?? 1) : positionsOf(spec).size;
+}
+
+/** In ascending order. */
+export function indicesOf(spec: JobSpec): Iterable<number> {
+  return spec.indices === undefined ? Array(countOf(spec)).keys() : positionsOf(spec).keys();
+}
+
+export function hasIndex(spec: JobSpec, index: number): boolean {
+  return spec.indices === undefined ? index < countOf(spec) : positionsOf(spec).has(index);
+}
+
+/** How many numbers a job has. */
+export function numbersOf(spec: JobSpec): number {
+  return spec.indices === undefined ? 1 : countOf(spec);
+}
+
+/** The number of an instance minus that of its job. */
+export function numberOffsetOf(spec: JobSpec, index: number): number {
+  return spec.indices === undefined ? 0 : (positionsOf(spec).get(index) ?? 0);
+}
+
+/** -Infinity without `notBefore`. */
+export function beginMsOf({ notBefore }: JobSpec): number {
+  return notBefore === undefined ? -Infinity : Date.parse(notBefore);
+}
+
+/** A job that runs to its end, and not by a schedule. */
+export function isBatch(spec: JobSpec): boolean {
+  return !isService(spec) && spec.schedule === undefined;
 }
 
 export function restartOf({ restart, retries }: JobSpec): NonNullable<JobSpec['restart']> {
@@ -19,7 +53,8 @@ export function isService({ restart }: JobSpec): boolean {
 /** Whether instances of unreachable agents wait for them. Otherwise, their index may run twice. */
 export function waitsForAgents(spec: JobSpec): boolean {
   const { volume, module, gang = false } = spec;
-  const isReplaced = volume === undefined && (isService(spec) || module !== undefined || gang);
+  const mayMove = volume === undefined && spec.requeue !== false;
+  const isReplaced = mayMove && (isService(spec) || module !== undefined || gang);
   return (spec.unreachable ?? (isReplaced ? 'replace' : 'wait')) === 'wait';
 }
 

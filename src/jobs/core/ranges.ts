@@ -13,8 +13,9 @@ import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import type { StoredInstance } from '../../protocol/stored/jobs.js';
 import { msOf } from '../../framework/task/core/template.js';
+import { noteEndedTask, restartsOf } from './ended-task.js';
 import { stopTask } from './health.js';
-import { countOf, isService } from './policies.js';
+import { countOf, hasIndex, isService } from './policies.js';
 import {
   addInstance, type ControllerState, forgetTask, type Instance, isWanted, type Job, setPhase, setTask,
 } from './state.js';
@@ -25,11 +26,14 @@ export const MIN_RANGE_COUNT = 101;
 const TARGET_MS = 150;
 /** A shorter timeout could expire before the range is split. */
 const MIN_TIMEOUT_MS = 1000;
+/** The plan counts on the duration of one index. Beside this one, the indices before it hardly matter. */
+const MIN_DURATION_MS = 60_000;
 
 /** The fields of a job, not of its tasks, that mean the same in a range. With any other each index has its own task. */
 const JOB_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
   'name', 'count', 'restart', 'retries', 'unreachable', 'after', 'schedule', 'timezone', 'concurrencyPolicy',
-  'startingDeadline', 'maxPerAgent', 'notify', 'suspend',
+  'startingDeadline', 'maxPerAgent', 'notify', 'suspend', 'displayName', 'script', 'stdout', 'stderr', 'append',
+  'envPatterns', 'indices', 'hold', 'notBefore',
 ]);
 
 /** The parts of a TaskInfo that an agent applies to each index of a range. Containers and checks are not among them. */
@@ -47,8 +51,7 @@ function mayUseRanges(spec: JobSpec, task: TaskInfo): boolean {
     !isService(spec) &&
     Object.keys(spec).every((field) => JOB_FIELDS.has(field) || Object.hasOwn(TASK_FIELDS, field)) &&
     Object.keys(task).every((part) => TASK_PARTS.has(part)) &&
-    // The plan counts on the duration of one index.
-    spec.duration === undefined &&
+    (spec.duration === undefined || msOf(spec.duration) >= MIN_DURATION_MS) &&
     !INDEX_VARIABLES.some((name) => Object.hasOwn(env, name) || Object.hasOwn(secrets, name)) &&
     // Each index fetches its own, and has its own quota.
     files.every(({ url }) => url === undefined) &&
@@ -65,7 +68,7 @@ export function withRange(state: ControllerState, leader: Instance, task: TaskIn
   const followers: Instance[] = [];
   while (followers.length < rangeSize - 1) {
     const next = job.instances.get(index + followers.length + 1);
-    if (next?.phase !== 'ready' || next.taskId !== null) break;
+    if (next?.phase !== 'ready' || next.taskId !== null || restartsOf(next) !== restartsOf(leader)) break;
     next.revision = revision;
     setPhase(state, next, 'starting');
     followers.push(next);
@@ -145,12 +148,15 @@ export function splitRange(
   let startedMs = Math.min(state.nowMs, Math.round((timestamp ?? Infinity) * 1000)) - runMs;
   for (const [i, instance] of succeeded.entries()) {
     const endedMs = startedMs + (succeededMs[i] ?? 0);
-    const ended = { taskId: idInRange(taskId, instance.index), agentId, startedMs, endedMs };
-    if (job.stored.stopped === true && instance.index < countOf(job.stored.spec)) keepResult(state, instance, ended);
-    else {
+    const success = { taskId: idInRange(taskId, instance.index), ...SUCCESS, timestamp: endedMs / 1000 };
+    Object.assign(instance, { startedMs, runningMs: null });
+    if (job.stored.stopped === true && hasIndex(job.stored.spec, instance.index)) {
+      noteEndedTask(state, instance, agentId, success);
+      keepResult(state, instance);
+    } else {
       if (isStopping) setPhase(state, instance, 'stopping');
-      Object.assign(instance, { agentId, startedMs, runningMs: null });
-      end(instance, { taskId: ended.taskId, ...SUCCESS, timestamp: endedMs / 1000 });
+      instance.agentId = agentId;
+      end(instance, success);
     }
     startedMs = endedMs;
   }
@@ -163,8 +169,8 @@ export function splitRange(
 }
 
 /** An index has succeeded before its job was stopped, so a retry does not run it again. */
-function keepResult(state: ControllerState, instance: Instance, ended: Instance['ended']): void {
-  Object.assign(instance, { ended, message: SUCCESS.message });
+function keepResult(state: ControllerState, instance: Instance): void {
+  instance.message = SUCCESS.message;
   setPhase(state, instance, 'succeeded');
   state.changedInstances.add(instance);
 }

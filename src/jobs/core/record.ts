@@ -1,11 +1,12 @@
 /** What the registry stores of jobs and instances, and the writes of it. */
 import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
+import type { Continuation } from './continuation.js';
 import type { ControllerEffects } from './events.js';
 import { gangStored } from './gang.js';
 import { killAfter } from './health.js';
 import { deliver } from './notify.js';
-import { type Continuation, type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
+import { type ControllerState, forgetTask, type Instance, type Job, setPhase } from './state.js';
 
 export function recordOf(instance: Instance): StoredInstance {
   const { index, phase, revision, taskId, agentId, backoffs, failures, retries, retryMs, message, address } = instance;
@@ -41,6 +42,8 @@ function takeOperations(state: ControllerState): JobOperation[] {
     state.storedFramework = frameworkId;
     operations.push({ type: 'SET_JOB_FRAMEWORK', principal: principal ?? '', frameworkId });
   }
+  if (state.usedNumber > 0) operations.push({ type: 'USE_JOB_NUMBERS', last: state.usedNumber });
+  state.usedNumber = 0;
   for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
   for (const job of changedJobs) {
     const { stored, versions, storedVersions } = job;
@@ -73,6 +76,7 @@ function takeOperations(state: ControllerState): JobOperation[] {
 
 /** Writes the changes of an event. What depends on them, or on earlier ones, continues when they are stored. */
 export function storeChanges(state: ControllerState, effects: ControllerEffects): void {
+  for (const job of state.forgotten.splice(0)) effects.push({ type: 'ArchiveJob', job });
   const operations = takeOperations(state);
   const continuations = state.continuations.splice(0);
   if (operations.length === 0) {

@@ -20,12 +20,11 @@ import { deliver, post, webhookPosted } from './notify.js';
 import { checkPermissions, joinRoles } from './permissions.js';
 import { jobsStored, storeChanges } from './record.js';
 import { resumeSchedule, runIfDue } from './schedule.js';
-import {
-  amend, type ControllerState, type Instance, isOver, type Job, type OwnTimer, removeInstance, TIMERS,
-} from './state.js';
+import { amend, type ControllerState, type Instance, isOver, type Job, removeInstance } from './state.js';
 import { awaitRetry, handleStatus, retryTimerFired } from './statuses.js';
+import { type OwnTimer, TIMERS } from './timers.js';
 import { continueUpdates, continueUpdateSoon } from './update.js';
-import { checkWaiting, unplacedTimerFired } from './waiting.js';
+import { awaitBegin, checkWaiting, unplacedTimerFired } from './waiting.js';
 
 /** A framework that the master rejects subscribes again after this time. */
 const REJECTED_MS = 5_000;
@@ -56,6 +55,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   handleEnds(state, effects);
   checkWaiting(state, effects);
   if (state.changedJobs.size > 0) {
+    for (const job of state.changedJobs) awaitBegin(state, job, effects);
     checkPermissions(state, state.changedJobs);
     joinRoles(state, state.changedJobs, effects);
   }
@@ -69,7 +69,10 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
 
 function clockSet(state: ControllerState, offsetMs: number, effects: ControllerEffects): void {
   state.clockOffsetMs = offsetMs;
-  for (const job of state.jobs.values()) resumeSchedule(state, job, effects);
+  for (const job of state.jobs.values()) {
+    resumeSchedule(state, job, effects);
+    awaitBegin(state, job, effects);
+  }
 }
 
 function started(state: ControllerState, effects: ControllerEffects): void {
@@ -77,6 +80,7 @@ function started(state: ControllerState, effects: ControllerEffects): void {
   effects.push({ type: 'ListAgents' });
   for (const job of state.jobs.values()) {
     resumeSchedule(state, job, effects);
+    awaitBegin(state, job, effects);
     deliver(job, effects);
   }
 }
@@ -111,6 +115,7 @@ const OWN_TIMERS: Readonly<Record<OwnTimer, Handler<string>>> = {
     warmTimerFired(state, instance);
     continueUpdateSoon(state, instance.job, effects);
   }),
+  begin: ofJob(awaitBegin),
   avoid: ofJob(expireAvoided),
   failing: endAvoidance,
   kill: ofTask(killIfDue),

@@ -9,7 +9,8 @@ import type { StoredRun } from '../../protocol/stored/jobs.js';
 import type { ControllerEffects } from './events.js';
 import { notify } from './notify.js';
 import { announceRun, resetInstances } from './runs.js';
-import { amend, type ControllerState, isBetweenRuns, type Job, lastRunOf, timeOfDayMs, timerOf } from './state.js';
+import { amend, type ControllerState, isBetweenRuns, type Job, lastRunOf, timeOfDayMs } from './state.js';
+import { timerOf } from './timers.js';
 import { matchCount } from './update.js';
 
 const MAX_RUNS = 20;

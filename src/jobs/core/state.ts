@@ -3,26 +3,27 @@
  * registry has a copy of everything that a new leader needs (record.ts).
  */
 import type { TimeZones } from '../../base/cron.js';
-import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
-import type { AgentId, FrameworkId, OfferId, TaskId } from '../../protocol/schema/schema.js';
+import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type {
   Address, EndedTask, StoredJob, StoredRun, StoredVersion, StoredVolume,
 } from '../../protocol/stored/jobs.js';
 import type { Resources } from '../../resources/resources.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
-import type { FailingAgents, Launch, Placement } from './placement.js';
-import { countOf } from './policies.js';
+import type { Continuation } from './continuation.js';
+import type { Numbering } from './numbers.js';
+import type { FailingAgents, Placement } from './placement.js';
+import { countOf, hasIndex } from './policies.js';
 
 /**
  * `queued`, `ready` and `delayed` wait for their turn under `parallelism` or in a gang, for an offer, or for the end of
  * the backoff; `storing` until their launch is stored. The task of `starting`, `running`, `unreachable` and `stopping`
- * may run. `succeeded` and `failed` do not start again.
+ * may run. `succeeded` and `failed` do not start again. `stopped` has run, but its job was stopped before its end.
  */
 export const PHASES = [
   'queued', 'ready', 'delayed', 'storing', 'starting', 'running', 'unreachable', 'stopping', 'succeeded', 'failed',
+  'stopped',
 ] as const;
 export type Phase = (typeof PHASES)[number];
 
@@ -102,6 +103,8 @@ export interface Job {
   healthy: number;
   /** It has not started: it waits for other jobs. */
   isHeld: boolean;
+  /** Its `notBefore` is still to come. */
+  isEarly: boolean;
   /** Additional indices during an update, up to `maxSurge`, so that new instances run before old ones end. */
   surge: number;
   readonly placement: Placement<Instance>;
@@ -123,15 +126,6 @@ export interface Job {
   failingMs: number;
 }
 
-/** What happens when a write is stored. */
-export type Continuation =
-  | { readonly type: 'launch'; readonly offerId: OfferId; readonly launches: readonly Launch[] }
-  | { readonly type: 'launch-gang'; readonly offerIds: readonly OfferId[]; readonly tasks: readonly TaskInfo[] }
-  | { readonly type: 'acknowledge'; readonly status: TaskStatus }
-  | { readonly type: 'kill'; readonly taskId: TaskId; readonly delayMs: number }
-  | { readonly type: 'notify'; readonly name: string; readonly id: string }
-  | { readonly type: 'answer'; readonly request: number; readonly name: string; readonly applied: AppliedJob[] };
-
 export interface ControllerState {
   readonly seed: number;
   /** The address in `ConnectMaster`. */
@@ -150,12 +144,20 @@ export interface ControllerState {
   /** Why the master rejects the framework; empty if it does not. */
   rejection: string;
   readonly jobs: Map<string, Job>;
+  readonly byKey: Map<string, Job>;
+  readonly numbering: Numbering;
+  /** The highest number that it has taken since its last write; 0: none. */
+  usedNumber: number;
+  /** Jobs that were removed in this event, as they were before. */
+  readonly forgotten: Job[];
   /** The jobs that name a job in `after`, by its name. */
   readonly followers: Map<string, Set<Job>>;
   /** One-time jobs that have ended, the oldest first; some may run again. */
   readonly ended: Set<Job>;
   /** Null until the first `AgentsChanged`. */
   agents: AgentList['agents'] | null;
+  /** Also of agents that are lost, or not listed yet. */
+  readonly hostnames: Map<AgentId, string>;
   /** The master has accepted the current framework since it leads. */
   hasSubscribed: boolean;
   /** Instances by their latest task. */
@@ -192,19 +194,6 @@ export interface ControllerState {
   readonly recording: Set<TaskId>;
 }
 
-export const TIMERS = {
-  delayed: 'jobs/delayed',
-  updates: 'jobs/updates',
-  subscribe: 'jobs/subscribe',
-} as const;
-
-/** Timers of one task or job, such as `kill:TASK`. */
-export type OwnTimer = 'avoid' | 'failing' | 'warm' | 'kill' | 'progress' | 'unplaced' | 'schedule' | 'notify';
-
-export function timerOf(kind: OwnTimer, id: string): string {
-  return `${kind}:${id}`;
-}
-
 /** The time of schedules and their runs. */
 export function timeOfDayMs({ nowMs, clockOffsetMs }: ControllerState): number {
   return nowMs + clockOffsetMs;
@@ -221,7 +210,7 @@ export function wantedCount({ stored: { spec }, agents }: Job): number {
 
 /** Whether a job has this index apart from updates. */
 export function isRegular({ stored: { spec }, agents }: Job, index: number): boolean {
-  return spec.everyAgent === true ? agents.has(index) : index < countOf(spec);
+  return spec.everyAgent === true ? agents.has(index) : hasIndex(spec, index);
 }
 
 export function isWanted(job: Job, index: number): boolean {
@@ -282,7 +271,7 @@ export function hasTasks({ instances }: Job): boolean {
 
 /** Whether no instance runs or waits to start. */
 export function isIdle({ instances, counts, isHeld }: Job): boolean {
-  return !isHeld && counts.succeeded + counts.failed === instances.size;
+  return !isHeld && counts.succeeded + counts.failed + counts.stopped === instances.size;
 }
 
 /** Whether no instance runs or will start. */
@@ -330,8 +319,8 @@ function updateSets(state: ControllerState, instance: Instance): void {
   else state.delayed.delete(instance);
 }
 
-export function isStartable({ refusal }: Job): boolean {
-  return refusal === '';
+export function isStartable({ refusal, isEarly, stored }: Job): boolean {
+  return refusal === '' && !isEarly && stored.spec.hold !== true;
 }
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */

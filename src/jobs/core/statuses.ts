@@ -7,6 +7,7 @@ import type { TaskStatus } from '../../protocol/messages/task.js';
 import { takenPortOf } from '../../protocol/messages/ports-label.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
+import { causeOf, noteEndedTask } from './ended-task.js';
 import type { ControllerEffects } from './events.js';
 import { noteEnd } from './failing-agents.js';
 import { killIfDue, noteHealth } from './health.js';
@@ -14,9 +15,10 @@ import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import {
-  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setCancelled, setHealthy, setPhase, TIMERS,
+  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setCancelled, setHealthy, setPhase,
 } from './state.js';
-import { continueUpdateSoon, move, rollBack } from './update.js';
+import { TIMERS } from './timers.js';
+import { continueUpdateSoon, move, retire, rollBack } from './update.js';
 import { fallbackOf } from './versions.js';
 
 /** An instance that has run for this time, and longer than its last backoff, starts again with the shortest one. */
@@ -115,7 +117,7 @@ function messageOf({ healthError }: Instance, { state, reason, healthy, message 
 }
 
 function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
-  const { job, index, phase, agentId, runningMs, startedMs, address } = instance;
+  const { job, index, phase, agentId, runningMs, address } = instance;
   const { spec } = job.stored;
   const port = takenPortOf(status);
   // Nothing has run, and the next task gets another port.
@@ -128,14 +130,11 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   const isOwnEnd = phase !== 'stopping' && (end === 'finished' || end === 'failed');
   if (isOwnEnd && agentId !== null) noteEnd(state, instance, agentId, end === 'failed', effects);
   state.changedInstances.add(instance);
-  job.endedMs = state.nowMs;
+  if (agentId !== null && end !== 'not-launched') noteEndedTask(state, instance, agentId, status);
   if (!isWanted(job, index)) {
-    removeInstance(state, instance);
+    instance.message = messageOf(instance, status);
+    retire(state, instance);
     return;
-  }
-  if (agentId !== null && end !== 'not-launched') {
-    const endedMs = Math.max(startedMs ?? 0, endMsOf(state, status));
-    instance.ended = { taskId: status.taskId, agentId, ...(startedMs === null ? {} : { startedMs }), endedMs };
   }
   if (instance.isCancelled) {
     setCancelled(state, instance);
@@ -143,6 +142,11 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   }
   if (phase === 'stopping') Object.assign(instance, { message: '', failures: 0 }); // not those of its replacement
   else if (end !== 'not-launched') instance.message = messageOf(instance, status);
+  const isInterrupted = ['preempted', 'lost'].includes(causeOf(status) ?? '') && status.state !== 'TASK_DROPPED';
+  if (spec.requeue === false && isInterrupted && phase !== 'stopping') {
+    setPhase(state, instance, 'failed');
+    return;
+  }
   if (phase === 'stopping' || end === 'not-launched' || end === 'evicted') {
     startAgain(state, instance, 0, effects);
     return;
@@ -167,11 +171,6 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   else if (instance.backoffs >= MAX_LOSSES) {
     notifyFailing(state, job, `instance ${index} keeps being lost: ${instance.message}`);
   }
-}
-
-/** A status may be delivered long after the end of its task, such as after a failover. */
-function endMsOf({ nowMs }: ControllerState, { timestamp }: TaskStatus): number {
-  return timestamp === undefined ? nowMs : Math.min(nowMs, Math.round(timestamp * 1000));
 }
 
 /** Rolls back or reports a revision whose instance keeps failing, or never passed its health check. */

@@ -6,7 +6,9 @@ import { MOVES_LABEL } from '../../protocol/messages/drain-label.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { PORTS_LABEL } from '../../protocol/messages/ports-label.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
-import { isBound, isService, portsOf, volumeNameOf } from './policies.js';
+import { batchFieldsOf, holderOf, warningLabels } from './batch-template.js';
+import { restartsOf } from './ended-task.js';
+import { isBound, isService, numberOffsetOf, portsOf, volumeNameOf } from './policies.js';
 import { type Instance, lastRunOf, wantedCount } from './state.js';
 
 /** The driver of a module leaves the work to its tasks. */
@@ -18,22 +20,35 @@ export const templateOf = cached((spec: JobSpec): TaskTemplate => {
     ...(isService(spec) && !isBound(spec) ? { [MOVES_LABEL.key]: MOVES_LABEL.value } : {}),
     ...(portsOf(spec).length > 0 ? { [PORTS_LABEL.key]: PORTS_LABEL.value } : {}),
   };
-  const labelled = { ...spec, ports: portsOf(spec), labels: { ...own, ...labels } };
-  if (module === undefined) return labelled;
+  const labelled = { ...spec, ports: portsOf(spec), labels: { ...own, ...warningLabels(spec), ...labels } };
+  if (module === undefined) return { ...labelled, ...batchFieldsOf(spec) };
   const meteArguments = ['driver', module, ...args];
   return { ...labelled, meteArguments, resources: { ...DRIVER_RESOURCES, ...resources } };
 });
 
+const holderTemplateOf = cached((spec: JobSpec): TaskTemplate => holderOf(spec, templateOf(spec)));
+
+/** Whether an instance runs no command, and only holds resources for that of the first. */
+export function isHolder({ job, index }: Instance): boolean {
+  return job.stored.spec.firstOnly === true && index > 0;
+}
+
 /** Bytes of the description. */
 export const sizeOf = cached((spec: JobSpec): number => utf8Length(JSON.stringify(spec)));
 
-function environmentOf({ job, index }: Instance, master: string, hostname: string): Record<string, string> {
-  const { spec } = job.stored;
+function environmentOf(instance: Instance, share: Share, master: string, hostname: string): Record<string, string> {
+  const { job, index } = instance;
+  const { spec, number = 0 } = job.stored;
   const { scheduledMs, startedMs } = lastRunOf(job) ?? {};
   const runMs = scheduledMs ?? startedMs;
   return {
     METE_JOB: spec.name,
     METE_INDEX: String(index),
+    METE_NUMBER: String(number),
+    ...(spec.indices === undefined ? {} : { METE_NUMBER_BASE: String(number + numberOffsetOf(spec, index) - index) }),
+    METE_RESTARTS: String(restartsOf(instance)),
+    METE_CPUS: String(Math.ceil(share.resources.amount('cpus'))),
+    METE_LEADER: master,
     METE_HOST: hostname,
     METE_COUNT: String(wantedCount(job)),
     ...(runMs === undefined ? {} : { METE_SCHEDULED: String(Math.floor(runMs / 1000)) }),
@@ -61,12 +76,12 @@ export function taskOf(
   const { ports: names = [], containerPorts, volume } = spec;
   const inner = new Map(Object.entries(containerPorts ?? {}));
   const mappings = share.ports.map((hostPort, i) => ({ hostPort, containerPort: inner.get(names[i]!) ?? hostPort }));
-  const task = commandTaskOf(templateOf(spec), {
+  const task = commandTaskOf(isHolder(instance) ? holderTemplateOf(spec) : templateOf(spec), {
     name: `${spec.name}.${instance.index}`,
     taskId: instance.taskId!,
     agentId: instance.agentId!,
     share: { ...share, ports: mappings.map(({ containerPort }) => containerPort) },
-    env: { ...environmentOf(instance, master, hostname), ...env },
+    env: { ...environmentOf(instance, share, master, hostname), ...env },
   });
   const { container } = task;
   const network = containerPorts === undefined ? {} : { networkInfos: [{ name: 'bridge', portMappings: mappings }] };

@@ -11,11 +11,12 @@ import { chooseAgents } from './agents.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { notify, notifyFailing } from './notify.js';
-import { isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
+import { indicesOf, isBatch, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
   addInstance, amend, type ControllerState, forgetTask, homeOf, type Instance, isBetweenRuns, isIdle, isRegular,
-  isWanted, type Job, mayRun, removeInstance, setHeld, setPhase, timerOf, TIMERS, wantedCount,
+  isWanted, type Job, mayRun, removeInstance, setHeld, setPhase, wantedCount,
 } from './state.js';
+import { timerOf, TIMERS } from './timers.js';
 import { changeSpec, fallbackOf, nextVersion } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
@@ -39,8 +40,9 @@ export function matchCount(state: ControllerState, job: Job): void {
 }
 
 export function addMissing(state: ControllerState, job: Job): void {
-  const isDense = job.stored.spec.everyAgent !== true;
-  const indices = isDense ? Array(wantedCount(job) + job.surge).keys() : job.agents.keys();
+  const { spec } = job.stored;
+  const counted = job.surge === 0 ? indicesOf(spec) : Array(wantedCount(job) + job.surge).keys();
+  const indices = spec.everyAgent === true ? job.agents.keys() : counted;
   const before = job.instances.size;
   for (const index of indices) if (!job.instances.has(index)) addInstance(state, job, index);
   if (job.instances.size > before && !state.updating.has(job)) job.progressMs = state.nowMs;
@@ -75,8 +77,17 @@ function endUnwanted(state: ControllerState, job: Job): void {
       instance.isSurplus = true;
       state.updating.add(job);
     } else if (mayRun(instance)) stopTask(state, instance);
-    else removeInstance(state, instance);
+    else retire(state, instance);
   }
+}
+
+/** Ends an instance that is not wanted and has no task. A stopped batch job still shows where and when it has run. */
+export function retire(state: ControllerState, instance: Instance): void {
+  const { job, index, ended } = instance;
+  if (ended === null || !isBatch(job.stored.spec) || !isRegular(job, index)) return removeInstance(state, instance);
+  forgetTask(state, instance);
+  setPhase(state, instance, 'stopped');
+  state.changedInstances.add(instance);
 }
 
 /** Replaces the instances of older revisions. Those that do not run yet start with the new one. */

@@ -8,6 +8,7 @@ import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
+import { sizeObstacle } from './exclusive.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId } from './ranges.js';
@@ -29,6 +30,7 @@ const STATES: Readonly<Record<Phase, string>> = {
   stopping: 'STOPPING',
   succeeded: 'SUCCEEDED',
   failed: 'FAILED',
+  stopped: 'STOPPED',
 };
 
 function stateOf({ updating }: ControllerState, job: Job): JobState {
@@ -72,14 +74,16 @@ function delayIn({ updating }: ControllerState, job: Job): string {
 }
 
 function messageOf(state: ControllerState, job: Job): string {
-  const { spec: { timezone = 'UTC' }, message = '' } = job.stored;
+  const { spec: { name, notBefore, timezone = 'UTC' }, message = '' } = job.stored;
   if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
+  if (job.stored.spec.hold === true && !isOver(job)) return `it is held; mete release ${name} lets it start`;
+  if (job.isEarly && !isOver(job)) return `it does not start before ${notBefore}`;
   const obstacle = job.isHeld || job.stored.pending !== undefined ? obstacleFor(state, job) : null;
   const waiting = obstacle === null || job.isHeld ? obstacle : `the new version ${obstacle}`;
   const crash = job.crash !== null && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
-  const now = waiting ?? (failureIn(job) || delayIn(state, job) || crash);
+  const now = waiting ?? (failureIn(job) || sizeObstacle(state, job) || delayIn(state, job) || crash);
   return [message, now].filter((part) => part !== '').join('; ');
 }
 
@@ -104,12 +108,19 @@ function viewRun({ state, scheduledMs, startedMs, endedMs, count = 1, message = 
   return { state, ...times, count, message };
 }
 
+/** In seconds since 1970; null while it is active. */
+export function endOf(job: Job): number | null {
+  return isOver(job) ? Math.max(job.endedMs, job.stored.changedMs) / 1000 : null;
+}
+
 export function summarizeJob(state: ControllerState, job: Job): JobSummary {
   const { stored, counts } = job;
   const { spec } = stored;
   const lastRun = lastRunOf(job);
   return {
     name: spec.name,
+    number: stored.number ?? 0,
+    display_name: spec.displayName ?? null,
     state: stateOf(state, job),
     role: spec.role ?? '*',
     principal: stored.principal ?? null,
@@ -127,7 +138,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     version: stored.version,
     created: stored.createdMs / 1000,
     changed: stored.changedMs / 1000,
-    ended: isOver(job) ? Math.max(job.endedMs, stored.changedMs) / 1000 : null,
+    ended: endOf(job),
     message: messageOf(state, job),
     change_failure: changeFailureOf(state, job),
   };
@@ -195,11 +206,12 @@ export function viewService({ stored, instances }: Job): ServiceView {
   };
 }
 
-/** A description without what may be confidential: variables, the content and URLs of files, and the webhook. */
-export function withoutSecrets({ files, notify, ...spec }: JobSpec): JobSpec {
+/** A description without what may be confidential: variables, script, content and URLs of files, and webhook. */
+export function withoutSecrets({ files, notify, script, ...spec }: JobSpec): JobSpec {
   return {
     ...spec,
     env: {},
+    ...(script === undefined ? {} : { script: '' }),
     ...(files === undefined ? {} : { files: files.map(({ name }) => ({ name })) }),
     ...(notify === undefined ? {} : { notify: { ...notify, url: '' } }),
   };

@@ -13,11 +13,11 @@ import { resourcesToMessages } from '../../resources/message-form.js';
 import { Resources } from '../../resources/resources.js';
 import { isPlain } from '../../resources/task-resources.js';
 import type { AgentList } from './agent-watch.js';
+import { templateOn } from './exclusive.js';
 import { notify } from './notify.js';
 import type { Launch } from './placement.js';
 import { volumeMbOf, volumeNameOf } from './policies.js';
 import { amend, type ControllerState, homeOf, type Instance, type Job, updateRequest, volumeOf } from './state.js';
-import { templateOf } from './task.js';
 
 export function idOf({ resource }: StoredVolume): string {
   return resource.disk?.persistence?.id ?? '';
@@ -34,7 +34,8 @@ export function shareWithVolume(
   offered: Resources,
 ): (Share & { readonly disk: Resources }) | null {
   const { spec } = instance.job.stored;
-  if ((homeOf(instance) ?? agentId) !== agentId || !isVolumeReady(state, instance)) return null;
+  const template = templateOn(state, instance.job, agentId);
+  if (template === null || (homeOf(instance) ?? agentId) !== agentId || !isVolumeReady(state, instance)) return null;
   let disk = Resources.EMPTY;
   if (spec.volume !== undefined && volumeOf(instance) === undefined) {
     const sizeMilli = 1000 * volumeMbOf(spec.volume.size);
@@ -44,7 +45,7 @@ export function shareWithVolume(
     disk = Resources.of([scalarLot(lot.descriptor, sizeMilli)]);
   }
   const above = instance.failedPort || (instance.job.placement.takenPorts.get(agentId) ?? 0);
-  const share = shareOf(templateOf(spec), offered.minus(disk), { fixed: spec.hostPorts, above });
+  const share = shareOf(template, offered.minus(disk), { fixed: spec.hostPorts, above });
   return share === null ? null : { ...share, disk };
 }
 

@@ -1,9 +1,10 @@
-/** Waiting instances: the limit on parallel ones, and the notification of a service that cannot be placed. */
+/** Waiting instances: their earliest start, the limit on parallel ones, and services that cannot be placed. */
 import { msOf } from '../../framework/task/core/template.js';
 import type { ControllerEffects } from './events.js';
 import { FAILING_MS, notifyFailing } from './notify.js';
-import { isService, progressDeadlineOf } from './policies.js';
-import { type ControllerState, type Job, setPhase, timerOf } from './state.js';
+import { beginMsOf, isService, progressDeadlineOf } from './policies.js';
+import { type ControllerState, type Job, setPhase, timeOfDayMs } from './state.js';
+import { timerOf } from './timers.js';
 import { delayOf } from './update.js';
 import { hasDoubtfulVolume } from './volumes.js';
 
@@ -18,6 +19,15 @@ export function checkWaiting(state: ControllerState, effects: ControllerEffects)
     if (hasDoubtfulVolume(state, job)) effects.push({ type: 'ListAgents' });
   }
   state.touched.clear();
+}
+
+/** Notes whether the time of `notBefore` has come, and otherwise waits for it. */
+export function awaitBegin(state: ControllerState, job: Job, effects: ControllerEffects): void {
+  const { spec } = job.stored;
+  const leftMs = beginMsOf(spec) - timeOfDayMs(state);
+  if (job.isEarly !== leftMs > 0) state.changedDemand.add(job);
+  job.isEarly = leftMs > 0;
+  if (job.isEarly) effects.push({ type: 'SetTimer', timer: timerOf('begin', spec.name), atMs: state.nowMs + leftMs });
 }
 
 /** Lower indices start first. Instances in their backoff count; running ones are not stopped for a lower limit. */

@@ -11,7 +11,7 @@ import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';
 import type { SchedulerCall } from '../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
-import { isStartable, type Job } from '../core/state.js';
+import type { Job } from '../core/state.js';
 import type { JobControllers } from './job-controllers.js';
 import type { Trust } from './policy.js';
 
@@ -47,7 +47,7 @@ export class DriverTokens {
     if (typeof claims === 'string') return { fault: `invalid token: ${claims}` };
     const job = this.jobOf(claims['tid'] as TaskId);
     if (job === undefined || job.stored.principal !== claims['sub']) return { fault: "the token's task has ended" };
-    return isStartable(job) ? { claims } : { fault: job.refusal };
+    return job.refusal === '' ? { claims } : { fault: job.refusal };
   };
 
   private jobOf(taskId: TaskId): Job | undefined {

@@ -9,6 +9,7 @@ import { createController } from '../core/create.js';
 import {
   type ControllerEffect, type ControllerEvent, expectedVersion, type JobCall, namesOf, specsOf,
 } from '../core/events.js';
+import type { Numbering } from '../core/numbers.js';
 import { reduceController } from '../core/reduce.js';
 import type { ControllerState, Job } from '../core/state.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
@@ -21,6 +22,9 @@ import { createRunner, type EffectBatch, type Runner } from '../../platform/runn
 import { timeZones } from '../../platform/runner/time-zones.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
+import { summarizeJob } from '../core/view.js';
+import type { JobArchive } from './archive.js';
+import { factsOf, recordOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
 import type { Webhooks } from './webhooks.js';
@@ -40,6 +44,8 @@ export interface JobControllersOptions {
   /** Where the drivers of modules reach this master. */
   readonly address: string;
   readonly webhooks: Webhooks;
+  /** Absent: the master keeps no history. */
+  readonly archive?: JobArchive | undefined;
   /** Checked before effects are performed; if false, they are dropped. */
   readonly mayAct: () => boolean;
 }
@@ -52,6 +58,7 @@ export interface FoundJob {
 
 export interface JobControllers {
   readonly policy: JobPolicy;
+  readonly archive: JobArchive | undefined;
   /** Starts the jobs of the registry; this master leads. */
   recover(registrar: MasterRegistrar): void;
   find(name: string): FoundJob | undefined;
@@ -91,6 +98,11 @@ class Controllers implements JobControllers {
   private readonly controllers = new Map<string | null, Controller>();
   private readonly waiting = new Map<number, WaitingCall>();
   private readonly listeners = new Set<(name: string) => void>();
+  private readonly numbering: Numbering = {
+    last: 0,
+    isNameTaken: (name) =>
+      this.find(name) !== undefined || [...this.waiting.values()].some(({ names }) => names.includes(name)),
+  };
   private registrar: MasterRegistrar | null = null;
   private requests = 0;
   private hasStopped = false;
@@ -109,8 +121,13 @@ class Controllers implements JobControllers {
     return this.options.policy;
   }
 
+  get archive(): JobArchive | undefined {
+    return this.options.archive;
+  }
+
   recover(registrar: MasterRegistrar): void {
     this.registrar = registrar;
+    this.numbering.last = registrar.registry.jobs.lastNumber;
     if (this.hasStopped) return;
     for (const { job } of registrar.registry.jobs.jobs.values()) this.controllerOf(job.principal ?? null);
     this.checkAgents();
@@ -202,7 +219,7 @@ class Controllers implements JobControllers {
     const { jobs } = this.registrar!.registry;
     const refusalOf = (job: StoredJob): string =>
       policy.refusal({ principal, credential: job.credential }, job.spec) ?? '';
-    const identity = { principal, user: policy.user, refusalOf };
+    const identity = { principal, user: policy.user, refusalOf, numbering: this.numbering };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },
       state: createController({ ...identity, master, timeZones, seed, nowMs: clock.nowMs(), registry: jobs }),
@@ -291,6 +308,9 @@ class Controllers implements JobControllers {
         const { write, operations } = effect;
         const stored = (): void => void controller.push({ type: 'JobsStored', at: controller.now(), write });
         this.registrar!.store([...this.takeOver(controller, operations), ...operations], stored);
+      } else if (effect.type === 'ArchiveJob') {
+        const found = { state: controller.state, job: effect.job };
+        this.archive?.add(factsOf(found), recordOf(found, summarizeJob(found.state, found.job)));
       } else if (effect.type === 'PublishService') {
         for (const listener of this.listeners) listener(effect.name);
       } else if (effect.type === 'PostWebhook') {

@@ -5,8 +5,12 @@
 import { auditable } from '../../base/audit.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
+import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { oneOf } from '../../daemon/settings/value-types.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import { SIGNAL_TARGETS, SIGNALS, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import { checkJob } from '../core/check-job.js';
-import { isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
+import { isSubmission, type JobCall, namesOf, specsOf, UNNAMED } from '../core/events.js';
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
@@ -22,6 +26,7 @@ import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-
 import type { FoundJob, JobControllers } from './job-controllers.js';
 import { hasAddresses } from './names.js';
 import { QueueView } from './queue-view.js';
+import { listRecords } from './record-route.js';
 import { createServiceStreams } from './service-streams.js';
 import { JobSession } from './session.js';
 
@@ -70,12 +75,44 @@ function numberIn<Name extends string>(exchange: Exchange, name: Name): Partial<
   throw invalid(name, text, `it is not a ${name}`, `use a ${name} of GET /jobs/NAME`);
 }
 
-/** Reads `?indices=7` or `?indices=7-20`. */
-function indicesIn(exchange: Exchange): { readonly first: number; readonly last: number } {
+/** Reads `?indices=7` or `?indices=1,7-20`. */
+function indicesIn(exchange: Exchange): { readonly indices: number[] } {
   const text = parameterIn(exchange, 'indices');
-  const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(text ?? '') ?? [];
-  if (Number(first) <= Number(last)) return { first: Number(first), last: Number(last) };
-  throw invalid('indices', text, 'it is not an index or an ascending range', 'write 7 or 7-20');
+  const indices = parseIndices(text ?? '');
+  if (indices !== null) return { indices };
+  throw invalid('indices', text, 'it is not an index or an ascending range', INDICES_HINT);
+}
+
+function someIndicesIn(exchange: Exchange): { readonly indices?: number[] } {
+  return parameterIn(exchange, 'indices') === null ? {} : indicesIn(exchange);
+}
+
+function signalOf(exchange: Exchange): TaskSignal {
+  const signal = oneOf(SIGNALS).read(parameterIn(exchange, 'signal')?.toUpperCase().replace(/^SIG/, ''), 'signal');
+  return { signal, target: oneOf(SIGNAL_TARGETS).read(parameterIn(exchange, 'target') ?? 'command', 'target') };
+}
+
+/** Reads `POST /jobs`, whose job may lack a name. */
+async function creationIn(exchange: Exchange): Promise<JobCall> {
+  const body = await readJson(exchange, MAX_BODY_BYTES);
+  const isUnnamed = body instanceof Object && !Array.isArray(body) && !('name' in body);
+  const spec = isUnnamed ? { ...checkJob({ ...body, name: '0' }), name: UNNAMED } : checkJob(body);
+  const key = parameterIn(exchange, 'key');
+  if (key === null) return { type: 'CREATE', spec };
+  if (/^[\w-]{1,64}$/.test(key)) return { type: 'CREATE', spec, key };
+  throw invalid('key', key, 'it is not a key', 'use up to 64 random letters, digits, - and _');
+}
+
+/** Replaces the numbers in `after` by names. */
+function withNames(call: JobCall, session: JobSession): JobCall {
+  const given = new Set(namesOf(call));
+  const nameOf = (text: string): string => (given.has(text) ? text : session.nameOf(text));
+  const resolve = (spec: JobSpec): JobSpec => {
+    const after = Object.entries(spec.after ?? {}).map(([text, condition]) => [nameOf(text), condition] as const);
+    return after.length === 0 ? spec : { ...spec, after: Object.fromEntries(after) };
+  };
+  if (call.type === 'APPLY_ALL') return { ...call, specs: call.specs.map(resolve) };
+  return 'spec' in call ? { ...call, spec: resolve(call.spec) } : call;
 }
 
 /** Reads the body of `POST /apply`. */
@@ -110,7 +147,7 @@ type ReadCall = (exchange: Exchange, name: string) => JobCall | Promise<JobCall>
 
 /** The routes that change jobs, by path. The session authorizes their calls, and the audit log records them. */
 const CHANGES: Readonly<Record<string, ReadCall>> = {
-  '/jobs': async (exchange) => ({ type: 'CREATE', spec: checkJob(await readJson(exchange, MAX_BODY_BYTES)) }),
+  '/jobs': creationIn,
   '/jobs/:name': async (exchange, name) => {
     const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
     if (spec.name === name) return { type: 'APPLY', spec, ...numberIn(exchange, 'version') };
@@ -120,7 +157,12 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
   },
   '/apply': async (exchange) => fileIn(await bodyOf(exchange, MAX_FILE_BYTES)),
   '/jobs/:name/scale': async (exchange, name) => ({ type: 'SCALE', name, count: countIn(await bodyOf(exchange)) }),
-  '/jobs/:name/stop': (_exchange, name) => ({ type: 'STOP', name }),
+  '/jobs/:name/stop': (exchange, name) => ({ type: 'STOP', name, ifActive: parameterIn(exchange, 'active') !== null }),
+  '/jobs/:name/hold': (_exchange, name) => ({ type: 'HOLD', name }),
+  '/jobs/:name/release': (_exchange, name) => ({ type: 'RELEASE', name }),
+  '/jobs/:name/requeue': (exchange, name) => ({ type: 'REQUEUE', name, ...someIndicesIn(exchange) }),
+  '/jobs/:name/signal': (exchange, name) =>
+    ({ type: 'SIGNAL', name, ...signalOf(exchange), ...someIndicesIn(exchange) }),
   '/jobs/:name/restart': (_exchange, name) => ({ type: 'RESTART', name }),
   '/jobs/:name/retry': (_exchange, name) => ({ type: 'RETRY', name }),
   '/jobs/:name/rollback': (exchange, name) => ({ type: 'ROLLBACK', name, ...numberIn(exchange, 'revision') }),
@@ -141,8 +183,9 @@ const READS: Readonly<Record<string, Handler>> = {
   '/jobs': (exchange, session, _name, queue) => {
     respondJson(exchange, { jobs: session.list().map((found) => summaryOf(found, queue)) });
   },
+  '/history/jobs': (exchange, session, _name, queue) => listRecords(exchange, session, queue),
   '/jobs/:name': (exchange, session, name, queue) => {
-    const found = session.find(name);
+    const found = session.find(session.nameOf(name));
     if (found === undefined) throw notFound(name);
     const view = queue.complete(viewJob(found.state, found.job, limitIn(exchange)), found);
     const isWhole = session.mayReadSecrets(found);
@@ -152,13 +195,14 @@ const READS: Readonly<Record<string, Handler>> = {
 
 function changing({ audit }: Access, readCall: ReadCall): Handler {
   return async (given, session, name, queue) => {
-    const call = await readCall(given, name);
+    const read = await readCall(given, name);
+    const call = isSubmission(read) ? withNames(read, session) : { ...read, name: session.nameOf(name) };
     const specs = isSubmission(call) ? specsOf(call) : [];
     const warnings = new Map(specs.map((spec) => [spec.name, queue.warningFor(spec)]));
     const { type, ...request } = call;
     const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) } });
     session.call(call, (status, message, applied) => {
-      const changed = session.find(namesOf(call)[0] ?? '');
+      const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondText(exchange, status, message);
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
       else respondJson(exchange, { jobs: applied?.map((job) => ({ ...job, warning: warnings.get(job.name) })) });

@@ -8,7 +8,10 @@ import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../master/authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
+import type { ListedJob } from './archive.js';
 import type { FoundJob, JobCallback, JobControllers } from './job-controllers.js';
+import type { JobFacts, JobFilter } from './job-filter.js';
+import { factsOf } from './job-record.js';
 import type { JobPolicy, Submitter } from './policy.js';
 
 function ownerOf({ job }: FoundJob): string | null {
@@ -28,13 +31,26 @@ export class JobSession {
 
   /** The jobs that the client may view. */
   list(): FoundJob[] {
-    return this.jobs.list().filter((found) => this.mayView(found));
+    return this.jobs.list().filter((found) => this.mayView(factsOf(found)));
+  }
+
+  /** Those of the archive that match a filter. */
+  async archived(filter: JobFilter): Promise<ListedJob[]> {
+    const found = (await this.jobs.archive?.find(filter)) ?? [];
+    return found.filter(({ facts }) => this.mayView(facts));
+  }
+
+  /** The name of the job with this name, or else with this number; the text itself if there is none. */
+  nameOf(text: string): string {
+    if (!/^[1-9]\d{0,14}$/.test(text) || this.jobs.find(text) !== undefined) return text;
+    const found = this.jobs.list().find(({ job }) => job.stored.number === Number(text));
+    return found !== undefined && this.mayView(factsOf(found)) ? found.job.stored.spec.name : text;
   }
 
   /** Undefined if there is no such job, or if the client may not view it. */
   find(name: string): FoundJob | undefined {
     const found = this.jobs.find(name);
-    return found !== undefined && this.mayView(found) ? found : undefined;
+    return found !== undefined && this.mayView(factsOf(found)) ? found : undefined;
   }
 
   /** Whether the client may read variables, files and the webhook, which may contain secrets. */
@@ -73,12 +89,16 @@ export class JobSession {
     switch (call.type) {
       case 'STOP':
       case 'CANCEL':
+      case 'HOLD':
+      case 'SIGNAL':
       case 'REMOVE':
         return this.stopRefusal(found);
       case 'SCALE':
         return call.count <= countOf(spec) ? this.stopRefusal(found) : this.startRefusal(found, spec);
       case 'RESTART':
       case 'RETRY':
+      case 'RELEASE':
+      case 'REQUEUE':
         return this.startRefusal(found, spec);
       case 'ROLLBACK': {
         const named = job.versions.find(({ revision }) => revision === call.revision);
@@ -103,10 +123,9 @@ export class JobSession {
     return this.stopRefusal(found) ?? this.policy.refusal(this.client, spec);
   }
 
-  private mayView({ job: { stored } }: FoundJob): boolean {
+  private mayView({ principal: owner, role, user }: JobFacts): boolean {
     const { authorizer, client: { principal } } = this;
-    if (authorizer === null || stored.principal === principal) return true;
-    const { role = '*', user = this.policy.user } = stored.spec;
+    if (authorizer === null || (owner !== null && owner === principal)) return true;
     const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { name: JOBS_FRAMEWORK, user });
     return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);
   }

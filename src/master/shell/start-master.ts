@@ -10,6 +10,7 @@ import { refusedConnection } from '../../base/audit.js';
 import { type MeteError, stackText } from '../../base/errors.js';
 import type { ExchangeHandler } from '../../base/exchange.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
+import { JobArchive } from '../../jobs/shell/archive.js';
 import { domainOf } from '../../protocol/messages/common.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import type { OperatorEvent } from '../../protocol/messages/operator.js';
@@ -295,9 +296,10 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     ...connectionRulesOf(options),
   }));
   const common = { state, driver: withTokens(driver, tokens), clock, log, onDefect, mayAct };
+  const archive = options.history && new JobArchive(options.history, nowMs, log);
   const jobs = options.jobs === false
     ? null
-    : createJobControllers({ ...common, ...jobOptions(options, masterInfo, state) });
+    : createJobControllers({ ...common, archive, ...jobOptions(options, masterInfo, state) });
   let registrar: MasterRegistrar | null = null;
   const leadership = new Leadership({
     election: options.election ?? createStandaloneElection(),

@@ -1,6 +1,8 @@
 /** Messages between executors and their agent: calls and events of Mesos' executor API, flat as in scheduler.ts. */
 import { agentInfo, frameworkInfo } from './framework.js';
-import { bytes, containerId, executorId, frameworkId, list, object, optional, taskId, text } from '../schema/schema.js';
+import {
+  bytes, containerId, executorId, flag, frameworkId, list, object, optional, since, taskId, text,
+} from '../schema/schema.js';
 import { message } from './scheduler.js';
 import { taskGroup } from './offer.js';
 import { executorInfo, killPolicy, taskInfo, taskStatus } from './task.js';
@@ -30,7 +32,11 @@ export const EXECUTOR_EVENTS = {
   }),
   LAUNCH: message('LAUNCH', 'Launch a task.', { task: taskInfo }),
   LAUNCH_GROUP: message('LAUNCH_GROUP', 'Launch a task group.', { taskGroup }),
-  EXECUTOR_KILL: message('EXECUTOR_KILL', 'Kill a task (KILL in v1).', { taskId, killPolicy: optional(killPolicy) }),
+  EXECUTOR_KILL: message('EXECUTOR_KILL', 'Kill a task (KILL in v1).', {
+    taskId,
+    killPolicy: optional(killPolicy),
+    preempted: since(4, optional(flag('It is preempted, and has asked for a warning.', { native: true }))),
+  }),
   ACKNOWLEDGED: message('ACKNOWLEDGED', 'The agent stored a status update.', { taskId, uuid: bytes('Of the status.') }),
   FRAMEWORK_MESSAGE: message('FRAMEWORK_MESSAGE', 'Data from the framework (MESSAGE in v1).', {
     data: bytes('Bytes.'),

@@ -3,6 +3,7 @@
  * launched, and its end before it is acknowledged, so a new leader knows every task that may run.
  */
 import type { Type } from 'typebox';
+import { END_CAUSES } from '../job-records.js';
 import { RUN_STATES } from '../job-responses.js';
 import { resource } from '../messages/common.js';
 import { jobSpec } from '../messages/job.js';
@@ -75,6 +76,9 @@ const endedTask = object(
     agentId,
     startedMs: optional(timeMs('When it began to run.', 'started')),
     endedMs: timeMs('When it ended.', 'ended'),
+    hostname: optional(text('Host of its agent.')),
+    cause: optional(oneOf(END_CAUSES, 'Why it ended, if not by itself.')),
+    restarts: optional(integer('Number of the tasks before it.')),
   },
   'The last task of an instance that has ended.',
 );
@@ -83,6 +87,8 @@ export type EndedTask = Type.Static<typeof endedTask>;
 export const storedJob = object(
   {
     spec: since(3, jobSpec),
+    number: since(4, optional(integer('Unique; with `indices`, the first of as many numbers as it has instances.'))),
+    key: since(4, optional(text('A submission with this key is a repetition.'))),
     principal: optional(text('The principal that submitted it.')),
     credential: since(4, optional(text('If the master accepts certificates: the id of that used, or `password`.'))),
     revision: integer('Counts the changes that replace its instances.'),
@@ -143,6 +149,8 @@ export const jobFrameworks = longList(
   'The frameworks of jobs.',
 );
 
+export const jobNumbers = object({ last: since(4, integer('The highest one so far.')) }, 'The numbers of jobs.');
+
 export const storedJobs = longList(
   object(
     {
@@ -166,6 +174,8 @@ export interface JobRegistry {
   readonly jobs: Map<string, JobEntry>;
   /** By principal; '' without one. */
   readonly frameworks: Map<string, FrameworkId>;
+  /** The highest number that a job has had. */
+  lastNumber: number;
 }
 
 export type JobOperation =
@@ -186,10 +196,12 @@ export type JobOperation =
       /** Revisions. */
       readonly removed: readonly number[];
     }
+  /** Raises the highest number. */
+  | { readonly type: 'USE_JOB_NUMBERS'; readonly last: number }
   | { readonly type: 'SET_JOB_FRAMEWORK'; readonly principal: string; readonly frameworkId: FrameworkId };
 
 export function noJobs(): JobRegistry {
-  return { jobs: new Map(), frameworks: new Map() };
+  return { jobs: new Map(), frameworks: new Map(), lastNumber: 0 };
 }
 
 /** Instances with neighbouring indices share an entry of the registry, which is written as a whole. */
@@ -200,9 +212,10 @@ const INSTANCES = 'instances/';
 /** Each version has an entry of its own, so a change of the job does not write them again. */
 const VERSIONS = 'versions/';
 export const FRAMEWORKS = 'job-frameworks';
+const NUMBERS = 'job-numbers';
 
 export function isJobKey(key: string): boolean {
-  return key.startsWith(JOB) || key.startsWith(INSTANCES) || key.startsWith(VERSIONS) || key === FRAMEWORKS;
+  return [JOB, INSTANCES, VERSIONS].some((prefix) => key.startsWith(prefix)) || key === FRAMEWORKS || key === NUMBERS;
 }
 
 function instancesKey(name: string, index: number): string {
@@ -231,12 +244,15 @@ export function keysOfJobOperation(operation: JobOperation, keys: Iterable<strin
     }
     case 'SET_JOB_FRAMEWORK':
       return [FRAMEWORKS];
+    case 'USE_JOB_NUMBERS':
+      return [NUMBERS];
   }
 }
 
 /** All keys with a value. */
-export function allJobKeys({ jobs, frameworks }: JobRegistry): string[] {
+export function allJobKeys({ jobs, frameworks, lastNumber }: JobRegistry): string[] {
   const keys = new Set<string>(frameworks.size === 0 ? [] : [FRAMEWORKS]);
+  if (lastNumber > 0) keys.add(NUMBERS);
   for (const [name, { instances, versions }] of jobs) {
     keys.add(JOB + name);
     for (const revision of versions.keys()) keys.add(`${VERSIONS}${name}/${revision}`);
@@ -249,12 +265,14 @@ type JobValue =
   | { readonly kind: 'job'; readonly value: StoredJob }
   | { readonly kind: 'instances'; readonly value: StoredInstance[] }
   | { readonly kind: 'version'; readonly value: StoredVersion }
+  | { readonly kind: 'jobNumbers'; readonly value: Type.Static<typeof jobNumbers> }
   | { readonly kind: 'jobFrameworks'; readonly value: Type.Static<typeof jobFrameworks> };
 
 export type JobKind = JobValue['kind'];
 
 /** The value of a key; null: there is none. */
-export function jobValueAt({ jobs, frameworks }: JobRegistry, key: string): JobValue | null {
+export function jobValueAt({ jobs, frameworks, lastNumber }: JobRegistry, key: string): JobValue | null {
+  if (key === NUMBERS) return lastNumber === 0 ? null : { kind: 'jobNumbers', value: { last: lastNumber } };
   if (key === FRAMEWORKS) {
     const value = snapshotFrameworks({ frameworks });
     return value.length === 0 ? null : { kind: 'jobFrameworks', value };
@@ -281,6 +299,7 @@ export function jobValueAt({ jobs, frameworks }: JobRegistry, key: string): JobV
 /** The kind of the value of a key. */
 export function jobKindOf(key: string): JobKind {
   if (key === FRAMEWORKS) return 'jobFrameworks';
+  if (key === NUMBERS) return 'jobNumbers';
   if (key.startsWith(VERSIONS)) return 'version';
   return key.startsWith(JOB) ? 'job' : 'instances';
 }
@@ -291,8 +310,12 @@ export function jobNameIn(key: string): string {
 }
 
 /** Applies an operation; returns whether it changed anything. */
-export function applyJobOperation({ jobs, frameworks }: JobRegistry, operation: JobOperation): boolean {
+export function applyJobOperation(registry: JobRegistry, operation: JobOperation): boolean {
+  const { jobs, frameworks } = registry;
   switch (operation.type) {
+    case 'USE_JOB_NUMBERS':
+      registry.lastNumber = Math.max(registry.lastNumber, operation.last);
+      return true;
     case 'SET_JOB': {
       const { job } = operation;
       jobs.set(job.spec.name, { instances: new Map(), versions: new Map(), ...jobs.get(job.spec.name), job });

@@ -5,7 +5,7 @@ import { agentInfo, masterInfo } from '../messages/framework.js';
 import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messages/operator-shapes.js';
 import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
-import { jobFrameworks, storedInstance, storedJob, storedVersion } from './jobs.js';
+import { jobFrameworks, jobNumbers, storedInstance, storedJob, storedVersion } from './jobs.js';
 import { flag, integer, list, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { roleUsages } from './registry.js';
@@ -53,6 +53,7 @@ const SCHEMAS = {
   instances: list(storedInstance, 'Instances.'),
   version: storedVersion,
   jobFrameworks,
+  jobNumbers,
 } as const;
 export type Kind = keyof typeof SCHEMAS;
 /** The contents of an entry. */

@@ -11,6 +11,7 @@
  *     instances/NAME/N the latest runs of some instances of a job
  *     versions/NAME/N  a former version of a job
  *     job-frameworks   the frameworks that run the jobs
+ *     job-numbers      the highest number that a job has had
  *
  * Everything is validated when read: the digest or the schema detects an entry that is missing, corrupted, unknown or
  * from another write. The format version is the first protocol version that can read all entries; versions after
@@ -241,6 +242,7 @@ function keysOf(operation: RegistryOperation, stored: Iterable<string>): string[
     case 'SET_INSTANCES':
     case 'SET_VERSIONS':
     case 'SET_JOB_FRAMEWORK':
+    case 'USE_JOB_NUMBERS':
       return keysOfJobOperation(operation, stored);
     default:
       return [AGENT + operation.agentId];
@@ -295,6 +297,9 @@ function readJobs(registry: JobRegistry, entries: readonly RegistryEntry[], loca
     if (entry === undefined) throw bad('REGISTRY_CORRUPT', location, key, 'a version belongs to no job');
     const version = decodeEntry('version', key, value, location);
     entry.versions.set(version.revision, version);
+  }
+  for (const [key, value] of keyed('jobNumbers')) {
+    registry.lastNumber = decodeEntry('jobNumbers', key, value, location).last;
   }
   for (const [key, value] of keyed('jobFrameworks')) {
     for (const { principal = '', frameworkId } of decodeEntry('jobFrameworks', key, value, location)) {

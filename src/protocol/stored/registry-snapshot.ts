@@ -5,7 +5,7 @@ import { compileChecks } from '../schema/check-compiler.js';
 import { agentInfo } from '../messages/framework.js';
 import { setSchedule, startMaintenance } from '../messages/maintenance.js';
 import { drainInfo, machineId, maintenanceSchedule, quotaConfig } from '../messages/operator-shapes.js';
-import { addStoredJob, jobFrameworks, snapshotFrameworks, snapshotJobs, storedJobs } from './jobs.js';
+import { addStoredJob, jobFrameworks, jobNumbers, snapshotFrameworks, snapshotJobs, storedJobs } from './jobs.js';
 import { findFault } from '../schema/refusal.js';
 import { agentId, list, longList, number, object, optional, since, text, timeMs } from '../schema/schema.js';
 import { nodeOf } from '../schema/shape.js';
@@ -41,6 +41,7 @@ export const registrySnapshot = object(
     roleUsages: since(2, optional(roleUsages)),
     jobs: since(3, optional(storedJobs)),
     jobFrameworks: since(3, optional(jobFrameworks)),
+    jobNumbers: since(4, optional(jobNumbers)),
     minimumCapabilities: optional(list(text('Name.'), 'Capabilities that a master needs.')),
   },
   'A stored registry.',
@@ -66,7 +67,8 @@ export function snapshotRegistry(registry: Registry): RegistrySnapshot {
   const filled = Object.fromEntries(Object.entries(lists).filter(([, items]) => items.length > 0));
   const schedule = maintenance.schedule.windows === undefined ? {} : { schedule: maintenance.schedule };
   const usages = registry.roleUsages === null ? {} : { roleUsages: registry.roleUsages };
-  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages };
+  const numbers = registry.jobs.lastNumber === 0 ? {} : { jobNumbers: { last: registry.jobs.lastNumber } };
+  return { agents: [...registry.agents.values()], ...filled, ...schedule, ...usages, ...numbers };
 }
 
 const snapshotNode = nodeOf(registrySnapshot);
@@ -97,6 +99,7 @@ export function restoreRegistry(snapshot: unknown): Registry {
   if (rest.schedule !== undefined) setSchedule(registry.maintenance, rest.schedule);
   startMaintenance(registry.maintenance, rest.downMachines ?? []);
   registry.roleUsages = rest.roleUsages ?? null;
+  registry.jobs.lastNumber = rest.jobNumbers?.last ?? 0;
   for (const job of rest.jobs ?? []) addStoredJob(registry.jobs, job);
   for (const { principal = '', frameworkId } of rest.jobFrameworks ?? []) {
     registry.jobs.frameworks.set(principal, frameworkId);

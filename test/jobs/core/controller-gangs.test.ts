@@ -73,7 +73,7 @@ test('a cancelled rank ends its gang, also across a failover', () => {
   const on = new ControlledCluster(2);
   on.create(GANG);
   on.advance(2000);
-  on.call({ type: 'CANCEL', name: 'web', first: 1, last: 1 });
+  on.call({ type: 'CANCEL', name: 'web', indices: [1] });
   on.failOver(100);
   on.advance(30_000);
   assert.deepEqual([names(on), on.job().state], ['', 'FAILED']);

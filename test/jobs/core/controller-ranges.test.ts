@@ -91,7 +91,7 @@ test('each index runs once through failovers, restarts of agents, scaling and ca
       if (kind <= 1) play.on.failOver();
       if (kind === 2) cluster.restartAgent(`a${1 + (index % 2)}`, 'disk');
       if (cluster.jobs === null || kind < 3) continue;
-      if (kind === 3) cluster.callJobs({ type: 'CANCEL', name: 'web', first: index, last: index });
+      if (kind === 3) cluster.callJobs({ type: 'CANCEL', name: 'web', indices: [index] });
       else cluster.callJobs({ type: 'SCALE', name: 'web', count: (count += 20) });
     }
     play.finish();

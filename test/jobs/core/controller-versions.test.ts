@@ -111,7 +111,7 @@ test('cancelled indices end for good until a retry, and an ended instance shows 
   on.apply({ name: 'sweep', command: 'x', count: 4, parallelism: 2, retries: 3, labels: ends('finish', 5000) });
   on.advance(1000);
   const [task] = on.tasks().get('sweep.0')!;
-  on.call({ type: 'CANCEL', name: 'sweep', first: 1, last: 2 });
+  on.call({ type: 'CANCEL', name: 'sweep', indices: [1, 2] });
   on.advance(15_000);
   on.failOver();
   on.advance(3000);

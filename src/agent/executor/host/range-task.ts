@@ -1,10 +1,13 @@
 /** Runs the task of a range of indices (src/protocol/messages/ranges.ts) with the launcher's runner. */
 import type { LaunchedProcess } from '../../../containers/launch/launcher.js';
 import { rangeCommand, type RangeProgress, readProgress } from '../../../containers/launch/range-runner.js';
+import { signal as signalProcess } from '../../../containers/processes/members.js';
+import { listProcesses } from '../../../containers/processes/proc.js';
 import { RANGE_MS, rangeOf, succeededLabel } from '../../../protocol/messages/ranges.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { type CommandContext, reportOf, startCommandTask } from '../command-task.js';
 import type { ProbePlace } from '../probe.js';
+import { setupFailureOf } from '../setup-failure.js';
 import type { TaskEvents, TaskHandle } from '../task-handle.js';
 
 /** The interval of reads of the runner's events, after the time limit of the range. */
@@ -56,11 +59,22 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
       else check(started, true);
     },
     ended: (report) => {
-      const exit = place === null ? null : check(place, true).exit;
-      events.ended(exit === null ? report : reportOf(exit.status, null, exit.missing));
+      if (place === null) return events.ended(report);
+      const { exit, succeededMs } = check(place, true);
+      if (exit === null) return events.ended(report);
+      const last = `tasks/${range.prefix}${range.first + (succeededMs?.length ?? 0)}${range.suffix}`;
+      const failure = setupFailureOf(exit.status, place.launch.directory, last);
+      events.ended(failure ?? reportOf(exit.status, null, exit.missing));
     },
   });
   return {
+    signal: (wanted) => {
+      const hasRunner = runsRanges && place !== null && check(place, false).succeededMs !== null;
+      if (wanted.target !== 'command' || !hasRunner) return task.signal?.(wanted);
+      // The command of an index is a child of the runner, and leads a session.
+      const command = listProcesses().find(({ pid, parent, session }) => parent === runner?.pid && session === pid);
+      if (command !== undefined) signalProcess(command.pid, `SIG${wanted.signal}`);
+    },
     kill: (graceMs) => {
       // The runner must get the signal before its command ends by it, or it would not grant the grace period.
       if (runsRanges && !isReported) runner?.signal('SIGTERM', 'process');

@@ -6,7 +6,7 @@ import { hasModel, modelKey, modelPattern } from '../../../resources/devices.js'
 
 export type AgentFacts = Pick<OfferMessage, 'hostname' | 'attributes'>;
 
-interface Wishes extends Pick<TaskSpec, 'constraints' | 'gpuModel'> {
+interface Wishes extends Pick<TaskSpec, 'constraints' | 'anyOf' | 'noneOf' | 'gpuModel'> {
   /**
    * A gang needs agents whose GPUs all match `gpuModel`. The master does not count the GPUs of each model, so on
    * another agent a rank could wait for its GPU while its peers run.
@@ -16,29 +16,52 @@ interface Wishes extends Pick<TaskSpec, 'constraints' | 'gpuModel'> {
 
 export const GPU_MODEL = modelKey('gpus');
 
-/** The fields of a request that state them. */
-export function requiring({ constraints = {}, gpuModel, gang }: Wishes): Pick<DemandRequestMessage, 'constraints'> {
-  const equal = Object.entries(constraints).map(([attributeName, value]) => ({
-    selector: attributeName === 'hostname' ? { pseudoattributeType: 'HOSTNAME' as const } : { attributeName },
-    predicate: { textEquals: { value } },
-  }));
-  const patterns = gpuModel === undefined ? [] : [modelPattern(gpuModel, gang === true ? 'every' : 'some')];
-  const ofModel = patterns.map((regex) =>
-    ({ selector: { attributeName: GPU_MODEL }, predicate: { textMatches: { regex } } }));
-  const attributeConstraints = [...equal, ...ofModel];
-  return attributeConstraints.length === 0 ? {} : { constraints: { groups: [{ attributeConstraints }] } };
+/** The values of an attribute in `anyOf` and `noneOf`. */
+export function valuesIn(text: string): string[] {
+  return text.split(',');
+}
+
+type Group = NonNullable<NonNullable<DemandRequestMessage['constraints']>['groups']>[number];
+type Constraint = NonNullable<Group['attributeConstraints']>[number];
+
+function constraintOf(attributeName: string, predicate: Constraint['predicate']): Constraint {
+  const selector = attributeName === 'hostname' ? { pseudoattributeType: 'HOSTNAME' as const } : { attributeName };
+  return { selector, predicate };
+}
+
+/** The fields of a request that state them. An agent must meet all constraints of one group. */
+export function requiring(wishes: Wishes): Pick<DemandRequestMessage, 'constraints'> {
+  const { constraints = {}, anyOf = {}, noneOf = {}, gpuModel, gang } = wishes;
+  const common = Object.entries(constraints).map(([name, value]) => constraintOf(name, { textEquals: { value } }));
+  if (gpuModel !== undefined) {
+    const regex = modelPattern(gpuModel, gang === true ? 'every' : 'some');
+    common.push(constraintOf(GPU_MODEL, { textMatches: { regex } }));
+  }
+  for (const [name, text] of Object.entries(noneOf)) {
+    for (const value of valuesIn(text)) common.push(constraintOf(name, { textNotEquals: { value } }));
+  }
+  let groups = [common];
+  for (const [name, text] of Object.entries(anyOf)) {
+    const choices = valuesIn(text).map((value) => constraintOf(name, { textEquals: { value } }));
+    groups = groups.flatMap((group) => choices.map((choice) => [...group, choice]));
+  }
+  if (groups.every((group) => group.length === 0)) return {};
+  return { constraints: { groups: groups.map((attributeConstraints) => ({ attributeConstraints })) } };
 }
 
 /** Numbers are compared as text, because the master's constraints ignore them. */
 export function hasAttributes({ hostname, attributes = [] }: AgentFacts, wishes: Wishes): boolean {
-  const { constraints = {}, gpuModel, gang } = wishes;
+  const { constraints = {}, anyOf = {}, noneOf = {}, gpuModel, gang } = wishes;
   if (gpuModel !== undefined) {
     const models = (attributes.find(({ name }) => name === GPU_MODEL)?.text ?? '').split(',');
     const matching = models.filter((model) => hasModel(model, gpuModel));
     if (matching.length < (gang === true ? models.length : 1)) return false;
   }
-  return Object.entries(constraints).every(([wanted, value]) => {
+  const has = (wanted: string, value: string): boolean => {
     if (wanted === 'hostname') return hostname === value;
     return attributes.some(({ name, text, scalar }) => name === wanted && (text ?? String(scalar)) === value);
-  });
+  };
+  const hasAny = ([name, text]: [string, string]): boolean => valuesIn(text).some((value) => has(name, value));
+  const hasAll = Object.entries(constraints).every(([name, value]) => has(name, value));
+  return hasAll && Object.entries(anyOf).every(hasAny) && !Object.entries(noneOf).some(hasAny);
 }

@@ -8,11 +8,14 @@ import { findFault } from '../../../protocol/schema/refusal.js';
 import type { Node } from '../../../protocol/schema/shape.js';
 import { modelPattern } from '../../../resources/devices.js';
 import type { Quantities } from '../../../resources/quantities.js';
+import { valuesIn } from './attributes.js';
 import { checkFiles } from './check-files.js';
 import { portVariable } from './task-info.js';
 import { needsOf, type TaskTemplate } from './template.js';
 
 const MAX_PORTS = 100;
+/** Each combination of `anyOf`, and each value of `noneOf`, is a constraint that the master evaluates. */
+const MAX_ALTERNATIVES = 1000;
 const MAX_HEALTH_FAILURES = 100_000;
 
 /** Of a job or a port. */
@@ -29,6 +32,8 @@ const CHECKS: readonly ((template: TaskTemplate) => ErrorDetail | null)[] = [
   checkHealth,
   checkFiles,
   checkVariables,
+  checkDirectory,
+  checkAlternatives,
 ];
 
 /** REQUIRES: the fields have the types of the schema (`shapeFault`). */
@@ -101,6 +106,25 @@ function checkVariables({ env = {}, secrets = {} }: TaskSpec): ErrorDetail | nul
   const bad = [...Object.keys(env), ...Object.keys(secrets)].find((name) => !VARIABLE.test(name));
   const field = bad !== undefined && Object.hasOwn(env, bad) ? 'env' : 'secrets';
   return bad === undefined ? null : fault(field, bad, 'it is not the name of a variable', 'write NAME=value');
+}
+
+function checkDirectory({ chdir, command, args }: TaskSpec): ErrorDetail | null {
+  if (chdir === undefined) return null;
+  if ((command ?? args) === undefined) return fault('chdir', chdir, 'it needs a command', 'give `command` or `args`');
+  const isPath = chdir.startsWith('/') && !chdir.includes('\0');
+  return isPath ? null : fault('chdir', chdir, 'it is not an absolute path', 'begin it with /');
+}
+
+function checkAlternatives({ anyOf = {}, noneOf = {} }: TaskSpec): ErrorDetail | null {
+  for (const [field, attributes] of Object.entries({ anyOf, noneOf })) {
+    const [name, text] = Object.entries(attributes).find(([, values]) => valuesIn(values).includes('')) ?? [];
+    if (name !== undefined) return fault(`${field}.${name}`, text, 'a value is empty', 'write r1,r2');
+  }
+  const combinations = Object.values(anyOf).reduce((product, text) => product * valuesIn(text).length, 1);
+  const count = combinations * Math.max(1, Object.values(noneOf).flatMap(valuesIn).length);
+  const reason = `anyOf and noneOf have more than ${MAX_ALTERNATIVES} combinations of values`;
+  const field = combinations > 1 ? 'anyOf' : 'noneOf';
+  return count <= MAX_ALTERNATIVES ? null : fault(field, count, reason, 'give the agents a common attribute');
 }
 
 function checkHealth({ health, ports = [] }: TaskSpec): ErrorDetail | null {

@@ -7,6 +7,7 @@ import type { JobFile } from '../../../protocol/messages/task-spec.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import { GPU_MODEL } from './attributes.js';
+import { carriedVariables, preludeOf, wrapperOf } from './prelude.js';
 import { cached, msOf, type Share, type TaskTemplate, timeLimitMsOf } from './template.js';
 
 type Variables = NonNullable<NonNullable<CommandInfo['environment']>['variables']>;
@@ -27,11 +28,17 @@ export function portVariable(name: string): string {
   return `PORT_${name.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`;
 }
 
+const variablesOf = cached((template: TaskTemplate): Record<string, string> => {
+  const carried = [...carriedVariables(template)].map(([carrier, [, value]]) => [carrier, value] as const);
+  return { ...template.env, ...Object.fromEntries(carried) };
+});
+
 function environmentOf(
-  { env, secrets = {} }: TaskTemplate,
+  template: TaskTemplate,
   own: Readonly<Record<string, string>>,
 ): Pick<CommandInfo, 'environment'> {
-  const plain = Object.entries({ ...own, ...env }).filter(([name]) => !Object.hasOwn(secrets, name));
+  const { secrets = {} } = template;
+  const plain = Object.entries({ ...own, ...variablesOf(template) }).filter(([name]) => !Object.hasOwn(secrets, name));
   const variables: Variables = plain.map(([name, value]) => ({ name, value }));
   for (const [name, secret] of Object.entries(secrets)) {
     variables.push({ name, type: 'SECRET', secret: { type: 'REFERENCE', reference: { name: secret } } });
@@ -44,15 +51,16 @@ function ownProgram(words: readonly string[]): CommandInfo {
   return { shell: false, value: 'mete', arguments: ['mete', ...words] };
 }
 
-function programOf({ command, args, image, meteArguments, stdin }: TaskTemplate): CommandInfo {
+function programOf(template: TaskTemplate): CommandInfo {
+  const { command, args, image, meteArguments } = template;
   if (meteArguments !== undefined) return ownProgram(meteArguments);
-  const redirect = stdin === undefined ? '' : `exec <"$MESOS_SANDBOX"/'${stdin.replaceAll("'", "'\\''")}'; `;
-  if (command !== undefined) return { value: redirect + command };
+  const prelude = preludeOf(template);
+  if (command !== undefined) return { value: prelude + command };
   if (args === undefined) return { shell: false };
   // Images may have no shell.
-  if (image !== undefined && stdin === undefined) return { shell: false, value: args[0]!, arguments: [...args] };
+  if (image !== undefined && prelude === '') return { shell: false, value: args[0]!, arguments: [...args] };
   // The shell reports a program that cannot be started with the usual exit code, 126 or 127.
-  return { shell: false, value: '/bin/sh', arguments: ['sh', '-c', `${redirect}exec "$@"`, 'sh', ...args] };
+  return { shell: false, value: '/bin/sh', arguments: ['sh', '-c', wrapperOf(template), 'sh', ...args] };
 }
 
 function uriOf({ name, text = '', base64, url, executable = false, extract = false }: JobFile): Uri {

@@ -19,6 +19,8 @@ export interface TaskTemplate extends TaskSpec {
   readonly exactResources?: Resources;
   /** Instead of `command` and `args`: arguments for the agent's own `mete`. */
   readonly meteArguments?: readonly string[];
+  /** Lines for the shell that run before the command, in its working directory (prelude.ts). */
+  readonly setup?: readonly string[];
   /** Files that the agent downloads, besides `files`. */
   readonly uris?: NonNullable<CommandInfo['uris']>;
   /** The networks of its container; absent: that of the agent. */

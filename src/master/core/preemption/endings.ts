@@ -1,5 +1,6 @@
 /** The end of victims: inverse offers, kills, the terminal status, and the count of lost work. */
 import { groupBy } from '../../../base/group-by.js';
+import { warningIn } from '../../../protocol/messages/task-signals.js';
 import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
 import { fromMilli } from '../../../resources/amount.js';
 import type { MasterEffect } from '../events.js';
@@ -74,7 +75,9 @@ export function killVictim(state: MasterState, own: PreemptionState, task: Task,
   // A kill by its framework is a preemption only if the framework has accepted the inverse offer.
   if (task.kill !== null && !isPreempted(task, ending)) return;
   ending.killedMs = state.nowMs;
-  const gracePeriodMs = Math.min(own.settings.gracePeriodMs, task.extras.killPolicy?.gracePeriodMs ?? Infinity);
+  const { killPolicy, labels } = task.extras;
+  const wantedMs = (killPolicy?.gracePeriodMs ?? Infinity) + (warningIn(labels)?.beforeMs ?? 0);
+  const gracePeriodMs = Math.min(own.settings.gracePeriodMs, wantedMs);
   const preemption = preemptedText(ending.claim, task, lostMs(own, task, state.nowMs));
   task.kill = { policy: { gracePeriodMs }, preemption };
   sendKill(task, effects);

@@ -1,0 +1,75 @@
+/** What the executor knows of a task, and how that decides its final report. */
+import { printDuration } from '../../base/duration.js';
+import type { TaskInfo } from '../../protocol/messages/task.js';
+import type { ContainerId } from '../../protocol/schema/schema.js';
+import type { ProbePlace } from './probe.js';
+import type { TaskHandle } from './task-handle.js';
+import type { CheckStatus, TaskWatch } from './task-watch.js';
+import type { TaskReport } from './updates.js';
+
+/** Default grace period between SIGTERM and SIGKILL. */
+export const KILL_GRACE_MS = 3000;
+
+/** A task group: if one task fails, all are killed. */
+export interface Group {
+  readonly tasks: RunningTask[];
+  /** A task failed or was killed. */
+  broken: boolean;
+}
+
+export interface RunningTask {
+  readonly info: TaskInfo;
+  /** Null for a single task. */
+  readonly group: Group | null;
+  handle: TaskHandle | null;
+  killed: boolean;
+  timedOut: boolean;
+  timer: NodeJS.Timeout | null;
+  /** Of its warning; after a preemption, of the SIGTERM that follows it. */
+  warningTimer: NodeJS.Timeout | undefined;
+  /** The running checks. */
+  watch: TaskWatch | null;
+  healthy: boolean | undefined;
+  checkStatus: CheckStatus | undefined;
+  /** What only the executor knows of its container. */
+  containerStatus: NonNullable<TaskReport['containerStatus']>;
+  /** Why the executor has ended it, as a sentence; '' if its framework has asked for that. */
+  cause: string;
+  /** It was killed by its health check. */
+  unhealthy: boolean;
+}
+
+export function containerStatusOf({ containerId, networkInfos = [] }: ProbePlace): RunningTask['containerStatus'] {
+  return {
+    ...(containerId === undefined ? {} : { containerId: containerId as ContainerId }),
+    ...(networkInfos.length === 0 ? {} : { networkInfos }),
+  };
+}
+
+export function graceOf({ info }: RunningTask): number {
+  return info.killPolicy?.gracePeriodMs ?? KILL_GRACE_MS;
+}
+
+export function endOverdue(task: RunningTask, limitMs: number): void {
+  if (task.killed) return;
+  task.timedOut = true;
+  task.cause = `It exceeded its time limit of ${printDuration(limitMs)}.`;
+  task.watch?.end();
+  task.handle?.kill(graceOf(task));
+}
+
+/** Adjusts a report: the reason for a kill takes precedence over the exit status. */
+export function finalReport(task: RunningTask, report: TaskReport): TaskReport {
+  if (!task.killed && !task.timedOut) return report;
+  const { reason: _reason, ...rest } = report;
+  const ended = task.cause === '' ? rest : { ...rest, message: `${task.cause} ${report.message ?? ''}`.trimEnd() };
+  if (task.timedOut) return { ...ended, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
+  return { ...ended, state: 'TASK_KILLED', ...(task.unhealthy ? { healthy: false } : {}) };
+}
+
+/** Ends its checks and timers. */
+export function stopWatching({ watch, timer, warningTimer }: RunningTask): void {
+  watch?.end();
+  if (timer !== null) clearTimeout(timer);
+  clearTimeout(warningTimer);
+}

@@ -1,0 +1,61 @@
+/** What the fields for batch jobs add to the template of their tasks: script, output files, patterns and warning. */
+import { quoted, redirection } from '../../framework/task/core/prelude.js';
+import { msOf, type TaskTemplate } from '../../framework/task/core/template.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import { type TaskSignal, WARNING_LABEL, warningText } from '../../protocol/messages/task-signals.js';
+import { wordOf } from './patterns.js';
+
+const SCRIPT_FILE = '.mete-script';
+
+/** The longest time that every sleep(1) takes. */
+const HOLDING = ['sleep', '2147483647'];
+
+/** The interpreter and its optional argument, as Linux reads them from the first line. */
+export function interpreterOf(script: string): string[] {
+  const [line = ''] = script.split('\n', 1);
+  const [, program = '/bin/sh', rest = ''] = /^#![ \t]*([^ \t]+)([^]*)$/.exec(line) ?? [];
+  return rest.trim() === '' ? [program] : [program, rest.trim()];
+}
+
+function exportsOf(spec: JobSpec): string[] {
+  return Object.entries(spec.envPatterns ?? {}).map(([name, pattern]) => `export ${name}=${wordOf(pattern, spec)}`);
+}
+
+function redirectionsOf(spec: JobSpec): string[] {
+  const { stdout, stderr, append = false } = spec;
+  const lines = stdout === undefined ? [] : [redirection('stdout', wordOf(stdout, spec), !append)];
+  if (stderr !== undefined) return [...lines, redirection('stderr', wordOf(stderr, spec), !append)];
+  return stdout === undefined ? [] : [...lines, 'exec 2>&1'];
+}
+
+/** With `firstOnly`, a signal must not end the other instances. Only their steps get it. */
+export function signalForHolder({ signal, target }: TaskSignal): TaskSignal {
+  return target === 'command' ? { signal: 'CONT', target } : { signal, target: 'steps' };
+}
+
+export function warningLabels({ warning }: JobSpec, isHolder = false): Record<string, string> {
+  if (warning === undefined) return {};
+  const { signal, target = 'command', before = '1mins' } = warning;
+  const own = isHolder ? signalForHolder({ signal, target }) : { signal, target };
+  return { [WARNING_LABEL]: warningText({ ...own, beforeMs: msOf(before) }) };
+}
+
+/** The interpreter is started with the script, which so also runs from a sandbox that is mounted noexec. */
+export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
+  const { script, args = [], files = [] } = spec;
+  const setup = [...exportsOf(spec), ...redirectionsOf(spec)];
+  if (script === undefined) return { setup };
+  const interpreter = interpreterOf(script);
+  const words = `${interpreter.map(quoted).join(' ')} "$MESOS_SANDBOX/${SCRIPT_FILE}"`;
+  return {
+    setup: [...setup, `shift; set -- ${words} "$@"`],
+    args: [...interpreter.slice(0, 1), ...args],
+    files: [...files, { name: SCRIPT_FILE, text: script, executable: true }],
+  };
+}
+
+/** The template of the instances that only hold resources, from that of the first. */
+export function holderOf(spec: JobSpec, first: TaskTemplate): TaskTemplate {
+  const { command: _command, stdin: _stdin, chdir: _chdir, health: _health, ...kept } = first;
+  return { ...kept, args: HOLDING, setup: exportsOf(spec), labels: { ...first.labels, ...warningLabels(spec, true) } };
+}

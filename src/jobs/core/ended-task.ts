@@ -1,0 +1,43 @@
+/** What an instance remembers of its last task. */
+import { defined } from '../../base/defined.js';
+import { hasFailedToStart, outcomeOf } from '../../framework/task/core/outcome.js';
+import type { EndCause } from '../../protocol/job-records.js';
+import type { TaskStatus } from '../../protocol/messages/task.js';
+import type { AgentId } from '../../protocol/schema/schema.js';
+import { type ControllerState, type Instance, isWanted } from './state.js';
+
+/** Undefined if the task has ended by itself, or was killed. */
+export function causeOf(status: TaskStatus): EndCause | undefined {
+  const outcome = outcomeOf(status);
+  if (outcome === 'evicted') return 'preempted';
+  if (outcome === 'lost') return 'lost';
+  if (status.reason === 'REASON_MAX_COMPLETION_TIME_REACHED') return 'timeout';
+  if (status.reason === 'REASON_CONTAINER_LIMITATION_MEMORY') return 'memory';
+  return hasFailedToStart(status) || status.state === 'TASK_ERROR' ? 'setup' : undefined;
+}
+
+/** The number of tasks that an instance has had before its present or next one. */
+export function restartsOf({ ended }: Instance): number {
+  return ended === null ? 0 : (ended.restarts ?? 0) + 1;
+}
+
+/** Whether an instance is being stopped in order to start again. */
+export function isRequeued({ job, index, phase, isCancelled }: Instance): boolean {
+  const { stored: { spec }, counts, instances } = job;
+  const hasFirstEnded = spec.firstOnly === true && instances.get(0)?.phase === 'succeeded';
+  const endsWithGang = spec.gang === true && (counts.failed > 0 || hasFirstEnded);
+  return phase === 'stopping' && !isCancelled && !endsWithGang && isWanted(job, index);
+}
+
+/** REQUIRES: the instance still has the phase that it had with this task. */
+export function noteEndedTask(state: ControllerState, instance: Instance, agentId: AgentId, status: TaskStatus): void {
+  const { taskId, timestamp = Infinity } = status;
+  const startedMs = instance.startedMs ?? undefined;
+  // A status may be delivered long after the end of its task, such as after a failover.
+  const endedMs = Math.max(startedMs ?? 0, Math.min(state.nowMs, Math.round(timestamp * 1000)));
+  const cause = isRequeued(instance) ? 'requeued' : causeOf(status);
+  const hostname = state.hostnames.get(agentId);
+  const restarts = restartsOf(instance) || undefined;
+  instance.ended = { taskId, agentId, endedMs, ...defined({ startedMs, cause, hostname, restarts }) };
+  instance.job.endedMs = Math.max(instance.job.endedMs, endedMs);
+}

@@ -1,0 +1,113 @@
+/** The calls of users that concern the instances of a job, all or some: cancel, requeue and signal. */
+import { call } from '../../framework/driver/core/calls.js';
+import { signalText, type TaskSignal } from '../../protocol/messages/task-signals.js';
+import type { ExecutorId } from '../../protocol/schema/schema.js';
+import { signalForHolder } from './batch-template.js';
+import { conflict, type ControllerEffects, type Refusal } from './events.js';
+import { stopTask } from './health.js';
+import { stopJob } from './lifecycle.js';
+import { countOf, hasIndex, isBatch, isService } from './policies.js';
+import { hasFollowers } from './ranges.js';
+import { announceRun } from './runs.js';
+import {
+  addInstance, type ControllerState, forgetTask, type Instance, isIdle, type Job, mayRun, setCancelled, setPhase,
+} from './state.js';
+import { isHolder } from './task.js';
+import { matchCount } from './update.js';
+import { changeSpec } from './versions.js';
+
+type Indices = readonly number[];
+
+/** A range such as 1-10 may span the gaps of `indices`. */
+function indexRefusal({ stored: { spec } }: Job, indices: Indices | undefined): Refusal | null {
+  if (indices === undefined || spec.everyAgent === true) return null;
+  const isOwn = (index: number): boolean => hasIndex(spec, index);
+  if (spec.indices === undefined ? indices.every(isOwn) : indices.some(isOwn)) return null;
+  return { status: 400, message: `job ${spec.name} has only the indices ${spec.indices ?? `below ${countOf(spec)}`}` };
+}
+
+/** Without indices: all. */
+function chosen({ instances }: Job, indices: Indices | undefined): Instance[] {
+  return indices === undefined ? [...instances.values()] : indices.flatMap((index) => instances.get(index) ?? []);
+}
+
+function hasEnded({ phase }: Instance): boolean {
+  return phase === 'succeeded' || phase === 'failed' || phase === 'stopped';
+}
+
+/** Ends some indices for good. They count as failed, so `mete retry` runs them again. */
+export function cancel(state: ControllerState, job: Job, indices: Indices): Refusal | null {
+  const { spec } = job.stored;
+  const { name } = spec;
+  if (isService(spec)) {
+    return conflict(`job ${name} is a service; mete kill ${name}.${indices[0]} replaces an instance`);
+  }
+  const refusal = indexRefusal(job, indices);
+  if (refusal !== null) return refusal;
+  if (job.isHeld ? spec.gang === true : job.instances.size === 0) {
+    return conflict(`job ${name} has not started; mete stop ${name} stops all of it`);
+  }
+  changeSpec(state, job, spec);
+  // A job that waits for others has no instances yet.
+  for (const index of job.isHeld ? indices : []) {
+    if (hasIndex(spec, index) && !job.instances.has(index)) addInstance(state, job, index);
+  }
+  for (const instance of chosen(job, indices).filter((one) => !hasEnded(one))) {
+    instance.isCancelled = true;
+    if (mayRun(instance)) stopTask(state, instance);
+    else setCancelled(state, instance);
+  }
+  if (job.isHeld && job.counts.failed === countOf(spec)) stopJob(state, job);
+  return null;
+}
+
+/** Starts instances again that have ended, with all their retries. */
+export function startAfresh(state: ControllerState, job: Job, instances: readonly Instance[]): void {
+  for (const instance of instances) {
+    forgetTask(state, instance);
+    Object.assign(instance, { backoffs: 0, retries: 0, retryMs: 0, isCancelled: false });
+    setPhase(state, instance, 'ready');
+    state.changedInstances.add(instance);
+  }
+  announceRun(state, job, 'retry');
+  matchCount(state, job);
+}
+
+/** REQUIRES: the job is not stopped. */
+export function requeue(state: ControllerState, job: Job, indices: Indices | undefined): Refusal | null {
+  const { spec } = job.stored;
+  const { name } = spec;
+  if (!isBatch(spec)) return conflict(`job ${name} is a service or has a schedule; use mete restart ${name}`);
+  if (job.isHeld) return conflict(`job ${name} has not started`);
+  if (spec.gang === true && indices !== undefined) return conflict(`job ${name} is a gang; requeue all of it`);
+  const refusal = indexRefusal(job, indices);
+  if (refusal !== null) return refusal;
+  const instances = chosen(job, indices);
+  const ended = instances.filter(hasEnded);
+  if (isIdle(job)) changeSpec(state, job, spec);
+  // The task of a range may run any of its indices; they count as waiting.
+  for (const instance of instances) if (mayRun(instance) && !hasFollowers(instance)) stopTask(state, instance);
+  if (ended.length > 0) startAfresh(state, job, ended);
+  return null;
+}
+
+/** Like other framework messages, a signal is lost if its agent is disconnected. */
+export function sendSignal(
+  { scheduler }: ControllerState,
+  job: Job,
+  { indices, ...signal }: TaskSignal & { readonly indices?: Indices },
+  effects: ControllerEffects,
+): Refusal | null {
+  const refusal = indexRefusal(job, indices);
+  if (refusal !== null) return refusal;
+  const running = chosen(job, indices).filter(({ phase }) => phase === 'running');
+  if (running.length === 0) return conflict(`no such instance of job ${job.stored.spec.name} runs`);
+  for (const instance of running) {
+    const { taskId, agentId } = instance;
+    if (taskId === null || agentId === null) continue;
+    const data = new TextEncoder().encode(signalText(isHolder(instance) ? signalForHolder(signal) : signal));
+    // The executor of a command has the id of its task.
+    call(scheduler, { type: 'MESSAGE', agentId, executorId: taskId as string as ExecutorId, data }, effects);
+  }
+  return null;
+}

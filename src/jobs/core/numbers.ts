@@ -1,0 +1,24 @@
+/**
+ * The numbers of jobs. They only grow, and the controllers of all principals share them. The highest one is stored in
+ * the write that adds its job, so a new leader never repeats a number that a client has seen.
+ */
+
+export interface Numbering {
+  last: number;
+  /** Whether any principal has a job of this name, or is about to. */
+  readonly isNameTaken: (name: string) => boolean;
+}
+
+/** Makes sure that the next number can be the name of its job, and returns that name. */
+export function nextName(numbering: Numbering): string {
+  while (numbering.isNameTaken(String(numbering.last + 1))) numbering.last++;
+  return String(numbering.last + 1);
+}
+
+/** Returns the first of so many new numbers. */
+export function takeNumbers(state: { readonly numbering: Numbering; usedNumber: number }, count: number): number {
+  const first = state.numbering.last + 1;
+  state.numbering.last += count;
+  state.usedNumber = state.numbering.last;
+  return first;
+}

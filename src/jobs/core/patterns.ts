@@ -1,0 +1,43 @@
+/**
+ * Patterns of file names and variables, such as `out-%A_%4a.log`. The shell before the command expands them, because
+ * one task may run many indices (ranges.ts). The letters are those that users of batch systems know.
+ */
+import { quoted } from '../../framework/task/core/prelude.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+
+/** Expansions of the shell, by letter. */
+const NUMBERS: Readonly<Record<string, string>> = {
+  j: '$METE_NUMBER',
+  A: '$METE_NUMBER',
+  a: '$METE_INDEX',
+  c: '$METE_CPUS',
+  r: '$METE_RESTARTS',
+};
+const TEXTS: Readonly<Record<string, string>> = { N: '$METE_HOST', L: '${METE_HOSTS:-$METE_HOST}', u: '$(id -un)' };
+
+/** The numbers of consecutive indices are consecutive. */
+const NUMBER_OF_INDEX = '$(($METE_NUMBER_BASE + $METE_INDEX))';
+
+const SPECIFIER = /(%\d{0,2}[^]?)/;
+
+export const PATTERN_HINT = 'use %j, %A, %a, %c or %r, also with a width as in %4a; %x, %u, %N, %L; or %% for %';
+
+function expansionOf(specifier: string, spec: JobSpec): string | undefined {
+  const [width, letter] = [specifier.slice(1, -1), specifier.slice(-1)];
+  const number = letter === 'j' && spec.indices !== undefined ? NUMBER_OF_INDEX : NUMBERS[letter];
+  if (number !== undefined) return width === '' ? `"${number}"` : `"$(printf %0${width}d "${number}")"`;
+  if (specifier === '%%') return '%';
+  if (specifier === '%x') return spec.displayName === undefined ? '"$METE_JOB"' : quoted(spec.displayName);
+  return width === '' && letter in TEXTS ? `"${TEXTS[letter]}"` : undefined;
+}
+
+/** The first specifier of a pattern that has no meaning. */
+export function unknownSpecifier(pattern: string, spec: JobSpec): string | undefined {
+  return pattern.split(SPECIFIER).find((part) => part.startsWith('%') && expansionOf(part, spec) === undefined);
+}
+
+/** A pattern as one word for the shell. REQUIRES: it has no unknown specifier. */
+export function wordOf(pattern: string, spec: JobSpec): string {
+  const parts = pattern.split(SPECIFIER).filter((part) => part !== '');
+  return parts.map((part) => (part.startsWith('%') ? expansionOf(part, spec) : quoted(part))).join('');
+}

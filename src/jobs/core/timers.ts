@@ -1,0 +1,15 @@
+/** The names of the job controller's timers. */
+
+export const TIMERS = {
+  delayed: 'jobs/delayed',
+  updates: 'jobs/updates',
+  subscribe: 'jobs/subscribe',
+} as const;
+
+/** Timers of one task or job, such as `kill:TASK`. */
+export type OwnTimer =
+  | 'begin' | 'avoid' | 'failing' | 'warm' | 'kill' | 'progress' | 'unplaced' | 'schedule' | 'notify';
+
+export function timerOf(kind: OwnTimer, id: string): string {
+  return `${kind}:${id}`;
+}

@@ -1,0 +1,147 @@
+/** A job as `GET /history/jobs` lists it, and as the archive keeps it. */
+import { printIndices } from '../../base/index-set.js';
+import { exitCodeIn } from '../../containers/launch/wait-status.js';
+import { timeLimitMsOf } from '../../framework/task/core/template.js';
+import type { InstanceRecord, JobRecord, WaitReason } from '../../protocol/job-records.js';
+import type { JobSummary } from '../../protocol/job-responses.js';
+import { quantitiesToRecord } from '../../resources/quantities.js';
+import { blockerOf } from '../core/after.js';
+import { isRequeued, restartsOf } from '../core/ended-task.js';
+import { sizeObstacle } from '../core/exclusive.js';
+import { indicesOf, numberOffsetOf, numbersOf } from '../core/policies.js';
+import { listedTaskId } from '../core/ranges.js';
+import { type ControllerState, type Instance, isOver, type Job, mayRun, type Phase, roleOf } from '../core/state.js';
+import { endOf } from '../core/view.js';
+import type { FoundJob } from './job-controllers.js';
+import type { JobFacts } from './job-filter.js';
+
+const STATES: Readonly<Record<Phase, InstanceRecord['state']>> = {
+  queued: 'WAITING',
+  ready: 'WAITING',
+  delayed: 'WAITING',
+  storing: 'STARTING',
+  starting: 'STARTING',
+  running: 'RUNNING',
+  unreachable: 'UNREACHABLE',
+  stopping: 'STOPPING',
+  succeeded: 'SUCCEEDED',
+  failed: 'FAILED',
+  stopped: 'CANCELLED',
+};
+
+function exitOf({ phase, message }: Instance): Pick<InstanceRecord, 'exit_code' | 'signal'> {
+  const code = phase === 'succeeded' ? 0 : (exitCodeIn(message) ?? null);
+  const isSignal = code !== null && message.includes('terminated with signal');
+  return isSignal ? { exit_code: null, signal: code - 128 } : { exit_code: code, signal: null };
+}
+
+const secondsOf = (ms: number | null | undefined): number | null => (typeof ms === 'number' ? ms / 1000 : null);
+
+function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, instance: Instance): InstanceRecord {
+  const { index, phase, agentId, ended, message, isCancelled } = instance;
+  const number = (stored.number ?? 0) + numberOffsetOf(stored.spec, index);
+  const state = phase === 'failed' && isCancelled ? 'CANCELLED' : STATES[phase];
+  if (mayRun(instance) || phase === 'storing') {
+    return {
+      index,
+      number,
+      state,
+      cause: isRequeued(instance) ? 'requeued' : null,
+      exit_code: null,
+      signal: null,
+      restarts: restartsOf(instance),
+      task_id: listedTaskId(instance),
+      agent_id: agentId,
+      host: (agentId === null ? undefined : hostnames.get(agentId)) ?? null,
+      started: secondsOf(instance.taskId === null ? null : instance.startedMs),
+      ended: null,
+      message: '',
+    };
+  }
+  return {
+    index,
+    number,
+    state,
+    cause: ended?.cause ?? null,
+    ...exitOf(instance),
+    restarts: ended?.restarts ?? 0,
+    task_id: ended?.taskId ?? null,
+    agent_id: ended?.agentId ?? null,
+    host: ended?.hostname ?? null,
+    started: secondsOf(ended?.startedMs),
+    ended: secondsOf(ended?.endedMs),
+    message,
+  };
+}
+
+function waitReasonOf({ state, job }: FoundJob, { warning = null }: JobSummary): WaitReason | null {
+  const { counts: { ready, queued, delayed }, stored: { spec } } = job;
+  if (isOver(job) || (!job.isHeld && ready + queued + delayed === 0)) return null;
+  if (job.refusal !== '') return 'permission';
+  if (spec.hold === true) return 'release';
+  if (job.isHeld) return blockerOf(state, job) === null ? 'jobs' : 'failed-jobs';
+  if (job.isEarly) return 'time';
+  if (ready > 0) return warning === null && sizeObstacle(state, job) === '' ? 'resources' : 'larger-agents';
+  return delayed > 0 || spec.gang === true ? 'backoff' : 'parallelism';
+}
+
+/** `isActiveOnly`: without the instances that have ended. */
+export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = false): JobRecord {
+  const { state, job } = found;
+  const { spec, number = 0 } = job.stored;
+  const instances: InstanceRecord[] = [];
+  const unstarted: number[] = [];
+  for (const index of spec.everyAgent === true ? [...job.instances.keys()].sort((a, b) => a - b) : indicesOf(spec)) {
+    const instance = job.instances.get(index);
+    const isWaiting = instance === undefined || STATES[instance.phase] === 'WAITING';
+    if (instance === undefined || (isWaiting && instance.ended === null)) unstarted.push(index);
+    else if (!isActiveOnly || isWaiting || mayRun(instance) || instance.phase === 'storing') {
+      instances.push(recordOfInstance(state, job, instance));
+    }
+  }
+  return {
+    number,
+    name: spec.name,
+    display_name: spec.displayName ?? spec.name,
+    state: summary.state,
+    user: spec.user ?? state.user,
+    principal: summary.principal,
+    role: summary.role,
+    labels: spec.labels ?? {},
+    resources: quantitiesToRecord(job.needs.scalarQuantities()),
+    constraints: spec.constraints ?? {},
+    priority: spec.priority ?? 0,
+    count: summary.count,
+    indices: spec.indices ?? null,
+    parallelism: spec.parallelism ?? null,
+    gang: spec.gang ?? false,
+    exclusive: spec.exclusive ?? false,
+    requeue: spec.requeue ?? true,
+    after: spec.after ?? {},
+    time_limit: secondsOf(timeLimitMsOf(spec)),
+    chdir: spec.chdir ?? null,
+    stdout: spec.stdout ?? null,
+    stderr: spec.stderr ?? null,
+    created: summary.created,
+    ended: summary.ended ?? null,
+    planned_start: summary.planned_start ?? null,
+    waits_for: waitReasonOf(found, summary),
+    message: summary.message,
+    unstarted: printIndices(unstarted),
+    instances,
+  };
+}
+
+export function factsOf({ state, job }: FoundJob): JobFacts {
+  const { spec, number = 0, principal = null, createdMs } = job.stored;
+  return {
+    first: number,
+    last: number + numbersOf(spec) - 1,
+    name: spec.displayName ?? spec.name,
+    user: spec.user ?? state.user,
+    principal,
+    role: roleOf(job),
+    created: createdMs / 1000,
+    ended: endOf(job),
+  };
+}

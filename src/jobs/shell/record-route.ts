@@ -1,0 +1,32 @@
+/** `GET /history/jobs`: the jobs of the registry and of the archive in one list (docs/run/batch-jobs.md). */
+import type { Exchange } from '../../base/exchange.js';
+import { printItems, printWithLists } from '../../master/core/views/print.js';
+import { respondPieces } from '../../platform/http/json-stream.js';
+import { summarizeJob } from '../core/view.js';
+import type { ListedJob } from './archive.js';
+import { filterIn, type JobFacts, matches } from './job-filter.js';
+import { factsOf, recordOf } from './job-record.js';
+import type { QueueView } from './queue-view.js';
+import type { JobSession } from './session.js';
+
+/** Jobs that an older master has accepted have no number. */
+const keyOf = ({ first, name, created }: JobFacts): string => (first === 0 ? `${name} ${created}` : String(first));
+
+/** The registry is read first: a job that leaves it later is listed already, one that left before is archived. */
+export async function listRecords(exchange: Exchange, session: JobSession, queue: QueueView): Promise<void> {
+  const filter = filterIn(exchange.request.query);
+  const present: ListedJob[] = [];
+  for (const found of session.list()) {
+    const facts = factsOf(found);
+    if (!matches(filter, facts)) continue;
+    const summary = queue.complete(summarizeJob(found.state, found.job), found);
+    present.push({ facts, json: JSON.stringify(recordOf(found, summary, filter.isActiveOnly)) });
+  }
+  const numbers = new Set(present.map(({ facts }) => facts.first));
+  const missing = filter.numbers.filter((number) => !numbers.has(number));
+  const isComplete = filter.isActiveOnly || (filter.numbers.length > 0 && missing.length === 0);
+  const archived = isComplete ? [] : await session.archived({ ...filter, numbers: missing });
+  const byKey = new Map([...archived, ...present].map((job) => [keyOf(job.facts), job]));
+  const jobs = [...byKey.values()].sort((a, b) => a.facts.first - b.facts.first);
+  await respondPieces(exchange, printWithLists(() => '{}', { jobs: printItems(jobs, ({ json }) => json) }));
+}
