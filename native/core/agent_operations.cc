@@ -45,6 +45,12 @@ void setAvailable(Operands& p) {
   p.cycle.quotaMoved = true;
 }
 
+void copyAvailable(Operands& p) {
+  const int from = p.agent();
+  p.cycle.quotaMoved = true;
+  for (int count = p.count(); count > 0; count--) p.tables.agents.copyAvailable(from, p.agent());
+}
+
 void defineValue(Operands& p) {
   ValueTable& values = p.tables.values;
   if (p.id() != values.size()) p.fail("defines a value out of turn");
@@ -101,6 +107,7 @@ constexpr Operation AGENT_OPERATIONS[] = {
     {Op::SET_AGENT, setAgent},
     {Op::REMOVE_AGENT, removeAgent},
     {Op::SET_AVAILABLE, setAvailable},
+    {Op::COPY_AVAILABLE, copyAvailable},
     {Op::ADD_REFUSAL, addRefusal},
     {Op::REMOVE_REFUSAL, removeRefusal},
     {Op::SET_REFUSED, setRefused},

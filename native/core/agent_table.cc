@@ -4,9 +4,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <numeric>
-#include <utility>
-
-#include "core/simd.h"
 
 namespace mete {
 
@@ -24,9 +21,6 @@ void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars)
   Agent& a = agents[agent];
   if (!a.known) {
     a.known = true;
-    std::fill_n(plain(agent), kinds, 0.0);
-    for (std::vector<double>& column : free_) column[agent] = 0;
-    a.lots.clear();
     a.uniform = true;
     a.grantedRun = 0;
     a.indivisible = false;
@@ -42,30 +36,38 @@ void AgentTable::setAgent(int agent, uint32_t ordinal, bool offerable, int bars)
 void AgentTable::removeAgent(int agent) {
   if (!agents[agent].taken) countHeadroom(agent, -1);
   agents[agent].known = false;
-  agents[agent].lots = {};
+  agents[agent].lots = nullptr;
   std::fill_n(plain(agent), kinds, 0.0);
   for (std::vector<double>& column : free_) column[agent] = 0;
 }
 
-void AgentTable::countHeadroom(int agent, double sign) {
-  addAmounts(headroom.data(), plain(agent), kinds, sign);
-  if (!agents[agent].hasScalarLots) return;
-  for (const EngineLot& lot : agents[agent].lots) {
+void AgentTable::countLotsInHeadroom(int agent, double sign) {
+  for (const EngineLot& lot : lots(agent)) {
     if (isQuotaLot(lot)) headroom[lot.kind] += sign * lot.amount;
   }
 }
 
-void AgentTable::setAvailable(int agent, const double* vector, std::vector<EngineLot>& lots) {
+Lots& AgentTable::ownLots(int agent) {
+  std::shared_ptr<Lots>& list = agents[agent].lots;
+  if (list.use_count() != 1) list = std::make_shared<Lots>(lots(agent));
+  return *list;
+}
+
+void AgentTable::setAvailable(int agent, const double* vector, const Lots& newLots) {
   if (!agents[agent].taken) countHeadroom(agent, -1);
   copyAmounts(plain(agent), vector, kinds);
   for (int k = 0; k < kinds; k++) free(k, agent) = vector[k];
   Agent& a = agents[agent];
-  std::swap(a.lots, lots);
+  if (a.lots.use_count() == 1) {
+    *a.lots = newLots;
+  } else {
+    a.lots = newLots.empty() ? nullptr : std::make_shared<Lots>(newLots);
+  }
   int flags = 0;
   a.indivisible = false;
   a.hasScalarLots = false;
   a.taken = false;
-  for (const EngineLot& lot : a.lots) {
+  for (const EngineLot& lot : newLots) {
     free(lot.kind, agent) += lot.amount;
     flags |= lot.flags;
     if ((lot.flags & LotFlag::NON_SCALAR) == 0) a.hasScalarLots = true;
@@ -77,6 +79,22 @@ void AgentTable::setAvailable(int agent, const double* vector, std::vector<Engin
   openAgent(agent);
 }
 
+void AgentTable::copyAvailable(int from, int agent) {
+  Agent& a = agents[agent];
+  if (!a.taken) countHeadroom(agent, -1);
+  if (agent != from) copyAmounts(plain(agent), plain(from), kinds);
+  for (int k = 0; k < kinds; k++) free(k, agent) = plain(from)[k];
+  for (const EngineLot& lot : lots(from)) free(lot.kind, agent) += lot.amount;
+  const Agent& source = agents[from];
+  a.lots = source.lots;
+  a.uniform = source.uniform;
+  a.indivisible = source.indivisible;
+  a.hasScalarLots = source.hasScalarLots;
+  a.taken = false;
+  countHeadroom(agent, 1);
+  openAgent(agent);
+}
+
 void AgentTable::take(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts) {
   double* amounts = plain(agent);
   for (int k = 0; k < kinds; k++) {
@@ -84,29 +102,17 @@ void AgentTable::take(int agent, const std::vector<double>& plainAmounts, const 
     free(k, agent) -= plainAmounts[k];
     headroom[k] -= plainAmounts[k];
   }
-  std::vector<EngineLot>& lots = agents[agent].lots;
-  for (size_t l = 0; l < lots.size(); l++) {
-    EngineLot& lot = lots[l];
-    if (lotAmounts[l] <= 0 || (lot.flags & LotFlag::SHARED) != 0) continue;
+  for (size_t l = 0; l < lots(agent).size(); l++) {
+    if (lotAmounts[l] <= 0 || (lots(agent)[l].flags & LotFlag::SHARED) != 0) continue;
+    EngineLot& lot = ownLots(agent)[l];
     lot.amount -= lotAmounts[l];
     free(lot.kind, agent) -= lotAmounts[l];
     if (isQuotaLot(lot)) headroom[lot.kind] -= lotAmounts[l];
   }
 }
 
-bool AgentTable::recover(int agent) {
-  if (!agents[agent].taken) return false;
-  agents[agent].taken = false;
-  countHeadroom(agent, 1);
-  openAgent(agent);
-  return true;
-}
-
-void AgentTable::sum(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const {
-  copyAmounts(all.data(), plain(agent), kinds, sign);
-  copyAmounts(governed.data(), plain(agent), kinds, sign);
-  if (!agents[agent].hasScalarLots) return;
-  for (const EngineLot& lot : agents[agent].lots) {
+void AgentTable::sumLots(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const {
+  for (const EngineLot& lot : lots(agent)) {
     if ((lot.flags & LotFlag::NON_SCALAR) != 0) continue;
     all[lot.kind] += sign * lot.amount;
     if (isQuotaLot(lot)) governed[lot.kind] += sign * lot.amount;

@@ -14,11 +14,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "core/cache_aligned.h"
 #include "core/opcodes.h"
 #include "core/prefetch.h"
+#include "core/simd.h"
 
 namespace mete {
 
@@ -44,25 +46,28 @@ struct EngineLot {
 /** Whether a lot is an unreserved non-revocable scalar: the part that quota limits and headroom govern. */
 inline bool isQuotaLot(const EngineLot& lot) { return (lot.flags & OUTSIDE_QUOTA) == 0; }
 
-/** Fills one cache line: cycles read agents in random order. */
-struct alignas(CACHE_LINE) Agent {
-  std::vector<EngineLot> lots;
+using Lots = std::vector<EngineLot>;
+
+/** Half a cache line: cycles read agents in random order. */
+struct alignas(CACHE_LINE / 2) Agent {
+  /** Null: none. Equal agents share one list, which stays in the cache; the twin copies it. */
+  std::shared_ptr<Lots> lots;
   /** The last run with a grant on the agent. */
   double grantedRun = 0;
   uint32_t ordinal = 0;
   uint8_t bars = 0;
-  bool known = false;
-  bool offerable = false;
-  /** Whether the offer would be the same for every client of every role. */
-  bool uniform = false;
-  /** Whether there is an indivisible unreserved lot. */
-  bool indivisible = false;
-  /** Whether any lot is a scalar, which counts for shares. */
-  bool hasScalarLots = false;
   /** Whether one grant took all resources. The table keeps their amounts for `recover`. */
   bool taken = false;
   bool open = false;
-  bool named = false;
+  bool named : 1 = false;
+  bool known : 1 = false;
+  bool offerable : 1 = false;
+  /** Whether the offer would be the same for every client of every role. */
+  bool uniform : 1 = false;
+  /** Whether there is an indivisible unreserved lot. */
+  bool indivisible : 1 = false;
+  /** Whether any lot is a scalar, which counts for shares. */
+  bool hasScalarLots : 1 = false;
 };
 
 class AgentTable {
@@ -87,6 +92,12 @@ class AgentTable {
   double* plain(int agent) { return plain_.data() + index(agent); }
   const double* plain(int agent) const { return plain_.data() + index(agent); }
 
+  /** Valid until the agent's resources are replaced; after `ownLots` it may be the list of other agents. */
+  const Lots& lots(int agent) const { return agents[agent].lots == nullptr ? noLots_ : *agents[agent].lots; }
+
+  /** The agent's lots, in a list that no other agent has. */
+  Lots& ownLots(int agent);
+
   void prefetchAgent(int agent) const {
     prefetch(&agents[agent]);
     prefetch(plain(agent));
@@ -98,8 +109,11 @@ class AgentTable {
   void setAgent(int agent, uint32_t ordinal, bool offerable, int bars);
   void removeAgent(int agent);
 
-  /** Replaces the available resources of the agent. Swaps `lots` with the old ones. */
-  void setAvailable(int agent, const double* vector, std::vector<EngineLot>& lots);
+  /** Replaces the available resources of the agent. */
+  void setAvailable(int agent, const double* vector, const Lots& newLots);
+
+  /** Gives the agent what `from` has available, or had before `takeAll`. */
+  void copyAvailable(int from, int agent);
 
   /** Removes a part from the available resources: plain amounts, and an amount for each lot. Shared lots stay. */
   void take(int agent, const std::vector<double>& plainAmounts, const std::vector<double>& lotAmounts);
@@ -111,10 +125,20 @@ class AgentTable {
   }
 
   /** Makes available what `takeAll` removed; false if it removed nothing. */
-  bool recover(int agent);
+  bool recover(int agent) {
+    if (!agents[agent].taken) return false;
+    agents[agent].taken = false;
+    countHeadroom(agent, 1);
+    openAgent(agent);
+    return true;
+  }
 
   /** Writes `sign` times the scalars of an agent without shared lots, and the part of them under quota. */
-  void sum(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const;
+  void sum(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const {
+    copyAmounts(all.data(), plain(agent), kinds, sign);
+    copyAmounts(governed.data(), plain(agent), kinds, sign);
+    if (agents[agent].hasScalarLots) sumLots(agent, sign, all, governed);
+  }
 
   bool hasAnything(int agent) const {
     if (agents[agent].taken) return false;
@@ -122,7 +146,7 @@ class AgentTable {
     for (int k = 0; k < kinds; k++) {
       if (amounts[k] > 0) return true;
     }
-    for (const EngineLot& lot : agents[agent].lots) {
+    for (const EngineLot& lot : lots(agent)) {
       if (lot.amount > 0) return true;
     }
     return false;
@@ -162,9 +186,15 @@ class AgentTable {
  private:
   size_t index(int agent) const { return static_cast<size_t>(agent) * static_cast<size_t>(kinds); }
   void reserve(int agent);
-  void countHeadroom(int agent, double sign);
+  void countHeadroom(int agent, double sign) {
+    addAmounts(headroom.data(), plain(agent), kinds, sign);
+    if (agents[agent].hasScalarLots) countLotsInHeadroom(agent, sign);
+  }
+  void countLotsInHeadroom(int agent, double sign);
+  void sumLots(int agent, double sign, std::vector<double>& all, std::vector<double>& governed) const;
   size_t findWith(const std::vector<double>& least);
 
+  const Lots noLots_;
   AlignedVector<double> plain_;
   /** For each kind the amounts of all agents: one column is read fast. */
   std::vector<std::vector<double>> free_;

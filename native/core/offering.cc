@@ -35,15 +35,15 @@ void Offering::reserveLots(size_t count) {
 }
 
 void Offering::takeAll(int agent) {
-  const Lots& agentLots = agents_.agents[agent].lots;
+  const Lots& agentLots = agents_.lots(agent);
   reserveLots(agentLots.size());
   guaranteed_ = false;
-  std::copy_n(agents_.plain(agent), kinds_, plain.begin());
+  copyAmounts(plain.data(), agents_.plain(agent), kinds_);
   for (size_t l = 0; l < agentLots.size(); l++) lots[l] = agentLots[l].amount;
 }
 
 bool Offering::isPointless(int agent, int role) {
-  if (!agents_.agents[agent].lots.empty()) return false;
+  if (!agents_.lots(agent).empty()) return false;
   const size_t top = roles_.index(roles_.roles[role].topRole);
   const double* amounts = agents_.plain(agent);
   for (int k = 0; k < kinds_; k++) {
@@ -56,7 +56,7 @@ bool Offering::isPointless(int agent, int role) {
 
 bool Offering::beginRole(int agent, int role, double run) {
   if (agents_.agents[agent].taken) return false;
-  const Lots& agentLots = agents_.agents[agent].lots;
+  const Lots& agentLots = agents_.lots(agent);
   reserveLots(agentLots.size());
   bool any = false;
   const double* amounts = agents_.plain(agent);
@@ -75,8 +75,8 @@ bool Offering::beginRole(int agent, int role, double run) {
 
 /** Selects the resources of the role that the client's capabilities cover. */
 void Offering::readable(int agent, int can) {
-  const Lots& agentLots = agents_.agents[agent].lots;
-  std::copy_n(agents_.plain(agent), kinds_, plain.begin());
+  const Lots& agentLots = agents_.lots(agent);
+  copyAmounts(plain.data(), agents_.plain(agent), kinds_);
   for (size_t l = 0; l < agentLots.size(); l++) {
     const bool isReadable = usable_[l] != 0 && (agentLots[l].flags & LOT_BARS & ~can) == 0;
     lots[l] = isReadable ? agentLots[l].amount : 0;
@@ -120,7 +120,7 @@ void Offering::cutToHeadroom(const Lots& agentLots) {
 }
 
 bool Offering::shape(int agent, int role, int can) {
-  const Lots& agentLots = agents_.agents[agent].lots;
+  const Lots& agentLots = agents_.lots(agent);
   guaranteed_ = false;
   readable(agent, can);
   const int top = roles_.roles[role].topRole;
@@ -133,7 +133,7 @@ bool Offering::shape(int agent, int role, int can) {
 }
 
 bool Offering::shapeGuarantee(int agent, int role, int can) {
-  const Lots& agentLots = agents_.agents[agent].lots;
+  const Lots& agentLots = agents_.lots(agent);
   readable(agent, can);
   guaranteed_ = true;
   const size_t at = roles_.index(role);
@@ -181,7 +181,7 @@ bool Offering::trimGuarantee(int agent) {
     if (guaranteedPlain_[k] > plain[k]) guaranteedPlain_[k] = plain[k];
     if (guaranteedPlain_[k] > 0) progress = true;
   }
-  for (size_t l = 0; l < agents_.agents[agent].lots.size(); l++) {
+  for (size_t l = 0; l < agents_.lots(agent).size(); l++) {
     if (guaranteedLots_[l] > lots[l]) guaranteedLots_[l] = lots[l];
     if (guaranteedLots_[l] > 0) progress = true;
   }
@@ -199,8 +199,8 @@ bool Offering::isSomething(size_t lotCount) const {
 }
 
 bool Offering::reachesMinimum(int agent, int minimum) {
-  const Lots& agentLots = agents_.agents[agent].lots;
-  std::copy_n(plain.begin(), kinds_, sums_.begin());
+  const Lots& agentLots = agents_.lots(agent);
+  copyAmounts(sums_.data(), plain.data(), kinds_);
   for (size_t l = 0; l < agentLots.size(); l++) sums_[agentLots[l].kind] += lots[l];
   return roles_.reachesMinimum(minimum, sums_.data());
 }
@@ -210,7 +210,7 @@ bool Offering::isWhole(int agent) const {
   for (int k = 0; k < kinds_; k++) {
     if (plain[k] != amounts[k]) return false;
   }
-  const Lots& agentLots = agents_.agents[agent].lots;
+  const Lots& agentLots = agents_.lots(agent);
   for (size_t l = 0; l < agentLots.size(); l++) {
     if (lots[l] != agentLots[l].amount || (agentLots[l].flags & LotFlag::SHARED) != 0) return false;
   }
@@ -219,17 +219,15 @@ bool Offering::isWhole(int agent) const {
 
 void Offering::settle(int agent, int top, double run, bool isWhole) {
   const size_t at = roles_.index(top);
-  for (int k = 0; k < kinds_; k++) {
-    allocated[k] = plain[k];
-    roles_.consumed[at + k] += plain[k];
-    if (guaranteed_) ledger_.meet(k, guaranteedPlain_[k]);
-  }
-  Lots& agentLots = agents_.agents[agent].lots;
+  copyAmounts(allocated.data(), plain.data(), kinds_);
+  addAmounts(roles_.consumed.data() + at, plain.data(), kinds_);
+  for (int k = 0; guaranteed_ && k < kinds_; k++) ledger_.meet(k, guaranteedPlain_[k]);
+  const Lots& agentLots = agents_.lots(agent);
   for (size_t l = 0; l < agentLots.size(); l++) {
     if (lots[l] <= 0) continue;
-    EngineLot& lot = agentLots[l];
+    const EngineLot& lot = agentLots[l];
     if ((lot.flags & LotFlag::SHARED) != 0) {
-      lot.offeredRun = run;
+      agents_.ownLots(agent)[l].offeredRun = run;
       continue;
     }
     if ((lot.flags & LotFlag::NON_SCALAR) == 0) allocated[lot.kind] += lots[l];

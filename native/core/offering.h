@@ -64,8 +64,6 @@ class Offering {
   void settleAll(int agent, int top);
 
  private:
-  using Lots = std::vector<EngineLot>;
-
   void reserveLots(size_t count);
   void readable(int agent, int can);
   bool cut(const Lots& agentLots, std::vector<double>& plainAmounts, std::vector<double>& lotAmounts);

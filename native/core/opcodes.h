@@ -44,8 +44,9 @@ struct Op {
     SET_NODE_USAGE = 32,
     SET_DEMAND = 33,
     RECOVER = 34,
+    COPY_AVAILABLE = 35,
     /** One more than the last code. */
-    END = 35,
+    END = 36,
   };
 };
 

@@ -11,12 +11,18 @@
 
 #if (defined(__GNUC__) || defined(__clang__)) && (defined(__SSE2__) || defined(__ARM_NEON)) && !defined(METE_PORTABLE)
 #define METE_SIMD 1
+#define METE_NOINLINE [[gnu::noinline]]
+#else
+#define METE_NOINLINE
 #endif
 
 namespace mete {
 
 #ifdef METE_SIMD
 namespace simd {
+
+/** Most clusters have cpus, mem, disk and ports. */
+inline constexpr int USUAL_KINDS = 4;
 
 using Doubles = double __attribute__((vector_size(16)));
 using Words = uint32_t __attribute__((vector_size(16)));
@@ -41,30 +47,40 @@ bool any(Mask mask) {
 }  // namespace simd
 #endif
 
+// The loops for any number of kinds, which compilers vectorize. Inlined, they would keep their callers from being so.
+
+METE_NOINLINE inline void addAnyAmounts(double* __restrict to, const double* amounts, int count, double factor) {
+  for (int k = 0; k < count; k++) to[k] += factor * amounts[k];
+}
+
+METE_NOINLINE inline void copyAnyAmounts(double* __restrict to, const double* amounts, int count, double factor) {
+  for (int k = 0; k < count; k++) to[k] = factor * amounts[k];
+}
+
 /** Adds `factor` (1 or -1) times `count` amounts to others. REQUIRES: they do not overlap. */
 inline void addAmounts(double* to, const double* amounts, int count, double factor = 1) {
-  int k = 0;
 #ifdef METE_SIMD
   using namespace simd;
-  for (; k + 4 <= count; k += 4) {
-    store(to + k, load<Doubles>(to + k) + factor * load<Doubles>(amounts + k));
-    store(to + k + 2, load<Doubles>(to + k + 2) + factor * load<Doubles>(amounts + k + 2));
+  if (count == USUAL_KINDS) [[likely]] {
+    store(to, load<Doubles>(to) + factor * load<Doubles>(amounts));
+    store(to + 2, load<Doubles>(to + 2) + factor * load<Doubles>(amounts + 2));
+    return;
   }
 #endif
-  for (; k < count; k++) to[k] += factor * amounts[k];
+  addAnyAmounts(to, amounts, count, factor);
 }
 
 /** Writes `factor` times `count` amounts. REQUIRES: they do not overlap. */
 inline void copyAmounts(double* to, const double* amounts, int count, double factor = 1) {
-  int k = 0;
 #ifdef METE_SIMD
   using namespace simd;
-  for (; k + 4 <= count; k += 4) {
-    store(to + k, factor * load<Doubles>(amounts + k));
-    store(to + k + 2, factor * load<Doubles>(amounts + k + 2));
+  if (count == USUAL_KINDS) [[likely]] {
+    store(to, factor * load<Doubles>(amounts));
+    store(to + 2, factor * load<Doubles>(amounts + 2));
+    return;
   }
 #endif
-  for (; k < count; k++) to[k] = factor * amounts[k];
+  copyAnyAmounts(to, amounts, count, factor);
 }
 
 /** Whether any of `count` amounts is greater than its bound. */

@@ -6,8 +6,6 @@
 #include <bit>
 #include <numeric>
 
-#include "core/simd.h"
-
 namespace mete {
 
 namespace {
@@ -122,17 +120,6 @@ void SorterForest::setLabel(int node, double label) {
 void SorterForest::setUsage(int node, double usage) {
   nodes_[node].usage = usage;
   if (nodes_[node].parent >= 0) touch(node);
-}
-
-void SorterForest::adjust(int node, const double* vector, double grants) {
-  addAmounts(allocation_.data() + index(node), vector, kinds);
-  Node& n = nodes_[node];
-  n.grants += grants;
-  if (n.parent >= 0 && (!n.stale || hierarchy_ != nullptr)) touch(node);
-}
-
-void SorterForest::allocate(int leaf, const double* vector, double grants) {
-  for (int node = leaf; node >= 0; node = nodes_[node].parent) adjust(node, vector, grants);
 }
 
 void SorterForest::copy(int from, int to) {

@@ -25,6 +25,7 @@
 #include "core/hierarchical_shares.h"
 #include "core/opcodes.h"
 #include "core/sibling_order.h"
+#include "core/simd.h"
 
 namespace mete {
 
@@ -84,9 +85,16 @@ class SorterForest {
   void setUsage(int node, double usage);
 
   /** Adds amounts and grants to a node (-1: none) and its ancestors. */
-  void allocate(int leaf, const double* vector, double grants);
+  void allocate(int leaf, const double* vector, double grants) {
+    for (int node = leaf; node >= 0; node = nodes_[node].parent) adjust(node, vector, grants);
+  }
   /** Adds amounts and grants to one node, not to its ancestors. */
-  void adjust(int node, const double* vector, double grants);
+  void adjust(int node, const double* vector, double grants) {
+    addAmounts(allocation_.data() + index(node), vector, kinds);
+    Node& n = nodes_[node];
+    n.grants += grants;
+    if (n.parent >= 0 && (!n.stale || hierarchy_ != nullptr)) touch(node);
+  }
   /** Copies the amounts and grants of one node to another. */
   void copy(int from, int to);
   /** Adds to one amount of one node. */

@@ -147,7 +147,7 @@ bool Visit::coversWhole(int refusal, size_t at) {
   const int64_t known = coverVerdicts_[at];
   if (known == remainder_ || known == -remainder_) return known > 0;
   offering_.takeAll(agent_);
-  const std::vector<EngineLot>& lots = tables_.agents.agents[agent_].lots;
+  const Lots& lots = tables_.agents.lots(agent_);
   const bool covers = tables_.refusals.contains(refusal, offering_.plain.data(), lots, offering_.lots.data());
   coverVerdicts_[at] = covers ? remainder_ : -remainder_;
   return covers;
@@ -211,17 +211,17 @@ bool Visit::fitsDemand(int client) {
   DemandTable& demands = tables_.demands;
   taskCut_.tasks.clear();
   if (!demands.states(client)) return true;
-  Agent& agent = tables_.agents.agents[agent_];
-  if (!taskCut_.cut(agent_, agent.lots, offering_.plain, offering_.lots, demands.of(client))) return false;
+  const Lots& lots = tables_.agents.lots(agent_);
+  if (!taskCut_.cut(agent_, lots, offering_.plain, offering_.lots, demands.of(client))) return false;
   // Even without a grant now: once some tasks are met elsewhere, the client may take others here.
-  if (demands.isMixed(client)) agent.grantedRun = run_;
+  if (demands.isMixed(client)) tables_.agents.agents[agent_].grantedRun = run_;
   return offering_.trimGuarantee(agent_);
 }
 
 /** Whether the client declined resources on this agent that cover the shaped offer. */
 bool Visit::isRefused(int client) const {
   const RefusalTable& refusals = tables_.refusals;
-  const std::vector<EngineLot>& lots = tables_.agents.agents[agent_].lots;
+  const Lots& lots = tables_.agents.lots(agent_);
   for (int refusal = refusals.latest(agent_); refusal >= 0; refusal = refusals.previous(refusal)) {
     if (!refusals.isRefusedBy(refusal, client)) continue;
     if (refusals.contains(refusal, offering_.plain.data(), lots, offering_.lots.data())) return true;
@@ -278,7 +278,7 @@ void Visit::grantAll(int client) {
 void Visit::grant(int client) {
   const Client& c = tables_.roles.clients[client];
   const Role& role = tables_.roles.roles[c.role];
-  const std::vector<EngineLot>& lots = tables_.agents.agents[agent_].lots;
+  const Lots& lots = tables_.agents.lots(agent_);
   const bool isWhole = taskCut_.tasks.empty() && offering_.isWhole(agent_);
   if (isWhole) {
     tables_.grants.addWhole(client, agent_);

@@ -173,6 +173,11 @@ class BytePlayer {
         writeNumbers(2, 0);
         write(below(4) - 1);
         break;
+      case Op::COPY_AVAILABLE:
+        writeNumbers(1, 0);
+        write(2);
+        writeNumbers(2, 0);
+        break;
       case Op::SET_ROOM:
       case Op::COPY_NODE: writeNumbers(2, 0); break;
       case Op::HOLD:

@@ -48,11 +48,10 @@ export class AgentColumns {
   readonly sent: (EncodedResources | null)[] = [];
   /** 1 if frameworks hold more than the agent's total, because it shrank: released resources may not be free then. */
   overcommitted = new Uint8Array(0);
-  /** The agent that was offered after this one; its offer is probably declined next. */
-  private offeredNext = new Int32Array(0);
-  private lastOffered = 0;
-  private lastFound = 0;
-  /** The last run that offered the agent, and the row of its first offer. */
+  /** The agents of the latest offers, and the position of the one that is probably declined next. */
+  private lastOffered: readonly number[] = [];
+  private nextDeclined = 0;
+  /** The last run that offered a part of the agent, and the row of its first offer. */
   offeredRun = new Float64Array(0);
   firstOffer = new Int32Array(0);
 
@@ -79,9 +78,16 @@ export class AgentColumns {
 
   /** As `indexOf`, without a lookup if offers return in the order in which they were made. */
   indexOfOffered(id: string): number {
-    const index = this.indexOf(id, this.offeredNext[this.lastFound]);
-    if (index >= 0) this.lastFound = index;
+    const guess = this.lastOffered[this.nextDeclined];
+    const index = this.indexOf(id, guess);
+    if (index === guess) this.nextDeclined++;
     return index;
+  }
+
+  /** Notes the order of new offers for `indexOfOffered`. */
+  noteOffers(indexes: readonly number[]): void {
+    this.lastOffered = indexes;
+    this.nextDeclined = 0;
   }
 
   get(id: string): AgentRecord | undefined {
@@ -146,7 +152,6 @@ export class AgentColumns {
     this.grantee = grown(Int32Array, this.grantee, size).fill(NO_CLIENT, before);
     this.offeredRun = grown(Float64Array, this.offeredRun, size);
     this.overcommitted = grown(Uint8Array, this.overcommitted, size);
-    this.offeredNext = grown(Int32Array, this.offeredNext, size);
     this.firstOffer = grown(Int32Array, this.firstOffer, size);
     this.isAllGranted = grown(Uint8Array, this.isAllGranted, size);
   }
@@ -198,7 +203,7 @@ export class AgentColumns {
 
   /** Moves the last grant to the holdings. */
   emptySlot(index: number): void {
-    if (this.grantee[index] === NO_CLIENT) return;
+    if (this.isSlotEmpty(index)) return;
     this.separate(index);
     const client = this.clients[this.grantee[index]!]!;
     const resources = this.granted[index]!;
@@ -228,20 +233,25 @@ export class AgentColumns {
     this.available[index] = resources;
   }
 
+  /** Gives agents what another one has available. Their slots are emptied for the run that follows. */
+  copyAvailable(from: number, indexes: readonly number[]): void {
+    const available = this.availableOf(from);
+    const sent = this.sent[from]!;
+    const overcommitted = this.overcommitted[from]!;
+    for (const index of indexes) {
+      this.emptySlot(index);
+      this.available[index] = available;
+      this.sent[index] = sent;
+      this.overcommitted[index] = overcommitted;
+    }
+  }
+
   /** Moves a grant of all resources from `available` to `granted`. */
   private separate(index: number): void {
     if (this.isAllGranted[index] === 0) return;
     this.isAllGranted[index] = 0;
     this.granted[index] = this.available[index]!;
     this.available[index] = Resources.EMPTY;
-  }
-
-  /** Records the row of an agent's first offer in a run. */
-  noteOffer(index: number, row: number, run: number): void {
-    this.offeredRun[index] = run;
-    this.firstOffer[index] = row;
-    this.offeredNext[this.lastOffered] = index;
-    this.lastOffered = index;
   }
 
   /** Puts a grant into the slot; the caller updates the available resources. */
@@ -252,9 +262,12 @@ export class AgentColumns {
     client.holdings++;
   }
 
-  /** Puts a grant of all available resources into the slot. */
+  isSlotEmpty(index: number): boolean {
+    return this.grantee[index] === NO_CLIENT;
+  }
+
+  /** Puts a grant of all available resources into the slot. REQUIRES: it is empty. */
   grantAll(index: number, client: Client): void {
-    this.emptySlot(index);
     this.grantee[index] = client.index;
     this.isAllGranted[index] = 1;
     client.holdings++;
@@ -283,4 +296,3 @@ export class AgentColumns {
     return true;
   }
 }
-

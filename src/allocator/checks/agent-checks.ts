@@ -39,7 +39,17 @@ export function checkAgentOptions(options: unknown): void {
 }
 
 export function checkAgentIds(ids: unknown): asserts ids is readonly string[] {
-  checkList('ids', ids, checkIdOf);
+  if (!Array.isArray(ids) || !areIds(ids)) checkList('ids', ids, checkIdOf);
+}
+
+function isId(id: unknown): boolean {
+  return typeof id === 'string' && id !== '';
+}
+
+/** By index, to include holes. */
+function areIds(ids: readonly unknown[]): boolean {
+  for (let i = 0; i < ids.length; i++) if (!isId(ids[i])) return false;
+  return true;
 }
 
 export function checkAgentBatch(batch: unknown): void {
@@ -49,16 +59,23 @@ export function checkAgentBatch(batch: unknown): void {
   checkAgentOptions(common);
   if (hostnames !== undefined) checkTexts('hostnames', columnOf('hostnames', hostnames, ids.length));
   if (used === undefined) return;
+  if (!Array.isArray(columnOf('used', used, ids.length))) checkList('used', used, checkUseList);
+  checkUseColumn(used as readonly unknown[]);
+}
+
+const checkUseList: Check = (field, list) => checkList(field, list, checkUse);
+
+/** Most entries differ from the one before only in the framework. */
+function checkUseColumn(column: readonly unknown[]): void {
   let last: Used | undefined;
-  checkList('used', columnOf('used', used, ids.length), (field, list) => {
-    // Most entries differ from the one before only in the framework.
-    const first = Array.isArray(list) && list.length === 1 ? (list[0] as Used | undefined) : undefined;
-    if (last !== undefined && first?.role === last.role && first.resources === last.resources) {
-      if (typeof first.frameworkId === 'string' && first.frameworkId !== '') return;
-    }
-    checkList(field, list, checkUse);
-    last = first;
-  });
+  for (let row = 0; row < column.length; row++) {
+    const list = column[row];
+    if (Array.isArray(list) && list.length === 0) continue;
+    const only = Array.isArray(list) && list.length === 1 ? (list[0] as Used | undefined) : undefined;
+    const isLikeLast = last !== undefined && only?.role === last.role && only.resources === last.resources;
+    if (!isLikeLast || !isId(only!.frameworkId)) checkUseList(`used[${row}]`, list);
+    last = only;
+  }
 }
 
 function columnOf(field: string, column: unknown, length: number): unknown {

@@ -42,6 +42,12 @@ function setAvailable(p: Operands): void {
   p.cycle.quotaMoved = true;
 }
 
+function copyAvailable(p: Operands): void {
+  const from = p.agent();
+  p.cycle.quotaMoved = true;
+  for (let count = p.count(); count > 0; count--) p.tables.agents.copyAvailable(from, p.agent());
+}
+
 function defineValue(p: Operands): void {
   const { values } = p.tables;
   const value = p.id();
@@ -105,6 +111,7 @@ export const AGENT_OPERATIONS: Handlers = [
   [Op.SET_AGENT, setAgent],
   [Op.REMOVE_AGENT, removeAgent],
   [Op.SET_AVAILABLE, setAvailable],
+  [Op.COPY_AVAILABLE, copyAvailable],
   [Op.ADD_REFUSAL, addRefusal],
   [Op.REMOVE_REFUSAL, removeRefusal],
   [Op.SET_REFUSED, setRefused],

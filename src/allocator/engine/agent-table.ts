@@ -25,7 +25,6 @@ export interface EngineLot {
 
 const NO_LOTS: EngineLot[] = [];
 
-
 /** Flags that keep a lot out of the quantities which quota and headroom count. */
 const OUTSIDE_QUOTA = LotFlag.NON_SCALAR | LotFlag.RESERVED | LotFlag.REVOCABLE | LotFlag.SHARED;
 
@@ -35,6 +34,10 @@ const NOT_UNIFORM = LotFlag.RESERVED | LotFlag.REVOCABLE | LotFlag.SHARED | LotF
 /** Whether a lot is an unreserved non-revocable scalar: the part that quota limits and headroom govern. */
 export function isQuotaLot(lot: EngineLot): boolean {
   return (lot.flags & OUTSIDE_QUOTA) === 0;
+}
+
+function copyOfLot({ descriptor, kind, flags, role, amount, value, offeredRun }: EngineLot): EngineLot {
+  return { descriptor, kind, flags, role, amount, value, offeredRun };
 }
 
 export class AgentTable {
@@ -103,9 +106,6 @@ export class AgentTable {
     this.reserve(agent);
     if (this.known[agent] === 0) {
       this.known[agent] = 1;
-      this.plain.fill(0, agent * this.kinds, (agent + 1) * this.kinds);
-      for (const column of this.free) column[agent] = 0;
-      this.lots[agent] = NO_LOTS;
       this.uniform[agent] = 1;
       this.grantedRun[agent] = 0;
       this.indivisible[agent] = 0;
@@ -155,6 +155,11 @@ export class AgentTable {
     this.taken[agent] = 0;
     this.countHeadroom(agent, 1);
     this.openAgent(agent);
+  }
+
+  /** Gives the agent what `from` has available, or had before `takeAll`. */
+  copyAvailable(from: number, agent: number): void {
+    this.setAvailable(agent, this.plain, from * this.kinds, this.lots[from]!.map(copyOfLot));
   }
 
   /** Removes a part from the available resources: plain amounts, and an amount for each lot. Shared lots stay. */

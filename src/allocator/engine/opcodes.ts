@@ -86,6 +86,8 @@ export const Op = {
    * returns.
    */
   RECOVER: 34,
+  /** from, agents, then each agent: gives them what `from` has available, or had before a grant of all resources. */
+  COPY_AVAILABLE: 35,
 } as const;
 
 /** States of a sorter node. */

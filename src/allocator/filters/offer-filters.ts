@@ -23,6 +23,14 @@ export interface FilteringClient {
   readonly roleFilters: { count: number };
 }
 
+/** Declined offers in columns, by the numbers of agent, client and refusal. */
+export interface Declines {
+  count: number;
+  readonly agents: Int32Array;
+  readonly clients: Int32Array;
+  readonly refusals: Int32Array;
+}
+
 /** One filter, for a snapshot. */
 export interface FilterRecord {
   client: number;
@@ -37,7 +45,6 @@ export class OfferFilters {
   private readonly deadlines = new Deadlines();
   private readonly refusals = new RefusalColumns();
   private readonly refusalIds = new Ids();
-  private readonly clients: (FilteringClient | undefined)[] = [];
 
   constructor(
     private program: EngineProgram,
@@ -66,15 +73,32 @@ export class OfferFilters {
 
   /** As `add`, for the agent with this number. Returns the refusal; the caller sends the client to the engine. */
   record(client: FilteringClient, agent: number, resources: Resources, deadlineMs: number, generation: number): number {
-    let refusal = this.refusals.find(agent, resources);
-    if (refusal < 0) {
-      refusal = this.refusalIds.take();
-      this.refusals.add(refusal, agent, resources);
-      this.send(refusal);
-    }
-    if (this.clients[client.index] !== client) this.clients[client.index] = client;
+    const refusal = this.refusalOf(agent, resources);
     this.link(refusal, client, this.deadlines.bucketFor(deadlineMs, generation));
     client.roleFilters.count++;
+    return refusal;
+  }
+
+  /** As `record` for offers of all that their agents have available; writes the column of refusals. */
+  recordAll({ count, agents, clients, refusals }: Declines, deadlineMs: number, generation: number): void {
+    if (count === 0) return;
+    const { available, clients: clientsByIndex } = this.agents;
+    const bucket = this.deadlines.bucketFor(deadlineMs, generation);
+    for (let at = 0; at < count; at++) refusals[at] = this.refusalOf(agents[at]!, available[agents[at]!]!);
+    for (let at = 0; at < count; at++) {
+      const client = clientsByIndex[clients[at]!]!;
+      this.link(refusals[at]!, client, bucket);
+      client.roleFilters.count++;
+    }
+  }
+
+  /** The refusal of these resources; a new one must get a filter. */
+  private refusalOf(agent: number, resources: Resources): number {
+    const known = this.refusals.find(agent, resources);
+    if (known >= 0) return known;
+    const refusal = this.refusalIds.take();
+    this.refusals.add(refusal, agent, resources);
+    this.send(refusal);
     return refusal;
   }
 
@@ -92,7 +116,7 @@ export class OfferFilters {
 
   /** Enlarges the pool, or drops its ended rows if they are the majority. */
   private makeRoom(): void {
-    const { pool, refusals, deadlines, clients } = this;
+    const { pool, refusals, deadlines, agents: { clients } } = this;
     if (pool.live * 2 > pool.size) {
       pool.grow();
       return;
@@ -117,7 +141,7 @@ export class OfferFilters {
   private end(row: number, bucketGone: boolean): void {
     const { pool, refusals } = this;
     const refusal = pool.refusalOf(row);
-    const client = this.clients[pool.clientOf(row)]!;
+    const client = this.agents.clients[pool.clientOf(row)]!;
     pool.end(row);
     if (!bucketGone && --this.deadlines.bucket(pool.bucketOf(row)).live === 0) this.deadlines.noteEmptied();
     client.roleFilters.count--;

@@ -96,15 +96,9 @@ export function setAvailable(state: AllocatorState, agent: AgentRef, available: 
 /** Gives other agents the available resources that one agent has just been given. */
 export function copyAvailable(state: AllocatorState, from: number, indexes: readonly number[]): void {
   const { agents, plan } = state;
-  const available = agents.availableOf(from);
-  const sent = agents.sent[from]!;
-  for (const index of indexes) {
-    agents.setAvailable(index, available);
-    agents.overcommitted[index] = agents.overcommitted[from]!;
-    agents.sent[index] = sent;
-    plan.touchAgent(index);
-  }
-  if (plan.withheld.size === 0) state.program.setAllAvailable(indexes, sent.plain, sent.programLots);
+  agents.copyAvailable(from, indexes);
+  for (const index of indexes) plan.touchAgent(index);
+  if (plan.withheld.size === 0) state.program.copyAvailable(from, indexes);
   else for (const index of indexes) sendAvailable(state, { index });
 }
 

@@ -6,15 +6,15 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { filterDeadlineMs, recoverResources } from './allocated-resources.js';
 import { checkId, checkResources, isList } from '../checks/checks.js';
+import type { Declines } from '../filters/offer-filters.js';
 import { heldBy, holds, notHeld } from './holdings.js';
 import { checkObject, checkText } from '../checks/input-checks.js';
 import type { Client, Filters, ReturnedOffer } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import { checkRow, type OfferColumns } from './offer-rows.js';
-import { isUntouched, recoverUntouched, untouchedAgent } from './untouched-offers.js';
+import { isUntouched, recoverAllUntouched, untouchedAgent } from './untouched-offers.js';
 
-/** The agent of an offer that changed since it was made. */
-const OTHER = -1;
+const NO_CLIENT = -1;
 
 /** Offers of more than one in so many agents are recovered in the order of the columns. */
 const DENSE = 8;
@@ -26,8 +26,8 @@ const MANY_AGENTS = 4096;
 interface Returned {
   readonly field: string;
   readonly count: number;
-  /** The number of the agent if the offer is untouched, otherwise `OTHER`. */
-  untouchedAgent(at: number): number;
+  /** Takes back the offers from `start` on while they are untouched. Returns where it stopped. */
+  takeUntouched(start: number, declines: Declines): number;
   /** Not checked yet. */
   offer(at: number): unknown;
 }
@@ -35,12 +35,17 @@ interface Returned {
 /** Recovers offers as `recoverResources` does one after the other. Throws before anything changes. */
 export function recoverOffers(state: AllocatorState, offers: readonly ReturnedOffer[], filters: Filters | null): void {
   if (!isList(offers)) throw invalid('offers', offers, 'it is not a list', 'give a list of offers');
-  const untouched = (at: number): number => {
-    const offer: Partial<ReturnedOffer> = offers[at] ?? {};
-    return untouchedAgent(state, offer.frameworkId, offer.agentId, offer.role, offer.resources);
+  const takeUntouched = (start: number, declines: Declines): number => {
+    const { agents } = state;
+    for (let at = start; at < offers.length; at++) {
+      const offer: Partial<ReturnedOffer> = offers[at] ?? {};
+      const index = untouchedAgent(state, offer.frameworkId, offer.agentId, offer.role, offer.resources);
+      if (index < 0) return at;
+      takeBack(state, index, agents.clients[agents.grantee[index]!]!, declines);
+    }
+    return offers.length;
   };
-  const offer = (at: number): unknown => offers[at];
-  recover(state, { field: 'offers', count: offers.length, untouchedAgent: untouched, offer }, filters);
+  recover(state, { field: 'offers', count: offers.length, takeUntouched, offer: (at) => offers[at] }, filters);
 }
 
 /** The same for some rows of a run; null: all. */
@@ -50,67 +55,77 @@ export function recoverRows(
   rows: ArrayLike<number> | null,
   filters: Filters | null,
 ): void {
-  const { agents, clients, values } = offers;
-  const untouched = (at: number): number => {
-    const row = rows === null ? at : checkRow('rows', rows[at], offers.count);
-    const index = agents[row]!;
-    const client = clients[row] ?? null;
-    if (client === null || !offers.hasAgentOf(row, state.agents)) return OTHER;
-    return isUntouched(state, index, client, values[row]) ? index : OTHER;
-  };
+  const takeUntouched = (start: number, declines: Declines): number => takeRows(state, offers, rows, start, declines);
   const offer = (at: number): unknown => offers.offer(rows === null ? at : rows[at]!);
-  recover(state, { field: 'rows', count: rows?.length ?? offers.count, untouchedAgent: untouched, offer }, filters);
+  recover(state, { field: 'rows', count: rows?.length ?? offers.count, takeUntouched, offer }, filters);
+}
+
+function takeRows(
+  state: AllocatorState,
+  offers: OfferColumns,
+  rows: ArrayLike<number> | null,
+  start: number,
+  declines: Declines,
+): number {
+  const { agents, clients, values } = offers;
+  const count = rows?.length ?? offers.count;
+  for (let at = start; at < count; at++) {
+    const row = rows === null ? at : checkRow('rows', rows[at], offers.count);
+    const client = clients[row] ?? null;
+    if (client === null || !offers.hasAgentOf(row, state.agents)) return at;
+    if (!isUntouched(state, agents[row]!, client, values[row])) return at;
+    takeBack(state, agents[row]!, client, declines);
+  }
+  return count;
+}
+
+/** Empties the slot of an untouched offer, and notes its agent and client. */
+function takeBack({ agents }: AllocatorState, index: number, client: Client, declines: Declines): void {
+  const at = declines.count++;
+  declines.agents[at] = index;
+  declines.clients[at] = client.index;
+  agents.recoverAll(index, client);
 }
 
 function recover(state: AllocatorState, returned: Returned, filters: Filters | null): void {
-  const slots = new Int32Array(2 * returned.count);
-  const others = takeBack(state, returned, slots);
-  const deadlineMs = filterDeadlineMs(state, filters);
+  const { count } = returned;
+  const column = (): Int32Array => new Int32Array(count);
+  const declines: Declines = { count: 0, agents: column(), clients: column(), refusals: column() };
+  const others = takeAll(state, returned, declines);
   const { capacity } = state.agents;
-  if (capacity > MANY_AGENTS && returned.count * DENSE > capacity) sortByAgent(slots, capacity);
-  for (let at = 0; at < slots.length; at += 2) {
-    if (slots[at] !== OTHER) recoverUntouched(state, slots[at]!, state.clientsByIndex[slots[at + 1]!]!, deadlineMs);
-  }
+  if (capacity > MANY_AGENTS && declines.count * DENSE > capacity) sortByAgent(declines, capacity);
+  recoverAllUntouched(state, declines, filterDeadlineMs(state, filters));
   for (const { frameworkId, agentId, role, resources, planned } of others) {
     recoverResources(state, frameworkId, agentId, role, resources, filters, true, planned);
   }
 }
 
 /** The order of untouched offers has no effect, and that of a run would miss the cache for each agent. */
-function sortByAgent(slots: Int32Array, capacity: number): void {
-  const clients = new Int32Array(capacity).fill(OTHER);
-  for (let at = 0; at < slots.length; at += 2) if (slots[at] !== OTHER) clients[slots[at]!] = slots[at + 1]!;
-  let at = 0;
-  for (let index = 0; index < capacity; index++) {
-    if (clients[index] === OTHER) continue;
-    slots[at++] = index;
-    slots[at++] = clients[index]!;
+function sortByAgent({ count, agents, clients }: Declines, capacity: number): void {
+  const byAgent = new Int32Array(capacity).fill(NO_CLIENT);
+  for (let at = 0; at < count; at++) byAgent[agents[at]!] = clients[at]!;
+  for (let index = 0, at = 0; index < capacity; index++) {
+    if (byAgent[index] === NO_CLIENT) continue;
+    agents[at] = index;
+    clients[at++] = byAgent[index]!;
   }
-  slots.fill(OTHER, at);
 }
 
-/** Empties the slots of untouched offers, and notes agent and client of each. Checks the others and returns them. */
-function takeBack(state: AllocatorState, returned: Returned, slots: Int32Array): ReturnedOffer[] {
-  const { agents, clientsByIndex } = state;
+/** Takes back the untouched offers. Checks the others and returns them. */
+function takeAll(state: AllocatorState, returned: Returned, declines: Declines): ReturnedOffer[] {
   const others: ReturnedOffer[] = [];
   let earlier: Earlier | undefined;
-  let at = 0;
   try {
-    for (; at < returned.count; at++) {
-      const index = returned.untouchedAgent(at);
-      slots[2 * at] = index;
-      if (index === OTHER) {
-        const offer = returned.offer(at);
-        checkOther(state, `${returned.field}[${at}]`, offer, (earlier ??= new Map() as Earlier));
-        others.push(offer as ReturnedOffer);
-      } else {
-        const client = agents.grantee[index]!;
-        slots[2 * at + 1] = client;
-        agents.recoverAll(index, clientsByIndex[client]!);
-      }
+    for (let at = 0; at < returned.count; at++) {
+      at = returned.takeUntouched(at, declines);
+      if (at === returned.count) break;
+      const offer = returned.offer(at);
+      checkOther(state, `${returned.field}[${at}]`, offer, (earlier ??= new Map() as Earlier));
+      others.push(offer as ReturnedOffer);
     }
   } catch (error) {
-    while (--at >= 0) if (slots[2 * at] !== OTHER) agents.grantAll(slots[2 * at]!, clientsByIndex[slots[2 * at + 1]!]!);
+    const { count, agents, clients } = declines;
+    for (let at = 0; at < count; at++) state.agents.grantAll(agents[at]!, state.clientsByIndex[clients[at]!]!);
     throw error;
   }
   return others;

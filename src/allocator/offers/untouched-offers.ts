@@ -5,6 +5,7 @@
  */
 import type { Resources } from '../../resources/resources.js';
 import { NodeState } from '../engine/opcodes.js';
+import type { Declines } from '../filters/offer-filters.js';
 import type { Client } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
@@ -13,7 +14,8 @@ const NONE = -1;
 /** Whether an offer to the client on the agent with this number is untouched. */
 export function isUntouched({ agents }: AllocatorState, index: number, client: Client, resources: unknown): boolean {
   if (agents.isAllGranted[index] !== 1 || agents.available[index] !== resources) return false;
-  if (agents.clients[agents.grantee[index]!] !== client || agents.overcommitted[index] === 1) return false;
+  // A removed client, whose number another one may have, is not active.
+  if (agents.grantee[index] !== client.index || agents.overcommitted[index] === 1) return false;
   return client.demand === null && client.node.state === NodeState.ACTIVE;
 }
 
@@ -40,4 +42,16 @@ export function recoverUntouched(state: AllocatorState, index: number, client: C
   const refusal = deadlineMs > 0 ? filters.record(client, index, resources, deadlineMs, generation) : NONE;
   state.plan.touchAgent(index);
   state.program.recover(client.index, index, refusal);
+}
+
+/** As `recoverUntouched` for each offer, column by column. */
+export function recoverAllUntouched(state: AllocatorState, declines: Declines, deadlineMs: number): void {
+  const { count, agents, clients, refusals } = declines;
+  const { filters, generation, plan, program } = state;
+  if (deadlineMs > 0) filters.recordAll(declines, deadlineMs, generation);
+  else refusals.fill(NONE, 0, count);
+  for (let at = 0; at < count; at++) {
+    plan.touchAgent(agents[at]!);
+    program.recover(clients[at]!, agents[at]!, refusals[at]!);
+  }
 }

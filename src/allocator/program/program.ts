@@ -26,6 +26,9 @@ export interface ProgramRequest {
   readonly entries: readonly (readonly [kind: number, amount: number])[];
 }
 
+/** Agents in one operation; it must fit into the buffer. */
+const COPIES_AT_ONCE = 4096;
+
 export class EngineProgram {
   private at = 0;
 
@@ -250,17 +253,15 @@ export class EngineProgram {
     }
   }
 
-  /** As `setAvailable` for each agent. The operation is written once for each buffer, and copied. */
-  setAllAvailable(agents: readonly number[], plain: Vector, lots: readonly ProgramLot[]): void {
-    const { ops, kinds } = this.engine;
-    const length = 3 + kinds + 6 * lots.length;
-    for (let row = 0; row < agents.length; ) {
-      this.setAvailable(agents[row]!, plain, lots);
-      const start = this.at - length;
-      const end = start + length * Math.min(agents.length - row, Math.floor((ops.length - start) / length));
-      for (let at = this.at; at < end; at += at - start) ops.copyWithin(at, start, Math.min(at, start + end - at));
-      for (let at = start; at < end; at += length) ops[at + 1] = agents[row++]!;
-      this.at = end;
+  /** Gives agents what another one has available. */
+  copyAvailable(from: number, agents: readonly number[]): void {
+    for (let start = 0; start < agents.length; start += COPIES_AT_ONCE) {
+      const count = Math.min(COPIES_AT_ONCE, agents.length - start);
+      const ops = this.begin(3 + count);
+      ops[this.at++] = Op.COPY_AVAILABLE;
+      ops[this.at++] = from;
+      ops[this.at++] = count;
+      for (let i = 0; i < count; i++) ops[this.at++] = agents[start + i]!;
     }
   }
 

@@ -84,6 +84,11 @@ function recover(world: World, client: WorldClient): void {
   world.write(Op.RECOVER, client.id, choices.one([...world.agents]), refusal);
 }
 
+function copyAvailable(world: World, from: number): void {
+  const agents = Array.from({ length: world.choices.below(4) }, () => world.choices.one([...world.agents]));
+  world.write(Op.COPY_AVAILABLE, from, agents.length, ...agents);
+}
+
 function holdShared(world: World, client: WorldClient): void {
   if (client.role.node === null || world.agents.size === 0) return;
   const { choices } = world;
@@ -151,6 +156,7 @@ const CALM: Table = [
   [8, onClient(recover)],
   [4, onClient(holdShared)],
   [8, onAgent((world, agent) => world.setAvailable(agent))],
+  [4, onAgent(copyAvailable)],
   [2, onAgent((world, agent) => world.writeAgent(agent, ++world.ordinals))],
   [5, onAgent((world, agent) => world.write(Op.NAME_AGENT, agent))],
   [4, onAgent(setExcluded)],
