@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/inlining.h"
 #include "core/operands.h"
 #include "core/simd.h"
 
@@ -144,11 +145,13 @@ void prefetchRecovered(const Operands& p) {
   const int agent = p.idAhead(LATER + 1);
   if (agent < 0 || agent >= p.tables.agents.capacity()) return;
   p.tables.agents.prefetchAgent(agent);
+  const int client = p.idAhead(LATER);
+  if (p.tables.roles.clientExists(client)) p.tables.forest.prefetchNode(p.tables.roles.clients[client].node);
   p.tables.refusals.prefetchSet(p.idAhead(LATER + 2));
   p.tables.refusals.prefetchClients(p.idAhead(LATER / 2 + 2));
 }
 
-void recover(Operands& p) {
+METE_FLATTEN void recover(Operands& p) {
   prefetchRecovered(p);
   const int client = p.client();
   const int agent = p.agent();

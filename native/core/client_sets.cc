@@ -6,6 +6,8 @@
 #include <limits>
 #include <new>
 
+#include "core/inlining.h"
+
 namespace mete {
 
 void ClientSets::add(int set, int client) {
@@ -30,7 +32,7 @@ void ClientSets::insert(Set& set, uint32_t client) {
 }
 
 /** Moves the members to a block with room for another client, as a list or as a bitset. */
-void ClientSets::grow(Set& set, uint32_t client) {
+METE_NOINLINE void ClientSets::grow(Set& set, uint32_t client) {
   members_.clear();
   const uint32_t* block = words_.data() + set.start;
   if (!set.isBits) members_.assign(block, block + set.size);

@@ -1,6 +1,7 @@
 /** The steps of a cycle: select candidates, run two stages, close agents without a grant. */
 #include "core/cycle.h"
 
+#include "core/inlining.h"
 #include "core/mix32.h"
 
 namespace mete {
@@ -108,7 +109,7 @@ int Cycle::countWanting() {
 }
 
 /** Collects the agents to visit. Closes those that cannot be offered; the next change opens them again. */
-void Cycle::gather(const std::vector<int32_t>& list) {
+METE_FLATTEN void Cycle::gather(const std::vector<int32_t>& list) {
   AgentTable& agents = tables_.agents;
   candidates_.clear();
   for (size_t i = 0; i < list.size(); i++) {
@@ -172,7 +173,7 @@ void Cycle::keepOpen(double run, int first) {
 }
 
 /** Closes the visited agents without a grant. Those that were not fully visited stay open. */
-void Cycle::close(double run) {
+METE_FLATTEN void Cycle::close(double run) {
   AgentTable& agents = tables_.agents;
   const bool governed = tables_.roles.limitedCount > 0 || tables_.ledger.requiredAny;
   const bool allMet = isAllMet();

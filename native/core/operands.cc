@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 
+#include "core/inlining.h"
 #include "core/js_number.h"
 
 namespace mete {
@@ -16,15 +17,15 @@ constexpr double MAX_NUMBER = 9223372036854775808.0;  // 2^63
 
 }  // namespace
 
-void Operands::fail(const std::string& reason) const {
+METE_NOINLINE void Operands::fail(const std::string& reason) const {
   throw EngineError("operation " + jsNumber(ops_[opAt_]) + " at " + std::to_string(opAt_) + " " + reason);
 }
 
-void Operands::failUnknown(const char* what) const { fail(std::string("names an unknown ") + what); }
+METE_NOINLINE void Operands::failUnknown(const char* what) const { fail(std::string("names an unknown ") + what); }
 
-void Operands::failCutOff() const { fail("is cut off"); }
+METE_NOINLINE void Operands::failCutOff() const { fail("is cut off"); }
 
-void Operands::failOperand(double value) const { fail("has a bad operand " + jsNumber(value)); }
+METE_NOINLINE void Operands::failOperand(double value) const { fail("has a bad operand " + jsNumber(value)); }
 
 double Operands::number() {
   const double value = next();

@@ -9,11 +9,10 @@
 #include <cstdint>
 #include <cstring>
 
+#include "core/inlining.h"
+
 #if (defined(__GNUC__) || defined(__clang__)) && (defined(__SSE2__) || defined(__ARM_NEON)) && !defined(METE_PORTABLE)
 #define METE_SIMD 1
-#define METE_NOINLINE [[gnu::noinline]]
-#else
-#define METE_NOINLINE
 #endif
 
 namespace mete {
@@ -47,7 +46,7 @@ bool any(Mask mask) {
 }  // namespace simd
 #endif
 
-// The loops for any number of kinds, which compilers vectorize. Inlined, they would keep their callers from being so.
+// The loops for any number of kinds, which compilers vectorize.
 
 METE_NOINLINE inline void addAnyAmounts(double* __restrict to, const double* amounts, int count, double factor) {
   for (int k = 0; k < count; k++) to[k] += factor * amounts[k];

@@ -6,6 +6,8 @@
 #include <bit>
 #include <numeric>
 
+#include "core/inlining.h"
+
 namespace mete {
 
 namespace {
@@ -134,7 +136,7 @@ void SorterForest::addAmount(int node, int kind, double amount) {
   if (nodes_[node].parent >= 0) touch(node);
 }
 
-void SorterForest::invalidateAncestors(int node) {
+METE_NOINLINE void SorterForest::invalidateAncestors(int node) {
   if (!hierarchy_->has(node)) return;
   for (int above = nodes_[node].parent; above >= 0 && hierarchy_->invalidate(above); above = nodes_[above].parent) {
     if (nodes_[above].parent >= 0) markStale(above);
@@ -172,13 +174,13 @@ size_t SorterForest::placeOf(const SiblingOrder& order, int node) const {
   return at;
 }
 
-void SorterForest::takeOut(int parent, int node) {
+METE_NOINLINE void SorterForest::takeOut(int parent, int node) {
   SiblingOrder& order = families_[parent].order;
   order.erase(placeOf(order, node));
   nodes_[node].ordered = false;
 }
 
-void SorterForest::putIn(int parent, int node) {
+METE_NOINLINE void SorterForest::putIn(int parent, int node) {
   SiblingOrder& order = families_[parent].order;
   order.insert(lowerBound(order, 0, order.size(), node), node);
   nodes_[node].ordered = true;
@@ -231,7 +233,7 @@ void SorterForest::refreshStale(int parent) {
 }
 
 /** Recomputes every key of a parent's children and sorts them. */
-void SorterForest::resort(int parent) {
+METE_NOINLINE void SorterForest::resort(int parent) {
   sorts_++;
   Family& family = families_[parent];
   SiblingOrder& order = family.order;

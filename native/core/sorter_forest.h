@@ -24,6 +24,7 @@
 
 #include "core/hierarchical_shares.h"
 #include "core/opcodes.h"
+#include "core/prefetch.h"
 #include "core/sibling_order.h"
 #include "core/simd.h"
 
@@ -62,6 +63,13 @@ class SorterForest {
   const double* allocation(int node) const { return allocation_.data() + index(node); }
   /** Number of children of any state. */
   int childrenOf(int node) const { return families_[node].size; }
+
+  /** -1 is allowed. */
+  void prefetchNode(int node) const {
+    if (node < 0) return;
+    prefetch(&nodes_[node]);
+    prefetch(allocation(node));
+  }
 
   double total(int kind) const { return totals_[kind]; }
   bool isUnfair(int kind) const { return unfairKinds_[kind] != 0; }

@@ -3,6 +3,7 @@
 
 #include <span>
 
+#include "core/inlining.h"
 #include "core/mix32.h"
 
 namespace mete {
@@ -94,7 +95,7 @@ void Visit::visitRole(int role) {
  * The fast path: every client could be offered the same. The first eligible one gets everything, or the part that it
  * has stated.
  */
-void Visit::walkClientsForWhole(int role) {
+METE_FLATTEN void Visit::walkClientsForWhole(int role) {
   isAnyRoleWalked_ = true;
   SorterForest& forest = tables_.forest;
   const RoleTable& roles = tables_.roles;
@@ -142,7 +143,7 @@ bool Visit::refusesWhole(int client) {
   return false;
 }
 
-bool Visit::coversWhole(int refusal, size_t at) {
+METE_NOINLINE bool Visit::coversWhole(int refusal, size_t at) {
   if (at >= coverVerdicts_.size()) coverVerdicts_.resize(at + 1, 0);
   const int64_t known = coverVerdicts_[at];
   if (known == remainder_ || known == -remainder_) return known > 0;
@@ -166,7 +167,7 @@ bool Visit::wholeReaches(int minimum) {
   return reached;
 }
 
-Shuffle& Visit::shuffleOf(int role, int root) {
+METE_NOINLINE Shuffle& Visit::shuffleOf(int role, int root) {
   const uint32_t ordinal = tables_.agents.agents[agent_].ordinal;
   const uint32_t salt = drawSalt(salt_, ordinal, tables_.roles.roles[role].treeSalt);
   return shuffles_.start(tables_.forest, root, salt);
@@ -207,7 +208,7 @@ bool Visit::offerTo(int role, int client) {
 }
 
 /** Cuts the shaped offer to the client's demand, if it states one; false if nothing is left. */
-bool Visit::fitsDemand(int client) {
+METE_NOINLINE bool Visit::fitsDemand(int client) {
   DemandTable& demands = tables_.demands;
   taskCut_.tasks.clear();
   if (!demands.states(client)) return true;
@@ -219,7 +220,7 @@ bool Visit::fitsDemand(int client) {
 }
 
 /** Whether the client declined resources on this agent that cover the shaped offer. */
-bool Visit::isRefused(int client) const {
+METE_NOINLINE bool Visit::isRefused(int client) const {
   const RefusalTable& refusals = tables_.refusals;
   const Lots& lots = tables_.agents.lots(agent_);
   for (int refusal = refusals.latest(agent_); refusal >= 0; refusal = refusals.previous(refusal)) {
@@ -275,7 +276,7 @@ void Visit::grantAll(int client) {
 }
 
 /** Grants the shaped offer: removes it from the agent, and counts it in both sorters and the quota ledger. */
-void Visit::grant(int client) {
+METE_NOINLINE void Visit::grant(int client) {
   const Client& c = tables_.roles.clients[client];
   const Role& role = tables_.roles.roles[c.role];
   const Lots& lots = tables_.agents.lots(agent_);

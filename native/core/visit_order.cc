@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/inlining.h"
 #include "core/mix32.h"
 
 namespace mete {
@@ -21,7 +22,7 @@ constexpr double KEYS = 4294967296.0;
 
 }  // namespace
 
-void VisitOrder::start(const std::vector<int32_t>& candidates, const std::vector<int32_t>& others,
+METE_FLATTEN void VisitOrder::start(const std::vector<int32_t>& candidates, const std::vector<int32_t>& others,
                        const std::vector<Agent>& agents, uint32_t salt) {
   sorted_.clear();
   rest_.clear();

@@ -139,10 +139,11 @@ function cycle(
   const isDeferred = (plan.clients.size > 0 || plan.cache !== null) && offerPlanned(state, offers, true);
   // Planned offers may have met the requests of a priority.
   if (state.rerankedRoles.size > 0) sendRanks(state);
-  if (candidates === null || candidates.size === state.agents.size) startGangs(state);
-  if (candidates !== null) for (const index of candidates.indexes()) program.nameAgent(index);
+  const isAll = candidates === null || candidates.size === state.agents.size;
+  if (isAll) startGangs(state);
+  else for (const index of candidates.indexes()) program.nameAgent(index);
   program.flush();
-  const grants = program.engine.cycle(state.run, candidates === null);
+  const grants = program.engine.cycle(state.run, isAll);
   const firstRow = offers.count;
   takeGrants(state, grants, offers);
   offers.addAll(completeGangs(state));

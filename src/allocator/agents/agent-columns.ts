@@ -187,6 +187,21 @@ export class AgentColumns {
     this.profiles[index] = this.resized.to;
   }
 
+  /**
+   * Gives the profile of the agent in row `start` to those of the next rows, while they have the profile `before` and
+   * these available resources, and are not overcommitted. Returns the row after them.
+   */
+  copyProfile(indexes: readonly number[], start: number, before: AgentProfile, available: Resources): number {
+    const { profiles, overcommitted } = this;
+    const profile = profiles[indexes[start]!]!;
+    for (let row = start + 1; row < indexes.length; row++) {
+      const index = indexes[row]!;
+      if (profiles[index] !== before || this.availableOf(index) !== available || overcommitted[index] === 1) return row;
+      profiles[index] = profile;
+    }
+    return indexes.length;
+  }
+
   /** Adds to a client's holding; the caller updates the available resources. */
   hold(index: number, client: Client, resources: Resources): void {
     this.emptySlot(index);

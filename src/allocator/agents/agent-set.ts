@@ -6,6 +6,9 @@ import { grown } from '../engine/grown.js';
 
 const REMOVED = -1;
 
+/** With more than one in so many places taken, all are cleared at once. */
+const DENSE = 16;
+
 export class AgentSet {
   size = 0;
   private readonly list: number[] = [];
@@ -31,7 +34,8 @@ export class AgentSet {
   }
 
   clear(): void {
-    for (const index of this.list) if (index !== REMOVED) this.places[index] = 0;
+    if (this.list.length * DENSE > this.places.length) this.places.fill(0);
+    else for (const index of this.list) if (index !== REMOVED) this.places[index] = 0;
     this.list.length = 0;
     this.size = 0;
   }

@@ -103,14 +103,19 @@ function sameCapabilities(agent: AgentRecord, capabilities: readonly string[]): 
   return sameNames(before, new Set(capabilities));
 }
 
-/** Updates all agents or none. `field` names the ids in errors. */
-export function updateAgents(state: AllocatorState, ids: readonly string[], update: AgentUpdate, field: string): void {
-  // Callers often list agents in the order in which they added them.
+/** Callers often list agents in the order in which they added them. */
+function indexesOf(state: AllocatorState, ids: readonly string[], field: string): number[] {
   const indexes = new Array<number>(ids.length);
   for (let row = 0, last = -1; row < ids.length; row++) {
     last = agentIndexOf(state, ids[row]!, field, last + 1);
     indexes[row] = last;
   }
+  return indexes;
+}
+
+/** Updates all agents or none. `field` names the ids in errors. */
+export function updateAgents(state: AllocatorState, ids: readonly string[], update: AgentUpdate, field: string): void {
+  const indexes = indexesOf(state, ids, field);
   const total = update.total === undefined ? undefined : state.arithmetic.share(update.total);
   if (total !== undefined && indexes.length > 0) checkTotal(state, indexes, total);
   const { attributes, hostname, domain, capabilities } = update;
@@ -139,15 +144,10 @@ function replaceTotals(state: AllocatorState, indexes: readonly number[], start:
   const available = agents.availableOf(first);
   const { isGrowth, added } = state.arithmetic.change(before.total, total);
   const canCopy = isGrowth && overcommitted[first] === 0 && added.reserved().isEmpty;
-  let end = start + 1;
-  if (!replaceTotal(state, { index: first }, total)) return end;
+  if (!replaceTotal(state, { index: first }, total)) return start + 1;
   triggerAgent(state, { index: first });
   const after = profiles[first]!;
-  for (; canCopy && end < indexes.length; end++) {
-    const index = indexes[end]!;
-    if (profiles[index] !== before || agents.availableOf(index) !== available || overcommitted[index] === 1) break;
-    profiles[index] = after;
-  }
+  const end = canCopy ? agents.copyProfile(indexes, start, before, available) : start + 1;
   if (end === start + 1) return end;
   const others = indexes.slice(start + 1, end);
   state.totals.change(scalarsOf([[before.total, others.length]]), scalarsOf([[total, others.length]]));

@@ -32,26 +32,35 @@ export function addAgent(state: AllocatorState, options: AgentOptions): void {
 /** Adds all agents of a batch or none. `field` names the ids in errors. */
 export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids'): void {
   if (batch.ids.length === 0) return;
-  const profile = admit(state, batch);
+  const { used = [] } = batch;
+  const ends = endsOfEqualUse(used, batch.ids.length);
+  const profile = admit(state, batch, ends.map((end) => used[end - 1] ?? NOTHING_USED));
   const indexes = takeNumbers(state, batch.ids, field);
   const before = state.agents.size - indexes.length;
   listPendingAgents(state, before);
   fillRows(state, indexes, batch, profile);
-  const { used = [] } = batch;
-  for (let start = 0, end = 0; start < indexes.length; start = end) {
-    end = endOfEqualUse(used, start, indexes.length);
+  for (let run = 0; run < ends.length; run++) {
+    const start = run === 0 ? 0 : ends[run - 1]!;
+    const end = ends[run]!;
     const agent = { index: indexes[start]! };
     bookUsed(state, agent, used[start] ?? NOTHING_USED);
     recountAvailable(state, agent);
     if (end === start + 1) continue;
     const others = indexes.slice(start + 1, end);
-    if (used[start]?.length === 1) bookEqualUse(state, others, used.slice(start + 1, end));
+    if (used[start]?.length === 1) bookEqualUse(state, others, used, start + 1);
     copyAvailable(state, agent.index, others);
   }
   // The agents before the one that ends the wait after a failover trigger nothing.
   const awaited = state.paused ? (state.expectedAgents ?? 0) - before : 0;
   endHoldOffIfEnough(state);
   triggerAgents(state, awaited > 1 ? indexes.slice(awaited - 1) : indexes);
+}
+
+/** Splits the rows into runs with equal use; returns their ends. */
+function endsOfEqualUse(used: readonly (readonly Used[])[], count: number): number[] {
+  const ends = [endOfEqualUse(used, 0, count)];
+  while (ends.at(-1)! < count) ends.push(endOfEqualUse(used, ends.at(-1)!, count));
+  return ends;
 }
 
 /** The end of the rows from `start` on that use nothing, or have one use of the same value without shared lots. */
@@ -65,59 +74,66 @@ function endOfEqualUse(used: readonly (readonly Used[])[], start: number, count:
   return end;
 }
 
-/** As `bookUsed` for agents with equal use: the engine gets one sum for each client. */
-function bookEqualUse(state: AllocatorState, indexes: readonly number[], used: readonly (readonly Used[])[]): void {
-  const { agents, frameworks } = state;
-  const resources = state.arithmetic.share(used[0]![0]!.resources);
+/** As `bookUsed` for agents with equal use, from row `start` on: the engine gets one sum for each client. */
+function bookEqualUse(
+  state: AllocatorState,
+  indexes: readonly number[],
+  used: readonly (readonly Used[])[],
+  start: number,
+): void {
+  const resources = state.arithmetic.share(used[start]![0]!.resources);
   if (resources.isEmpty) return;
-  const holders: Client[] = [];
-  /** By the number of the client. */
-  const counts: number[] = [];
+  /** By the id of the framework: the client of its last entry. */
+  const latest = new Map<string, Holder>();
+  const holders: Holder[] = [];
   for (let row = 0; row < indexes.length; row++) {
-    const entry = used[row]![0]!;
-    const framework = frameworks.get(entry.frameworkId);
-    if (framework === undefined) {
-      noteUnclaimed(state, agents.at(indexes[row]!), entry);
-      continue;
+    const entry = used[start + row]![0]!;
+    let holder = latest.get(entry.frameworkId);
+    if (holder?.role !== entry.role) {
+      const framework = state.frameworks.get(entry.frameworkId);
+      if (framework === undefined) {
+        noteUnclaimed(state, state.agents.at(indexes[row]!), entry);
+        continue;
+      }
+      holder = { role: entry.role, client: trackClient(state, framework, entry.role), agents: 0 };
+      latest.set(entry.frameworkId, holder);
+      holders.push(holder);
     }
-    const client = trackClient(state, framework, entry.role);
-    agents.hold(indexes[row]!, client, resources);
-    const count = counts[client.index] ?? 0;
-    if (count === 0) holders.push(client);
-    counts[client.index] = count + 1;
+    holder.agents++;
+    state.agents.hold(indexes[row]!, holder.client, resources);
   }
-  const { all, governed } = state.encoding.sums(resources);
-  for (const client of holders) {
-    state.program.hold(client.index, counts[client.index]!, counts[client.index]!, all, governed);
-  }
+  sendHolders(state, holders, resources);
+}
+
+/** A client, and the number of agents on which it holds the same resources. */
+interface Holder {
+  readonly role: string;
+  readonly client: Client;
+  agents: number;
+}
+
+function sendHolders({ encoding, program }: AllocatorState, holders: readonly Holder[], resources: Resources): void {
+  const { all, governed } = encoding.sums(resources);
+  for (const { client, agents } of holders) program.hold(client.index, agents, agents, all, governed);
 }
 
 /** Adds an agent without holdings and available resources: the caller books `used`, and recounts what is available. */
 export function insertAgent(state: AllocatorState, options: AgentOptions, used: readonly Used[]): AgentRecord {
   const batch = batchOf(options, used);
-  const profile = admit(state, batch);
+  const profile = admit(state, batch, [used]);
   const indexes = takeNumbers(state, batch.ids, 'id');
   fillRows(state, indexes, batch, profile);
   return state.agents.at(indexes[0]!);
 }
 
-/** Checks a batch against the state, and returns its profile. */
-function admit(state: AllocatorState, batch: AgentBatch): AgentProfile {
-  const { ids, used = [], capabilities } = batch;
-  /** One entry for each value in a row of equal ones. */
-  const values: Used[] = [];
-  let last: Resources | undefined;
-  for (const list of used) {
-    if (list.length > 1) checkSum(list);
-    for (const entry of list) {
-      if (entry.resources !== last) values.push(entry);
-      last = entry.resources;
-    }
-  }
+/** Checks a batch against the state, and returns its profile. `uses`: one of each run of equal ones. */
+function admit(state: AllocatorState, batch: AgentBatch, uses: readonly (readonly Used[])[]): AgentProfile {
+  const { ids, capabilities } = batch;
+  for (const list of uses) if (list.length > 1) checkSum(list);
   checkUnavailability('unavailability', batch.unavailability ?? null);
   const total = state.arithmetic.share(batch.total);
   state.totals.check('total', NO_QUANTITIES, scalarsOf([[total, ids.length]]));
-  ensureKindsOf(state, 'total', total, values);
+  ensureKindsOf(state, 'total', total, uses.length === 1 ? uses[0] : uses.flat());
   return {
     total,
     attributes: copyAttributes(batch.attributes),
@@ -129,8 +145,7 @@ function admit(state: AllocatorState, batch: AgentBatch): AgentProfile {
 
 /** Gives numbers to new ids. This is the last check. */
 function takeNumbers({ agents, agentIds }: AllocatorState, ids: readonly string[], field: string): number[] {
-  const indexes = new Array<number>(ids.length);
-  for (let row = 0; row < ids.length; row++) indexes[row] = agentIds.take();
+  const indexes = ids.map(() => agentIds.take());
   const repeated = agents.name(ids, indexes);
   if (repeated === undefined) return indexes;
   for (const taken of indexes.reverse()) agentIds.giveBack(taken);

@@ -31,6 +31,10 @@ export interface Declines {
   readonly refusals: Int32Array;
 }
 
+function declinesFor(rows: number): Declines {
+  return { count: 0, agents: new Int32Array(rows), clients: new Int32Array(rows), refusals: new Int32Array(rows) };
+}
+
 /** One filter, for a snapshot. */
 export interface FilterRecord {
   client: number;
@@ -45,6 +49,7 @@ export class OfferFilters {
   private readonly deadlines = new Deadlines();
   private readonly refusals = new RefusalColumns();
   private readonly refusalIds = new Ids();
+  private declines = declinesFor(0);
 
   constructor(
     private program: EngineProgram,
@@ -79,14 +84,28 @@ export class OfferFilters {
     return refusal;
   }
 
+  /** Columns with room for one offer of each agent; valid until the next call. */
+  emptyDeclines(): Declines {
+    if (this.declines.agents.length < this.agents.capacity) this.declines = declinesFor(this.agents.capacity);
+    this.declines.count = 0;
+    return this.declines;
+  }
+
   /** As `record` for offers of all that their agents have available; writes the column of refusals. */
-  recordAll({ count, agents, clients, refusals }: Declines, deadlineMs: number, generation: number): void {
-    if (count === 0) return;
-    const { available, clients: clientsByIndex } = this.agents;
-    const bucket = this.deadlines.bucketFor(deadlineMs, generation);
+  recordAll(declines: Declines, deadlineMs: number, generation: number): void {
+    if (declines.count === 0) return;
+    this.findRefusals(declines);
+    this.linkAll(declines, this.deadlines.bucketFor(deadlineMs, generation));
+  }
+
+  private findRefusals({ count, agents, refusals }: Declines): void {
+    const { available } = this.agents;
     for (let at = 0; at < count; at++) refusals[at] = this.refusalOf(agents[at]!, available[agents[at]!]!);
+  }
+
+  private linkAll({ count, clients, refusals }: Declines, bucket: Bucket): void {
     for (let at = 0; at < count; at++) {
-      const client = clientsByIndex[clients[at]!]!;
+      const client = this.agents.clients[clients[at]!]!;
       this.link(refusals[at]!, client, bucket);
       client.roleFilters.count++;
     }

@@ -58,6 +58,7 @@ function takeWholeAgents(
 ): number {
   if (inMaintenance.size > 0 || plan.withheld.size > 0) return start;
   const { available, ids } = agents;
+  const { agents: agentOf, agentIds: idOf, clients: clientOf, values: valueOf } = offers;
   for (let at = start; at < end; at += GRANT_STRIDE) {
     const index = grants[at + 1]!;
     if (grants[at + 2] !== GRANT_WHOLE || !agents.isSlotEmpty(index)) return at;
@@ -65,7 +66,11 @@ function takeWholeAgents(
     agents.grantAll(index, client);
     plan.touchAgent(index);
     if (client.room > 0) client.room--;
-    offers.add(index, ids[index]!, client, available[index]!);
+    const row = offers.count++;
+    agentOf[row] = index;
+    idOf[row] = ids[index]!;
+    clientOf[row] = client;
+    valueOf[row] = available[index]!;
   }
   return end;
 }

@@ -4,8 +4,6 @@ import type { Resources } from '../../resources/resources.js';
 import type { AgentColumns } from '../agents/agent-columns.js';
 import type { Allocation, AllocatorOffer, Client, InverseOffer, OfferRows } from '../model.js';
 
-const FEW_ROWS = 64;
-
 /** Throws MeteError (INVALID_ARGUMENT) unless `row` is one of `count` rows. */
 export function checkRow(field: string, row: unknown, count: number): number {
   if (typeof row === 'number' && row >>> 0 === row && row < count) return row;
@@ -16,10 +14,10 @@ export class OfferColumns implements OfferRows {
   count = 0;
   inverseOffers: InverseOffer[] = [];
   /** The agent's number and the client at the time of the grant; null if the engine did not grant it as it is. */
-  readonly agents: number[] = [];
-  readonly clients: (Client | null)[] = [];
-  readonly agentIds: string[] = [];
-  readonly values: Resources[] = [];
+  agents = new Array<number>(0);
+  clients = new Array<Client | null>(0);
+  agentIds = new Array<string>(0);
+  values = new Array<Resources>(0);
   /** The offers with more than the columns have, by row. */
   private detailed: Map<number, AllocatorOffer> | undefined;
   /** Of `source`, when the rows were made. */
@@ -43,12 +41,14 @@ export class OfferColumns implements OfferRows {
     return rows;
   }
 
-  /** Makes room for more rows at once. */
+  /** Makes room for the first rows at once. */
   reserve(more: number): void {
-    const length = this.count + more;
-    // Setting a length takes as long as adding some dozen rows.
-    if (more < FEW_ROWS || length <= this.agents.length) return;
-    for (const column of [this.agents, this.clients, this.agentIds, this.values]) column.length = length;
+    // Lengthening a list is slow, and would change the type of its elements twice.
+    if (this.count > 0) return;
+    this.agents = new Array<number>(more);
+    this.clients = new Array<Client | null>(more);
+    this.agentIds = new Array<string>(more);
+    this.values = new Array<Resources>(more);
   }
 
   /** Returns the new row. */

@@ -88,9 +88,7 @@ function takeBack({ agents }: AllocatorState, index: number, client: Client, dec
 }
 
 function recover(state: AllocatorState, returned: Returned, filters: Filters | null): void {
-  const { count } = returned;
-  const column = (): Int32Array => new Int32Array(count);
-  const declines: Declines = { count: 0, agents: column(), clients: column(), refusals: column() };
+  const declines = state.filters.emptyDeclines();
   const others = takeAll(state, returned, declines);
   const { capacity } = state.agents;
   if (capacity > MANY_AGENTS && declines.count * DENSE > capacity) sortByAgent(declines, capacity);
@@ -100,9 +98,12 @@ function recover(state: AllocatorState, returned: Returned, filters: Filters | n
   }
 }
 
-/** The order of untouched offers has no effect, and that of a run would miss the cache for each agent. */
-function sortByAgent({ count, agents, clients }: Declines, capacity: number): void {
-  const byAgent = new Int32Array(capacity).fill(NO_CLIENT);
+/**
+ * The order of untouched offers has no effect, and that of a run would miss the cache for each agent. The column of
+ * refusals is not in use yet.
+ */
+function sortByAgent({ count, agents, clients, refusals: byAgent }: Declines, capacity: number): void {
+  byAgent.fill(NO_CLIENT, 0, capacity);
   for (let at = 0; at < count; at++) byAgent[agents[at]!] = clients[at]!;
   for (let index = 0, at = 0; index < capacity; index++) {
     if (byAgent[index] === NO_CLIENT) continue;
