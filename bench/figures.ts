@@ -1,7 +1,7 @@
 /**
  * `npm run figures [-- WORD]`: measures the figures of docs/performance.md on this machine. It runs each command of the
- * page's console blocks, or those that contain WORD (`=WORD`: that are WORD), and replaces the output below it. An
- * image after the block of a benchmark is drawn again.
+ * page's console blocks, or those that contain WORD (`=WORD`: that are WORD), and replaces the output below it. A
+ * Markdown table follows the block. An image after the block of a benchmark is drawn again.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import type { BenchRecord } from './harness/record.js';
 import { phaseMs } from './harness/report-overview.js';
 
 const PAGE = 'docs/performance.md';
-const BLOCK = /^```console\n\$ mete (.*)\n[^]*?^```\n(?:\n!\[(.*)\]\((.*)\)\n)?/gm;
+const BLOCK = /^```console\n\$ mete (.*)\n[^]*?^```\n(?:\n(?:\|.*\n)+)?(?:\n!\[(.*)\]\((.*)\)\n)?/gm;
 const MACHINE = /^Machine: .*$/m;
 const COLORS = ['#0067b0', '#d1570b', '#00875f', '#a23b8f', '#8a6d00'];
 const STYLE = 'svg { font: 11px sans-serif; background: #fff } .grid { stroke: #d9dee5 } .tick { fill: #5b6675 }';
@@ -43,7 +43,11 @@ function mete(args: readonly string[]): string {
 /** Runs the command of a block, and returns the block with its output. */
 function measure(line: string, title: string | undefined, image: string | undefined): string {
   const { words } = splitLine(`${line} `);
-  const block = (output: string): string => `\`\`\`console\n$ mete ${line}\n${output.trimEnd()}\n\`\`\`\n`;
+  const block = (output: string): string => {
+    const text = `${output.trimEnd()}\n`;
+    const [inside, after] = text.startsWith('|') ? ['', `\n${text}`] : [text, ''];
+    return `\`\`\`console\n$ mete ${line}\n${inside}\`\`\`\n${after}`;
+  };
   if (title === undefined || image === undefined) return block(mete(words));
   const directory = mkdtempSync(join(tmpdir(), 'mete-figures-'));
   try {
