@@ -44,6 +44,11 @@ export interface Sample {
   readonly promises: ReadonlyMap<string, number>;
 }
 
+export interface QueuePlay {
+  readonly failure: string | null;
+  readonly seen: Readonly<Record<string, number>>;
+}
+
 /** The time that master, agent and executor may take to react. */
 const SLACK_MS = 4000;
 const OVERTAKE_MS = 10_000;
@@ -58,6 +63,11 @@ interface Progress {
   claimedMs: number;
   promise: { readonly startMs: number; readonly madeMs: number } | null;
 }
+
+/** What each user held before and after the tasks of a step ended; a start may lie anywhere between. */
+type Held = Readonly<Record<'most' | 'least', ReadonlyMap<string, Size>>>;
+
+const NOTHING: Size = { cpus: 0, gpus: 0 };
 
 function fitsInto(need: Size, free: Size): boolean {
   return need.cpus <= free.cpus && need.gpus <= free.gpus;
@@ -96,9 +106,10 @@ export class QueueLaws {
   observe({ atMs, running, promises }: Sample): void {
     this.nowMs = atMs;
     const present = new Set(running.map(({ id }) => id));
+    const most = this.heldByUsers();
     for (const task of this.tasks.values()) if (!present.has(task.id)) this.ended(task);
     const started = running.filter(({ id }) => !this.tasks.has(id));
-    const held = this.heldByUsers();
+    const held = { most, least: this.heldByUsers() };
     for (const task of started) this.record(task);
     const { waiting } = this;
     for (const task of started) this.checkStart(this.byName.get(task.job)!, task, waiting, held);
@@ -184,7 +195,7 @@ export class QueueLaws {
     const held = new Map<string, Size>();
     for (const task of this.tasks.values()) {
       const { role, user, cpus, gpus, isService } = this.byName.get(task.job)!;
-      const before = held.get(`${role} ${user}`) ?? { cpus: 0, gpus: 0 };
+      const before = held.get(`${role} ${user}`) ?? NOTHING;
       if (!isService) held.set(`${role} ${user}`, { cpus: before.cpus + cpus, gpus: before.gpus + gpus });
     }
     return held;
@@ -228,7 +239,7 @@ export class QueueLaws {
   }
 
   /** Laws 2, 5, 6 and 8: nothing starts before a job that comes first and could have taken its place. */
-  private checkStart(job: Submitted, task: Running, waiting: readonly Submitted[], held: Map<string, Size>): void {
+  private checkStart(job: Submitted, task: Running, waiting: readonly Submitted[], held: Held): void {
     if (this.nowMs - (job.stoppedMs ?? Infinity) > SLACK_MS) this.violate(2, `${task.id} has started after its stop`);
     if (job.wasChanged && this.nowMs - job.changedMs < SLACK_MS) return;
     const isUniform = waiting.every(({ cpus, gpus, host }) => cpus === job.cpus && gpus === job.gpus && host === null);
@@ -244,10 +255,11 @@ export class QueueLaws {
       // Larger jobs may have a hold, and those with a duration a promise.
       const mayHaveHold = job.cpus > 1 || job.gpus > 0 || job.host !== null || job.fails;
       if (mayHaveHold || this.hasPlans() || this.mayPreempt) continue;
-      const [own, others] = [job, other].map(({ role, user }) => held.get(`${role} ${user}`) ?? { cpus: 0, gpus: 0 });
+      const own = held.least.get(`${job.role} ${job.user}`) ?? NOTHING;
+      const others = held.most.get(`${other.role} ${other.user}`) ?? NOTHING;
       const isFreshlyEnded = [...this.tasks.values()].filter(({ startMs }) => startMs === this.nowMs).length > 1;
-      if (others!.gpus === 0 && own!.cpus > others!.cpus + 2 && !isFreshlyEnded) {
-        this.violate(5, `${task.id} has started with ${own!.cpus} cpus of its user, before ${other.name}`);
+      if (others.gpus === 0 && own.cpus > others.cpus + 2 && !isFreshlyEnded) {
+        this.violate(5, `${task.id} has started with ${own.cpus} cpus of its user, before ${other.name}`);
       }
     }
   }

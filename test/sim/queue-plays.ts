@@ -13,7 +13,7 @@ import { chooseEngine } from '../../src/allocator/native/create-engine.js';
 import type { JobSpec } from '../../src/protocol/messages/job.js';
 import { Network } from '../../src/sim/cluster/network.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
-import { type Machine, QueueLaws, type Running, type Submitted } from './queue-laws.js';
+import { type Machine, QueueLaws, type QueuePlay, type Running, type Submitted } from './queue-laws.js';
 import { playShares } from './share-plays.js';
 
 const { factory: engine } = chooseEngine('typescript');
@@ -23,11 +23,6 @@ const ARRIVAL_STEPS = 40;
 
 /** What a job may take beyond its own run time: a hold, and the steps of the time line. */
 const ALLOWANCE_MS = 60_000;
-
-export interface QueuePlay {
-  readonly failure: string | null;
-  readonly seen: Readonly<Record<string, number>>;
-}
 
 function specOf({ name, role, user, count, cpus, gpus, priority, host, ...job }: Submitted): JobSpec {
   return {
@@ -146,7 +141,8 @@ class Play {
     if (job === undefined || stored === undefined) return;
     const { framework_id: framework, request_id: request } = viewJob(cluster.jobs!.state, stored, 0);
     if (request === undefined) return;
-    const context = { state: cluster.master.state, nowMs: world.nowMs, visibility: null, request };
+    const { state } = cluster.master;
+    const context = { state, nowMs: world.nowMs, visibility: null, request, requestRole: job.role };
     const printed = [...printWhy({ framework, task: null, role: null }, context)].join('');
     const { summary } = JSON.parse(printed) as ExplanationJson;
     this.log?.(summary);
@@ -213,7 +209,9 @@ class Play {
     }
     // Law 4: it starts by the time that all others would take one after the other.
     const open = (): Submitted[] => laws.waiting.filter((job) => job !== endless && !job.isService);
-    const allowed = open().map(({ count, runMs, fails }) => count * (fails ? 2 : 1) * (runMs + ALLOWANCE_MS));
+    // Also a job that services keep waiting now: it may get their place when they crash.
+    const unfinished = this.jobs.filter((job) => laws.waits(job) && job !== endless && !job.isService);
+    const allowed = unfinished.map(({ count, runMs, fails }) => count * (fails ? 2 : 1) * (runMs + ALLOWANCE_MS));
     const untilMs = allowed.reduce((sum, ms) => sum + ms, world.nowMs + ALLOWANCE_MS);
     while (open().length > 0) {
       if (world.nowMs > untilMs) return `law 4: ${open()[0]!.name} has not started`;

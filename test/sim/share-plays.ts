@@ -5,10 +5,13 @@
 import type { Random } from '../../src/base/random.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
 import { ControlledCluster } from '../jobs/core/controlled-cluster.js';
-import type { QueuePlay } from './queue-plays.js';
+import type { QueuePlay } from './queue-laws.js';
 
 const CPUS_OF_AGENT = 8;
 const TIMES = { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
+
+/** The longest pause after a search that has found no victim. */
+const BACKOFF_MS = 16_000;
 
 /** One preemption with its wait, and the time that master and agent take to react. */
 const ROUND_MS = TIMES.waitMs + TIMES.noticeMs + TIMES.gracePeriodMs + 2000;
@@ -46,7 +49,7 @@ export function playShares(random: Random, log?: (line: string) => void): QueueP
     on.create({ name: `r${at}`, role: `r${at}`, count, restart: 'never', resources: { cpus, mem: 16 } });
     const due = fairShares(wanted, places).map(Math.floor);
     // A victim gives way when the claimant has waited as long as the victim had run.
-    const untilMs = 2 * on.world.nowMs - firstMs + agents * roles * ROUND_MS;
+    const untilMs = 2 * on.world.nowMs - firstMs + BACKOFF_MS + agents * roles * ROUND_MS;
     for (let now = running(); now.some((tasks, role) => tasks < due[role]!); now = running()) {
       log?.(`${on.world.nowMs}: ${now.join(' ')} of ${due.join(' ')}`);
       const robbed = before.findIndex((tasks, role) => now[role]! < Math.min(tasks, due[role]!));
