@@ -1,6 +1,9 @@
 /**
  * The order of roles and of frameworks, for the engine and for all that explain or predict it: `mete why`, the planner,
  * the forecast and preemption. Twin of `currentShare` and `precedes` in native/core/sorter_forest.
+ *
+ * Each criterion is a term of `weightedShare`. `mete why` and the planner start from the shares that the engine
+ * reports, so they need not know the terms.
  */
 
 /** The largest part of any kind with a total above 0. The amounts begin at the index `from`. */
@@ -17,6 +20,11 @@ export function dominantShare(amounts: ArrayLike<number>, total: Float64Array, f
 /** The share by which siblings are ordered. `usage` is their past use. */
 export function weightedShare(dominant: number, usage: number, weight: number): number {
   return (dominant + usage) / weight;
+}
+
+/** The share of a sibling after it has got more resources, whose dominant share is `added`. */
+export function shareAfter(share: number, added: number, weight: number): number {
+  return share + added / weight;
 }
 
 /** Negative if sibling `a` comes before `b`: it has the smaller weighted share, or an equal one and the smaller tie. */

@@ -4,7 +4,7 @@
  * number of clients.
  */
 import { topLevelRole } from '../../resources/role-name.js';
-import { quotaLoadOf } from './framework-engine.js';
+import { quotaLoadOf } from './framework-fork.js';
 import type { Client } from '../model.js';
 import { isDefaultQuota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';

@@ -1,6 +1,6 @@
 /**
  * Why a framework is not offered the agents: one reason for each agent. The reasons are those of the engine for a
- * framework that is alone (framework-engine.ts). Where quota leaves it nothing, the evaluation is repeated without
+ * framework that is alone (framework-fork.ts). Where quota leaves it nothing, the evaluation is repeated without
  * limits, then without guarantees, to find which of them it is.
  */
 import { groupBy } from '../../base/group-by.js';
@@ -11,7 +11,7 @@ import { isSelfOrAncestor, topLevelRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import type { Reason, Verdict } from '../engine/explaining-visit.js';
 import { AgentBar } from '../engine/opcodes.js';
-import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-engine.js';
+import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-fork.js';
 import { findPlaces } from '../demand/gang-places.js';
 import type { Client, FrameworkRecord } from '../model.js';
 import type { FilteredAgent, FilterRecord } from '../filters/offer-filters.js';

@@ -141,7 +141,7 @@ function tasksAt({ encoding }: AllocatorState, grants: Int32Array, at: number): 
  * The resources of a partial grant: amounts of plain kinds, then (lot, amount) pairs by ascending lot. They are
  * selected from `resources`, which the engine knows, in its order. Complete lots, and a complete value, are reused.
  */
-function partialGrant(
+export function partialGrant(
   { arithmetic, encoding }: AllocatorState,
   resources: Resources,
   amounts: Float64Array,

@@ -1,15 +1,8 @@
-/** What roles hold and consume, and what is free, as amounts by name. */
+/** What roles hold and consume, as amounts by name. */
 import type { Quantities } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { quotaLoadOf } from '../explain/framework-engine.js';
+import { type QuotaLoad, quotaLoadOf } from '../explain/framework-fork.js';
 import type { AllocatorState } from '../state.js';
-
-export interface QuotaAmounts {
-  /** By top-level role. */
-  readonly consumed: ReadonlyMap<string, Quantities>;
-  /** Free resources that guarantees may need. */
-  readonly headroom: Quantities;
-}
 
 function named(names: readonly string[], vector: Float64Array): Quantities {
   return new Map(names.flatMap((name, kind) => (vector[kind]! > 0 ? [[name, vector[kind]!] as const] : [])));
@@ -21,17 +14,17 @@ export function governed(resources: Resources): Quantities {
 }
 
 /** Visits all agents. Null: no role has a quota. */
-export function quotaAmountsOf(state: AllocatorState): QuotaAmounts | null {
+export function countQuotaLoad(state: AllocatorState): QuotaLoad | null {
   const counting = quotaLoadOf(state);
   let step = counting.next();
   while (step.done !== true) step = counting.next();
-  if (step.value === null) return null;
-  const { encoding, consumed, headroom } = step.value;
-  const names = encoding.kindNames();
-  return {
-    consumed: new Map([...consumed].map(([role, vector]) => [role, named(names, vector)])),
-    headroom: named(names, headroom),
-  };
+  return step.value;
+}
+
+/** The quota consumption of the top-level roles; empty without quotas. */
+export function consumedByRoles(state: AllocatorState): Map<string, Quantities> {
+  const names = state.encoding.kindNames();
+  return new Map([...(countQuotaLoad(state)?.consumed ?? [])].map(([role, vector]) => [role, named(names, vector)]));
 }
 
 /** What the clients of each role hold, without the roles below it. */

@@ -18,7 +18,7 @@ import type { Quota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
 import { viewWaitingClient } from '../explain/waiting-client.js';
-import { heldByRoles, quotaAmountsOf } from './loads.js';
+import { consumedByRoles, heldByRoles } from './loads.js';
 import { runTrial, type Trial, type TrialResult } from './trial.js';
 
 export interface ClientName {
@@ -106,7 +106,7 @@ export class PreemptionCalls {
 
   /** The quota consumption of the top-level roles; empty without quotas. Visits all agents. */
   consumption(): ReadonlyMap<string, Quantities> {
-    return quotaAmountsOf(this.state)?.consumed ?? new Map();
+    return consumedByRoles(this.state);
   }
 
   quota(role: string): Quota {
@@ -149,10 +149,7 @@ export class PreemptionCalls {
 
   /** What the client would be offered; this allocator stays unchanged. */
   trial(name: ClientName, trial: Trial): TrialResult {
-    const client = this.clientOf(name);
-    if (!this.state.plan.queues.byClient.has(client)) return runTrial(this.state, client, trial);
-    const demand = [requestAt(this.state, client, trial.request)];
-    return runTrial(this.state, { ...client, demand }, { ...trial, request: 0 });
+    return runTrial(this.state, this.clientOf(name), trial);
   }
 
   /** What a gang has gathered on the agent and holds back. */

@@ -1,27 +1,23 @@
 /**
- * The trial of a preemption: an allocation run on a fork in which the victims have ended. Freed resources are held for
- * the claimant, so the fork needs only this client and the agents concerned. The other agents take part as sums, in
- * quota and headroom.
+ * The trial of a preemption: an allocation cycle on a fork in which the victims have ended. Freed resources are held
+ * for the claimant, so the fork needs only this client and the agents concerned.
  */
-import { subtractFromLimits } from '../../resources/limits.js';
-import { addQuantities, NO_QUANTITIES, quantitiesToRecord, subtractQuantities } from '../../resources/quantities.js';
-import { Resources } from '../../resources/resources.js';
+import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { amountsFor } from '../../resources/task-resources.js';
-import { addAgent } from '../agents/agents.js';
-import { countTasks, stateOf } from '../demand/demand.js';
-import { addFramework } from '../roles/frameworks.js';
-import type { Client, Offer } from '../model.js';
-import { updateQuota } from '../roles/quota.js';
-import { ensureKindsOf } from '../program/rebuild.js';
-import { isDefaultQuota } from '../roles/role-tree.js';
-import { allocate } from '../run.js';
+import type { AgentRecord } from '../agents/agent-record.js';
+import { countTasks, requestAt } from '../demand/demand.js';
+import { GRANT_STRIDE } from '../engine/engine.js';
+import { addGoverned, forkFor, type QuotaLoad, requestEncoder } from '../explain/framework-fork.js';
+import { attributeValue } from '../filters/constraint-rows.js';
+import type { Client, Offer, RequestRecord } from '../model.js';
 import { isOfferable } from '../program/send.js';
-import { type AllocatorState, createState } from '../state.js';
-import { governed, quotaAmountsOf } from './loads.js';
+import { partialGrant } from '../offers/grants.js';
+import type { AllocatorState } from '../state.js';
+import { countQuotaLoad } from './loads.js';
 
 export interface Trial {
-  /** The position of the request in the client's demand. */
+  /** The position of the request in the client's demand; in a queue its serial number. */
   readonly request: number;
   readonly tasks: number;
   /** By agent: the resources that the client may get. They are free or among those released. */
@@ -36,89 +32,61 @@ export interface TrialResult {
   readonly offers: readonly (Offer & { readonly tasks: number })[];
 }
 
-/** Ids of the master's agents and frameworks have no slashes. */
-const OTHERS = 'all/others';
-
 export function runTrial(state: AllocatorState, client: Client, trial: Trial): TrialResult {
-  const { stopwatch: _, ...settings } = state.settings;
-  const fork = createState({ ...settings, offersPerRun: Infinity });
+  const request = requestAt(state, client, trial.request);
+  const agents = agentsOf(state, request, trial);
+  const waiting = { clients: [client], agents, atMs: state.clockMs, load: loadAfter(state, trial) };
+  const freeOf = ({ id }: AgentRecord): Resources => trial.usable.get(id)!;
+  // The turns of the agents depend on the trial alone, so that the same trial has the same result later.
+  const fork = forkFor(state, waiting, { engine: state.settings.engine, freeOf, ordinalOf: (_, at) => at + 1 });
+  const { program, encoding } = fork;
+  const granted = new Map<AgentRecord, Resources>();
   try {
-    const copy = copyClient(fork, client, trial);
-    copyAgents(state, fork, client, trial);
-    copyFilters(state, fork, client, copy);
-    copyQuotas(state, fork, trial);
-    const offers = allocate(fork, state.clockMs).offers.map((offer) => ({
-      ...offer,
-      unavailability: state.agents.get(offer.agentId)!.maintenance?.unavailability ?? null,
-      tasks: countTasks(copy.demand![0]!, amountsFor(offer.resources), trial.tasks),
-    }));
-    return { tasks: offers.length === 0 ? 0 : trial.tasks - copy.demand![0]!.wanted, offers };
+    program.setDemand(0, [requestEncoder(fork, waiting)(request, trial.tasks)]);
+    program.flush();
+    const count = program.engine.cycle(1, true);
+    const { grants, amounts } = program.engine;
+    for (let at = 0; at < count * GRANT_STRIDE; at += GRANT_STRIDE) {
+      const agent = agents[grants[at + 1]!]!;
+      const { resources } = encoding.encode(freeOf(agent));
+      const part = partialGrant(fork, resources, amounts, grants[at + 3]!, grants[at + 2]!);
+      granted.set(agent, granted.get(agent)?.plus(part) ?? part);
+    }
   } finally {
-    fork.program.engine.close();
+    program.engine.close();
   }
+  const offers = [...granted].map(([{ id, maintenance }, resources]) => ({
+    frameworkId: client.framework.id,
+    role: client.role.name,
+    agentId: id,
+    resources,
+    unavailability: maintenance?.unavailability ?? null,
+    ...(request.gang === true ? { gang: 1 } : {}),
+    tasks: countTasks(request, amountsFor(resources), trial.tasks),
+  }));
+  const tasks = offers.reduce((sum, offer) => sum + offer.tasks, 0);
+  return request.gang === true && tasks < trial.tasks ? { tasks: 0, offers: [] } : { tasks, offers };
 }
 
-function copyClient(fork: AllocatorState, { framework, role, demand }: Client, trial: Trial): Client {
-  // The tasks start at once, so they need no plan.
-  const { wanted: _, durationMs: _duration, id: _id, ...request } = stateOf(demand![trial.request]!);
-  const minAllocatable = framework.minimums.get(role.name);
-  const roles = [...framework.roles];
-  addFramework(fork, {
-    id: framework.id,
-    roles,
-    suppressedRoles: roles.filter((name) => name !== role.name),
-    capabilities: [...framework.capabilities],
-    offerFilters: minAllocatable === undefined ? {} : { [role.name]: { minAllocatable } },
-    offerConstraints: framework.constraintsSource,
-    demand: { [role.name]: [{ ...request, count: trial.tasks }] },
-  });
-  return fork.frameworks.get(framework.id)!.clients.get(role.name)!;
+/** The usable agents that may be offered; with `near`, those with the same value as the first. */
+function agentsOf(state: AllocatorState, { near }: RequestRecord, { usable }: Trial): AgentRecord[] {
+  const known = [...usable.keys()].flatMap((id) => state.agents.get(id) ?? []);
+  const agents = known.filter((agent) => isOfferable(state, agent));
+  if (near === undefined) return agents;
+  const values = agents.map((agent) => attributeValue(agent, near));
+  return agents.filter((_, at) => values[at] !== null && values[at] === values[0]);
 }
 
-/** What the client may not use is held by an unknown framework, so it counts towards no quota. */
-function copyAgents(state: AllocatorState, fork: AllocatorState, { role }: Client, { usable }: Trial): void {
-  for (const [id, free] of usable) {
-    const agent = state.agents.get(id);
-    if (agent === undefined || !isOfferable(state, agent)) continue;
-    const { hostname, attributes, domain, total, capabilities } = agent;
-    addAgent(fork, {
-      id,
-      hostname,
-      attributes,
-      domain,
-      total,
-      ...(capabilities === 'all' ? {} : { capabilities: [...capabilities] }),
-      used: [{ frameworkId: OTHERS, role: role.name, resources: total.minus(free).nonShared() }],
-    });
-  }
-}
-
-function copyFilters(state: AllocatorState, fork: AllocatorState, client: Client, copy: Client): void {
-  for (const { agent, resources, deadlineMs } of state.filters.ofClient(client)) {
-    const copied = fork.agents.get(agent.id);
-    if (copied === undefined) continue;
-    ensureKindsOf(fork, 'filters', resources);
-    fork.filters.add(copy, copied, resources, deadlineMs, fork.generation);
-  }
-}
-
-/** Quotas shrink by what is consumed outside of the fork. An inactive agent has the headroom of the others. */
-function copyQuotas(state: AllocatorState, fork: AllocatorState, { usable, released }: Trial): void {
-  const amounts = quotaAmountsOf(state);
-  if (amounts === null) return;
-  const consumed = new Map(amounts.consumed);
-  let { headroom } = amounts;
+/** Consumption and headroom once the resources are released. */
+function loadAfter(state: AllocatorState, { released }: Trial): QuotaLoad | null {
+  const load = countQuotaLoad(state);
+  if (load === null) return null;
+  const { encoding, consumed, headroom } = load;
   for (const { role, resources } of released) {
-    const top = topLevelRole(role);
-    consumed.set(top, subtractQuantities(consumed.get(top) ?? NO_QUANTITIES, governed(resources)));
-    headroom = addQuantities(headroom, governed(resources));
+    const own = consumed.get(topLevelRole(role));
+    if (own !== undefined) addGoverned(encoding, resources, -1, own);
+    addGoverned(encoding, resources, 1, headroom);
   }
-  for (const [id, free] of usable) if (fork.agents.has(id)) headroom = subtractQuantities(headroom, governed(free));
-  addAgent(fork, { id: OTHERS, total: Resources.fromScalars(quantitiesToRecord(headroom)), active: false });
-  for (const { name, quota } of state.roleTree.roles()) {
-    if (isDefaultQuota(quota)) continue;
-    const outside = subtractQuantities(consumed.get(name) ?? NO_QUANTITIES, fork.roleTree.reservationQuantities(name));
-    const guarantees = subtractQuantities(quota.guarantees, outside);
-    updateQuota(fork, name, { guarantees, limits: subtractFromLimits(quota.limits, outside) });
-  }
+  for (const own of consumed.values()) own.set(own.map((amount) => Math.max(0, amount)));
+  return load;
 }

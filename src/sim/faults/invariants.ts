@@ -6,6 +6,7 @@ import { heldOn } from '../../master/core/preemption/room.js';
 import type { AgentState, Task as AgentTask } from '../../agent/core/state.js';
 import type { Agent, Framework, MasterState } from '../../master/core/state.js';
 import { hasReleasedResources } from '../../master/core/tasks/tasks.js';
+import { refusalOf } from '../../master/core/validation/refusal.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import { Resources } from '../../resources/resources.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -23,6 +24,8 @@ export function checkMaster(state: MasterState): string[] {
     ...inAllocator.frameworks.filter((id) => !state.frameworks.has(id as Framework['id'])),
   ];
   faults.push(...lost.map((id) => `the allocator still has ${id}`));
+  const broken = refusalOf(() => state.allocator.queue.checkInvariants());
+  if (broken !== null) faults.push(broken);
   return faults;
 }
 

@@ -1,5 +1,5 @@
 /** Whose turn it is in a plan: in each level of the role tree the role with the lowest share (docs/run/plan.md). */
-import { compareSiblings, dominantShare, weightedShare } from '../../engine/share-order.js';
+import { compareSiblings, dominantShare, shareAfter } from '../../engine/share-order.js';
 import type { PlanRole, WaitingTasks } from './plan-model.js';
 
 /** The part of the cluster that a role gets in a turn, unless one task or gang needs more. */
@@ -7,7 +7,7 @@ const TURN_SHARE = 0.01;
 
 /** The share of a role in the engine, which includes its past use, with the amounts that are planned for it. */
 function shareWith({ share, weight }: PlanRole<WaitingTasks>, held: Float64Array, total: Float64Array): number {
-  return share + weightedShare(dominantShare(held, total), 0, weight);
+  return shareAfter(share, dominantShare(held, total), weight);
 }
 
 /** A role in a plan, and how far its queue is planned. */

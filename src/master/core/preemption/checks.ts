@@ -1,5 +1,6 @@
 /** The periodic check: which claimants have waited long enough, and a search for victims for some of them. */
 import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import { backoffMs } from '../../../base/backoff.js';
 import { addQuantities, NO_QUANTITIES, type Quantities } from '../../../resources/quantities.js';
 import type { MasterEffect } from '../events.js';
 import type { MasterState } from '../state.js';
@@ -199,7 +200,8 @@ function preemptFor(
   }
   wait.retryMs = state.nowMs;
   if (!isLast) return false;
-  wait.retryMs = state.nowMs + checkIntervalMs(own.settings) * Math.min(2 ** Math.floor(wait.failures), MAX_BACKOFF);
+  const intervalMs = checkIntervalMs(own.settings);
+  wait.retryMs = state.nowMs + backoffMs(Math.floor(wait.failures), intervalMs, intervalMs * MAX_BACKOFF);
   wait.failures += advance / Math.max(1, state.agents.size);
   wait.cursor += advance;
   return false;

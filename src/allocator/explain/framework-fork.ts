@@ -1,9 +1,11 @@
 /**
- * An engine that knows one framework and some agents, and explains its decisions. The other frameworks take part with
- * the resources that they hold, not with their filters, so the cost depends on the number of agents alone. The
- * allocator's own engine is not involved.
+ * A fork of the engine that knows one framework and some agents, for `mete why` and for the trials of preemption. The
+ * other frameworks and agents take part as sums, in quota and headroom, so the cost depends on the number of its agents
+ * alone. The allocator's own engine is not involved.
  */
+import type { Resources } from '../../resources/resources.js';
 import type { AgentRecord } from '../agents/agent-record.js';
+import type { EngineFactory } from '../engine/engine.js';
 import { isExcluded } from '../filters/constraint-rows.js';
 import { encodeRequest, openTasks } from '../demand/demand.js';
 import { Encoding } from '../program/encoding.js';
@@ -56,33 +58,38 @@ export function* quotaLoadOf(state: AllocatorState): Generator<undefined, QuotaL
   const headroom = new Float64Array(encoding.kinds);
   let count = 0;
   for (const agent of state.agents.values()) {
-    addFree(encoding, agent, 1, headroom);
+    addGoverned(encoding, agent.available, 1, headroom);
     if (++count % AGENTS_PER_STEP === 0) yield;
   }
   return { encoding, consumed, headroom };
 }
 
-function addFree(encoding: Encoding, agent: AgentRecord, sign: 1 | -1, headroom: Float64Array): void {
-  encoding.sumInto(agent.available, sign, new Float64Array(encoding.kinds), headroom);
+/** Adds the part of resources that counts towards quota and headroom. */
+export function addGoverned(encoding: Encoding, resources: Resources, sign: 1 | -1, sum: Float64Array): void {
+  encoding.sumInto(resources, sign, new Float64Array(encoding.kinds), sum);
 }
 
 /** Replaces the quota of a role. */
 export type ChangedQuota = (quota: Quota, role: string) => Quota;
 
+/** How a fork differs from the allocator. */
+export interface ForkOptions {
+  readonly engine: EngineFactory;
+  /** What is free on an agent; default: what is available now. */
+  readonly freeOf?: (agent: AgentRecord) => Resources;
+  /** The number that determines an agent's turn in a cycle; default: its own. */
+  readonly ordinalOf?: (agent: AgentRecord, at: number) => number;
+  readonly changed?: ChangedQuota | undefined;
+}
+
 /**
- * The decisions of one allocation cycle if only this framework wanted offers. Numbers of clients and agents
- * are places in the lists of `waiting`.
+ * A copy of the state with an engine of its own, which the caller closes. Numbers of clients and agents are places in
+ * the lists of `waiting`. The clients have no demand yet.
  */
-export function tryFramework(
-  state: AllocatorState,
-  waiting: Waiting,
-  changed: ChangedQuota = (quota) => quota,
-): readonly Verdict[] {
-  const verdicts: Verdict[] = [];
-  const { settings: own } = state;
+export function forkFor(state: AllocatorState, waiting: Waiting, options: ForkOptions): AllocatorState {
+  const { engine, freeOf = (agent) => agent.available, ordinalOf = (agent) => agent.ordinal, changed } = options;
   const sorters = { roleSorter: 'drf', frameworkSorter: 'drf' } as const;
-  const engine = explainingEngine(verdicts);
-  const settings = { ...own, ...sorters, engine, incremental: false, offersPerRun: Infinity };
+  const settings = { ...state.settings, ...sorters, engine, incremental: false, offersPerRun: Infinity };
   const program = newProgram(settings, state.encoding.kinds);
   const encoding = new Encoding(program);
   // The same numbers as in the allocator's encoding, for the vectors of the load.
@@ -92,18 +99,26 @@ export function tryFramework(
   sendSettings(copy);
   program.setTotals(encoding.vector(state.totals.amounts()));
   sendClients(copy, waiting);
+  const free = waiting.agents.map(freeOf);
   waiting.agents.forEach((agent, at) => {
-    program.setAgent(at, agent.ordinal, isOfferable(state, agent), barsOf(state, agent));
-    const { plain, programLots } = encoding.encode(agent.available);
+    program.setAgent(at, ordinalOf(agent, at), isOfferable(state, agent), barsOf(state, agent));
+    const { plain, programLots } = encoding.encode(free[at]!);
     program.setAvailable(at, plain, programLots);
   });
   sendExclusions(program, waiting);
   sendRefusals(copy, waiting);
-  if (waiting.load !== null) sendLoad(copy, waiting, waiting.load, changed);
+  if (waiting.load !== null) sendLoad(copy, free, waiting.load, changed);
   program.flush();
+  return copy;
+}
+
+/** The decisions of one allocation cycle if only this framework wanted offers. */
+export function tryFramework(state: AllocatorState, waiting: Waiting, changed?: ChangedQuota): readonly Verdict[] {
+  const verdicts: Verdict[] = [];
+  const copy = forkFor(state, waiting, { engine: explainingEngine(verdicts), changed });
   if (waiting.clients.some(({ demand }) => demand !== null)) visitOneByOne(copy, waiting);
-  else program.engine.cycle(state.run + 1, true);
-  program.engine.close();
+  else copy.program.engine.cycle(state.run + 1, true);
+  copy.program.engine.close();
   return verdicts;
 }
 
@@ -119,20 +134,27 @@ function visitOneByOne(copy: AllocatorState, waiting: Waiting): void {
   }
 }
 
-/** The demand of each client, with rows of exclusions after those of the offer constraints. */
-function demandsFor(copy: AllocatorState, { clients, agents, requestId }: Waiting): (ProgramRequest[] | null)[] {
-  const { encoding, program } = copy;
+/** Returns a function that encodes requests for a fork. Their rows of exclusions follow those of the constraints. */
+export function requestEncoder(
+  { encoding, program }: AllocatorState,
+  { clients, agents }: Waiting,
+): (request: RequestRecord, wanted: number) => ProgramRequest {
   let rows = clients.filter(isConstrained).length;
-  const rowOf = ({ excludes }: RequestRecord): number => {
-    if (excludes === null) return -1;
+  return (request, wanted) => {
+    const { excludes } = request;
+    if (excludes === null) return encodeRequest(encoding, request, wanted, -1);
     agents.forEach((agent, at) => program.setExcluded(rows, at, excludes(agent)));
-    return rows++;
+    return encodeRequest(encoding, request, wanted, rows++);
   };
-  return clients.map((client) => {
-    const queued = queuedOf(copy, client, requestId);
-    if (queued !== null) return queued.map((one) => encodeRequest(encoding, one, one.wanted, rowOf(one)));
+}
+
+function demandsFor(copy: AllocatorState, waiting: Waiting): (ProgramRequest[] | null)[] {
+  const encode = requestEncoder(copy, waiting);
+  return waiting.clients.map((client) => {
+    const queued = queuedOf(copy, client, waiting.requestId);
+    if (queued !== null) return queued.map((one) => encode(one, one.wanted));
     const open = openTasks(client, true, true);
-    return client.demand?.map((request, i) => encodeRequest(encoding, request, open[i]!, rowOf(request))) ?? null;
+    return client.demand?.map((request, i) => encode(request, open[i]!)) ?? null;
   });
 }
 
@@ -151,15 +173,15 @@ export function queuedOf({ plan }: AllocatorState, client: Client, id: string | 
 }
 
 /** Sends quotas with their consumption, and the free resources of the agents that are not evaluated. */
-function sendLoad(copy: AllocatorState, { agents }: Waiting, load: QuotaLoad, changed: ChangedQuota): void {
+function sendLoad(copy: AllocatorState, free: readonly Resources[], load: QuotaLoad, changed?: ChangedQuota): void {
   const { program, encoding } = copy;
   const headroom = load.headroom.slice();
-  for (const agent of agents) addFree(encoding, agent, -1, headroom);
-  program.setAgent(agents.length, 0, false, 0);
-  program.setAvailable(agents.length, headroom.map((amount) => Math.max(0, amount)), []);
+  for (const resources of free) addGoverned(encoding, resources, -1, headroom);
+  program.setAgent(free.length, 0, false, 0);
+  program.setAvailable(free.length, headroom.map((amount) => Math.max(0, amount)), []);
   sendQuotas(copy, load.consumed);
   for (const { name, parent, quota } of copy.roleTree.roles()) {
-    const other = changed(quota, name);
+    const other = changed?.(quota, name) ?? quota;
     if (parent === null && other !== quota) sendQuota(copy, name, other.guarantees, other.limits);
   }
 }
