@@ -18,11 +18,11 @@ export function definitionOf(exports: unknown, path: string): AnyModule {
   const module = named['default'] ?? named;
   if (typeof module !== 'object' || module === null) {
     const hint = 'export default defineModule({ name, needs, split, run, merge })';
-    throw wrong(path, 'default', module, 'it is not a job', hint);
+    throw wrong(path, 'default', module, 'it is not a module', hint);
   }
   const fields = module as Fields;
   if (typeof fields['name'] !== 'string' || !/^[\w.-]{1,100}$/.test(fields['name'])) {
-    throw wrong(path, 'name', fields['name'], 'it is not a valid job name', 'use letters, digits, -, _ and .');
+    throw wrong(path, 'name', fields['name'], 'it is not a valid module name', 'use letters, digits, -, _ and .');
   }
   for (const name of FUNCTIONS) {
     if (typeof fields[name] !== 'function') {
@@ -64,7 +64,7 @@ function checkTable(path: string, table: unknown): void {
 
 function wrong(path: string, field: string, value: unknown, reason: string, hint: string): MeteError {
   const explanation = value === undefined ? `missing in ${path}` : reason;
-  return invalid(`job export ${field}`, value, explanation, hint);
+  return invalid(`module export ${field}`, value, explanation, hint);
 }
 
 /**
@@ -79,7 +79,7 @@ export function readOptions(
     if (Object.hasOwn(table, name)) continue;
     const known = Object.keys(table).map(flagOf).join(', ');
     const hint = known === '' ? 'leave it out' : `use ${known}`;
-    throw refusal(name, given[name], 'unknown option of this job', hint);
+    throw refusal(name, given[name], 'unknown option of this module', hint);
   }
   const values: Record<string, OptionValue> = {};
   for (const [name, spec] of Object.entries(table)) {

@@ -212,6 +212,6 @@ function tooMuch(field: string, value: number, limit: number): MeteError {
     field,
     value,
     reason: `a word table holds at most ${limit}`,
-    hint: 'count fewer files in one job',
+    hint: 'count fewer files in one run',
   });
 }

@@ -11,6 +11,7 @@ const SECRET = 'known to frameworks only';
 
 const JOB = `
 import { defineJob } from 'mete';
+
 const failing = (to) => {
   throw new Error(\`no piece may end at \${to}\`);
 };
@@ -149,7 +150,7 @@ describe('detached jobs', { timeout: 300_000 }, () => {
     const [unknown, input] = [await run('pi', '--dots', '5'), await run('wordcount')];
     const local = await run('--local', 'pi');
     assert.deepEqual([unknown.code, input.code, local.code], [64, 64, 64]);
-    assert.match(unknown.stderr, /--dots .*unknown option of this job/);
+    assert.match(unknown.stderr, /--dots .*unknown option of this module/);
     assert.match(input.stderr, /input .*it is missing/);
     assert.match(local.stderr, /--local true: it does not apply to detached jobs/);
   });

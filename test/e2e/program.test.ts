@@ -187,7 +187,7 @@ test('exit codes: 64 usage error, 70 internal error, 75 temporary failure', asyn
   const unreachable = `127.0.0.1:1`;
   const cases: readonly (readonly [code: number, args: string[], says: RegExp])[] = [
     [64, ['no-such-command'], /unknown command/],
-    [64, ['run', '--master', unreachable, 'no-such-job'], /no such job or file/],
+    [64, ['run', '--master', unreachable, 'no-such-job'], /no such module or file/],
     [64, ['run', '--master', unreachable, 'wordcount'], /input/],
     [64, ['run', '--master', unreachable, 'wordcount', '--input', '/no/such/file'], /no\/such\/file/],
     [64, ['run', '--master', unreachable, 'pi', '--tasks', 'many'], /tasks/],

@@ -63,7 +63,7 @@ test('modules and their imports are read in the encodings in which they are save
     assert.equal(job.run(0, {} as never), 'zählt größer', form);
   }
   writeFileSync(join(root, 'saved.mjs'), WINDOWS_1252(`${PARTS}\nexport const other = 'ñandú';`));
-  const message = /^INVALID_ARGUMENT: job ".*saved\.mjs": line 6 is not UTF-8.*Windows-1252.*iconv/;
+  const message = /^INVALID_ARGUMENT: module ".*saved\.mjs": line 6 is not UTF-8.*Windows-1252.*iconv/;
   await assert.rejects(bundleModule(join(root, 'saved.mjs'), root), { message });
 });
 
@@ -72,7 +72,7 @@ test('a module that fails to bundle or load is an error with file, line and reas
     ['syntax.mjs', 'export const name = ;', /cannot be bundled: .*syntax\.mjs:1: Unexpected ";"/],
     ['missing.mjs', "import './nowhere.js'; export default {};", /missing\.mjs:1: Could not resolve "\.\/nowhere\.js"/],
     ['throws.mjs', "throw new Error('at once');", /import failed: Error: at once\n {4}at .*throws\.mjs:1/],
-    ['empty.mjs', '', /job export name/],
+    ['empty.mjs', '', /module export name/],
   ];
   for (const [name, text, message] of bad) {
     await assert.rejects(bundleModule(module(name, text), root), { code: 'INVALID_ARGUMENT', message });

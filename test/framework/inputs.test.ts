@@ -162,7 +162,7 @@ test('missing files, patterns without matches, special files and too many files 
   await refused([join(root, 'nothing')], /no such file or directory/);
   await refused([join(root, 'nothing-*')], /no file matches the pattern/);
   await refused(['/dev/null'], /not a regular file or directory/);
-  await refused([join(root, 'a')], /a job has at most 1000000 files/, 400_000);
+  await refused([join(root, 'a')], /a module reads at most 1000000 files/, 400_000);
 });
 
 test('an empty directory is valid and has no files', async () => {

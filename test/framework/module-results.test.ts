@@ -58,7 +58,8 @@ const ADD = 'sum.count += part.count;';
 test('a merge that returns undefined fails the job with a hint', async () => {
   const forgetful = `${RUN} export const merge = (sum, part) => { ${ADD} };`;
   for (const start of ['', 'export const start = () => ({ count: 0 });']) {
-    assert.match(reasonsOf(await outcomeOf(forgetful + start)), /merge of the job .*returned undefined.*`return sum;`/);
+    const expected = /merge of the module .*returned undefined.*`return sum;`/;
+    assert.match(reasonsOf(await outcomeOf(forgetful + start)), expected);
   }
 });
 
@@ -103,14 +104,16 @@ test('errors name the source file and line, not those of the bundle, once with a
   assert.match(reasons, /^3 times, last task \S+ on \S+: TASK_FAILED, TypeError: Cannot read properties of null/);
   assert.match(reasons, /\n {4}at \S*run \(.*job-\d+\.mjs:4\)$/);
   const merging = `${RUN}\nexport const merge = (sum, part) => sum.nothing.count;`;
-  assert.match(reasonsOf(await outcomeOf(merging)), /merge of the job threw: TypeError: .*\n {4}at .*job-\d+\.mjs:4/);
+  const expected = /merge of the module threw: TypeError: .*\n {4}at .*job-\d+\.mjs:4/;
+  assert.match(reasonsOf(await outcomeOf(merging)), expected);
 });
 
 test('an error in start fails the job before it launches tasks', async () => {
   const merge = `${RUN} export const merge = (sum) => sum;`;
   for (const start of ['() =>', 'async () =>']) {
     const outcome = await outcomeOf(`${merge}\nexport const start = ${start} null.count;`);
-    assert.match(reasonsOf(outcome), /^start of the job threw: TypeError: [^]*\n {4}at \S*start \(.*job-\d+\.mjs:4\)$/);
+    const expected = /^start of the module threw: TypeError: [^]*\n {4}at \S*start \(.*job-\d+\.mjs:4\)$/;
+    assert.match(reasonsOf(outcome), expected);
     assert.equal(outcome.stats.launched, 0);
   }
 });

@@ -43,12 +43,12 @@ test('does not mix versions of an input that is changed while the job runs', asy
   appendFileSync(path, 'more');
   assert.equal(await answer(), '0123456789', 'as a log that grows');
   renameSync(path, `${path}.1`);
-  assert.match(await answer(), /it was removed while the job was running/);
+  assert.match(await answer(), /it was removed while the module was running/);
   writeFileSync(path, 'another file that is longer');
-  assert.match(await answer(), /it was changed while the job was running/);
+  assert.match(await answer(), /it was changed while the module was running/);
   renameSync(`${path}.1`, path);
   writeFileSync(path, '9876543210');
-  assert.match(await answer(), /it was changed while the job was running/);
+  assert.match(await answer(), /it was changed while the module was running/);
 });
 
 test('serves only the code and the inputs, and nothing without the secret', async () => {

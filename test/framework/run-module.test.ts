@@ -143,12 +143,12 @@ test('a job that ends before the election servers respond leaves no connection',
 test('errors before the first launch name the invalid field', async () => {
   const masters = ['127.0.0.1:9'];
   const wrong: [Omit<RunModuleOptions, 'masters'>, RegExp][] = [
-    [{ module: 'no-such-job' }, /job "no-such-job": no such job or file.*pi, wordcount/],
+    [{ module: 'no-such-job' }, /module "no-such-job": no such module or file.*pi, wordcount/],
     [{ module: 'wordcount' }, /input undefined: it is missing/],
     [{ module: 'wordcount', inputs: [join(directory, 'nothing')] }, /no such file or directory/],
     [{ module: 'wordcount', inputs: [join(directory, '*.nothing')] }, /no file matches/],
     [{ module: 'pi', options: { tasks: 'many' } }, /--tasks "many"/],
-    [{ module: 'pi', options: { taskz: 1 } }, /--taskz 1: unknown option of this job/],
+    [{ module: 'pi', options: { taskz: 1 } }, /--taskz 1: unknown option of this module/],
   ];
   for (const [options, message] of wrong) {
     await assert.rejects(runModule({ ...options, masters }), { name: 'MeteError', message });
@@ -158,7 +158,7 @@ test('errors before the first launch name the invalid field', async () => {
   const broken = { module: join(directory, 'broken.mjs'), masters };
   await assert.rejects(runModule(broken), /cannot be bundled: .*broken\.mjs:1: Unexpected ";"/);
   writeFileSync(join(directory, 'poor.mjs'), "export const name = 'poor'; export const needs = { cpus: 1, memMb: 1 };");
-  await assert.rejects(runModule({ module: join(directory, 'poor.mjs'), masters }), /job export split undefined/);
+  await assert.rejects(runModule({ module: join(directory, 'poor.mjs'), masters }), /module export split undefined/);
   writeFileSync(join(directory, 'throws.mjs'), "throw new Error('at once');");
   const throwing = runModule({ module: join(directory, 'throws.mjs'), masters });
   await assert.rejects(throwing, /import failed: Error: at once\n {4}at .*throws\.mjs:1/);

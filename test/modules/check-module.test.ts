@@ -21,16 +21,16 @@ test('a job is the default export of a module, or its named exports', () => {
 
 test('errors name the missing or invalid export', () => {
   const cases: [object, RegExp][] = [
-    [{ ...GOOD, split: undefined }, /job export split undefined: missing in job\.js; export split/],
-    [{ ...GOOD, run: 3 }, /job export run 3: it is not a function/],
-    [{ ...GOOD, merge: undefined }, /job export merge/],
-    [{ ...GOOD, finish: 'later' }, /job export finish/],
-    [{ ...GOOD, name: 'a b' }, /job export name "a b"/],
-    [{ ...GOOD, name: undefined }, /job export name/],
-    [{ ...GOOD, needs: { cpus: 1 } }, /job export needs\.memMb/],
-    [{ ...GOOD, needs: undefined }, /job export needs\.cpus/],
-    [{ ...GOOD, options: { depth: { type: 'integer', default: 1.5 } } }, /job export options\.depth/],
-    [{ default: 7 }, /job export default 7: it is not a job/],
+    [{ ...GOOD, split: undefined }, /module export split undefined: missing in job\.js; export split/],
+    [{ ...GOOD, run: 3 }, /module export run 3: it is not a function/],
+    [{ ...GOOD, merge: undefined }, /module export merge/],
+    [{ ...GOOD, finish: 'later' }, /module export finish/],
+    [{ ...GOOD, name: 'a b' }, /module export name "a b"/],
+    [{ ...GOOD, name: undefined }, /module export name/],
+    [{ ...GOOD, needs: { cpus: 1 } }, /module export needs\.memMb/],
+    [{ ...GOOD, needs: undefined }, /module export needs\.cpus/],
+    [{ ...GOOD, options: { depth: { type: 'integer', default: 1.5 } } }, /module export options\.depth/],
+    [{ default: 7 }, /module export default 7: it is not a module/],
   ];
   for (const [exports, message] of cases) {
     assert.throws(() => definitionOf(exports, 'job.js'), { code: 'INVALID_ARGUMENT', message });
@@ -54,7 +54,7 @@ test('options: strings are converted, defaults fill the rest, invalid ones are e
     [{ tasks: 1.5 }, /--tasks 1\.5/],
     [{ ignoreCase: 'perhaps' }, /--ignore-case/],
     [{ title: 3 }, /--title 3/],
-    [{ depth: 1 }, /--depth 1: unknown option of this job; use --tasks, --share, --title, --ignore-case/],
+    [{ depth: 1 }, /--depth 1: unknown option of this module; use --tasks, --share, --title, --ignore-case/],
   ];
   for (const [values, message] of wrong) {
     assert.throws(() => readOptions(table, values as Record<string, unknown>), { code: 'INVALID_ARGUMENT', message });

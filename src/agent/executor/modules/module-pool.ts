@@ -65,7 +65,7 @@ export class ModulePool {
     try {
       task = checkModuleTask(unpack(info.data ?? new Uint8Array()));
     } catch (error) {
-      const message = `Invalid job in the data of the task: ${(error as Error).message}`;
+      const message = `Invalid module in the data of the task: ${(error as Error).message}`;
       events.ended({ state: 'TASK_ERROR', reason: 'REASON_TASK_INVALID', message });
       return { kill: () => undefined };
     }
@@ -101,7 +101,7 @@ export class ModulePool {
     try {
       run.codePath = await this.options.code.path(module);
     } catch (error) {
-      const message = `Failed to download the code of job ${module.name}: ${(error as Error).message}`;
+      const message = `Failed to download the code of module ${module.name}: ${(error as Error).message}`;
       this.finish(run, { state: 'TASK_FAILED', message });
       return;
     }
@@ -154,7 +154,7 @@ export class ModulePool {
     if (run.over) return;
     if (run.slot === null) {
       this.queue = this.queue.filter((other) => other !== run);
-      this.finish(run, { state: 'TASK_KILLED', message: `Job ${run.task.job.name} was killed before it started` });
+      this.finish(run, { state: 'TASK_KILLED', message: `Module ${run.task.job.name} was killed before it started` });
       return;
     }
     run.slot.cancel();

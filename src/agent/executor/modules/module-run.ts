@@ -73,11 +73,11 @@ export function reportOf(run: ModuleRun, end: SlotEnd): TaskReport {
   if (end.type === 'outcome' && end.outcome.ok) return { state: 'TASK_FINISHED', data: end.outcome.data };
   if (run.cause === 'memory' || end.type === 'out-of-memory') return memoryReport(run);
   if (run.cause === 'time') {
-    const message = `Job ${module.name} exceeded its timeout of ${limits.timeoutMs} ms`;
+    const message = `Module ${module.name} exceeded its timeout of ${limits.timeoutMs} ms`;
     return { state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED', message };
   }
-  if (run.cause === 'kill') return { state: 'TASK_KILLED', message: `Job ${module.name} was killed` };
+  if (run.cause === 'kill') return { state: 'TASK_KILLED', message: `Module ${module.name} was killed` };
   const died = end.type === 'died' ? `its worker thread exited: ${end.message}` : '';
   const text = end.type === 'outcome' && !end.outcome.ok ? end.outcome.message : died;
-  return { state: 'TASK_FAILED', message: `Job ${module.name} failed: ${text}` };
+  return { state: 'TASK_FAILED', message: `Module ${module.name} failed: ${text}` };
 }

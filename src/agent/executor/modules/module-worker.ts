@@ -56,7 +56,7 @@ function post(message: WorkerMessage): void {
 async function load(path: string): Promise<AnyModule> {
   const exported = (await import(pathToFileURL(path).href)) as { default?: AnyModule };
   const module = exported.default;
-  if (typeof module?.run !== 'function') throw new Error('the job has no default export with a function run');
+  if (typeof module?.run !== 'function') throw new Error('the module has no default export with a function run');
   return module;
 }
 

@@ -8,7 +8,7 @@ import type { AnyModule } from '../../../modules/definition.js';
 
 function describe(module: AnyModule): string {
   const needs = `resources per task: ${module.needs.cpus} cpus, ${module.needs.memMb} MB`;
-  const lines = [`${module.name}: ${module.about ?? 'a job'}`, needs];
+  const lines = [`${module.name}: ${module.about ?? 'a module'}`, needs];
   if (module.takesInput === true) lines.push('reads input files: --input');
   for (const [name, option] of Object.entries(module.options ?? {})) {
     const form = option.type === 'flag' ? '' : ` <${option.type}>`;

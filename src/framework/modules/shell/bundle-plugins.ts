@@ -38,7 +38,7 @@ export const SOURCE_FILES: Plugin = {
     set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
       const bytes = await readFile(path);
       const isPlain = isUtf8(bytes) && !bytes.includes(0);
-      const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'job', value: path });
+      const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
       if (/\.(json|txt)$/.test(path) || !/\b__(dir|file)name\b|\bimport\.meta\b/.test(text)) {
         return isPlain ? null : { contents: text, loader: 'default' };
       }

@@ -61,8 +61,8 @@ export function entryPath(module: string): string {
     throw refusal(module, 'it is a program, not a JavaScript or TypeScript module', hint);
   }
   const modules = builtInModules().join(', ');
-  const hint = `give one of ${modules}, or the path of a job module; mete run -- ${module} runs a command`;
-  throw refusal(module, 'no such job or file', hint);
+  const hint = `give one of ${modules}, or the path of a module; mete run -- ${module} runs a command`;
+  throw refusal(module, 'no such module or file', hint);
 }
 
 /** Bundles a module, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
@@ -184,5 +184,5 @@ async function load(file: string, module: string, mapStack: StackMapper): Promis
 }
 
 function refusal(value: string, reason: string, hint: string, cause?: unknown): MeteError {
-  return new MeteError('INVALID_ARGUMENT', { field: 'job', value, reason, hint, cause });
+  return new MeteError('INVALID_ARGUMENT', { field: 'module', value, reason, hint, cause });
 }

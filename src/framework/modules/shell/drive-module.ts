@@ -146,7 +146,7 @@ function driveCore(run: ModuleRun, state: ModuleState): Promise<Driven> {
     };
     const fail = (error: Error): void => {
       halt();
-      links.closeAll('the job has failed');
+      links.closeAll('the module has failed');
       reject(error);
     };
     const leave = (): Promise<void> => {

@@ -34,8 +34,8 @@ export async function gatherInputs(words: readonly string[], copies = 1): Promis
     throw new MeteError('LIMIT_EXCEEDED', {
       field: 'input',
       value: paths.length * copies,
-      reason: `a job has at most ${MAX_INPUTS} files`,
-      hint: 'join small files, or run several jobs',
+      reason: `a module reads at most ${MAX_INPUTS} files`,
+      hint: 'join small files, or run it several times',
     });
   }
   const files: InputFile[] = [];

@@ -40,7 +40,7 @@ async function mergeInto(module: AnyModule, sum: unknown, part: unknown): Promis
   if (merged !== undefined) return merged;
   const reason = 'it returned undefined, which would discard all parts merged before';
   const hint = 'end merge with `return sum;`, even if it changes the sum in place';
-  throw invalid('merge of the job', merged, reason, hint);
+  throw invalid('merge of the module', merged, reason, hint);
 }
 
 export function createMerger(options: MergerOptions): Merger {
@@ -55,7 +55,7 @@ export function createMerger(options: MergerOptions): Merger {
 
   const stop = (name: 'start' | 'merge', error: unknown): void => {
     broken = true;
-    const reason = `${name} of the job threw: ${mapStack(thrownText(error))}`;
+    const reason = `${name} of the module threw: ${mapStack(thrownText(error))}`;
     push({ type: 'JobStopped', at: now(), reason, byUser: false });
   };
   started.catch((error: unknown) => stop('start', error));

@@ -54,13 +54,13 @@ export function piecesOf(printed: Printed, by: 'format' | 'file'): Iterable<stri
   if (typeof printed === 'string' || printed instanceof Uint8Array) return [printed];
   if (typeof (printed as Partial<Iterable<string>> | undefined)?.[Symbol.iterator] === 'function') return printed;
   const hint = 'return a string';
-  throw invalid(`${by} of the job`, printed, 'it must return a string, bytes, or an iterable of them', hint);
+  throw invalid(`${by} of the module`, printed, 'it must return a string, bytes, or an iterable of them', hint);
 }
 
 /** The error for a function of a module that threw. `text` is what it threw, with the source file and line. */
 export function threwError(by: 'split' | 'format', module: AnyModule, text: string, cause: unknown): MeteError {
   const detail = { value: module.name, reason: `it threw ${text}`, hint: 'fix the module', cause };
-  return new MeteError('INVALID_ARGUMENT', { field: `${by} of the job`, ...detail });
+  return new MeteError('INVALID_ARGUMENT', { field: `${by} of the module`, ...detail });
 }
 
 /** The result as printed: formatted by the module's `format`, else as JSON. */

@@ -100,7 +100,7 @@ async function checkUnchanged({ path, bytes, mtimeMs, inode }: InputFile): Promi
   throw new MeteError('NOT_AVAILABLE', {
     field: 'input',
     value: path,
-    reason: found === null ? 'it was removed while the job was running' : 'it was changed while the job was running',
-    hint: 'run the job again, on a copy if the file changes often',
+    reason: `it was ${found === null ? 'removed' : 'changed'} while the module was running`,
+    hint: 'run the module again, on a copy if the file changes often',
   });
 }

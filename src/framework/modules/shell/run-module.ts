@@ -217,7 +217,7 @@ function splitWork(
 }
 
 function badSplit(value: unknown, reason: string): MeteError {
-  return invalid('split of the job', value, reason, 'return { units, unit, piece(from, to) }');
+  return invalid('split of the module', value, reason, 'return { units, unit, piece(from, to) }');
 }
 
 function failoverSecondsOf({ failoverTimeoutSeconds: given, driver }: RunModuleOptions): number {

@@ -1,4 +1,4 @@
-/** The course of a preemption: notice, kill, offer. It ends early if the claimant no longer needs the room. */
+/** The stages of a preemption: notice, kill, offer. It ends early if the claimant no longer needs the room. */
 import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from '../offers/offers.js';

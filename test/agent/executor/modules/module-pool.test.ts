@@ -37,7 +37,7 @@ test('with runningAfterMs, only a task that runs longer is reported as running',
 
 test('a part that cannot be encoded fails the task with its path', async () => {
   const lost: [string, RegExp][] = [
-    ['unawaited', /^Job test failed: INVALID_ARGUMENT: result\.lines "a Promise": it cannot be sent; await it$/],
+    ['unawaited', /^Module test failed: INVALID_ARGUMENT: result\.lines "a Promise": it cannot be sent; await it$/],
     ['uncalled', /result "function uncalled": it cannot be sent/],
   ];
   for (const [kind, message] of lost) {
