@@ -2,6 +2,7 @@
  * Frameworks, executors and tasks for the operator API as Mesos' v1 messages. Pure functions of the state. Facts:
  * `_getFrameworks`, `_getExecutors`, `_getTasks` of Mesos' agent.
  */
+import { defined } from '../../base/defined.js';
 import type { AgentExecutors, AgentFrameworks, AgentTasks } from '../../protocol/messages/agent-operator.js';
 import type { OperationRecord } from '../../protocol/messages/operator-shapes.js';
 import { redactExecutor } from '../../protocol/messages/redact-command.js';
@@ -38,8 +39,7 @@ export function describeOperations(state: AgentState): OperationRecord[] {
     const { operationUuid: uuid, info, latestStatus, frameworkId } = operation;
     const { id: agentId } = state.info;
     return {
-      ...(frameworkId === undefined ? {} : { frameworkId }),
-      ...(agentId === undefined ? {} : { agentId }),
+      ...defined({ frameworkId, agentId }),
       info,
       latestStatus,
       statuses: [latestStatus],

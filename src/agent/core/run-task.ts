@@ -9,11 +9,11 @@ import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import type { ExecutorInfo, Reason, TaskInfo } from '../../protocol/messages/task.js';
+import { validateId } from '../../protocol/valid-id.js';
 import { executorInfoOf } from './command-executor.js';
 import type { Effects } from './events.js';
 import { deliver } from './executors.js';
 import { ensureFramework } from './frameworks.js';
-import { idRefusal } from './ids.js';
 import { launchExecutor } from './launch.js';
 import { knowsCheckpointed } from './resource-operations.js';
 import { removeFrameworkIfIdle } from './removal.js';
@@ -100,7 +100,7 @@ function run(
 /** Why a launch is ignored without a status. */
 function messageRefusal(state: AgentState, info: FrameworkInfo, tasks: readonly TaskInfo[]): string | null {
   if (state.phase === 'RECOVERING' || state.phase === 'TERMINATING') return `the agent is ${state.phase}`;
-  if (info.id === undefined || idRefusal(info.id) !== null) return 'the framework has no valid id';
+  if (info.id === undefined || validateId(info.id) !== null) return 'the framework has no valid id';
   const framework = state.frameworks.get(info.id);
   const ids = new Set<string>();
   for (const { taskId, agentId } of tasks) {
@@ -118,7 +118,7 @@ function taskRefusal(state: AgentState, launch: Launch): Refusal | null {
     return ['REASON_AGENT_DRAINING', 'Task was received while agent was already draining'];
   }
   const { tasks, executorInfo, resourceVersion } = launch;
-  const badId = idRefusal(executorInfo.executorId) ?? firstRefusal(tasks);
+  const badId = validateId(executorInfo.executorId) ?? firstRefusal(tasks);
   if (badId !== null) return ['REASON_TASK_INVALID', badId];
   if (resourceVersion !== undefined && resourceVersion !== state.resourceVersion) {
     return ['REASON_INVALID_OFFERS', 'Task assumes outdated resource state'];
@@ -136,7 +136,7 @@ function taskRefusal(state: AgentState, launch: Launch): Refusal | null {
 
 function firstRefusal(tasks: readonly TaskInfo[]): string | null {
   for (const { taskId } of tasks) {
-    const refusal = idRefusal(taskId);
+    const refusal = validateId(taskId);
     if (refusal !== null) return refusal;
   }
   return null;

@@ -3,14 +3,12 @@
  * Facts: `Http::state`, `ExecutorWriter`, `FrameworkWriter` of Mesos' agent.
  */
 import { agentInfo, type FrameworkInfo } from '../../protocol/messages/framework.js';
-import { commandInfo, labels as labelsSchema, type Resource } from '../../protocol/messages/common.js';
-import { containerInfo, containerStatus, discoveryInfo, healthCheck } from '../../protocol/messages/container.js';
-import type { TaskStatus } from '../../protocol/messages/task.js';
+import { commandInfo, type Resource } from '../../protocol/messages/common.js';
+import { containerStatus, discoveryInfo } from '../../protocol/messages/container.js';
 import { redactCommand } from '../../protocol/messages/redact-command.js';
 import type { AgentExecutorJson, AgentFrameworkJson, AgentStateJson } from '../../protocol/agent-responses.js';
-import type {
-  ContainerJson, ContainerStatusJson, DomainJson, LabelJson, TaskFields, TaskStatusJson,
-} from '../../protocol/master-responses.js';
+import type { DomainJson, TaskFields } from '../../protocol/master-responses.js';
+import { labelList, viewExtras, viewStatus } from '../../protocol/task-json.js';
 import { type Json, toV1Json } from '../../protocol/v1/json.js';
 import { resourcesFromMessages } from '../../resources/message-form.js';
 import { reservedByRole, resourceModel } from '../../resources/print-model.js';
@@ -176,29 +174,6 @@ function viewTask(task: Task): TaskFields {
     role: info.resources?.[0]?.allocationInfo?.role ?? '*',
     statuses: task.statuses.map(viewStatus),
     ...(user === undefined ? {} : { user }),
-    ...(info.labels === undefined ? {} : { labels: labelList(info.labels) }),
-    ...(info.discovery === undefined ? {} : { discovery: toV1Json(discoveryInfo, info.discovery) as object }),
-    ...(info.container === undefined ? {} : { container: toV1Json(containerInfo, info.container) as ContainerJson }),
-    ...(info.healthCheck === undefined ? {} : { health_check: toV1Json(healthCheck, info.healthCheck) as object }),
+    ...viewExtras(info),
   };
-}
-
-function viewStatus(status: TaskStatus): TaskStatusJson {
-  const { labels, healthy } = status;
-  const container = status.containerStatus;
-  return {
-    state: status.state,
-    timestamp: status.timestamp ?? 0,
-    ...(labels === undefined ? {} : { labels: labelList(labels) }),
-    ...(container === undefined
-      ? {}
-      : { container_status: toV1Json(containerStatus, container) as ContainerStatusJson }),
-    ...(healthy === undefined ? {} : { healthy }),
-  };
-}
-
-/** Labels are a plain list here, unlike in the v1 API. */
-function labelList(labels: NonNullable<TaskStatus['labels']>): readonly LabelJson[] {
-  const { labels: list = [] } = toV1Json(labelsSchema, labels) as { labels?: readonly LabelJson[] };
-  return list;
 }

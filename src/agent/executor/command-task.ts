@@ -9,8 +9,8 @@ import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-fil
 import { readListening } from '../../containers/processes/listening-ports.js';
 import { signal as signalProcess, TASK_VARIABLE } from '../../containers/processes/members.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
-import { describeWaitStatus, isSuccess } from '../../containers/launch/wait-status.js';
-import { type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS } from '../../containers/launch/launcher.js';
+import { describeWaitStatus, isSuccess, UNKNOWN_STATUS } from '../../containers/launch/wait-status.js';
+import type { Launch, LaunchedProcess, Launcher } from '../../containers/launch/launcher.js';
 import { readProcessTable } from '../../containers/processes/proc.js';
 import { exclusivePortsOf, takenPortText } from '../../protocol/messages/ports-label.js';
 import { STEP_VARIABLE, type TaskSignal } from '../../protocol/messages/task-signals.js';

@@ -10,6 +10,8 @@ import { isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
+import { DEFAULT_PATH } from '../../containers/launch/command.js';
+import { UNKNOWN_STATUS } from '../../containers/launch/wait-status.js';
 import {
   HOST_VARIABLE, type HostedContainer, type HostedProcess, type MessageFromHost, type MessageToHost,
 } from '../executor/protocol/messages.js';
@@ -77,10 +79,6 @@ const POLL_MS = 10;
 /** After more crashes within this time the host is not restarted. */
 const MAX_CRASHES = 5;
 const CRASHES_MS = 60_000;
-
-const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-
-const UNKNOWN_STATUS = -1;
 
 /** A hash of the program on disk, which differs between releases. */
 function releaseOf(program: readonly string[], version: string): string {

@@ -6,6 +6,7 @@ import { chmodSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
 import { useReserve } from './disk-reserve.js';
 
@@ -72,8 +73,6 @@ function writeLauncher(directory: string, program: readonly string[]): void {
   const script = `#!/bin/sh\nexec ${program.map(quote).join(' ')} "$@"\n`;
   replaceFile(join(directory, 'mete'), script, { survives: 'process-crash', mode: 0o755 });
 }
-
-const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** PATH for executors: the directory of this program comes first. One with a colon in its name cannot be in it. */
 export function pathWithProgram({ binDirectory }: WorkDir, path: string = DEFAULT_PATH): string {

@@ -11,8 +11,8 @@ import { GRANT_STRIDE } from '../engine/engine.js';
 import { addGoverned, forkFor, type QuotaLoad, requestEncoder } from '../explain/framework-fork.js';
 import { attributeValue } from '../filters/constraint-rows.js';
 import type { Client, Offer, RequestRecord } from '../model.js';
-import { isOfferable } from '../program/send.js';
 import { partialGrant } from '../offers/grants.js';
+import { isOfferable } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 import { countQuotaLoad } from './loads.js';
 

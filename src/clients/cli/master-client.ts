@@ -247,3 +247,13 @@ async function request(
   if (response.status >= 400 && response.status < 500) throw rejection(address, path, response.status, text);
   throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 200)}`);
 }
+
+/** The response to a request; null if the master does not know the object, or the path. */
+export async function unlessNotFound<T>(response: Promise<T>): Promise<T | null> {
+  try {
+    return await response;
+  } catch (error) {
+    if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
+    throw error;
+  }
+}

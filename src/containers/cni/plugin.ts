@@ -8,6 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createBackoff } from '../../base/backoff.js';
 import { MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
+import { DEFAULT_PATH } from '../launch/command.js';
 import { withoutOpenFiles } from '../launch/open-files.js';
 
 export type PluginCommand = 'ADD' | 'DEL' | 'CHECK' | 'VERSION';
@@ -36,7 +37,6 @@ interface PluginError {
 /** A plugin may wait for a DHCP server. */
 const TIMEOUT_MS = 60_000;
 const MAX_OUTPUT_BYTES = 2 ** 20;
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 function failure(type: string, command: PluginCommand, reason: string, hint: string, cause?: unknown): MeteError {
   return new MeteError('NOT_AVAILABLE', {
@@ -87,7 +87,7 @@ function runOnce(
   return new Promise((resolve, reject) => {
     const child = spawn(join(directory, type), [], {
       env: {
-        PATH,
+        PATH: DEFAULT_PATH,
         CNI_COMMAND: command,
         CNI_CONTAINERID: containerId,
         CNI_NETNS: namespace,

@@ -1,8 +1,9 @@
 /** Reads what a machine says about its devices. Tests give it a made-up root directory and PATH. */
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeText } from '../../base/text-decoder.js';
+import { namesIn, readOrEmpty } from '../../platform/system/files.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -26,20 +27,12 @@ export class MachineFiles {
 
   /** '' if the file cannot be read. */
   text(path: string): string {
-    try {
-      return readFileSync(this.path(path), 'utf8');
-    } catch {
-      return '';
-    }
+    return readOrEmpty(this.path(path), 'utf8');
   }
 
   /** Sorted; empty if the directory cannot be read. */
   names(directory: string): string[] {
-    try {
-      return readdirSync(this.path(directory)).sort();
-    } catch {
-      return [];
-    }
+    return namesIn(this.path(directory)).sort();
   }
 
   /**

@@ -5,6 +5,7 @@
 import { chmodSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_TIMER_MS } from '../../base/duration.js';
+import { UNKNOWN_STATUS } from '../launch/wait-status.js';
 import type { FoundContainer } from '../processes/adopt.js';
 import type { ResourceLimits } from '../cgroups/cgroup-files.js';
 import type { Container, ContainerOptions } from '../container.js';
@@ -41,7 +42,6 @@ const ID_LABEL = 'mete.container-id';
 /** Variables of an executor that are about the machine of the agent. */
 const OF_MACHINE: ReadonlySet<string> = new Set(['PATH', 'HOME', 'METE_CACHE_DIR', 'METE_OPEN_FILES']);
 
-const UNKNOWN_STATUS = -1;
 const RETRY_MS = 1000;
 
 const nameOf = (containerId: string): string => `mesos-${containerId}`;

@@ -5,6 +5,7 @@
 import { writeSync } from 'node:fs';
 import { MeteError } from '../../base/errors.js';
 import { programOf } from '../launch/command.js';
+import { UNKNOWN_STATUS } from '../launch/wait-status.js';
 import { CONTAINER_VARIABLE, TASK_VARIABLE } from '../processes/members.js';
 import { closeOutput, openOutput } from '../sandbox/sandbox.js';
 import type { User } from '../launch/users.js';
@@ -13,7 +14,7 @@ import type { DockerSetup } from './setup.js';
 import { DockerEngine } from './engine.js';
 import { type DockerExec, startExec } from './exec.js';
 import { FrameReader } from './frames.js';
-import { CHECK_SUFFIX, type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS } from '../launch/launcher.js';
+import { CHECK_SUFFIX, type Launch, type LaunchedProcess, type Launcher } from '../launch/launcher.js';
 
 /** Variables of the launch that containers get; the others are about the machine of the agent. */
 const GIVEN = ['MESOS_TASK_ID', 'MESOS_ALLOCATION_ROLE', CONTAINER_VARIABLE, TASK_VARIABLE] as const;

@@ -4,6 +4,7 @@
  */
 import { type IncomingMessage, request, type RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 
@@ -169,10 +170,4 @@ function pathOf({ path, query = {} }: EngineCall): string {
 
 function messageIn(text: string): string {
   return orElse(() => String((JSON.parse(text) as { message?: string }).message ?? text), text.trim() || 'no message');
-}
-
-async function readText(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks).toString();
 }

@@ -26,3 +26,6 @@ export function programOf(command: Command): { program: string; argv: readonly s
   if (command.shell) return { program: '/bin/sh', argv: ['sh', '-c', command.value] };
   return { program: command.value, argv: [command.arguments[0] ?? command.value, ...command.arguments.slice(1)] };
 }
+
+/** The search path of processes that get none from their environment or image. */
+export const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

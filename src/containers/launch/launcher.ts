@@ -33,9 +33,6 @@ export interface Launch extends Child {
 /** Separates the id of a task from the number of its check in the ids of processes. */
 export const CHECK_SUFFIX = '#check-';
 
-/** The wait status of a process whose exit status is unknown. */
-export const UNKNOWN_STATUS = -1;
-
 /**
  * A started process. Its members are the process and all processes that it has started, also in other sessions: they
  * are identified by descent, session and the variable METE_TASK_ID, which is set to the id if the environment lacks it.

@@ -8,7 +8,8 @@ import { type Signal, signalNumber } from '../processes/signals.js';
 import { startFailure } from './start-failure.js';
 import { LauncherConnection } from './connection.js';
 import { type Field, type Frame, Tag, Type } from './frame.js';
-import { type Launch, type LaunchedProcess, type Launcher, type LauncherOptions, UNKNOWN_STATUS } from './launcher.js';
+import type { Launch, LaunchedProcess, Launcher, LauncherOptions } from './launcher.js';
+import { UNKNOWN_STATUS } from './wait-status.js';
 
 export interface NativeLauncherOptions extends LauncherOptions {
   readonly program: string;

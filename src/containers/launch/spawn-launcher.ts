@@ -8,9 +8,10 @@ import { untilEnded } from '../processes/process-watch.js';
 import { readProcess } from '../processes/proc.js';
 import { untilCopied } from './output-copies.js';
 import { type RunningProcess, startProcess } from './process.js';
-import { type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS } from './launcher.js';
+import type { Launch, LaunchedProcess, Launcher } from './launcher.js';
 import { ProcessReaper } from './process-reaper.js';
 import { type ProcessRecord, ProcessRecords } from './process-records.js';
+import { UNKNOWN_STATUS } from './wait-status.js';
 
 export class SpawnLauncher implements Launcher {
   private readonly known = new Map<string, Promise<LaunchedProcess>>();

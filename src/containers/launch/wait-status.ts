@@ -68,3 +68,6 @@ export function describeWaitStatus(status: number): string {
   const text = name === undefined ? `Unknown signal ${signal}` : (SIGNAL_TEXTS[name] ?? name);
   return `terminated with signal ${text}`;
 }
+
+/** Stands for a status that is not known: only the parent of a process learns its exit status. */
+export const UNKNOWN_STATUS = -1;

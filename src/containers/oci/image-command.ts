@@ -1,10 +1,7 @@
 /** Merges the command and the environment of a task with the configuration of its image, as Mesos does. */
 import type { ImageConfig } from '../images/images.js';
 import type { CommandInfo } from '../../protocol/messages/common.js';
-import { type Command, commandOf } from '../launch/command.js';
-
-/** The search path of containers whose image has none. */
-const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+import { type Command, commandOf, DEFAULT_PATH } from '../launch/command.js';
 
 /**
  * A shell command or a program of the task replaces entrypoint and cmd of the image. Without either, its arguments

@@ -6,6 +6,7 @@ import { basename, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerGroup } from '../cgroups/cgroups.js';
 import { type Container, endMembers } from '../container.js';
+import { UNKNOWN_STATUS } from '../launch/wait-status.js';
 import { CONTAINER_VARIABLE, killAll, type Marks, signal, TASK_VARIABLE } from './members.js';
 import { environmentOf, listProcesses } from './proc.js';
 import { untilEnded } from './process-watch.js';
@@ -18,9 +19,6 @@ export interface FoundContainer {
   readonly pid: number;
   readonly startTicks: number;
 }
-
-/** Only the parent of a process learns its exit status. */
-const UNKNOWN_STATUS = -1;
 
 /** The path of a sandbox below `slaves/`. Only the agent creates directories on it. */
 const RUN = /^[^/]+\/frameworks\/[^/]+\/executors\/[^/]+\/runs\/[^/]+$/;

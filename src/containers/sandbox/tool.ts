@@ -3,6 +3,7 @@ import { closeSync, openSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { MeteError } from '../../base/errors.js';
 import { spawnChild } from '../launch/child.js';
+import { DEFAULT_PATH } from '../launch/command.js';
 import type { User } from '../launch/users.js';
 
 export interface ToolOptions {
@@ -17,8 +18,6 @@ export interface ToolOptions {
 
 /** Maximum length of the error output in a message. */
 const MAX_STDERR_CHARACTERS = 300;
-
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 function failed(program: string, reason: string, hint: string, cause?: unknown): MeteError {
   return new MeteError('NOT_AVAILABLE', { field: 'program', value: program, reason, hint, cause });
@@ -42,7 +41,7 @@ export function runTool(program: string, args: readonly string[], options: ToolO
   return new Promise((resolve, reject) => {
     const command = { shell: false, value: program, arguments: [program, ...args] } as const;
     const stdin = input === undefined ? 'ignore' : openSync(input, 'r');
-    const what = { command, directory, environment: { PATH, LC_ALL: 'C' }, user };
+    const what = { command, directory, environment: { PATH: DEFAULT_PATH, LC_ALL: 'C' }, user };
     const child = spawnChild(what, { stdio: [stdin, 'ignore', 'pipe'], signal });
     if (stdin !== 'ignore') closeSync(stdin);
     let stderr = '';

@@ -2,6 +2,7 @@
  * The read-only endpoints of Mesos' older API. State is served by the leader only; health, version, flags and metrics
  * by every master. Large responses are generated in chunks, so that the master is not blocked.
  */
+import { defined } from '../../base/defined.js';
 import { parseDuration } from '../../base/duration.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
@@ -64,8 +65,7 @@ function taskQuery(query: URLSearchParams): views.TaskQuery {
   const frameworkId = query.get('framework_id');
   const taskId = query.get('task_id');
   return {
-    ...(limit === undefined ? {} : { limit }),
-    ...(offset === undefined ? {} : { offset }),
+    ...defined({ limit, offset }),
     order: query.get('order') === 'asc' ? 'asc' : 'des',
     ...(frameworkId === null ? {} : { frameworkId }),
     ...(taskId === null ? {} : { taskId }),

@@ -138,13 +138,22 @@ export interface ReceiveOptions {
  */
 export async function receiveFile(exchange: Exchange, path: string, options: ReceiveOptions): Promise<Received> {
   checkLength(exchange, options.maxBytes);
-  const partial = `${path}.${randomUUID()}.partial`;
   exchange.pauseBody();
+  return await writeVerified(path, options.sha256, (write) => writeBody(exchange, options.maxBytes, write));
+}
+
+/** Lets `fill` write a temporary file, which becomes `path` if its checksum is the expected one. */
+export async function writeVerified(
+  path: string,
+  sha256: string | undefined,
+  fill: (write: Write) => Promise<Received>,
+): Promise<Received> {
+  const partial = `${path}.${randomUUID()}.partial`;
   const file = await open(partial, 'wx');
   try {
-    const received = await writeBody(exchange, options.maxBytes, (chunk) => file.writeFile(chunk));
+    const received = await fill((chunk) => file.writeFile(chunk));
     await file.close();
-    checkDigest(received, options.sha256);
+    checkDigest(received, sha256);
     await rename(partial, path);
     return received;
   } catch (error) {
@@ -155,7 +164,7 @@ export async function receiveFile(exchange: Exchange, path: string, options: Rec
 }
 
 /** Throws MeteError (WRONG_DIGEST) for a checksum mismatch. */
-export function checkDigest({ sha256 }: Received, wanted: string | undefined): void {
+function checkDigest({ sha256 }: Received, wanted: string | undefined): void {
   if (wanted === undefined || wanted.toLowerCase() === sha256) return;
   throw new MeteError('WRONG_DIGEST', {
     field: 'sha256',

@@ -3,14 +3,14 @@
  * streamed, connections are kept alive, and idle requests time out. A request that fails on a stale connection is
  * retried once on a new one; other errors are not retried.
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
 import type * as Https from 'node:https';
 import { ERRORS, type ErrorCode, MeteError } from '../../base/errors.js';
 import { pinOptions } from '../tls/pinned.js';
-import { checkDigest, type Received } from './body.js';
+import { type Received, writeVerified } from './body.js';
 import { type ByteRange, rangeHeader } from './ranges.js';
 
 export interface HttpClientOptions {
@@ -77,23 +77,12 @@ export function createHttpClient(options: HttpClientOptions = {}): HttpClient {
   };
   return {
     get,
-    async getFile(url, path, { maxBytes, sha256, ...fetching }) {
-      const partial = `${path}.${randomUUID()}.partial`;
-      // Opened first: a response that is not read would keep its connection.
-      const file = await open(partial, 'wx');
-      try {
+    // The file is opened first: a response that is not read would keep its connection.
+    getFile: (url, path, { maxBytes, sha256, ...fetching }) =>
+      writeVerified(path, sha256, async (write) => {
         const { chunks } = await get(url, fetching);
-        const received = await receiveChunks(url, chunks, maxBytes, (chunk) => file.writeFile(chunk));
-        await file.close();
-        checkDigest(received, sha256);
-        await rename(partial, path);
-        return received;
-      } catch (error) {
-        await file.close().catch(() => undefined);
-        await rm(partial, { force: true });
-        throw error;
-      }
-    },
+        return receiveChunks(url, chunks, maxBytes, write);
+      }),
     async put(url, body, contentType = 'application/octet-stream') {
       const length = body instanceof Uint8Array ? body.length : (await stat(body.path)).size;
       const headers = { 'content-type': contentType, 'content-length': String(length) };

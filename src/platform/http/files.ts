@@ -6,8 +6,9 @@
 import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { MeteError } from '../../base/errors.js';
-import type { Exchange, ExchangeStream } from '../../base/exchange.js';
+import type { Exchange } from '../../base/exchange.js';
 import { pathOf } from '../../base/file-names.js';
+import { createDrain, type Drain } from './drain.js';
 import { respondText } from './responses.js';
 import { type ByteRange, parseRange } from './ranges.js';
 
@@ -51,10 +52,10 @@ export async function respondFile(exchange: Exchange, path: string, options: Fil
 /** Like `respondFile` with an open file, which is always closed. */
 export async function respondOpenFile(exchange: Exchange, file: FileHandle, options: FileResponse = {}): Promise<void> {
   let isGone = false;
-  let wake = (): void => undefined;
+  let drain: Drain | undefined;
   exchange.onAborted(() => {
     isGone = true;
-    wake();
+    drain?.wake();
   });
   try {
     const { size, mtimeMs } = await file.stat();
@@ -62,9 +63,13 @@ export async function respondOpenFile(exchange: Exchange, file: FileHandle, opti
     if (response === null) return;
     const { status, head, from, to } = response;
     const stream = exchange.stream(status, head);
-    if (exchange.request.method !== 'HEAD') {
-      stream.onDrain(() => wake());
-      await pump(file, { from, to }, stream, () => isGone, (resolve) => (wake = resolve));
+    drain = createDrain(stream, null);
+    for (let at = from; at < to && !isGone && exchange.request.method !== 'HEAD'; ) {
+      const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, to - at));
+      const { bytesRead } = await file.read(piece, 0, piece.length, at);
+      if (bytesRead === 0 || isGone) break;
+      at += bytesRead;
+      if (!stream.write(piece.subarray(0, bytesRead)) && stream.bufferedBytes > 0 && !isGone) await drain.wait();
     }
     stream.end();
   } finally {
@@ -86,24 +91,4 @@ async function openFile(path: string): Promise<FileHandle> {
   }
   const hint = 'check the path';
   throw new MeteError('NOT_FOUND', { field: 'file', value: path, reason: 'there is no such file', hint, cause });
-}
-
-/** Copies a range of the file to the stream; waits for `onWake` while its buffer is full. */
-async function pump(
-  file: FileHandle,
-  { from, to }: ByteRange,
-  stream: ExchangeStream,
-  isGone: () => boolean,
-  onWake: (resolve: () => void) => void,
-): Promise<void> {
-  let at = from;
-  while (at < to && !isGone()) {
-    const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, to - at));
-    const { bytesRead } = await file.read(piece, 0, piece.length, at);
-    if (bytesRead === 0 || isGone()) return;
-    at += bytesRead;
-    if (!stream.write(piece.subarray(0, bytesRead)) && stream.bufferedBytes > 0 && !isGone()) {
-      await new Promise<void>(onWake);
-    }
-  }
 }

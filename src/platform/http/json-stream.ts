@@ -4,6 +4,7 @@
  * reads nothing for a minute is disconnected, because a response in progress keeps old state in memory. Like Mesos,
  * responses from one kilobyte on are compressed if the client accepts gzip. `?jsonp=f` wraps the text in a callback.
  */
+import { promisify } from 'node:util';
 import { createGzip, gzip } from 'node:zlib';
 import { MeteError } from '../../base/errors.js';
 import type { Exchange, ExchangeStream } from '../../base/exchange.js';
@@ -111,9 +112,7 @@ async function respondWhole(
 ): Promise<void> {
   const bytes = Buffer.from(text);
   if (bytes.length < GZIP_FROM_BYTES || !acceptsGzip(exchange)) return exchange.respond(status, head, bytes);
-  const packed = await new Promise<Buffer>((resolve, reject) => {
-    gzip(bytes, (error, result) => (error === null ? resolve(result) : reject(error)));
-  });
+  const packed = await promisify(gzip)(bytes);
   exchange.respond(status, { ...head, 'content-encoding': 'gzip' }, packed);
 }
 

@@ -7,20 +7,12 @@ import { commandInfo, resource } from './common.js';
 import { containerInfo, containerStatus, image, ttyInfo } from './container.js';
 import { agentInfo, frameworkInfo } from './framework.js';
 import { drainConfig, operationRecord } from './operator-shapes.js';
-import { OPERATOR_CALLS, OPERATOR_RESPONSES, type OperatorForm } from './operator.js';
+import { bare, form, OPERATOR_CALLS, OPERATOR_RESPONSES, type OperatorForm } from './operator.js';
 import {
   bytes, containerId, durationMs, executorId, flag, frameworkId, integer, list, number, object, oneOf, optional,
   resourceProviderId, text, timeMs,
 } from '../schema/schema.js';
 import { executorInfo, task } from './task.js';
-
-function bare(typeNumber: number): OperatorForm<null> {
-  return { number: typeNumber, field: 0, body: null };
-}
-
-function form<T extends Type.TSchema>(typeNumber: number, field: number, body: T): OperatorForm<T> {
-  return { number: typeNumber, field, body };
-}
 
 /** A call with an optional body. */
 function loose<T extends Type.TSchema>(typeNumber: number, field: number, body: T): OperatorForm<T> {

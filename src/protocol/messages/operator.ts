@@ -26,11 +26,11 @@ export interface OperatorForm<Body extends Type.TSchema | null = Type.TSchema | 
   readonly bodyIsOptional?: true;
 }
 
-function bare(typeNumber: number): OperatorForm<null> {
+export function bare(typeNumber: number): OperatorForm<null> {
   return { number: typeNumber, field: 0, body: null };
 }
 
-function form<T extends Type.TSchema>(typeNumber: number, field: number, body: T): OperatorForm<T> {
+export function form<T extends Type.TSchema>(typeNumber: number, field: number, body: T): OperatorForm<T> {
   return { number: typeNumber, field, body };
 }
 

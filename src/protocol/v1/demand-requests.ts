@@ -2,6 +2,7 @@
  * Stated demand as a REQUEST call, which is its form in Mesos' v1 API: the resources are those of one task, and the
  * labels `role`, `count`, `constraints`, `gang`, `near`, `priority`, `duration_ms`, `id` and `name` have the rest.
  */
+import { defined } from '../../base/defined.js';
 import { invalid, MeteError } from '../../base/errors.js';
 import { fromV1Json, toV1Json } from './json.js';
 import type { Label, Resource } from '../messages/common.js';
@@ -36,8 +37,7 @@ export function demandOfRequests(requests: readonly ResourceRequest[], roles: Re
       ...(near === undefined ? {} : { near }),
       ...(priority === undefined ? {} : { priority: priorityOf(priority, `${field}.labels.priority`) }),
       ...(duration === undefined ? {} : { durationMs: durationOf(duration, `${field}.labels.duration_ms`) }),
-      ...(id === undefined ? {} : { id }),
-      ...(name === undefined ? {} : { name }),
+      ...defined({ id, name }),
     });
   }
   return Object.fromEntries(demand);

@@ -4,6 +4,7 @@
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AgentConfig } from '../../agent/core/config.js';
+import { defined } from '../../base/defined.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEvent, OperatorCall } from '../../master/core/events.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
@@ -139,8 +140,7 @@ export class Cluster {
         this.announceLeader(address, detectMs);
       },
       answer: ({ request, status, body }) => options.answered?.(request, status, body),
-      ...(options.masterEnded === undefined ? {} : { ended: options.masterEnded }),
-      ...(options.recovered === undefined ? {} : { recovered: options.recovered }),
+      ...defined({ ended: options.masterEnded, recovered: options.recovered }),
     });
   }
 

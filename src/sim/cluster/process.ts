@@ -3,6 +3,7 @@
  * queue and timers and closes its connections without any event.
  */
 import type { Core, DriverEffect, DriverEvent, LinkId, LogFields, LogLevel } from '../../base/core.js';
+import { defined } from '../../base/defined.js';
 import type { Message } from '../../protocol/messages/messages.js';
 import type { Clock } from '../../platform/runner/clock.js';
 import { createRunner, type EffectBatch, type EventSink, type Runner } from '../../platform/runner/runner.js';
@@ -130,8 +131,7 @@ export function startProcess<State, Event extends Typed, Effect extends Typed>(
     core,
     state,
     clock,
-    ...(journal === undefined ? {} : { journal }),
-    ...(observe === undefined ? {} : { observe }),
+    ...defined({ journal, observe }),
     perform: gated<EffectBatch<Effect, Message>>(
       (batch, done) => options.persist?.(batch.rest, done) === true,
       (batch) => {

@@ -4,6 +4,7 @@
  */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AgentConfig } from '../../agent/core/config.js';
+import { defined } from '../../base/defined.js';
 import { stackText } from '../../base/errors.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { MasterEvent } from '../../master/core/events.js';
@@ -93,9 +94,7 @@ export class Scenario {
     const { engine, journal } = this.options;
     const { masters, sessionMs, restartMs } = settings;
     const cluster: Cluster = new Cluster({
-      ...(masters === undefined ? {} : { masters }),
-      ...(sessionMs === undefined ? {} : { sessionMs }),
-      ...(restartMs === undefined ? {} : { restartMs }),
+      ...defined({ masters, sessionMs, restartMs }),
       elected: (address) => {
         // The first master leads from the start.
         if (this.made === null) return;

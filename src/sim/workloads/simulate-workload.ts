@@ -1,6 +1,7 @@
 /** Simulates a workload with a policy, until all tasks have ended or for a given time, and returns the result. */
 import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
+import { defined } from '../../base/defined.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
 import type { Workload } from './model/workload.js';
 import { type LostWork, LostWorkMeasure } from './lost-work.js';
@@ -68,8 +69,7 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     seed,
     allocator: { ...allocator, ...options.allocator, engine },
     master: { ...(offerTimeoutMs === undefined ? {} : { offerTimeoutMs }), ...(preemption ? { preemption } : {}) },
-    ...(latencyMs === undefined ? {} : { latencyMs }),
-    ...(toMaster === undefined ? {} : { toMaster }),
+    ...defined({ latencyMs, toMaster }),
     stepped(step, task, atMs, framework) {
       steppedMs = atMs;
       if (step === 'ended') ended++;

@@ -1,11 +1,11 @@
 /** Unit tests of small parts of the agent. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { validateId } from '../../../src/protocol/valid-id.js';
 import fc from '../../property.js';
 import { createDeadlines, takeDue } from '../../../src/agent/core/deadlines.js';
 import { createRandom, makeUuid, nextRandom, uuidText } from '../../../src/agent/core/random.js';
 import { durationText } from '../../../src/agent/core/durations.js';
-import { idRefusal } from '../../../src/agent/core/ids.js';
 
 test('UUIDs have version 4 and are never repeated', () => {
   const random = createRandom(2 ** 40 + 5);
@@ -58,7 +58,7 @@ test('durations are formatted as in Mesos', () => {
 });
 
 test('ids that are invalid in paths are rejected with the texts of Mesos', () => {
-  for (const good of ['a', 'a.b', '...', 'ü'.repeat(255), 'a b:c']) assert.equal(idRefusal(good), null);
+  for (const good of ['a', 'a.b', '...', 'ü'.repeat(255), 'a b:c']) assert.equal(validateId(good), null);
   const bad: [string, string][] = [
     ['', 'ID must not be empty'],
     ['x'.repeat(256), 'ID must not be greater than 255 characters'],
@@ -67,5 +67,5 @@ test('ids that are invalid in paths are rejected with the texts of Mesos', () =>
     ['a\\b', "'a\\b' contains invalid characters"],
     ['a\nb', "'a\nb' contains invalid characters"],
   ];
-  for (const [id, text] of bad) assert.equal(idRefusal(id), text);
+  for (const [id, text] of bad) assert.equal(validateId(id), text);
 });

@@ -1,7 +1,8 @@
 /** Validation of ids and uuids. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { validateId, validateUuid } from '../../../src/master/core/validation/ids.js';
+import { validateUuid } from '../../../src/master/core/validation/ids.js';
+import { validateId } from '../../../src/protocol/valid-id.js';
 import fc from '../../property.js';
 import { expectTexts } from './fixtures.js';
 

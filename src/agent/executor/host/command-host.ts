@@ -6,6 +6,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { once } from 'node:events';
 import { HOST_SOCKET, type MessageFromHost, type MessageToHost } from '../protocol/messages.js';
 import { SharedSocket } from '../protocol/shared-socket.js';
 import { socketPath } from '../../../platform/system/system.js';
@@ -184,13 +185,7 @@ async function end(process: ReturnType<Launcher['processes']>[number]): Promise<
 }
 
 function listen(server: Server, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(path, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
+  return once(server.listen(path), 'listening').then(() => undefined);
 }
 
 /** Runs a command host in a directory, which is removed at the end. Resolves to the exit code. */

@@ -4,12 +4,11 @@
  * sandbox, with the container id as id of the process.
  */
 import { rmSync } from 'node:fs';
+import { UNKNOWN_STATUS } from '../../../containers/launch/wait-status.js';
 import { createExecutor, type Executor } from '../executor.js';
 import type { HostedContainer, HostedProcess, MessageFromHost } from '../protocol/messages.js';
 import type { Link, LinkHandlers } from '../../../base/link.js';
-import {
-  type Launch, type LaunchedProcess, type Launcher, UNKNOWN_STATUS,
-} from '../../../containers/launch/launcher.js';
+import type { Launch, LaunchedProcess, Launcher } from '../../../containers/launch/launcher.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import { decodeEvents, encodeCalls } from '../agent-link.js';
 import { launcherFor } from '../../../containers/launch/container-launcher.js';

@@ -11,7 +11,7 @@ import type { AgentOperatorRequest } from '../../../protocol/messages/agent-oper
 import { processIoToProtobuf } from '../../../protocol/protobuf/agent-operator.js';
 import type { ContainerId } from '../../../protocol/schema/schema.js';
 import { printProcessIoV1 } from '../../../protocol/v1/operator-json.js';
-import { idRefusal } from '../../core/ids.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import { attachInput, type PlainResponse } from './attach-input.js';
 import { removeOutput } from './container-output.js';
 import {
@@ -171,8 +171,8 @@ function refuseWaiting(call: ContainerCall, name: ContainerName): PlainResponse 
 
 /** The names are parts of paths. As in Mesos, dots separate those of nested containers. */
 function refuseNames({ value, parent }: ContainerName): PlainResponse | null {
-  const own = idRefusal(value) ?? (/[. ]/.test(value) ? `'${value}' contains invalid characters` : null);
-  const refusal = own ?? (parent === undefined ? null : idRefusal(parent.value));
+  const own = validateId(value) ?? (/[. ]/.test(value) ? `'${value}' contains invalid characters` : null);
+  const refusal = own ?? (parent === undefined ? null : validateId(parent.value));
   return refusal === null ? null : [400, `Container ID '${value}' is invalid: ${refusal}`];
 }
 

@@ -7,7 +7,7 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import { MIB } from '../../../base/size.js';
 import { amountOf } from '../../../containers/docker/describe-container.js';
-import { commandOf } from '../../../containers/launch/command.js';
+import { commandOf, DEFAULT_PATH } from '../../../containers/launch/command.js';
 import { variablesOf } from '../../../containers/launch/command-variables.js';
 import type { Container } from '../../../containers/container.js';
 import { type Containerizer, containerizerFor } from '../../../containers/containerizer.js';
@@ -52,8 +52,6 @@ interface Entry {
   readonly ended: Promise<number>;
   isOver: boolean;
 }
-
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export class StandaloneContainers {
   /** Null: it is being started. */
@@ -101,7 +99,7 @@ export class StandaloneContainers {
     const { cgroups, workDir, secrets: { resolve: resolveSecret, files } } = this.options;
     const directory = this.sandboxOf(id);
     const user = userToRunAs(command.user, canSwitchUser());
-    const own = { PATH, MESOS_SANDBOX: directory, MESOS_DIRECTORY: directory };
+    const own = { PATH: DEFAULT_PATH, MESOS_SANDBOX: directory, MESOS_DIRECTORY: directory };
     const options = { containerId: id, command: commandOf(command), directory, user, openFiles: childSoftLimit() };
     mkdirSync(join(workDir, 'containers'), { recursive: true, mode: 0o755 });
     const createFiles = (): ReadonlyMap<string, string> => files.create(options, container, resolveSecret);

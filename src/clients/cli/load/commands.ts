@@ -1,5 +1,6 @@
 /** `mete load`: load tests of a real master. */
 import type { Command } from 'commander';
+import { defined } from '../../../base/defined.js';
 import { LOAD_SETTINGS, TRACE_LOAD_SETTINGS } from '../../../daemon/settings/load-settings.js';
 import { untilStopped } from '../../../daemon/lifecycle.js';
 import { configOf, withSettings } from '../settings-flags.js';
@@ -50,9 +51,7 @@ export function addLoadCommands(program: Command, context: CommandContext, done:
         files,
         frameworks,
         speedUp,
-        ...(format === undefined ? {} : { format }),
-        ...(decimal === undefined ? {} : { decimal }),
-        ...(limit === undefined ? {} : { limit }),
+        ...defined({ format, decimal, limit }),
       };
       done(await loadTrace(trace, configOf(TRACE_LOAD_SETTINGS, flags, context), context, masterSourceOf(flags)));
     });

@@ -5,7 +5,7 @@ import { hasEnded, instanceTasks } from '../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import type { MasterClient } from '../master-client.js';
+import { type MasterClient, unlessNotFound } from '../master-client.js';
 
 /** Most tasks that are read from one list of the master. */
 const MAX_TASKS = 2_000;
@@ -24,10 +24,7 @@ export function generatedName(text: string): string {
  * the command changes the job, so several active ones are an error. Throws the errors of the client.
  */
 export async function jobCalled(request: MasterClient, text: string, isTarget = false): Promise<JobView | null> {
-  const read = (path: string): Promise<unknown> => request(path).catch((error: unknown) => {
-    if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
-    throw error;
-  });
+  const read = (path: string): Promise<unknown> => unlessNotFound(request(path));
   const view = async (name: string): Promise<JobView | null> => (await read(`/jobs/${name}?limit=0`)) as JobView | null;
   const exact = /^[\w-]+$/.test(text) ? await view(text) : null;
   if (exact?.name === text) return exact;

@@ -1,11 +1,10 @@
 /** What a drain does to the tasks of an agent: which move, which start again elsewhere, and which are lost. */
 import { timeBetween } from '../../../base/duration.js';
-import { MeteError } from '../../../base/errors.js';
 import { FATES, fateCounts } from '../../columns/jobs.js';
 import type { DrainView } from '../../../protocol/job-responses.js';
 import type { CommandContext } from '../context.js';
 import { findJob } from '../jobs/managed/requests.js';
-import type { MasterClient } from '../master-client.js';
+import { type MasterClient, unlessNotFound } from '../master-client.js';
 import { shortTaskId } from '../object-text.js';
 import { printableCell, printTable, wrapWords } from '../table.js';
 
@@ -15,12 +14,7 @@ const PROGRESS_MS = 5_000;
 
 /** Null if the master is an older release, or no longer knows the agent. */
 export async function readDrain(request: MasterClient, agentId: string): Promise<DrainView | null> {
-  try {
-    return (await request(`/drains/${encodeURIComponent(agentId)}`)) as DrainView;
-  } catch (error) {
-    if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
-    throw error;
-  }
+  return (await unlessNotFound(request(`/drains/${encodeURIComponent(agentId)}`))) as DrainView | null;
 }
 
 /** The lines that follow the name of the agent; tasks that are lost come first. */

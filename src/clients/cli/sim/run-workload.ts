@@ -1,4 +1,5 @@
 /** `mete sim workload`, `load`, `synthetic` and `trace`: run simulations, print results, write files. */
+import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { SimulatedLoadConfiguration } from '../../../daemon/settings/load-settings.js';
 import type { ChosenEngine } from '../../../allocator/native/create-engine.js';
@@ -69,8 +70,7 @@ export function simulateSynthetic(flags: SyntheticFlags, context: CommandContext
     load,
     maxJobTasks,
     agents: flags.agents === undefined ? AGENTS : agentGroups(flags.agents),
-    ...(branches === undefined ? {} : { branches }),
-    ...(taskLength === undefined ? {} : { meanLengthMs: taskLength }),
+    ...defined({ branches, meanLengthMs: taskLength }),
   });
   return simulate(withJobTraits(adapted(workload, flags), flags, seed), flags, context);
 }
@@ -89,8 +89,7 @@ export async function simulateTrace(files: string[], flags: TraceFlags, context:
     speedUp,
     ...(live.redraws ? { onProgress } : {}),
     agents: inRacks(agentGroups(flags.agents ?? [TRACE_AGENTS]), flags.racks),
-    ...(format === undefined ? {} : { format }),
-    ...(limit === undefined ? {} : { limit }),
+    ...defined({ format, limit }),
   }).finally(() => {
     live.close();
   });

@@ -1,5 +1,5 @@
 /** Reads files of an agent, at its hostname or else its IP address. */
-import { MeteError } from '../../../base/errors.js';
+import { errorMessage, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import type { PrincipalSecret } from '../../../daemon/settings/credentials.js';
 import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
@@ -54,7 +54,7 @@ function failure(server: string, error: unknown): MeteError {
   return new MeteError(code, {
     field: 'agent',
     value: server,
-    reason: cause instanceof Error ? cause.message : String(cause),
+    reason: errorMessage(cause),
     hint: {
       NOT_AUTHENTICATED: 'set --principal and --secret-file, or --credential',
       FORBIDDEN: 'the principal needs access_sandboxes in the ACLs of the agent',

@@ -6,7 +6,7 @@ import type { AgentListJson, TaskListJson } from '../../../protocol/master-respo
 import { type ClientFlags, clientOf, withClientFlags } from '../client-flags.js';
 import { cancellable } from '../interrupts.js';
 import { createLiveDisplay } from '../live-display.js';
-import type { MasterClient } from '../master-client.js';
+import { type MasterClient, unlessNotFound } from '../master-client.js';
 import type { CommandContext } from '../context.js';
 import { shortId } from '../object-text.js';
 import { withOutput } from '../output-format.js';
@@ -74,10 +74,7 @@ function tableOf(view: View, response: Response, { terminal }: CommandContext): 
 /** With `--json` the full response; a table needs no tasks, which may be many. */
 async function responseOf({ path, shortPath }: View, request: MasterClient, { json }: ViewFlags): Promise<Response> {
   if (shortPath !== undefined && json !== true) {
-    const found = await request(shortPath).catch((error: unknown) => {
-      if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
-      throw error;
-    });
+    const found = await unlessNotFound(request(shortPath));
     if (found !== null) return found as Response;
   }
   return (await request(path)) as Response;

@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { constants, gunzipSync } from 'node:zlib';
 import { glob, isDynamicPattern } from 'tinyglobby';
+import { defined } from '../../../base/defined.js';
 import { pathOf } from '../../../base/file-names.js';
 import { compareUtf8 } from '../../../base/utf8.js';
 import { MeteError } from '../../../base/errors.js';
@@ -132,9 +133,7 @@ function describe(path: string, index: number): InputFile {
       bytes: size,
       mtimeMs,
       inode: ino,
-      ...(compression === undefined ? {} : { compression }),
-      ...(archive === undefined ? {} : { archive }),
-      ...(encoding === undefined ? {} : { encoding }),
+      ...defined({ compression, archive, encoding }),
     };
   } catch (cause) {
     throw unreadable(path, 'check its permissions, or leave it out', cause);

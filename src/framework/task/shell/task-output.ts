@@ -3,6 +3,8 @@
  * both are read to the end.
  */
 import { nextBackoffMs } from '../../../base/backoff.js';
+import { errorMessage } from '../../../base/errors.js';
+import { sleep } from '../../../base/wait.js';
 import { LogReader, type LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError } from '../../../platform/http/read-remote-file.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
@@ -83,7 +85,7 @@ async function follow(
       if (performance.now() >= giveUpMs) return reasonOf(error);
     }
     pauseMs = isNew ? MIN_PAUSE_MS : nextBackoffMs(pauseMs, MAX_PAUSE_MS);
-    await pause(pauseMs, hasEnded ? [stop] : [stop, end.signal]);
+    await sleep(pauseMs, stop, ...(hasEnded ? [] : [end.signal]));
   }
   return null;
 }
@@ -95,19 +97,5 @@ function isRefusal(error: unknown): boolean {
 
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error ? (error.cause ?? error) : error;
-  return cause instanceof Error ? cause.message : String(cause);
-}
-
-/** Returns early if one of the signals is aborted. */
-function pause(ms: number, signals: readonly AbortSignal[]): Promise<void> {
-  if (signals.some((signal) => signal.aborted)) return Promise.resolve();
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      for (const signal of signals) signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    for (const signal of signals) signal.addEventListener('abort', done);
-  });
+  return errorMessage(cause);
 }

@@ -4,6 +4,7 @@
  * waiting for feedback. Without an id their result is visible only in later offers. Facts: `updateOperationStatus`,
  * `acknowledgeOperationStatus`, `reconcileOperations`, `sendBulkOperationFeedback` of Mesos' master.
  */
+import { defined } from '../../../base/defined.js';
 import { mix32 } from '../../../base/mix32.js';
 import type { AgentOperation } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -219,8 +220,7 @@ export function reconcileOperations(
       operationId,
       state: operationState,
       message: `Reconciliation: ${fact}`,
-      ...(agentId === undefined ? {} : { agentId }),
-      ...(resourceProviderId === undefined ? {} : { resourceProviderId }),
+      ...defined({ agentId, resourceProviderId }),
     });
   }
 }

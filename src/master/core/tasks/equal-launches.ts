@@ -9,13 +9,13 @@ import { addColumns, MAX_ROWS } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { TaskInfo } from '../../../protocol/messages/task.js';
 import type { TaskId } from '../../../protocol/schema/schema.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import { taskAdded } from '../changes.js';
 import type { MasterEffect } from '../events.js';
 import type { Acceptance } from '../offers/acceptance.js';
 import { addSums, multiplied } from '../resource-sums.js';
 import { toAgent } from '../send.js';
 import type { MasterState, Task } from '../state.js';
-import { validateId } from '../validation/ids.js';
 import { taskLike } from './tasks.js';
 
 /** A launched task that started no executor. */

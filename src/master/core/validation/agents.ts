@@ -2,9 +2,9 @@
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { AgentId, ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import { validateExecutorInfo } from './executor.js';
 import { validateFramework } from './framework.js';
-import { validateId } from './ids.js';
 import type { Refusal } from './refusal.js';
 import { validateResourceList } from './resources.js';
 

@@ -1,9 +1,9 @@
 /** Validates executors: ExecutorInfo itself, then its use by a framework on an agent. */
 import type { ExecutorId, FrameworkId } from '../../../protocol/schema/schema.js';
 import type { ExecutorInfo } from '../../../protocol/messages/task.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import { validateCommand } from './command.js';
 import { validateContainer } from './container.js';
-import { validateId } from './ids.js';
 import { equalMessages, type Refusal } from './refusal.js';
 import {
   toResources, validateRevocable, validateSingleRole, validateUniquePersistence, validateUsedResources,

@@ -3,8 +3,8 @@
  * 400 for UPDATE_FRAMEWORK.
  */
 import type { FrameworkInfo, OfferConstraintsMessage } from '../../../protocol/messages/framework.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import { roleRefusal } from '../../../resources/role-name.js';
-import { validateId } from './ids.js';
 import { printDouble, printSet, type Refusal } from './refusal.js';
 
 /** Durations are whole nanoseconds in 64 bits. */

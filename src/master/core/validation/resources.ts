@@ -6,12 +6,12 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import type { DiskInfo, Reservation, Resource } from '../../../protocol/messages/common.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import { resourcesFromMessages } from '../../../resources/message-form.js';
 import type { Lot } from '../../../resources/lot.js';
 import { printLabels } from '../../../resources/print-text.js';
 import { Resources } from '../../../resources/resources.js';
 import { isStrictSubrole, roleRefusal } from '../../../resources/role-name.js';
-import { validateId } from './ids.js';
 import { printResource } from './print-resources.js';
 import { equalMessages, type Refusal } from './refusal.js';
 

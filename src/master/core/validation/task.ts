@@ -6,12 +6,12 @@
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { ExecutorInfo, TaskInfo } from '../../../protocol/messages/task.js';
+import { validateId } from '../../../protocol/valid-id.js';
 import type { Resources } from '../../../resources/resources.js';
 import { validateCheck, validateHealthCheck } from './check.js';
 import { validateCommand } from './command.js';
 import { hasOwnCgroups, validateContainer } from './container.js';
 import { type ExecutorContext, validateExecutor } from './executor.js';
-import { validateId } from './ids.js';
 import { printResourceList, printResources, printResourcesJson } from './print-resources.js';
 import type { Refusal } from './refusal.js';
 import {

@@ -2,6 +2,7 @@
 import { labelOf } from '../../../allocator/demand/demand-message.js';
 import type { DemandState } from '../../../allocator/model.js';
 import type { PlannedStartView } from '../../../allocator/planner/state/view.js';
+import { defined } from '../../../base/defined.js';
 import type { DemandJson, FrameworkFields } from '../../../protocol/master-responses.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
 import type { Framework, MasterState } from '../state.js';
@@ -55,8 +56,7 @@ function requestJson(role: string, request: DemandState): DemandJson {
     waiting: wanted,
     ...(constraints === undefined ? {} : { constraints }),
     ...(gang === true ? { gang } : {}),
-    ...(near === undefined ? {} : { near }),
-    ...(priority === undefined ? {} : { priority }),
+    ...defined({ near, priority }),
     ...(durationMs === undefined ? {} : { duration_secs: seconds(durationMs) }),
     ...(id === undefined ? {} : { id }),
   };

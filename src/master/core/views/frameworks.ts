@@ -5,6 +5,7 @@ import type {
 } from '../../../protocol/master-responses.js';
 import { offerConstraints } from '../../../protocol/messages/framework.js';
 import { redactCommand } from '../../../protocol/messages/redact-command.js';
+import { labelList } from '../../../protocol/task-json.js';
 import { toV1Json } from '../../../protocol/v1/json.js';
 import { resourceModel } from '../../../resources/print-model.js';
 import type { Agent, Executor, Framework, MasterState, Offer } from '../state.js';
@@ -12,7 +13,6 @@ import { offeredOf, usedOf } from '../usage.js';
 import { hasCapability } from '../validation/index.js';
 import { demandFields } from './demand.js';
 import { seconds } from './json.js';
-import { labelList } from './labels.js';
 import { printViews, printNested, printWithLists } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 import { viewTask } from './tasks.js';

@@ -1,29 +1,13 @@
 /** Tasks in /state and /tasks. */
-import { containerInfo, containerStatus, discoveryInfo, healthCheck } from '../../../protocol/messages/container.js';
-import type {
-  ContainerJson, ContainerStatusJson, TaskFields, TaskStatusJson,
-} from '../../../protocol/master-responses.js';
-import { toV1Json } from '../../../protocol/v1/json.js';
+import type { TaskFields } from '../../../protocol/master-responses.js';
+import { viewExtras, viewStatus } from '../../../protocol/task-json.js';
 import { resourceModel } from '../../../resources/print-model.js';
-import { labelList } from './labels.js';
-import type { RecordedStatus, MasterState, Task } from '../state.js';
+import type { MasterState, Task } from '../state.js';
 import { printViews } from './print.js';
 import { type Visibility, visibleItems } from './visibility.js';
 
-function viewStatus(status: RecordedStatus): TaskStatusJson {
-  return {
-    state: status.state,
-    timestamp: status.timestamp ?? 0,
-    ...(status.labels === undefined ? {} : { labels: labelList(status.labels) }),
-    ...(status.containerStatus === undefined
-      ? {}
-      : { container_status: toV1Json(containerStatus, status.containerStatus) as ContainerStatusJson }),
-    ...(status.healthy === undefined ? {} : { healthy: status.healthy }),
-  };
-}
-
 export function viewTask(task: Task): TaskFields {
-  const { labels, discovery, container, healthCheck: check, limits } = task.extras;
+  const { limits } = task.extras;
   return {
     id: task.id,
     name: task.name,
@@ -36,10 +20,7 @@ export function viewTask(task: Task): TaskFields {
     role: task.role,
     statuses: task.statuses.map(viewStatus),
     ...(task.user === undefined ? {} : { user: task.user }),
-    ...(labels === undefined ? {} : { labels: labelList(labels) }),
-    ...(discovery === undefined ? {} : { discovery: toV1Json(discoveryInfo, discovery) as object }),
-    ...(container === undefined ? {} : { container: toV1Json(containerInfo, container) as ContainerJson }),
-    ...(check === undefined ? {} : { health_check: toV1Json(healthCheck, check) as object }),
+    ...viewExtras(task.extras),
   };
 }
 

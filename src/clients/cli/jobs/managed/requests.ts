@@ -4,7 +4,7 @@ import { MeteError } from '../../../../base/errors.js';
 import { hasEnded } from '../../../columns/jobs.js';
 import type { JobSummary, JobView } from '../../../../protocol/job-responses.js';
 import { jobCalled } from '../../lookup/job-tasks.js';
-import type { MasterClient } from '../../master-client.js';
+import { type MasterClient, unlessNotFound } from '../../master-client.js';
 
 const POLL_MS = 250;
 
@@ -30,12 +30,7 @@ export async function readJob(request: MasterClient, name: string, limit = 0): P
 
 /** Null if there is no job of this name. */
 export async function findJob(request: MasterClient, name: string): Promise<JobView | null> {
-  try {
-    return await readJob(request, name);
-  } catch (error) {
-    if (error instanceof MeteError && error.code === 'NOT_FOUND') return null;
-    throw error;
-  }
+  return await unlessNotFound(readJob(request, name));
 }
 
 /** The name of the job that a user means; the text itself if there is none. `isTarget`: as of `jobCalled`. */
