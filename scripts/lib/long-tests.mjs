@@ -47,6 +47,7 @@ export const LONG = [
   'e2e/agent-restart',
   'e2e/authentication',
   'e2e/bad-jobs',
+  'e2e/batch-jobs',
   'e2e/commands',
   'e2e/detached',
   'e2e/documented-passwords',

@@ -75,7 +75,10 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
   const { command, module, args = [], schedule, timezone = 'UTC', restart = 'never', retries, files = [] } = spec;
   const words = [...(module === undefined ? [] : [module]), ...args].map(shellWord).join(' ');
   return [
-    [module === undefined ? 'Command' : 'Module', command ?? words],
+    [module === undefined ? 'Command' : 'Module', command ?? (spec.script === undefined ? words : `(script) ${words}`)],
+    ['Directory', spec.chdir ?? ''],
+    ['Output', [spec.stdout, spec.stderr].filter((path) => path !== undefined).join(', ')],
+    ['Indices', spec.indices ?? ''],
     ['Image', spec.image ?? ''],
     ['Schedule', schedule === undefined ? '' : `${schedule} (${timezone})`],
     ['After', pairsText(spec.after, ' has ')],
@@ -84,10 +87,11 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
     ['Resources', Object.entries(spec.resources ?? {}).map(([name, amount]) => `${name}:${amount}`).join('; ')],
     ['Ports', portsText(spec)],
     ['Volume', spec.volume === undefined ? '' : `${spec.volume.size} at ${spec.volume.path}`],
-    ['Agents', spec.everyAgent === true ? 'one instance on each' : ''],
+    ['Agents', spec.everyAgent === true ? 'one instance on each' : spec.exclusive === true ? 'exclusive' : ''],
     ['Parallelism', String(spec.parallelism ?? '')],
-    ['Constraints', pairsText(spec.constraints)],
-    ['Variables', Object.keys({ ...spec.env, ...spec.secrets }).join(', ')],
+    ['Constraints', pairsText({ ...spec.anyOf, ...spec.constraints })],
+    ['Not on', pairsText(spec.noneOf)],
+    ['Variables', Object.keys({ ...spec.env, ...spec.envPatterns, ...spec.secrets }).join(', ')],
     ['Files', files.map(({ name }) => name).join(', ')],
     ['Timeout', spec.timeout ?? ''],
     ['Duration', spec.duration ?? ''],

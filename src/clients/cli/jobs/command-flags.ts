@@ -4,7 +4,9 @@
  * repeatable `--label NAME=value`. `mete run` gets them only if they precede the name of a module, because modules have
  * options of their own, perhaps with the same names.
  */
+import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
+import { defined } from '../../../base/defined.js';
 import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../daemon/settings/config.js';
@@ -46,6 +48,8 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   '--constraint': 'rack=r1',
   '--secret': 'TOKEN=api-token',
   '--after': 'import=ended',
+  '--any-of': 'rack=r1,r2',
+  '--none-of': 'hostname=n1,n2',
 };
 
 function fieldFlags(node: Node, schema: Described, outer?: string): FieldFlag[] {
@@ -83,8 +87,10 @@ export function addCommandFlags(command: Command): void {
   for (const field of FIELD_FLAGS) if (!asksForJob(field)) addFieldFlag(command, field);
   command
     .optionsGroup('Options that make it a job of the master (docs/run/services.md):')
-    .option('--after <job[=state]>', 'start after this job has succeeded, failed or ended; repeatable', collect);
+    .option('--after <job[=state]>', 'wait until a job has succeeded, failed, ended or started; repeatable', collect);
+  command.option('--inherit-env', 'give the command the environment variables of this process');
   if (command.name() !== 'run') command.option('--port <names>', 'names of ports; http is in PORT_HTTP');
+  else command.option('--script', 'the command is a local script; its text is stored with the job');
   for (const field of FIELD_FLAGS) if (asksForJob(field)) addFieldFlag(command, field);
   command.optionsGroup('Options:');
 }
@@ -115,6 +121,7 @@ function pairsIn(flag: string, given: readonly string[]): Record<string, string>
 function valueOf({ flag, path, node }: FieldFlag, given: unknown): unknown {
   if (node.kind === 'map') return pairsIn(flag, given as string[]);
   if (node.kind === 'integer' || node.kind === 'number') return numberIn(flag, given as string);
+  if (path[0] === 'chdir') return resolve(given as string);
   return TIME_LIMITS.includes(path[0]) ? printDuration(TIME_LIMIT.read(given, flag)) : given;
 }
 
@@ -129,16 +136,19 @@ export interface SplitFlags {
   /** `--file` */
   readonly files: readonly string[];
   readonly stdin: string | undefined;
-  /** Fields of a job, not validated; without any, no flag asks for a job of the master. */
+  /**
+   * Fields of a job, not validated; without any, no flag asks for a job of the master. `script` and `inheritEnv` are
+   * true if their flags are given.
+   */
   readonly fields: Readonly<Record<string, unknown>>;
   readonly others: Flags;
 }
 
 /** Throws MeteError INVALID_ARGUMENT. */
 export function splitFlags(flags: Flags): SplitFlags {
-  const { file = [], stdin, gpus, after, port, ...rest } = flags;
+  const { file = [], stdin, gpus, after, port, script, inheritEnv, ...rest } = flags;
   const task: Record<string, unknown> = {};
-  const fields: Record<string, unknown> = {};
+  const fields: Record<string, unknown> = defined({ script, inheritEnv });
   const others = new Map(Object.entries(rest));
   for (const field of FIELD_FLAGS) {
     const key = new Option(field.flag).attributeName();
@@ -165,7 +175,7 @@ export function splitFlags(flags: Flags): SplitFlags {
 
 function checked(task: TaskSpec): TaskSpec {
   // A command that is not a job may have a longer timeout than the master stores.
-  const { timeout: _timeout, ...rest } = task;
+  const { timeout: _timeout, chdir: _absolute, ...rest } = task;
   const found = shapeFault(nodeOf(taskSpec), task) ?? taskFault(rest);
   if (found === null) return task;
   throw invalid(flagOfField(found.field) ?? found.field, found.value, found.reason, found.hint);

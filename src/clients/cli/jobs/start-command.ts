@@ -2,7 +2,7 @@
  * Decides how a command of `mete run` or `mete execute` runs: as a job of the master if a flag asks for that or it is
  * detached, and otherwise as the only task of this process' framework.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { invalid } from '../../../base/errors.js';
@@ -14,6 +14,7 @@ import { Resources } from '../../../resources/resources.js';
 import { amountsFor, isPlain } from '../../../resources/task-resources.js';
 import type { CommandContext } from '../context.js';
 import { generatedName } from '../lookup/job-tasks.js';
+import { callerEnvironment } from './caller-environment.js';
 import { type SplitFlags, taskArguments } from './command-flags.js';
 import type { DetachedJob } from './detached/detach.js';
 import type { PackedFile } from './detached/package.js';
@@ -35,7 +36,8 @@ export interface CommandRequest {
 function withFlags({ task, flags }: CommandRequest): Task {
   const { command, args = [], image, timeout } = task.template;
   const words = command?.trim().split(/\s+/) ?? args;
-  const files = gatherFiles([...flags.files, ...(image === undefined ? scriptOf(words) : [])]);
+  const runsInSandbox = image === undefined && flags.task.chdir === undefined && flags.fields['script'] !== true;
+  const files = gatherFiles([...flags.files, ...(runsInSandbox ? scriptOf(words) : [])]);
   const { resources = {}, ...fields } = flags.task;
   const exactResources = needsOf(task.template).plus(Resources.fromScalars(resources));
   const template = { ...task.template, ...fields, exactResources };
@@ -74,6 +76,22 @@ function fieldsOf(template: TaskTemplate, hasInput: boolean): Record<string, unk
   };
 }
 
+/** Replaces `--script` and `--inherit-env` by the fields that they stand for. */
+async function withCallerFields(
+  { script, inheritEnv, ...fields }: SplitFlags['fields'],
+  { args: [path = '', ...args] = [], env }: TaskTemplate,
+  { environment }: CommandContext,
+): Promise<SplitFlags['fields']> {
+  const inherited = inheritEnv === true ? { env: { ...callerEnvironment(environment), ...env } } : {};
+  if (script !== true) return { ...fields, ...inherited };
+  try {
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(await readFile(path));
+    return { ...fields, ...inherited, script: text, args };
+  } catch (error) {
+    throw invalid('--script', path, `it cannot be read as text: ${(error as Error).message}`, 'name a local script');
+  }
+}
+
 /** The flags with which a driver runs the command. */
 function argumentsOf({ flags }: CommandRequest, files: readonly PackedFile[]): string[] {
   const sent = files.map(({ name }) => `${name === INPUT_FILE ? '--stdin' : '--file'}=./${name}`);
@@ -104,7 +122,8 @@ async function submit(
   const user = userOfJob(task.template.user);
   const own = { name: generatedName(name ?? task.name), ...fieldsOf(task.template, input !== null), user };
   if (isAsked || driver === null) {
-    const spec = specOf({ ...own, name: name ?? own.name, ...fields }, files);
+    const asked = await withCallerFields(fields, task.template, context);
+    const spec = specOf({ ...own, name: name ?? own.name, ...asked }, files);
     if (spec === null) throw tooLarge(files);
     return submitJob(spec, await connectJobs(task, context), driver !== null, context);
   }

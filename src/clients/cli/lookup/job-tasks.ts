@@ -20,17 +20,19 @@ export function generatedName(text: string): string {
 }
 
 /**
- * The job with this name, or else the newest one whose name was generated from it; null if there is none. `isTarget`:
- * the command changes the job, so several active ones are an error. Throws the errors of the client.
+ * The job with this name or number, or else the newest one that has it as display name, or whose name was generated
+ * from it; null if there is none. `isTarget`: the command changes the job, so several active ones are an error. Throws
+ * the errors of the client.
  */
 export async function jobCalled(request: MasterClient, text: string, isTarget = false): Promise<JobView | null> {
   const read = (path: string): Promise<unknown> => unlessNotFound(request(path));
   const view = async (name: string): Promise<JobView | null> => (await read(`/jobs/${name}?limit=0`)) as JobView | null;
   const exact = /^[\w-]+$/.test(text) ? await view(text) : null;
-  if (exact?.name === text) return exact;
+  if (exact?.name === text || exact?.number === Number(text)) return exact;
   const { jobs = [] } = ((await read('/jobs')) ?? {}) as { jobs?: JobSummary[] };
   const pattern = new RegExp(`^${stemOf(text)}_[0-9a-f]{8}$`);
-  const named = jobs.filter(({ name }) => text !== '' && pattern.test(name)).sort((a, b) => b.created - a.created);
+  const isCalled = (job: JobSummary): boolean => job.display_name === text || pattern.test(job.name);
+  const named = jobs.filter((job) => text !== '' && isCalled(job)).sort((a, b) => b.created - a.created);
   const active = named.filter((job) => !hasEnded(job));
   if (isTarget && active.length > 1) {
     const hint = `select one: ${active.slice(0, 10).map(({ name }) => name).join(', ')}`;

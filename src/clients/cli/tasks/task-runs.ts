@@ -4,6 +4,7 @@
  */
 import { MeteError } from '../../../base/errors.js';
 import { groupBy } from '../../../base/group-by.js';
+import { parseIndices } from '../../../base/index-set.js';
 import type { HistoryTaskJson, HistoryTasksJson } from '../../../protocol/history-responses.js';
 import type { InstanceView, JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
@@ -97,8 +98,9 @@ export async function instanceRuns(lookup: Lookup, name: string, job: JobView | 
   // The previous run may be that of an earlier job with this name.
   const since = job === null || isPrevious ? 0 : job.created;
   const indices = Math.min(maxIndices, job?.count || Infinity);
+  const lastIndex = parseIndices(job?.spec.indices ?? '')?.[indices - 1] ?? indices - 1;
   const select = (tasks: readonly TaskJson[]): TaskJson[] => {
-    const own = tasks.filter((task) => task.framework_name === JOBS_FRAMEWORK && indexOf(task) < indices);
+    const own = tasks.filter((task) => task.framework_name === JOBS_FRAMEWORK && indexOf(task) <= lastIndex);
     const all = instanceTasks({ name, created: since } as JobView, own);
     const latest = new Set(latestTasks(all));
     return latestTasks(isPrevious ? all.filter((task) => !latest.has(task)) : all);

@@ -1,5 +1,6 @@
 /** `mete why`: why a framework, task or role waits for resources, as the master explains it. */
 import { MeteError } from '../../../base/errors.js';
+import { parseIndices } from '../../../base/index-set.js';
 import { resourceText } from '../../columns/column.js';
 import { demandText } from '../../columns/frameworks.js';
 import type { ExplanationJson, PlanJson } from '../../../protocol/master-responses.js';
@@ -83,7 +84,9 @@ async function noticesOf(request: MasterClient, name: string): Promise<string[]>
 async function jobOfIndex(request: MasterClient, text: string): Promise<string | null> {
   const [, name, index] = /^([\w-]+)\.(\d+)$/.exec(text) ?? [];
   const job = name === undefined ? null : await jobCalled(request, name);
-  return job !== null && Number(index) < job.count ? job.name : null;
+  if (job === null) return null;
+  const hasIndex = parseIndices(job.spec.indices ?? '')?.includes(Number(index)) ?? Number(index) < job.count;
+  return hasIndex ? job.name : null;
 }
 
 export async function explainWaiting(text: string, flags: WhyFlags, context: CommandContext): Promise<void> {

@@ -1,4 +1,5 @@
-/** `mete scale|restart|stop|retry|rollback|delete|wait`: change jobs, and wait for them. */
+/** `mete scale|restart|stop|retry|hold|release|requeue|signal|rollback|delete|wait`: change jobs, and wait for them. */
+import { defined } from '../../../../base/defined.js';
 import { invalid, MeteError } from '../../../../base/errors.js';
 import type { VolumeView } from '../../../../protocol/job-responses.js';
 import { hasEnded } from '../../../columns/jobs.js';
@@ -17,6 +18,9 @@ export interface JobFlags extends ClientFlags, ChangeFlags {
   readonly wait?: boolean;
   /** Of `rollback`: the revision. */
   readonly to?: number;
+  /** Of `signal`. */
+  readonly signal?: string;
+  readonly target?: string;
   /** Of `delete`. */
   readonly volumes?: boolean;
   readonly keepVolumes?: boolean;
@@ -50,19 +54,21 @@ async function untilStopped(name: string, flags: ClientFlags, context: CommandCo
   }
 }
 
-/** `sweep.7` and `sweep.7-20` of `mete stop`: the job and its indices. */
-const INDICES = /^(.+)\.(\d+(?:-\d+)?)$/;
+/** `sweep.7` and `sweep.1,7-20`: the job and its indices. */
+const INDICES = /^(.+)\.(\d[\d,:-]*)$/;
+const TAKING_INDICES = ['stop', 'requeue', 'signal'];
 
 /** The job that an operand names, and the rest of the path of the request. */
 async function targetOf(
   request: MasterClient,
   verb: string,
   text: string,
-  { to }: JobFlags,
+  { to, signal, target }: JobFlags,
 ): Promise<readonly [name: string, action: string]> {
-  const [, job = text, indices] = (verb === 'stop' ? INDICES.exec(text) : null) ?? [];
+  const [, job = text, indices] = (TAKING_INDICES.includes(verb) ? INDICES.exec(text) : null) ?? [];
   const name = await nameOfJob(request, job, true);
-  if (indices !== undefined) return [name, `cancel?indices=${indices}`];
+  const query = new URLSearchParams(defined({ indices, signal, target })).toString();
+  if (query !== '') return [name, `${verb === 'stop' ? 'cancel' : verb}?${query}`];
   if (to === undefined) return [name, verb];
   // An older master would ignore the revision.
   if ((await readJob(request, name)).versions !== undefined) return [name, `${verb}?revision=${to}`];

@@ -3,6 +3,7 @@
  */
 import type { Command } from 'commander';
 import { duration, integer, oneOf } from '../../../../daemon/settings/value-types.js';
+import { SIGNAL_TARGETS } from '../../../../protocol/messages/task-signals.js';
 import { JSON_CHANGES } from '../../changes.js';
 import { withClientFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
@@ -17,6 +18,9 @@ import type { ShowFlags } from './show.js';
 const VERBS = [
   ['restart', 'replace all instances of services, or run jobs that have ended again'],
   ['retry', 'run the failed instances of jobs again'],
+  ['hold', 'start no further instances of jobs; those that run go on'],
+  ['release', 'let held jobs start'],
+  ['requeue', 'start jobs again that run or have ended, or indices of one, such as sweep.7'],
 ] as const;
 
 export function addManagedJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
@@ -75,6 +79,16 @@ function addChangeCommands(program: Command, context: CommandContext, done: (cod
         await (await import('./change.js')).changeJobs(verb, names, {}, flags, context);
       });
   }
+  const target = flagReader(oneOf(SIGNAL_TARGETS), '--target', context);
+  withClientFlags(program.command('signal'))
+    .description('send a signal to the commands of running jobs')
+    .argument('<signal>', 'such as USR1')
+    .argument('<name...>', 'jobs, or indices of one, such as sweep.7')
+    .option(`--target <${SIGNAL_TARGETS.join('|')}>`, 'default: command, which is its first process', target)
+    .option(...JSON_CHANGES)
+    .action(async (signal: string, names: string[], flags: JobFlags) => {
+      await (await import('./change.js')).changeJobs('signal', names, {}, { ...flags, signal }, context);
+    });
   withClientFlags(program.command('rollback'))
     .description('return services to their last healthy version')
     .argument('<name...>')

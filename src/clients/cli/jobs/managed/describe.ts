@@ -27,6 +27,7 @@ function valueText(value: unknown): string {
 function shownValue(spec: JobSpec | null, field: string): unknown {
   if (field === 'env') return spec?.env && Object.keys(spec.env);
   if (field === 'files') return spec?.files?.map(({ name }) => name);
+  if (field === 'script') return spec?.script && `${spec.script.trimEnd().split('\n').length} lines`;
   if (field === 'notify') return spec?.notify && notifyText(spec);
   return spec?.[field as keyof JobSpec];
 }

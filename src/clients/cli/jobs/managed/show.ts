@@ -53,6 +53,7 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
   }
   const all: readonly (readonly [title: string, cell: (job: JobSummary) => string])[] = [
     ['NAME', ({ name }) => name],
+    ['DISPLAY NAME', (job) => job.display_name ?? ''],
     ['STATE', ({ state }) => state],
     ['INSTANCES', instancesText],
     ['PRIORITY', ({ priority = 0 }) => (priority === 0 ? '' : String(priority))],
@@ -147,6 +148,8 @@ export async function showJob(text: string, flags: ShowFlags, context: CommandCo
   const { name, instances, instances_total: total, next_run: next, runs, versions = [], volumes = [] } = job;
   out(factLines([
     ['Job', name],
+    ['Number', job.number ? String(job.number) : ''],
+    ['Display name', job.display_name ?? ''],
     ['State', job.state],
     ['Message', job.message],
     ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job)],

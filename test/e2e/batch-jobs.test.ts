@@ -1,0 +1,160 @@
+/** Batch jobs with the real program: directories, output files, scripts, signals, and the records of ended jobs. */
+import assert from 'node:assert/strict';
+import {
+  chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync,
+} from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import type { JobRecord, JobRecordsJson } from '../../src/protocol/job-records.js';
+import type { JobSummary, JobView } from '../../src/protocol/job-responses.js';
+import type { JobSpec } from '../../src/protocol/messages/job.js';
+import { type Cluster, PORTABLE, startCluster } from './cluster.js';
+import { endOf, type Ground, openGround, waitFor } from './ground.js';
+import { forEachSetup, sharedDirectory } from './setups.js';
+
+forEachSetup((setup) => {
+  let ground: Ground;
+  let cluster: Cluster;
+
+  before(async () => {
+    ground = await openGround();
+    const masterFlags = ['--work-dir', mkdtempSync(join(ground.directory, 'master-'))];
+    cluster = await startCluster(ground, PORTABLE, { setup, agents: 1, masterFlags });
+  });
+  after(() => ground.close());
+
+  async function mete(command: string, args: readonly string[], env: Record<string, string> = {}): Promise<string> {
+    const running = ground.start([command, '--master', cluster.master, ...args], { env });
+    const { code, stdout, stderr } = await endOf(running, `mete ${command}`);
+    assert.equal(code, 0, stderr);
+    return stdout.trim();
+  }
+
+  async function json<T>(path: string, body?: object): Promise<T> {
+    const response = await cluster.request('alice', path, body);
+    const text = await response.text();
+    assert.equal(response.status, 200, text);
+    return JSON.parse(text) as T;
+  }
+
+  async function submit(spec: Partial<JobSpec>): Promise<number> {
+    return (await json<JobSummary>('/jobs', { role: setup.role, resources: { cpus: 0.1, mem: 64 }, ...spec })).number!;
+  }
+
+  const records = async (query: string): Promise<readonly JobRecord[]> =>
+    (await json<JobRecordsJson>(`/history/jobs?${query}`)).jobs;
+
+  async function ended(number: number): Promise<JobRecord> {
+    await waitFor(`the end of job ${number}`, async () => (await records(`number=${number}&active`)).length === 0);
+    return (await records(`number=${number}`))[0]!;
+  }
+
+  const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  const written = (path: string, text: string): Promise<unknown> =>
+    waitFor(`${text} in ${path}`, () => textOf(path).includes(text));
+
+  test('a script runs in a directory with the variables of its caller, and writes to files of its user', async () => {
+    const directory = sharedDirectory(ground);
+    const script = join(directory, 'job.sh');
+    writeFileSync(script, '#!/usr/bin/env bash\necho "$PWD $1 $RUN $(greet) $METE_INDEX"; id -u >&2\n');
+    const env = { 'BASH_FUNC_greet%%': '() { echo hello\n}', METE_INDEX: '99' };
+    const flags = ['--chdir', directory, '--inherit-env', '--indices', '7,20', '--display-name', 'it\'s $(x)'];
+    const output = ['--stdout', '%x-%3a.log', '--env-pattern', 'RUN=%A+%j'];
+    await mete('run', [...flags, ...output, '--script', '--', script, 'a b'], env);
+    const { number, name } = (await records(`name=${encodeURIComponent('it\'s $(x)')}`))[0]!;
+    for (const [i, index] of ['007', '020'].entries()) {
+      const path = join(directory, `it's $(x)-${index}.log`);
+      const line = `${directory} a b ${number}+${number + i} hello ${Number(index)}`;
+      assert.equal(textOf(path), `${line}\n${statSync(path).uid}\n`);
+    }
+    assert.equal((await json<JobView>(`/jobs/${number}`)).name, name);
+    assert.ok(!JSON.stringify([await cluster.state(), await records('')]).includes('echo hello'));
+    if (setup.name === 'open') return;
+    const seen = await (await cluster.request('bob', `/jobs/${name}`)).text();
+    assert.doesNotMatch(seen, /echo hello|id -u/);
+    for (const verb of ['requeue', 'hold', 'release', 'signal?signal=KILL']) {
+      assert.ok([403, 404].includes((await cluster.request('bob', `/jobs/${number}/${verb}`, {})).status), verb);
+    }
+  });
+
+  test('a directory or file that cannot be used is a named reason, unlike an exit code of the command', async () => {
+    const directory = sharedDirectory(ground);
+    mkdirSync(join(directory, 'closed'), 0o700);
+    const end = async (spec: Partial<JobSpec>): Promise<string> => {
+      const { state, cause, exit_code: code, message } = (await ended(await submit(spec))).instances[0]!;
+      return `${state} ${cause} ${code}: ${message.replaceAll(directory, 'DIR').replace(hostname(), 'HOST')}`;
+    };
+    const missing = await end({ command: 'true', chdir: directory, stdout: 'logs/out' });
+    assert.match(missing, /^FAILED setup null: Cannot write stdout to logs\/out as user \S+ on HOST: (Dir|No such)/);
+    const absent = await end({ args: ['true'], chdir: join(directory, 'gone') });
+    assert.match(absent, /^FAILED setup null: Cannot enter the working directory DIR\/gone .*: No such directory$/);
+    const own = await end({ command: 'exit 125', chdir: directory });
+    assert.equal(own, 'FAILED null 125: Command exited with status 125');
+    if (setup.name === 'open') return;
+    assert.match(await end({ command: 'true', stderr: `${directory}/closed/err` }), /stderr .*Permission denied$/);
+  });
+
+  test('the indices of a range have their own files and numbers, and their own reason to fail', async () => {
+    const directory = sharedDirectory(ground);
+    for (let index = 1000; index < 1300; index++) if (index !== 1250) mkdirSync(join(directory, String(index)));
+    for (const name of readdirSync(directory)) chmodSync(join(directory, name), 0o777);
+    const spec = { script: 'echo $ID', envPatterns: { ID: '%j' }, chdir: directory, stdout: '%a/out' };
+    const { number, instances } = await ended(await submit({ ...spec, indices: '1000-1299', duration: '1hrs' }));
+    const failed = instances.filter(({ state }) => state !== 'SUCCEEDED').map(({ index, cause }) => [index, cause]);
+    assert.deepEqual([instances.length, failed], [300, [[1250, 'setup']]]);
+    for (const { index } of instances.filter(({ cause }) => cause === null)) {
+      assert.equal(textOf(join(directory, String(index), 'out')), `${number + index - 1000}\n`);
+    }
+  });
+
+  test('signals reach the command or its steps, on request and before the time limit', async () => {
+    const directory = sharedDirectory(ground);
+    const loop = (who: string): string =>
+      `trap "echo ${who} USR1" USR1; trap "echo ${who} USR2" USR2; echo ${who} runs; while :; do sleep 9 & wait; done`;
+    const script = `METE_STEP=0 sh -c '${loop('step')}' & ${loop('main')}`;
+    const out = join(directory, 'out');
+    const number = await submit({ script, stdout: out });
+    await Promise.all([written(out, 'main runs'), written(out, 'step runs')]);
+    await waitFor('its status', async () => (await records(`number=${number}`))[0]!.state === 'RUNNING');
+    await mete('signal', ['usr1', String(number)]);
+    await json(`/jobs/${number}/signal?signal=USR2&target=steps`, {});
+    await Promise.all([written(out, 'main USR1'), written(out, 'step USR2')]);
+    assert.doesNotMatch(textOf(out), /main USR2|step USR1/);
+    await json(`/jobs/${number}/signal?signal=KILL&target=all`, {});
+    assert.equal((await ended(number)).instances[0]!.signal, 9);
+
+    const warning = { signal: 'USR1', before: '1hrs' } as const;
+    const saving = 'trap "exit 3" USR1; while :; do sleep 9 & wait; done';
+    const warned = await ended(await submit({ script: saving, timeout: '3603secs', warning }));
+    assert.equal(warned.instances[0]!.exit_code, 3);
+  });
+
+  test('a requeued job appends to its output, and is found by number and name after its deletion', async () => {
+    const out = join(sharedDirectory(ground), 'out');
+    const command = 'echo start $METE_RESTARTS; [ $METE_RESTARTS = 1 ] || sleep 600';
+    const number = await submit({ command, stdout: out, append: true, hold: true, displayName: 'twice' });
+    assert.equal((await records('active&name=twice'))[0]!.waits_for, 'release');
+    await mete('release', ['twice']);
+    await written(out, 'start 0');
+    await mete('requeue', [String(number)]);
+    const record = await ended(number);
+    assert.deepEqual([record.state, textOf(out)], ['SUCCEEDED', 'start 0\nstart 1\n']);
+    await json(`/jobs/${number}/delete`, {});
+    await cluster.restartMaster();
+    await waitFor('the leader', async () => (await cluster.request('alice', '/jobs')).status === 200);
+    for (const query of [`number=${number}`, 'name=twice', `since=${record.ended}`]) {
+      assert.deepEqual(await records(query), [record]);
+    }
+    assert.deepEqual(await records('name=twice&user=other'), []);
+    assert.equal((await cluster.request('alice', '/history/jobs?nmae=twice')).status, 400);
+    assert.equal(await submit({ command: 'true' }), number + 1);
+  });
+
+  test('a gang with firstOnly ends with its first instance', async () => {
+    const out = join(sharedDirectory(ground), 'out');
+    const spec = { gang: true, firstOnly: true, count: 3, command: 'echo $METE_INDEX', stdout: out, append: true };
+    const { state, instances } = await ended(await submit(spec));
+    assert.deepEqual([state, instances.length, textOf(out)], ['SUCCEEDED', 3, '0\n']);
+  });
+});
