@@ -10,31 +10,17 @@
 import { AsyncResource } from 'node:async_hooks';
 import { counted } from '../base/counted.js';
 import { invalid, MeteError } from '../base/errors.js';
-import { fromMilli, toMilli } from '../resources/amount.js';
+import { fromMilli } from '../resources/amount.js';
 import { milliEntries } from '../resources/quantities.js';
 import { checkNames } from './check-options.js';
+import {
+  amountsOf, DEFAULT_NAMES, type FairGateOptions, type GateResources, type Rules, rulesOf, TENANT_NAMES,
+  type TenantOptions,
+} from './gate-options.js';
 import { type Amounts, GateTenant, TenantOrder, type Waiting } from './gate-tenant.js';
 import { onAbort } from './on-abort.js';
 
-/** Amounts by resource name, such as `{ cpus: 1, memMb: 300 }`. The names are those of the gate. */
-export type GateResources = Readonly<Record<string, number>>;
-
-export interface TenantOptions {
-  /** Share against the other tenants; default 1. */
-  readonly weight?: number;
-  /** Resources that other tenants leave free for this one. */
-  readonly guarantee?: GateResources;
-  /** The most that this tenant uses at a time; resources that are not named are not limited. */
-  readonly limit?: GateResources;
-  /** Number of jobs that may wait; further ones are rejected with OVERLOADED. Default: no limit. */
-  readonly maxWaiting?: number;
-}
-
-export interface FairGateOptions {
-  readonly tenants?: Readonly<Record<string, TenantOptions>>;
-  /** Options of all other tenants. */
-  readonly defaults?: Omit<TenantOptions, 'guarantee'>;
-}
+export type { FairGateOptions, GateResources, TenantOptions };
 
 export interface TenantUse {
   readonly running: number;
@@ -47,11 +33,6 @@ export interface TenantUse {
  * needs free for it, so that a large job does not wait for ever.
  */
 const MAX_OVERTAKEN = 100;
-
-const DEFAULT_NAMES = ['weight', 'limit', 'maxWaiting'];
-const TENANT_NAMES = [...DEFAULT_NAMES, 'guarantee'];
-
-type Rules = Pick<GateTenant, 'weight' | 'guarantee' | 'limit' | 'maxWaiting'>;
 
 export class FairGate {
   private readonly names: readonly string[];
@@ -91,7 +72,7 @@ export class FairGate {
     this.guaranteed = [...this.nothing];
     this.least = [...this.capacity];
     this.needs = [...this.capacity];
-    this.defaults = this.rulesOf('other tenants', options.defaults ?? {}, DEFAULT_NAMES);
+    this.defaults = rulesOf(this.names, 'other tenants', options.defaults ?? {}, DEFAULT_NAMES);
     for (const [name, given] of Object.entries(options.tenants ?? {})) this.configure(name, given);
   }
 
@@ -113,7 +94,7 @@ export class FairGate {
       signal?.throwIfAborted();
       if (this.isClosed) throw this.closed();
       if (typeof job !== 'function') throw invalid('job', job, 'it is not a function', 'write () => work()');
-      const amounts = this.shared(this.amountsOf('needs', needs, undefined, this.needs));
+      const amounts = this.shared(amountsOf(this.names, 'needs', needs, undefined, this.needs));
       const owner = this.tenants.get(tenant) ?? this.admit(tenant);
       const waiting: Waiting = {
         owner, amounts, job, resolve: resolve as Waiting['resolve'], reject, signal, overtaken: 0, isWaiting: true,
@@ -144,7 +125,7 @@ export class FairGate {
    * MeteError INVALID_ARGUMENT.
    */
   configure(tenant: string, options: TenantOptions): void {
-    const rules = this.rulesOf(tenant, options, TENANT_NAMES);
+    const rules = rulesOf(this.names, tenant, options, TENANT_NAMES);
     const before = this.tenants.get(tenant)?.guarantee ?? this.nothing;
     const added = rules.guarantee.map((amount, kind) => amount - before[kind]!);
     for (const [kind, amount] of added.entries()) {
@@ -199,34 +180,6 @@ export class FairGate {
       if (amounts[kind] !== this.latestNeeds[kind]) return (this.latestNeeds = amounts.slice());
     }
     return this.latestNeeds;
-  }
-
-  private amountsOf(field: string, given: GateResources, absent?: number, amounts = this.capacity.slice()): Amounts {
-    const { names } = this;
-    for (let kind = 0; kind < amounts.length; kind++) amounts[kind] = absent ?? 0;
-    let total = 0;
-    if (typeof given !== 'object' || given === null) {
-      throw invalid(field, given, 'it is not an object', `write { ${names[0]}: 1 }`);
-    }
-    for (const name in given) {
-      const kind = names.indexOf(name);
-      if (kind < 0) throw invalid(field, name, 'the gate has no such resource', `use ${names.join(', ')}`);
-      total += amounts[kind] = toMilli(given[name]!, field, 'INVALID_ARGUMENT');
-    }
-    if (total > 0 || absent !== undefined) return amounts;
-    throw invalid(field, given, 'it names no amount', `say what the job needs of ${this.names.join(', ')}`);
-  }
-
-  private rulesOf(tenant: string, options: TenantOptions, names: readonly string[]): Rules {
-    checkNames(options, names);
-    const { weight = 1, maxWaiting = Infinity } = options;
-    if (!(weight > 0 && Number.isFinite(weight))) {
-      throw invalid(`weight of ${tenant}`, weight, 'it is not a positive number', 'write 2 for a double share');
-    }
-    if (!(maxWaiting >= 0)) throw invalid(`maxWaiting of ${tenant}`, maxWaiting, 'it is negative', 'give 0 or more');
-    const guarantee = this.amountsOf(`guarantee of ${tenant}`, options.guarantee ?? {}, 0);
-    const limit = this.amountsOf(`limit of ${tenant}`, options.limit ?? {}, Infinity);
-    return { weight, guarantee, limit, maxWaiting };
   }
 
   private admit(name: string): GateTenant {
