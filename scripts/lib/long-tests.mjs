@@ -81,6 +81,7 @@ export const LONG = [
   'fuzz-http/',
   'library/call-faults',
   'library/gate-examples',
+  'library/secured',
   'master/forecast',
   'master/random',
   'master/shell/history/plays',

@@ -13,7 +13,7 @@ import { onAbort } from './on-abort.js';
 import { nameOfFunction, type RemoteFunction } from './remote-function.js';
 import { RoleClient, type RoleHost } from './role-client.js';
 import { closed, warnOnce } from './role-framework.js';
-import { COMMON_OPTIONS, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
+import { COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
 import { encodeValue } from './values.js';
 
 export const CONNECT_MS = 10_000;
@@ -116,7 +116,8 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
   ): AsyncGenerator<Awaited<R>, void, undefined> {
     // It drops its lines until it has an iterator, and the results may be read later.
     if (items instanceof Interface) items[Symbol.asyncIterator]();
-    return interruptible((left) => this.resultsOf(call, items, options, left));
+    const copy = copyOfOptions(options);
+    return interruptible((left) => this.resultsOf(call, items, copy, left));
   }
 
   private async *resultsOf<A, R>(

@@ -15,7 +15,7 @@ import { type AnyFunction, siteOf } from './function-place.js';
 import { LeaseServer } from './lease-server.js';
 import { onAbort } from './on-abort.js';
 import { closed, type Connection, warnOnce } from './role-framework.js';
-import { EXEC_OPTIONS } from './task-options.js';
+import { copyOfOptions, EXEC_OPTIONS } from './task-options.js';
 
 export interface ClusterPlace {
   readonly masters: Masters;
@@ -111,7 +111,7 @@ export class ClusterClient implements Cluster {
     const client = { masters, connectTimeoutMs, ...defined({ tls, credential }), onLog: onLog ?? warnOnce() };
     const stop = new AbortController();
     const ignoreSignal = signal && onAbort(signal, () => stop.abort(signal.reason));
-    const ended = execCommand(command, options, { client, server: this.server.files!, role, stop });
+    const ended = execCommand(command, copyOfOptions(options), { client, server: this.server.files!, role, stop });
     this.commands.set(stop, ended);
     try {
       return await ended;

@@ -1,10 +1,11 @@
 /** `exec`: runs a command, and turns its end into a result or an error. */
 import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
-import { stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { defined } from '../base/defined.js';
 import { type ErrorCode, invalid, MeteError } from '../base/errors.js';
+import { orElse } from '../base/or-else.js';
 import { exitCodeIn } from '../containers/launch/wait-status.js';
 import { timeLimitMsOf } from '../framework/task/core/template.js';
 import { executeCommand } from '../framework/task/shell/execute.js';
@@ -25,12 +26,26 @@ export interface ExecPlace {
   readonly stop: AbortController;
 }
 
-async function sentFiles(paths: readonly string[]): Promise<SentFile[]> {
+/** Throws MeteError INVALID_ARGUMENT. */
+export function wordsOf(command: Command): string[] {
+  const words: unknown[] = Array.isArray(command) ? [...(command as unknown[])] : [command];
+  if (words.length === 0 || words.some((word) => typeof word !== 'string')) {
+    throw invalid('command', command, 'it is not a string or a list of strings', "write 'ls -l' or ['ls', '-l']");
+  }
+  if (words[0] === '' || words.join().includes('\0')) {
+    throw invalid('command', command, 'it is empty or has a NUL character', "write 'ls -l' or ['ls', '-l']");
+  }
+  return words as string[];
+}
+
+/** Throws MeteError INVALID_ARGUMENT. */
+export function sentFiles(paths: readonly string[]): SentFile[] {
+  if (typeof paths === 'string') throw invalid('files', paths, 'it is not a list', "write ['input.txt']");
   const byName = new Map<string, SentFile>();
   for (const given of paths) {
     const path = resolve(given);
     const name = basename(path);
-    const found = await stat(path).catch(() => null);
+    const found = orElse(() => statSync(path), null);
     if (found?.isFile() !== true) throw invalid('files', given, 'it is not a file', 'give paths of files');
     if (name === 'stdout' || name === 'stderr' || (byName.get(name)?.path ?? path) !== path) {
       throw invalid('files', given, `the working directory has another file named ${name}`, 'rename it');
@@ -57,17 +72,9 @@ export async function execCommand(command: Command, options: ExecOptions, place:
   const onOutput = options.onOutput && AsyncResource.bind(options.onOutput);
   const { signal } = place.stop;
   const template = templateOf(options, place.role);
-  const words: unknown[] = Array.isArray(command) ? [...(command as unknown[])] : [command];
-  if (words.length === 0 || words.some((word) => typeof word !== 'string')) {
-    throw invalid('command', command, 'it is not a string or a list of strings', "write 'ls -l' or ['ls', '-l']");
-  }
-  if (words[0] === '' || words.join().includes('\0')) {
-    throw invalid('command', command, 'it is empty or has a NUL character', "write 'ls -l' or ['ls', '-l']");
-  }
-  const program = typeof command === 'string' ? { command } : { args: [...command] };
-  const sent = await sentFiles(files);
-  signal.throwIfAborted();
-  const shared = place.server.share(sent);
+  const words = wordsOf(command);
+  const program = typeof command === 'string' ? { command } : { args: words };
+  const shared = place.server.share(sentFiles(files));
   const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   let lost: string | null = null;
   const last = await executeCommand({

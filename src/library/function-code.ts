@@ -28,8 +28,10 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
     return found !== null && found.keys.length > 1 && (await usesThis(code)) ? null : found;
   };
   const direct = await search((file) => file === own);
-  const source = direct ?? (await expressionOf(code, nameOfFunction(code), place?.hiding ?? []));
+  if (direct?.mayVary === false) return direct;
+  const source = await expressionOf(code, nameOfFunction(code), place?.hiding ?? []);
   if (!(source instanceof MeteError)) return source;
+  if (direct !== null) return direct;
   // A helper, such as memoize or bind, may have made the function for another module.
   const library = ['src', 'dist'].map((name) => join(packageFolder(), name, sep));
   const isOfProgram = (file: string): boolean =>
@@ -39,11 +41,18 @@ export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promis
   return wrapped;
 }
 
-function moduleOfExport({ file, keys, isRequired }: Export): string {
+/** `name`: that of the function in this process. */
+function moduleOfExport({ file, keys, isRequired, mayVary }: Export, name: string): string {
   const path = JSON.stringify(file);
   const member = keys.map((key) => `[${JSON.stringify(key)}]`).join('');
-  if (isRequired) return `export default require(${path})${member};`;
-  return `import * as exported from ${path}; export default exported${member};`;
+  const load = isRequired ? `const exported = require(${path});` : `import * as exported from ${path};`;
+  const module = `${load} export default exported${member};`;
+  if (!mayVary || name === '') return module;
+  // The bundler adds a number to a name that is taken.
+  const stem = JSON.stringify(name.replace(/\d+$/, ''));
+  const reason = JSON.stringify(`the export is ${name} in the program, but another function on the agent`);
+  const other = `exported${member}?.name?.replace(/\\d+$/, '')`;
+  return `${module} if ((${other} || ${stem}) !== ${stem}) throw new Error(${reason});`;
 }
 
 function moduleOfText({ before, text, after, helpers }: Expression, place: Place | null, file: string): string {
@@ -61,7 +70,7 @@ export async function codeOf(code: AnyFunction, external: readonly string[]): Pr
   const isExport = 'keys' in source;
   const file = (isExport ? source.file : fileOf(place?.url ?? '')) ?? join(process.cwd(), '<function>');
   const input = isExport
-    ? { contents: moduleOfExport(source) }
+    ? { contents: moduleOfExport(source, code.name) }
     : { contents: moduleOfText(source, place, file), sourcefile: file };
   const packages = { external: ['mete', ...external], folders: new Map<string, string>() };
   const { sources, ...bundle } = await bundleText(name, { ...input, resolveDir: dirname(file) }, packages);

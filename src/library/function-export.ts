@@ -13,6 +13,8 @@ export interface Export {
   readonly keys: readonly string[];
   /** Whether they are those of `require`. */
   readonly isRequired: boolean;
+  /** The module assigns or chooses it at run time, so it may be another function on an agent. */
+  readonly mayVary: boolean;
 }
 
 type Modules = ReadonlyMap<string, { readonly exports?: unknown }>;
@@ -59,6 +61,18 @@ function keysOf(code: AnyFunction, value: unknown, depth: number): string[] | nu
   return null;
 }
 
+/** Whether a module assigns an export again, or by a condition. Without a key, the export is `module.exports`. */
+async function mayVary({ source }: Script, [key]: readonly string[]): Promise<boolean> {
+  // esbuild starts each statement in a line of its own. Jest's wrapper around a module is no valid program.
+  const { code } = await transform(source, { logLevel: 'silent' }).catch(() => ({ code: '' }));
+  const name = key?.replace(/\W/g, '\\$&') ?? 'module\\.exports';
+  const targets = `^(?:export )?(?:const|let|var) ${name} = |(?:^ +|^|[)] |exports\\.)${name} (?:\\?\\?|\\|\\|)?= `;
+  const asDefault = key === 'default' ? '|^export default ' : '';
+  const assignment = new RegExp(`(?:${targets}${asDefault})(?!void 0|exports\\.)(.*)`, 'gm');
+  const values = [...code.matchAll(assignment)].map(([, value]) => value!);
+  return values.length > 1 || values.some((value) => /^(?:(?!=>|\bfunction\b|[{]).)* (?:\?\??|\|\|) /.test(value));
+}
+
 /** Searches the loaded modules of some files. The module of the program itself is never sent. */
 export async function exportOf(code: AnyFunction, isWanted: (file: string) => boolean): Promise<Export | null> {
   for (const script of scriptsOf(isWanted)) {
@@ -68,7 +82,7 @@ export async function exportOf(code: AnyFunction, isWanted: (file: string) => bo
     const isRequired = !script.isModule && file in load.cache;
     try {
       const keys = keysOf(code, isRequired ? load(file) : await exportsOf(script), 2);
-      if (keys !== null) return { file, keys, isRequired };
+      if (keys !== null) return { file, keys, isRequired, mayVary: await mayVary(script, keys) };
     } catch {
       // The module has failed, or one of its getters.
     }

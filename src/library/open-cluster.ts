@@ -1,8 +1,10 @@
 /** Finds or starts the cluster of a client. */
-import { invalid } from '../base/errors.js';
+import { invalid, MeteError } from '../base/errors.js';
 import { DEFAULT_MASTER } from '../base/mesos-defaults.js';
 import { MASTERS } from '../daemon/settings/cluster-types.js';
-import { Tls } from '../platform/tls/tls.js';
+import { loadConfig } from '../daemon/settings/config.js';
+import { TLS_SETTINGS, tlsFilesOf } from '../daemon/settings/tls-settings.js';
+import { Tls, type TlsFiles } from '../platform/tls/tls.js';
 import { checkNames } from './check-options.js';
 import { ClusterClient, type ClusterPlace } from './cluster.js';
 import type { Cluster, ConnectOptions } from './cluster-types.js';
@@ -29,12 +31,32 @@ async function startLocal(): Promise<ClusterPlace> {
   }
 }
 
-function placeOf(master: string | undefined, { tls, credential }: ConnectOptions): ClusterPlace {
+/** Its errors name the option instead of flags. */
+function tlsOfOption(files: TlsFiles): Tls {
+  try {
+    return new Tls(files);
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    const named = (text: string): string => text.replaceAll('--tls-', 'tls.');
+    const { code, field, value, reason, hint, cause } = error;
+    throw new MeteError(code, { field: named(field), value, reason: named(reason), hint: named(hint), cause });
+  }
+}
+
+/** The certificates of the variables METE_TLS_*; null without them. */
+function tlsOfVariables(): Tls | null {
+  const files = tlsFilesOf(loadConfig(TLS_SETTINGS, {}, process.env, undefined), {});
+  return files && new Tls(files);
+}
+
+function placeOf(master: string | undefined, { tls: files, credential }: ConnectOptions): ClusterPlace {
+  // The variables describe the default cluster. Another one may have other certificates, or none.
+  const tls = files ? tlsOfOption(files) : master === undefined ? tlsOfVariables() : null;
   const variable = process.env['METE_MASTER'] || undefined;
   const isGiven = master !== undefined || variable === undefined;
   return {
     masters: MASTERS.read(master ?? variable ?? DEFAULT_MASTER, isGiven ? 'master' : 'METE_MASTER'),
-    ...(tls && { tls: new Tls(tls) }),
+    ...(tls && { tls }),
     ...(credential && { credential }),
     release: () => Promise.resolve(),
   };

@@ -52,7 +52,7 @@ export function outcomeOfCall(call: RemoteFunction, argument: Uint8Array, contex
 export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): () => void {
   let isOver = false;
   const undo = STREAMS.map((name, index) => {
-    const stream = process[name];
+    const stream: NodeJS.WriteStream = process[name];
     const write = Reflect.get(stream, 'write') as (...given: unknown[]) => boolean;
     const tap = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
       const encoding = typeof rest[0] === 'string' ? (rest[0] as BufferEncoding) : 'utf8';
@@ -62,9 +62,23 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
       if (typeof done === 'function') process.nextTick(done);
       return true;
     };
+    const end = Reflect.get(stream, 'end') as (...given: unknown[]) => typeof stream;
+    // Later calls need the stream, so it stays open.
+    const endTap = (...given: unknown[]): typeof stream => {
+      if (isOver) return end.apply(stream, given);
+      const done = typeof given.at(-1) === 'function' ? (given.pop() as () => void) : undefined;
+      if (given[0] != null) tap(given[0] as string | Uint8Array, given[1]);
+      if (done !== undefined) process.nextTick(done);
+      process.nextTick(() => stream.emit('finish'));
+      return stream;
+    };
     stream.write = tap;
-    // Other code may have replaced the tap in turn.
-    return (): unknown => stream.write === tap && (stream.write = write);
+    stream.end = endTap;
+    return (): void => {
+      // Other code may have replaced the taps in turn.
+      if (stream.write === tap) stream.write = write;
+      if (stream.end === endTap) stream.end = end;
+    };
   });
   return () => {
     isOver = true;

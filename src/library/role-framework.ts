@@ -51,6 +51,8 @@ export class RoleFramework {
   /** The number of leases in the stated demand, in its order. */
   private stated = new Map<CallQueue, number>();
   private isStopped = false;
+  /** A driver ignores a demand until it has started. */
+  private hasRegistered = false;
 
   constructor(
     private readonly role: string,
@@ -76,7 +78,10 @@ export class RoleFramework {
       let isReturning = false;
       const scheduler: Scheduler = {
         ...events,
-        registered: () => done(),
+        registered: () => {
+          this.hasRegistered = true;
+          done();
+        },
         disconnected: () => (isReturning = true),
         reregistered: () => (isReturning = false),
         demandUnmet: (_driver, requests) => requests.forEach(({ request, message }) => this.unmet(request, message)),
@@ -84,6 +89,7 @@ export class RoleFramework {
       };
       const driver = (this.driver = new SchedulerDriver(scheduler, { ...connection, demand: [], frameworkInfo }));
       this.stated = new Map();
+      this.hasRegistered = false;
       const ended = async ({ error: reason }: { readonly error: string | null }): Promise<void> => {
         if (reason === null || this.isStopped) throw closed();
         const error = rejectedError(role, reason, 'role');
@@ -130,6 +136,7 @@ export class RoleFramework {
 
   /** States what the queues want, unless the master has about that demand. `isStale`: it has used some for offers. */
   state(queues: readonly CallQueue[], nowMs: number, isStale: boolean): void {
+    if (!this.hasRegistered) return;
     const wanted = new Map<CallQueue, number>();
     const constraints = new Set<string>();
     for (const queue of queues) {

@@ -1,6 +1,7 @@
 /** Turns the options of `run`, `map` and `exec` into the template of a task. */
 import { parseDuration, printDuration } from '../base/duration.js';
 import { invalid, MeteError } from '../base/errors.js';
+import { orElse } from '../base/or-else.js';
 import { shapeFault, taskFault } from '../framework/task/core/check-task.js';
 import { DEFAULT_RESOURCES, type TaskTemplate } from '../framework/task/core/template.js';
 import { COMMAND_FIELDS, TASK_FIELDS, taskSpec } from '../protocol/messages/task-spec.js';
@@ -15,6 +16,17 @@ export const TASK_OPTIONS: readonly string[] = Object.keys(TASK_FIELDS).filter((
 /** The options of `run`, `map` and `exec`. */
 export const COMMON_OPTIONS = [...TASK_OPTIONS, 'cpus', 'memMb', 'timeout', 'environment', 'signal', 'onOutput'];
 export const EXEC_OPTIONS = [...COMMON_OPTIONS, 'files', 'image'];
+
+/** The options as they are now, for work that starts later: the caller may reuse its object. */
+export function copyOfOptions<T extends object>(options: T): T {
+  if (typeof options !== 'object' || options === null) return options;
+  const copy = { ...options } as Record<string, unknown>;
+  for (const name of [...TASK_OPTIONS, 'environment', 'files']) {
+    // What cannot be copied is invalid, and refused later.
+    if (typeof copy[name] === 'object') copy[name] = orElse(() => structuredClone(copy[name]), copy[name]);
+  }
+  return copy as T;
+}
 
 function positive(field: string, value: number): number {
   if (typeof value === 'number' && value > 0 && Number.isFinite(value)) return value;

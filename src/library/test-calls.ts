@@ -12,11 +12,12 @@ import { CallClient, type CallHost } from './call-client.js';
 import { checkNames } from './check-options.js';
 import type { Clock } from './clock.js';
 import type { Cluster, ConnectOptions, ExecOptions, ExecResult } from './cluster-types.js';
+import { sentFiles, wordsOf } from './exec-command.js';
 import { siteOf } from './function-place.js';
 import type { Lease, LeaseLink } from './lease.js';
 import { Frame } from './lease-wire.js';
 import { outcomeOfCall, type RemoteFunction, tapOutput } from './remote-function.js';
-import { EXEC_OPTIONS } from './task-options.js';
+import { copyOfOptions, EXEC_OPTIONS } from './task-options.js';
 
 export interface TestConnectOptions extends Pick<ConnectOptions, 'role' | 'onLog'> {
   /** Stands for the commands of `exec`. Default of what it leaves out: no output, exit code 0. */
@@ -119,17 +120,19 @@ class TestLink implements LeaseLink {
   }
 }
 
+/** Tests of earlier releases may rely on what a real cluster refuses, so that is no error. */
+function warnOfRefusal({ message }: Error, onLog: TestConnectOptions['onLog']): void {
+  const text = `a real cluster would refuse this call: ${message}`;
+  if (onLog === undefined) process.emitWarning(text, 'MeteWarning');
+  else onLog('warn', text);
+}
+
 function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: RemoteFunction) => boolean): CallHost {
   const code: CallCode = { code: NO_BYTES, sha256: '', packages: {}, isExport: false, cost: 1, mapStack: String };
   const checks = new Map<unknown, Promise<void>>();
-  /** Tests of earlier releases may rely on variables around a function, so this is no error. */
   const check = async (call: RemoteFunction): Promise<void> => {
     const { sourceOf } = await import('./function-code.js');
-    await sourceOf(call).catch(({ message }: Error) => {
-      const text = `a real cluster would refuse this call: ${message}`;
-      if (onLog === undefined) process.emitWarning(text, 'MeteWarning');
-      else onLog('warn', text);
-    });
+    await sourceOf(call).catch((error: Error) => warnOfRefusal(error, onLog));
   };
   return {
     connection: { masters: time.masters },
@@ -170,9 +173,17 @@ export async function connectInTest(time: VirtualTime, options: TestConnectOptio
       if (standIn === undefined) {
         throw invalid('command', command, 'a test cluster runs no commands', 'give connect the option exec');
       }
-      const { files: _files, image: _image, onOutput, ...rest } = given;
+      const copy = copyOfOptions(given);
+      const { files = [], image: _image, onOutput, ...rest } = copy;
+      const sent = Array.isArray(command) ? (command.slice() as unknown as typeof command) : command;
+      try {
+        wordsOf(command);
+        sentFiles(files);
+      } catch (error) {
+        warnOfRefusal(error as Error, options.onLog);
+      }
       const exec = async (): Promise<ExecResult> =>
-        ({ stdout: '', stderr: '', exitCode: 0, ...(await standIn(command, given)) });
+        ({ stdout: '', stderr: '', exitCode: 0, ...(await standIn(sent, copy)) });
       standIns.add(exec);
       const result = await calls.run(exec, null, rest);
       if (onOutput === undefined) return result;

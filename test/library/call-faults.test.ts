@@ -153,3 +153,45 @@ test('exec: files with one name, a command that cannot start, a listener that th
   await assert.rejects(cluster.exec('true', { user: 'no-such-user' }), /UNAVAILABLE.*no-such-user/);
   await assert.rejects(cluster.exec('echo; sleep 600', { onOutput: () => assert.fail('full') }), /full/);
 });
+
+test('an export that is reassigned or chosen does not run as another function', async () => {
+  const chosen = await load({
+    'chosen.mjs': `import { isMainThread } from 'node:worker_threads';
+      import { sep } from 'node:path';
+      globalThis.isLoaded = true;
+      export let late = () => 'old';
+      export function renew() { late = () => 'new'; }
+      export const inline = isMainThread ? () => 'here' : () => 'there';
+      const here = () => sep, there = () => sep + sep;
+      export const named = isMainThread ? here : there;
+      export const same = sep === '' ? here : there;
+      export const fixed = (absent) => absent ?? globalThis.isLoaded;`,
+  });
+  chosen['renew']!();
+  const results = await Promise.all(['late', 'inline', 'same', 'fixed'].map((key) => cluster.run(chosen[key]!)));
+  assert.deepEqual(results, ['new', 'here', '//', true]);
+  await assert.rejects(cluster.run(chosen['named']!), { code: 'IMPORT_FAILED', message: /is here in the program/ });
+  const common = await load({ 'chosen.cjs': "exports.f = () => 1; exports.renew = () => { exports.f = () => 2; };" });
+  const exported = common['default'] as unknown as Module;
+  exported['renew']!();
+  assert.equal(await cluster.run(exported['f']!), 2);
+});
+
+test('exec and map take their options as they are at the call', async () => {
+  const options = { env: { PAGE: '1' } };
+  const command = cluster.exec('echo $PAGE', options);
+  const pages = cluster.map(() => process.env['PAGE'], [0], options);
+  options.env.PAGE = '2';
+  assert.equal((await command).stdout, '1\n');
+  for await (const page of pages) assert.equal(page, '1');
+});
+
+test('a function that ends stdout loses no output, and leaves the stream to later calls', async () => {
+  let output = '';
+  const print = (isEnd: boolean): Promise<void> =>
+    new Promise((done) => (isEnd ? process.stdout.end('a', done) : process.stdout.write('b', () => done())));
+  const onOutput = (_stream: string, bytes: Uint8Array): void => void (output += String(bytes));
+  const results = cluster.map(print, [true, false], { concurrency: 1, onOutput });
+  for await (const result of results) assert.equal(result, undefined);
+  assert.equal(output, 'ab');
+});

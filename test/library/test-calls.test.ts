@@ -205,3 +205,11 @@ test('fake timers do not stop a test cluster', async (t) => {
   await client.close();
   for (const fake of fakes) fake.mock.restore();
 });
+
+test('a command that a real cluster would refuse is a warning', async () => {
+  const warnings: string[] = [];
+  const cluster = await testCluster();
+  const client = await cluster.connect({ exec: () => ({}), onLog: (_level, text) => warnings.push(text) });
+  assert.equal((await client.exec('true', { files: ['nothing'] })).exitCode, 0);
+  assert.match(warnings.join(), /would refuse this call: .*files "nothing"/);
+});
