@@ -14,7 +14,7 @@ import { ROOT } from './process.mjs';
 
 /** `mete run` is among them if it runs a command, not a job. */
 export const CLIENT_COMMANDS = [
-  ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill', 'history'],
+  ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill', 'history', 'slurm'],
   ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services'],
   ...['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
   ...['quota', 'weight', 'maintenance', 'reserve', 'volume', 'context', 'completion', '__complete'],
@@ -22,7 +22,8 @@ export const CLIENT_COMMANDS = [
 
 /** Modules that are bundled although they are imported on demand. */
 const FOLDERS = 'jobs/managed|tasks|history|views|operators|contexts|completion';
-const BUNDLED = new RegExp(`^src/clients/cli/(?:program|jobs/(?:commands|execute)|(?:${FOLDERS})/[\\w-]+)\\.js$`);
+const OF_CLI = `program|jobs/(?:commands|execute)|(?:${FOLDERS})/[\\w-]+`;
+const BUNDLED = new RegExp(`^src/clients/(?:slurm/\\w+|cli/(?:${OF_CLI}))\\.js$`);
 
 /** Leaves other imports on demand to dist/src. @type {import('esbuild').Plugin} */
 const onDemand = {

@@ -16,7 +16,8 @@ export interface ClientBundle {
 export function startClient({ path, hash, parameters }: ClientBundle): void {
   const [, , command = '', ...rest] = process.argv;
   const directory = cacheDirectory(process.env);
-  const name = `${command}-${hash}-${process.version}-${process.arch}`;
+  const inner = command === 'slurm' ? (/^[a-z]{1,9}$/.exec(rest[0] ?? '')?.[0] ?? '') : '';
+  const name = `${command}${inner}-${hash}-${process.version}-${process.arch}`;
   const cachedData = directory === null ? undefined : readCache(directory, name);
   const script = new Script(readFileSync(path, 'latin1'), { filename: path, cachedData });
   const isCached = cachedData !== undefined && script.cachedDataRejected !== true;

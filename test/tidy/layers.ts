@@ -89,7 +89,9 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('sim', 6),
   moduleAt('sim/load', 6),
   moduleAt('daemon', 7),
-  moduleAt('clients/cli', 8, { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' }),
+  moduleAt('clients/cli', 8, { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' }, {
+    also: ['clients/slurm'],
+  }),
   moduleAt('clients/ui', 8, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
   moduleAt('library', 8, { esbuild: 'function-' }),
   moduleAt('bin', 9, {}, { otherFolders: ['bench/'] }),

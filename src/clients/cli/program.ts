@@ -40,6 +40,11 @@ export const GROUPS: readonly Group[] = [
     load: async () => (await import('./jobs/managed/commands.js')).addManagedJobCommands,
   },
   {
+    heading: JOBS,
+    commands: ['slurm'],
+    load: async () => (await import('../slurm/commands.js')).addSlurmCommands,
+  },
+  {
     heading: TASKS,
     commands: ['status', 'why', 'logs', 'exec', 'files', 'kill'],
     load: async () => (await import('./tasks/commands.js')).addTaskCommands,
@@ -166,6 +171,9 @@ export async function runCli(args: readonly string[], outer: CommandContext): Pr
     await answer(args.slice(1), programFor, context);
     return ExitCode.OK;
   }
+  // Slurm's commands have their own syntax of options.
+  const ofSlurm = args[0] === 'slurm' ? await (await import('../slurm/commands.js')).runSlurm(args.slice(1), context) : null;
+  if (ofSlurm !== null) return ofSlurm;
   const groups = await groupsFor(args);
   const program = buildProgram(groups, context, (given) => (code = given));
   if (args.length === 0) {

@@ -7,6 +7,7 @@ import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { findTarget } from '../lookup/find-object.js';
 import { taskTextOf } from '../lookup/job-tasks.js';
+import type { MasterClient } from '../master-client.js';
 import { printError } from '../report-error.js';
 import { openSession, type Session, type SessionCommand, type WindowSize } from './agent-session.js';
 
@@ -93,6 +94,25 @@ function notStarted(error: unknown, context: CommandContext): number {
   return code;
 }
 
+/** Where the commands in a task run. */
+export interface TaskContainer {
+  readonly task: TaskJson;
+  readonly parent: string;
+  readonly agent: AgentJson;
+}
+
+/** Throws MeteError unless the task runs on a registered agent. */
+export async function findContainer(request: MasterClient, text: string): Promise<TaskContainer> {
+  const { record: task } = await findTarget(request, ['task'], text);
+  const parent = containerOf(task);
+  const query = new URLSearchParams({ slave_id: task.slave_id }).toString();
+  const { slaves: [agent] } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
+  if (agent !== undefined) return { task, parent, agent };
+  const hint = 'wait until it has registered again';
+  const reason = 'it is not registered with the master';
+  throw new MeteError('UNAVAILABLE', { field: 'agent', value: task.slave_id, reason, hint });
+}
+
 /** Returns the exit status of the command, 128 + n if it was killed by signal n. */
 export async function runInTask(
   text: string,
@@ -100,28 +120,29 @@ export async function runInTask(
   flags: ExecFlags,
   context: CommandContext,
 ): Promise<number> {
-  const { interactive = false, tty = false } = flags;
-  const { stdin, stdout } = process;
-  if (tty && interactive && !stdin.isTTY) {
+  if (flags.tty === true && flags.interactive === true && !process.stdin.isTTY) {
     const reason = 'standard input is not a terminal';
     const hint = 'use -i alone to pass input from a pipe or file';
     throw invalid('--tty', true, reason, hint);
   }
   const request = clientOf(flags, context);
-  const { record } = await findTarget(request, ['task'], await taskTextOf(request, text, true));
-  const parent = containerOf(record);
-  const query = new URLSearchParams({ slave_id: record.slave_id }).toString();
-  const { slaves: [agent] } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
-  if (agent === undefined) {
-    const hint = 'wait until it has registered again';
-    const reason = 'it is not registered with the master';
-    throw new MeteError('UNAVAILABLE', { field: 'agent', value: record.slave_id, reason, hint });
-  }
+  return runInContainer(await findContainer(request, await taskTextOf(request, text, true)), words, flags, context);
+}
+
+/** As `runInTask`. */
+export async function runInContainer(
+  { task, parent, agent }: TaskContainer,
+  words: readonly string[],
+  flags: ExecFlags,
+  context: CommandContext,
+): Promise<number> {
+  const { interactive = false, tty = false } = flags;
+  const { stdin, stdout } = process;
   const opening = openSession({
     agent,
     access: accessOf(flags, context),
     parent,
-    command: commandOf(inDirectoryOf(record, parent, words.length === 0 ? ['sh'] : words), flags, context),
+    command: commandOf(inDirectoryOf(task, parent, words.length === 0 ? ['sh'] : words), flags, context),
     size: tty ? sizeOf(stdout) : null,
     onOutput: (type, data) => {
       if (type === 'STDERR') context.writeErr(data);

@@ -1,0 +1,98 @@
+/** Requests to the master. They are repeated while it does not respond, since clients take an error for a lost job. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MeteError } from '../../base/errors.js';
+import type { JobRecord, JobRecordsJson } from '../../protocol/job-records.js';
+import { clientOf, contextOf } from '../cli/client-flags.js';
+import type { CommandContext } from '../cli/context.js';
+import type { MasterClient } from '../cli/master-client.js';
+import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
+import type { Options } from './options.js';
+
+export const CLUSTER_NAME = 'mete';
+/** Longer than a failover or a restart of the master. */
+const RETRY_MS = 20_000;
+const FIRST_PAUSE_MS = 50;
+const MAX_PAUSE_MS = 1_000;
+/** A longer list of numbers would not fit into a URL. */
+const NUMBERS_PER_REQUEST = 500;
+
+/** Yields for ever: at once, and then after growing pauses. */
+export async function* attempts(signal?: AbortSignal): AsyncGenerator<number> {
+  const startMs = Date.now();
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
+    yield Date.now() - startMs;
+    await sleep(pauseMs, undefined, { signal });
+  }
+}
+
+export function isError(error: unknown, code: MeteError['code']): error is MeteError {
+  return error instanceof MeteError && error.code === code;
+}
+
+export function connect(context: CommandContext, retryMs = RETRY_MS, signal?: AbortSignal): MasterClient {
+  // A job on another machine than its master cannot use the default address, or one on loopback.
+  const { METE_LEADER: leader, METE_MASTER: given = '' } = context.environment;
+  const isLocal = given === '' ? contextOf({}, context) === null : /^(?:localhost|127\.[\d.]+)(?::\d+)?$/.test(given);
+  const request = clientOf(isLocal && leader !== undefined ? { master: leader } : {}, context, '--master', signal);
+  return async (path, body) => {
+    for await (const waitedMs of attempts(signal)) {
+      try {
+        return await request(path, body);
+      } catch (error) {
+        if (!isError(error, 'UNAVAILABLE') || waitedMs >= retryMs) throw error;
+      }
+    }
+    return null;
+  };
+}
+
+/** `--clusters` may only name this one. Throws SlurmError. */
+export function checkClusters(options: Options): void {
+  const other = options.list('clusters')?.find((name) => name !== 'all' && name !== CLUSTER_NAME);
+  if (other !== undefined) throw refused('--clusters', other, `the cluster is ${CLUSTER_NAME}; METE_CONTEXT selects others`);
+}
+
+/** The filters of `GET /history/jobs`. */
+export interface JobQuery {
+  readonly number?: readonly number[] | undefined;
+  readonly name?: readonly string[] | undefined;
+  readonly user?: readonly string[] | undefined;
+  readonly role?: readonly string[] | undefined;
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
+  readonly active?: true | undefined;
+}
+
+/** By ascending number. An empty list as a filter selects nothing. */
+export async function readJobs(request: MasterClient, { number, ...filters }: JobQuery): Promise<JobRecord[]> {
+  const query = new URLSearchParams();
+  for (const [name, given] of Object.entries(filters)) {
+    const values = [given ?? []].flat();
+    if (given !== undefined && values.length === 0) return [];
+    for (const value of values) query.append(name, String(value));
+  }
+  const jobs = new Map<string, JobRecord>();
+  for (let at = 0; at < (number?.length ?? 1); at += NUMBERS_PER_REQUEST) {
+    if (number !== undefined) query.set('number', number.slice(at, at + NUMBERS_PER_REQUEST).join(','));
+    const response = (await request(`/history/jobs?${query.toString()}`)) as JobRecordsJson;
+    for (const job of response.jobs) jobs.set(`${job.number} ${job.name}`, job);
+  }
+  return [...jobs.values()].sort((a, b) => a.number - b.number);
+}
+
+/** Polls a job until `look` finds something in it. */
+export async function awaitJob<T>(
+  request: MasterClient,
+  number: number,
+  look: (job: JobRecord) => T | undefined,
+  signal?: AbortSignal,
+): Promise<T> {
+  const pauses = attempts(signal);
+  for (;;) {
+    await pauses.next();
+    const [job] = await readJobs(request, { number: [number] });
+    if (job === undefined) throw new SlurmError(`${UNKNOWN_JOB}: ${number}`);
+    const found = look(job);
+    if (found !== undefined) return found;
+  }
+}

@@ -1,0 +1,90 @@
+/** `mete slurm`: the commands of Slurm as translators for mete's jobs (docs/run/slurm.md). */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+import type { Command } from 'commander';
+import { invalid, MeteError, printValue } from '../../base/errors.js';
+import { replaceFile } from '../../base/replace-file.js';
+import type { CommandContext } from '../cli/context.js';
+import { CancelledError, ExitCode } from '../cli/report-error.js';
+import { printableCell } from '../columns/spreadsheet.js';
+import type { SlurmCommand } from './command.js';
+import { SlurmError } from './errors.js';
+import { optionTable, parseOptions } from './options.js';
+
+/** The release whose behaviour the commands have. Open MPI reads the number. */
+const VERSION = 'slurm 22.05.8';
+const MARK = '# Written by mete slurm link.';
+const USAGE_STATUS = 255;
+
+export const COMMANDS = new Map<string, readonly [summary: string, load: () => Promise<SlurmCommand>]>([
+  ['sbatch', ['submit a script', async () => (await import('./sbatch.js')).sbatch]],
+  ['srun', ['start tasks in a job, or as a job', async () => (await import('./srun.js')).srun]],
+  ['squeue', ['list waiting and running jobs', async () => (await import('./squeue.js')).squeue]],
+  ['sacct', ['list jobs of the history', async () => (await import('./sacct.js')).sacct]],
+  ['scancel', ['cancel or signal jobs', async () => (await import('./scancel.js')).scancel]],
+  ['sinfo', ['list partitions and nodes', async () => (await import('./sinfo.js')).sinfo]],
+  ['scontrol', ['show, hold, release or requeue jobs', async () => (await import('./scontrol.js')).scontrol]],
+  ['sacctmgr', ['list the accounts of a user', async () => (await import('./sacct.js')).accounts]],
+  ['sshare', ['the same', async () => (await import('./sacct.js')).accounts]],
+]);
+
+async function helpOf(name: string, { usage, options, inert }: SlurmCommand, columns: number): Promise<string> {
+  const { wrapWords } = await import('../cli/table.js');
+  const listed = (text: string): string => wrapWords(text.trim().split(/\s+/).map((word) => {
+    const spellings = word.replace(/[=?]$/, '').split('|').map((one) => (one.length === 1 ? `-${one}` : `--${one}`));
+    return spellings.join('|') + (word.endsWith('=') ? '=…' : word.endsWith('?') ? '[=…]' : '');
+  }).join(' '), columns);
+  const about = "Slurm's command for a mete cluster; docs/run/slurm.md lists the differences.";
+  return `Usage: ${name} ${usage}\n${about}\n\nOptions:\n${listed(options)}\n\nWithout effect:\n${listed(inert)}`;
+}
+
+/** Returns the exit status; null unless the first argument names one of Slurm's commands. */
+export async function runSlurm([name = '', ...args]: readonly string[], context: CommandContext): Promise<number | null> {
+  const command = await COMMANDS.get(name)?.[1]();
+  if (command === undefined) return null;
+  try {
+    const table = optionTable(`help|h usage version|V ${command.options} ${command.inert}`);
+    const line = parseOptions(table, args, command.hasProgram);
+    if (line.options.has('version')) context.out(VERSION);
+    else if (line.options.lastOf('help', 'usage')) context.out(await helpOf(name, command, context.terminal.columns));
+    else return (await command.run(line, context, table)) ?? ExitCode.OK;
+    return ExitCode.OK;
+  } catch (error) {
+    if (error instanceof CancelledError) return ExitCode.CANCELLED;
+    if (!(error instanceof SlurmError) && !(error instanceof MeteError)) throw error;
+    const { message } = error;
+    context.err(`${name}: error: ${printableCell(error instanceof MeteError ? message.replace(/^\w+: /, '') : message)}`);
+    return error instanceof SlurmError && error.isUsage && command.hasProgram ? USAGE_STATUS : ExitCode.FAILED;
+  }
+}
+
+/** Scripts instead of symbolic links, so that they also work where `node` is not in PATH. */
+async function link(directory: string, { self, environment, out, err }: CommandContext): Promise<void> {
+  const { SHELL } = await import('./step.js');
+  const program = [self.execPath, ...self.args].map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const paths = [...COMMANDS.keys()].map((name) => [name, join(directory, name)] as const);
+  const taken = paths.find(([, path]) => existsSync(path) && !readFileSync(path, 'latin1').includes(MARK));
+  if (taken !== undefined) throw invalid('file', taken[1], 'it exists', 'remove it, or use another directory');
+  mkdirSync(directory, { recursive: true });
+  for (const [name, path] of paths) {
+    const script = `#!${SHELL.join(' ')}\n${MARK}\nexec ${program} slurm ${name} "$@"\n`;
+    replaceFile(path, script, { survives: 'process-crash', mode: 0o755 });
+  }
+  out(`${directory} now has ${[...COMMANDS.keys()].join(', ')}`);
+  const first = environment['PATH']?.split(delimiter).find((one) => existsSync(join(one, 'sbatch')));
+  if (first === undefined || resolve(first) !== directory) err(`mete: put ${printValue(directory)} first in PATH`);
+}
+
+export function addSlurmCommands(program: Command, context: CommandContext): void {
+  const slurm = program.command('slurm').description("Slurm's commands, for Nextflow, Snakemake, Dask and batch scripts");
+  slurm
+    .command('link')
+    .description('install the commands under their own names')
+    .argument('<directory>', 'a directory in PATH, such as ~/.local/bin')
+    .action((directory: string) => link(resolve(directory), context).catch((error: unknown) => {
+      if (error instanceof MeteError || !(error instanceof Error && 'syscall' in error)) throw error;
+      throw invalid('directory', directory, error.message, 'use one that you can write');
+    }));
+  // For help and completion; `runSlurm` runs them.
+  for (const [name, [summary]] of COMMANDS) slurm.command(name).description(summary);
+}

@@ -1,0 +1,104 @@
+/** The environment of a job or step: that of the caller as far as `--export` says, and Slurm's variables. */
+import { hostname } from 'node:os';
+import { defined } from '../../base/defined.js';
+import { ownUser } from '../../base/own-user.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import { callerEnvironment } from '../cli/jobs/caller-environment.js';
+import type { Allocation } from './allocation.js';
+import { CLUSTER_NAME } from './cluster.js';
+import { DEFAULT_PARTITION } from './nodes.js';
+import type { Options } from './options.js';
+import { printCounts, sizeOf, spread } from './values.js';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** These are passed on even with `--export=NONE`: those of a login, and those by which commands find the master. */
+const ALWAYS = /^(?:HOME|USER|LOGNAME|SHELL|PATH|XDG_CONFIG_HOME|METE_\w+|SLURM_\w+)$/;
+
+/** Reads `--export [ALL|NONE,]NAME[=VALUE],…`; a value in quotes may have commas. */
+export function exportedBy(text = 'ALL', environment: Environment = {}): Record<string, string> {
+  const items = text.match(/(?:"[^"]*"|'[^']*'|[^,])+/g) ?? [];
+  const isAll = items.some((item) => item.toUpperCase() === 'ALL');
+  const kept = Object.entries(callerEnvironment(environment))
+    .filter(([name]) => isAll || ALWAYS.test(name) || items.includes(name));
+  const assigned = items.flatMap((item) => {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(item) ?? [];
+    return name === undefined ? [] : [[name, value.replace(/^(["'])(.*)\1$/s, '$2')] as const];
+  });
+  return Object.fromEntries([...kept, ...assigned]);
+}
+
+/** A job that is submitted by a job must not inherit the description of that one. */
+const OF_OTHER_JOB =
+  /^SLURM_(?:ARRAY_|JOB_|STEP|MEM_PER_|GPUS|CPUS_|NTASKS|NPROCS$|TASK_PID$|DISTRIBUTION$|EXPORT_ENV$|RESTART_COUNT$)/;
+
+/** Options that have a variable only if they are given. Programs take `SLURM_NTASKS` as the sign of a parallel job. */
+const WITH_VARIABLE = [
+  'cpus-per-task', 'cpus-per-gpu', 'ntasks-per-node', 'ntasks-per-gpu', 'gpus', 'gpus-per-node', 'gpus-per-task',
+];
+
+function arrayVariables(indices: readonly number[]): Record<string, number | string> {
+  const [min = 0, second = min + 1] = indices;
+  const isEven = indices.every((index, i) => index === min + i * (second - min));
+  return {
+    SLURM_ARRAY_JOB_ID: '%A',
+    SLURM_ARRAY_TASK_ID: '%a',
+    SLURM_ARRAY_TASK_COUNT: indices.length,
+    SLURM_ARRAY_TASK_MIN: min,
+    SLURM_ARRAY_TASK_MAX: indices.at(-1) ?? min,
+    SLURM_ARRAY_TASK_STEP: isEven ? second - min : 1,
+  };
+}
+
+export function asText(variables: Readonly<Record<string, string | number | undefined>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(defined(variables)).map(([name, value]) => [name, String(value)]));
+}
+
+/** `indices`: those of an array. */
+export function jobEnvironment(
+  options: Options,
+  { nodes, tasks, fields: { resources = {} } }: Allocation,
+  indices: readonly number[] | null,
+  environment: Environment,
+): Required<Pick<JobSpec, 'env' | 'envPatterns'>> {
+  const inherited = Object.entries(environment).filter(([name]) => !OF_OTHER_JOB.test(name));
+  const isPerCpu = options.lastOf('mem', 'mem-per-cpu') === 'mem-per-cpu';
+  const cpus = printCounts(Array<string>(nodes).fill('%c'));
+  const hasTaskPerCpu = tasks === undefined && options.has('exclusive') && !options.has('cpus-per-task');
+  const given = WITH_VARIABLE.map((name) => [`SLURM_${name.toUpperCase().replaceAll('-', '_')}`, options.get(name)]);
+  const constant = {
+    ...(Object.fromEntries(given) as Environment),
+    SLURM_CLUSTER_NAME: CLUSTER_NAME,
+    SLURM_JOB_PARTITION: (options.get('partition') || DEFAULT_PARTITION).split(',')[0],
+    SLURM_JOB_ACCOUNT: options.get('account'),
+    SLURM_JOB_QOS: options.get('qos') ?? 'normal',
+    SLURM_JOB_USER: ownUser(),
+    SLURM_JOB_UID: process.getuid?.(),
+    SLURM_JOB_GID: process.getgid?.(),
+    SLURM_SUBMIT_DIR: process.cwd(),
+    SLURM_SUBMIT_HOST: hostname(),
+    SLURM_JOB_NUM_NODES: nodes,
+    SLURM_NNODES: nodes,
+    SLURM_NTASKS: tasks,
+    SLURM_NPROCS: tasks,
+    SLURM_GPUS_ON_NODE: resources['gpus'],
+    SLURM_MEM_PER_CPU: isPerCpu ? sizeOf(options, 'mem-per-cpu') : undefined,
+    SLURM_MEM_PER_NODE: isPerCpu ? undefined : resources['mem'],
+    ...{ SLURM_PROCID: 0, SLURM_LOCALID: 0, SLURM_NODEID: 0, SLURM_GTIDS: 0 },
+  };
+  const envPatterns = asText({
+    ...(indices === null ? {} : arrayVariables(indices)),
+    SLURM_JOB_ID: '%j',
+    SLURM_JOBID: '%j',
+    SLURM_JOB_NAME: '%x',
+    SLURM_JOB_NODELIST: '%L',
+    SLURM_NODELIST: '%L',
+    SLURMD_NODENAME: '%N',
+    SLURM_CPUS_ON_NODE: '%c',
+    SLURM_JOB_CPUS_PER_NODE: cpus,
+    SLURM_TASKS_PER_NODE: hasTaskPerCpu ? cpus : printCounts(spread(tasks ?? nodes, nodes)),
+    SLURM_RESTART_COUNT: '%r',
+  });
+  const exported = exportedBy(options.get('export'), Object.fromEntries(inherited));
+  return { env: { ...exported, ...asText(constant) }, envPatterns };
+}

@@ -1,0 +1,73 @@
+/** The formats of squeue and sinfo: `--format '%.9P %j'` and `--Format partition:.9,name`, and their `--sort`. */
+import { printableCell } from '../columns/spreadsheet.js';
+import { refused } from './errors.js';
+import type { Options } from './options.js';
+
+/** `letter` is empty if only `--Format` has the field. */
+export type Field<Row> = readonly [letter: string, name: string, title: string, valueOf: (row: Row) => string | number];
+
+export interface Column<Row> {
+  /** Null for the text before the first field. */
+  readonly field: Field<Row> | null;
+  /** 0: as wide as the value. */
+  readonly width: number;
+  readonly isRight: boolean;
+  readonly suffix: string;
+}
+
+const DEFAULT_WIDTH = 20;
+
+function fieldOf<Row>(fields: readonly Field<Row>[], key: 0 | 1, wanted: string): Field<Row> {
+  const found = fields.find((field) => wanted !== '' && field[key] === wanted);
+  if (found !== undefined) return found;
+  const known = fields.map((field) => field[key]).filter((text) => text !== '');
+  throw refused('field', wanted, `it is unknown or not supported; use ${known.join(' ')}`);
+}
+
+/** `%#N` is as wide as its widest value. Throws SlurmError. */
+export function columnsOf<Row>(fields: readonly Field<Row>[], options: Options, standard: string): Column<Row>[] {
+  if (options.lastOf('format', 'Format') === 'Format') {
+    return options.get('Format')!.split(',').map((item) => {
+      const [, name = '', dot, width, suffix = ''] = /^([^:]*)(?::(\.?)(\d{0,4})(.*))?$/s.exec(item) ?? [];
+      const field = fieldOf(fields, 1, name.trim().toLowerCase());
+      return { field, width: Number(width ?? DEFAULT_WIDTH), isRight: dot === '.', suffix };
+    });
+  }
+  const parts = (options.get('format') ?? standard).matchAll(/%(?!%)(\.?)(#|\d{0,4})(.?)|%%|[^%]+/gs);
+  return [...parts].map(([text, dot, width, letter]) => {
+    if (letter === undefined) return { field: null, width: 0, isRight: false, suffix: text === '%%' ? '%' : text };
+    return { field: fieldOf(fields, 0, letter), width: width === '#' ? -1 : Number(width), isRight: dot === '.', suffix: '' };
+  });
+}
+
+export function printRows<Row>(columns: readonly Column<Row>[], rows: readonly Row[], hasHeader: boolean): string {
+  const titles = columns.map(({ field }) => field?.[2] ?? '');
+  const values = rows.map((row) => columns.map(({ field }) => printableCell(String(field?.[3](row) ?? ''))));
+  const widths = columns.map(({ width }, i) =>
+    (width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), titles[i]!.length + 1)));
+  const lineOf = (cells: readonly string[]): string => columns.map(({ isRight, suffix }, i) => {
+    const [cell, width] = [cells[i]!, widths[i]!];
+    if (width === 0) return cell + suffix;
+    return (isRight ? cell.slice(0, width).padStart(width) : cell.slice(0, width).padEnd(width)) + suffix;
+  }).join('');
+  return (hasHeader ? [titles, ...values] : values).map((cells) => `${lineOf(cells)}\n`).join('');
+}
+
+/** Sorts stably by keys such as `P,-t`; numbers within values are in their natural order. Throws SlurmError. */
+export function sortRows<Row>(fields: readonly Field<Row>[], rows: readonly Row[], keys: readonly string[]): Row[] {
+  const orders = keys.map((key) => ({ field: fieldOf(fields, 0, key.replace(/^[+-]/, '')), isDown: key[0] === '-' }));
+  const padded = (value: string | number): string => String(value).replace(/\d+/g, (run) => run.padStart(15, '0'));
+  const keyed = rows.map((row) => ({ row, values: orders.map(({ field }) => padded(field[3](row))) }));
+  keyed.sort((a, b) => {
+    const at = a.values.findIndex((value, i) => value !== b.values[i]);
+    if (at < 0) return 0;
+    return a.values[at]! < b.values[at]! === orders[at]!.isDown ? 1 : -1;
+  });
+  return keyed.map(({ row }) => row);
+}
+
+/** The first line of `--long`. */
+export function dateLine(): string {
+  const now = new Date();
+  return now.toDateString().replace(/\d+$/, (year) => `${now.toTimeString().slice(0, 8)} ${year}`);
+}

@@ -1,0 +1,78 @@
+/** Agents as nodes. The attribute `partition` names the partitions of an agent; its other attributes are features. */
+import type { AgentJson, AgentListJson, AwaitedAgentJson } from '../../protocol/master-responses.js';
+import type { MasterClient } from '../cli/master-client.js';
+
+/** It has all nodes. */
+export const DEFAULT_PARTITION = 'main';
+
+type Amounts = Readonly<Record<string, number>>;
+
+export interface Node {
+  readonly name: string;
+  readonly attributes: AwaitedAgentJson['attributes'];
+  readonly state: 'idle' | 'mixed' | 'allocated' | 'draining' | 'drained' | 'down';
+  /** Why it takes no jobs; else empty. */
+  readonly reason: string;
+  /** Null while a new leader waits for the agent. */
+  readonly total: Amounts | null;
+  readonly used: Amounts;
+}
+
+function amountsOf(resources: AgentJson['resources']): Amounts {
+  return Object.fromEntries(Object.entries(resources).filter(([, amount]) => typeof amount === 'number')) as Amounts;
+}
+
+function stateOf({ connected, deactivated, drain_info: drain, resources, used_resources: used }: AgentJson):
+Pick<Node, 'state' | 'reason'> {
+  const cpus = Number(used['cpus'] ?? 0);
+  if (!connected) return { state: 'down', reason: 'disconnected' };
+  if (deactivated) return { state: cpus > 0 ? 'draining' : 'drained', reason: drain ? 'drained' : 'deactivated' };
+  return { state: cpus === 0 ? 'idle' : cpus < Number(resources['cpus']) ? 'mixed' : 'allocated', reason: '' };
+}
+
+/** By name, with numbers in their natural order. */
+export async function readNodes(request: MasterClient): Promise<Node[]> {
+  const listed = (await request('/slaves')) as AgentListJson;
+  const away = [...(listed.recovered_slaves ?? []), ...(listed.unreachable_agents ?? [])];
+  const nodes = [
+    ...listed.slaves.map((agent): Node => ({
+      name: agent.hostname,
+      attributes: agent.attributes,
+      total: amountsOf(agent.resources),
+      used: amountsOf(agent.used_resources),
+      ...stateOf(agent),
+    })),
+    ...away.map((agent): Node => ({
+      name: agent.hostname ?? agent.id,
+      attributes: 'attributes' in agent ? agent.attributes : {},
+      total: null,
+      used: {},
+      state: 'down',
+      reason: 'not registered',
+    })),
+  ];
+  const keyed = nodes.map((node) => ({ node, key: node.name.replace(/\d+/g, (digits) => digits.padStart(15, '0')) }));
+  return keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))).map(({ node }) => node);
+}
+
+export function partitionsOf({ attributes: { partition = DEFAULT_PARTITION } }: Node): string[] {
+  return [...new Set([DEFAULT_PARTITION, String(partition)])];
+}
+
+export function allPartitions(nodes: readonly Node[]): string[] {
+  return [...new Set([DEFAULT_PARTITION, ...nodes.flatMap(partitionsOf)])];
+}
+
+/** Each feature with the name of its attribute: `avx512:true` gives the feature `avx512`, and `cpu:epyc` gives `epyc`. */
+export function featuresOf({ attributes }: Node): Map<string, string> {
+  const others = Object.entries(attributes).filter(([name]) => name !== 'partition');
+  return new Map(others.map(([name, value]) => [value === 'true' ? name : String(value), name]));
+}
+
+const STANDARD_RESOURCES = ['cpus', 'mem', 'disk'];
+
+/** Generic resources, such as `gpu:4,fpga:1`; empty without any. */
+export function printGres(amounts: Amounts): string {
+  const generic = Object.entries(amounts).filter(([name, amount]) => amount > 0 && !STANDARD_RESOURCES.includes(name));
+  return generic.map(([name, amount]) => `${name === 'gpus' ? 'gpu' : name}:${amount}`).join(',');
+}

@@ -1,0 +1,172 @@
+/** sacct: lists jobs of the history, each with a row for its script. Steps of srun are not recorded. */
+import { ownUser } from '../../base/own-user.js';
+import { printableCell } from '../columns/spreadsheet.js';
+import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
+import type { SlurmCommand } from './command.js';
+import { refused } from './errors.js';
+import { compressHosts } from './hostlist.js';
+import {
+  accountOf, type JobRow, labelOf, partitionOf, printTres, readJobIds, readStates, rowFilterOf, rowsWithIds, type State,
+  usersOf,
+} from './job-rows.js';
+import type { Options } from './options.js';
+import { printMoment, printSize, printSpan, readMoment } from './values.js';
+
+type Value = (row: JobRow) => string | number | undefined;
+
+/** A negative width aligns left. The script's row has the value of the job, unless `ofScript` is given. */
+type Field = readonly [title: string, width: number, ofJob: Value, ofScript?: Value];
+
+const empty: Value = () => '';
+const label = (name: string): Value => (row) => labelOf(row, name);
+const allocated = (valueOf: Value): Value => (row) => (row.hosts.length === 0 ? 0 : valueOf(row));
+const cpusOfScript: Value = ({ cpus, nodes }) => cpus / nodes;
+const exitCode: Value = (row) => `${row.exitCode}:${row.signal}`;
+const stateOf = ({ state }: JobRow): State => (state === 'COMPLETING' ? 'RUNNING' : state);
+const isKilled = ({ state }: JobRow): boolean => ['CANCELLED', 'TIMEOUT', 'PREEMPTED', 'NODE_FAIL'].includes(state);
+const waited = ({ started, job }: JobRow): number => (started ?? Date.now() / 1000) - job.created;
+
+/** The master does not measure what a job uses; like Slurm without a plugin for that, these have no values. */
+const UNMEASURED = ['MaxRSS', 'AveRSS', 'MaxVMSize', 'AveVMSize', 'AveCPU', 'TotalCPU', 'UserCPU', 'SystemCPU'];
+
+/** A name may be abbreviated; it then means the first that fits. */
+const FIELDS: readonly Field[] = [
+  ['Account', 10, accountOf],
+  ['AllocCPUS', 10, ({ cpus }) => cpus, cpusOfScript],
+  ['AllocNodes', 10, allocated(({ nodes }) => nodes), () => 1],
+  ['AllocTRES', 10, (row) => (row.hosts.length === 0 ? '' : printTres(row))],
+  ['Cluster', 10, () => CLUSTER_NAME],
+  ['Comment', 14, label('comment'), empty],
+  ['Constraints', 19, label('constraint'), empty],
+  ['CPUTime', 10, ({ cpus, elapsed }) => printSpan(cpus * elapsed)],
+  ['CPUTimeRAW', 10, ({ cpus, elapsed }) => cpus * elapsed],
+  ['Elapsed', 10, ({ elapsed }) => printSpan(elapsed)],
+  ['ElapsedRaw', 10, ({ elapsed }) => elapsed],
+  ['End', 19, ({ ended }) => printMoment(ended, 'Unknown')],
+  ['ExitCode', 8, exitCode, (row) => (isKilled(row) ? '0:15' : exitCode(row))],
+  ['GID', 6, label('gid'), empty],
+  ['JobID', -12, ({ id }) => id, ({ id }) => `${id}.batch`],
+  ['JobIDRaw', -12, ({ number }) => number, ({ number }) => `${number}.batch`],
+  ['JobName', 10, ({ job }) => job.display_name, () => 'batch'],
+  ['NCPUS', 10, ({ cpus }) => cpus, cpusOfScript],
+  ['NNodes', 8, ({ nodes }) => nodes, () => 1],
+  ['NodeList', 15, ({ hosts }) => compressHosts(hosts) || 'None assigned', ({ hosts }) => hosts[0]],
+  ['NTasks', 8, empty, () => 1],
+  ['Partition', 10, partitionOf, empty],
+  ['Planned', 10, (row) => printSpan(waited(row)), empty],
+  ['Priority', 10, ({ job }) => job.priority, empty],
+  ['QOS', 10, (row) => labelOf(row, 'qos') ?? 'normal', empty],
+  ['Reason', 22, ({ launchFailure, state, reason }) => launchFailure || (state === 'PENDING' ? reason : 'None'), empty],
+  ['ReqCPUS', 8, ({ cpus }) => cpus, cpusOfScript],
+  ['ReqMem', 10, ({ job, nodes }) => printSize((job.resources['mem'] ?? 0) * nodes), empty],
+  ['ReqNodes', 8, ({ nodes }) => nodes, () => 1],
+  ['ReqTRES', 10, printTres, empty],
+  ['Reserved', 10, (row) => printSpan(waited(row)), empty],
+  ['Restarts', 8, ({ restarts }) => restarts, empty],
+  ['Start', 19, ({ started }) => printMoment(started, 'Unknown')],
+  ['State', 10, stateOf, (row) => (isKilled(row) || row.signal !== 0 ? 'CANCELLED' : stateOf(row))],
+  ['Submit', 19, ({ job }) => printMoment(job.created, '')],
+  ['Timelimit', 10, ({ job }) => printSpan(job.time_limit), empty],
+  ['TimelimitRaw', 10, ({ job }) => (job.time_limit === null ? 'UNLIMITED' : Math.ceil(job.time_limit / 60)), empty],
+  ['UID', 6, label('uid'), empty],
+  ['User', 9, ({ job }) => job.user, empty],
+  ['WCKey', 10, label('wckey'), empty],
+  ['WorkDir', 20, ({ job }) => job.chdir ?? '', empty],
+  ...UNMEASURED.map((title): Field => [title, 10, empty]),
+];
+
+const STANDARD = 'JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode';
+const LONG = 'JobID,JobIDRaw,JobName,Partition,NTasks,AllocCPUS,Elapsed,State,ExitCode,ReqMem,ReqTRES,AllocTRES';
+
+/** Reads `NAME[%[-]WIDTH]`. */
+function fieldOf(text: string): Field {
+  const [, name = '', width] = /^(\w+)(?:%(-?\d{1,4}))?$/.exec(text.trim().toLowerCase()) ?? [];
+  const found = FIELDS.find(([title]) => name !== '' && title.toLowerCase().startsWith(name));
+  if (found === undefined) throw refused('field', text, 'it is unknown or not supported; --helpformat lists the fields');
+  const [title, standard, ...values] = found;
+  return [title, Number(width ?? 0) || standard, ...values];
+}
+
+function printTable(fields: readonly Field[], rows: readonly (readonly string[])[], options: Options): string {
+  const titles = fields.map(([title]) => title);
+  const style = options.lastOf('parsable', 'parsable2');
+  const delimiter = options.get('delimiter') ?? '|';
+  const fitted = (cells: readonly string[], cut: string): string => fields.map(([, signed], i) => {
+    const width = Math.abs(signed);
+    const cell = cells[i]!.length > width ? cells[i]!.slice(0, width - cut.length) + cut : cells[i]!;
+    return `${signed < 0 ? cell.padEnd(width) : cell.padStart(width)} `;
+  }).join('');
+  const lineOf = (cells: readonly string[], cut = '+'): string =>
+    (style === undefined ? fitted(cells, cut) : cells.join(delimiter) + (style === 'parsable' ? delimiter : ''));
+  const rule = style === undefined ? [lineOf(fields.map(([, width]) => '-'.repeat(Math.abs(width))))] : [];
+  const header = options.has('noheader') ? [] : [lineOf(titles, ''), ...rule];
+  return [...header, ...rows.map((cells) => lineOf(cells))].map((line) => `${line}\n`).join('');
+}
+
+/** In seconds. By default it begins at midnight; with `--jobs` it has no beginning, and with `--state` it is now. */
+function periodOf(options: Options, now: number): { since: number; until: number } {
+  const standard = options.has('jobs') ? '1970-01-02' : options.has('state') ? 'now' : 'today';
+  const since = readMoment('--starttime', options.get('starttime') ?? standard, now);
+  const end = options.get('endtime') ?? 'now';
+  // The clock of the master may be ahead.
+  return { since, until: end.toLowerCase() === 'now' ? Infinity : readMoment('--endtime', end, now) };
+}
+
+/** Whether the job was in this state at some time of the period. */
+function wasIn(row: JobRow, state: State, since: number, until: number): boolean {
+  const { job, started, ended } = row;
+  if (state === 'PENDING') return job.created <= until && (started ?? Infinity) >= since;
+  if (state === 'RUNNING') return row.hosts.length > 0 && (started ?? Infinity) <= until && (ended ?? Infinity) >= since;
+  return row.state === state && ended !== null && ended >= since && ended <= until;
+}
+
+export const sacct: SlurmCommand = {
+  usage: '[OPTION…]',
+  options: `accounts|account|A= allocations|X allusers|a array brief|b clusters|cluster|M= delimiter= endtime|E=
+    format|fields|o= helpformat|e jobs|j= long|l name= nodelist|N= noheader|n parsable|p parsable2|P partition|r= qos|q=
+    starttime|S= state|s= user|uid|u=`,
+  inert: 'allclusters|L duplicates|D local noconvert units= verbose|v',
+  async run({ options, operands: [stray] }, context) {
+    if (stray !== undefined) throw refused('argument', stray, 'select jobs with --jobs');
+    if (options.has('helpformat')) return void context.out(FIELDS.map(([title]) => title).join('\n'));
+    checkClusters(options);
+    const preset = options.has('brief') ? 'JobID,State,ExitCode' : options.has('long') ? LONG : undefined;
+    const names = options.list('format') ?? (preset ?? context.environment['SACCT_FORMAT'] ?? STANDARD).split(',');
+    const fields = names.map(fieldOf);
+    const ids = options.has('jobs') ? readJobIds(options.list('jobs') ?? []) : undefined;
+    const states = options.has('state') ? readStates(options.list('state') ?? []) : undefined;
+    const { since, until } = periodOf(options, Date.now() / 1000);
+    const isOfAll = options.has('allusers') || ids !== undefined || ownUser() === 'root';
+    const jobs = await readJobs(connect(context), {
+      number: ids?.map(({ number }) => number),
+      name: options.list('name'),
+      user: usersOf(options) ?? (isOfAll ? undefined : [ownUser()]),
+      role: options.list('accounts'),
+      since,
+      until: until === Infinity ? undefined : until,
+    });
+    const rows = rowsWithIds(jobs, ids, options.has('array')).filter(rowFilterOf(options)).filter((row) =>
+      (row.ended ?? since) >= since && (states?.some((state) => wasIn(row, state, since, until)) ?? true));
+    const hasScripts = !options.has('allocations') && (ids?.some(({ step }) => (step ?? 'batch') === 'batch') ?? true);
+    const cells = rows.flatMap((row) => [
+      fields.map(([, , ofJob]) => ofJob(row)),
+      ...(hasScripts && row.hosts.length > 0 ? [fields.map(([, , ofJob, ofScript = ofJob]) => ofScript(row))] : []),
+    ]);
+    context.write(printTable(fields, cells.map((values) => values.map((one) => printableCell(String(one ?? '')))), options));
+    return 0;
+  },
+};
+
+/** sacctmgr and sshare list the accounts of a user. mete has no such list, since ACLs decide who may use a role. */
+export const accounts: SlurmCommand = {
+  usage: '[OPTION…] [list user|account|association …]',
+  options: 'noheader|n',
+  inert: 'all|a associations|s format|o= parsable|p parsable2|P users|u= Users|U',
+  run({ options, operands: [verb = 'list', entity = 'user'] }, { out }) {
+    if (!/^(?:list|show) (?:user|acc|assoc)/i.test(`${verb} ${entity}`)) {
+      throw refused('request', `${verb} ${entity}`, 'accounts are roles; see mete roles, mete quota and mete weight');
+    }
+    if (!options.has('noheader')) out('Account');
+    return Promise.resolve(0);
+  },
+};

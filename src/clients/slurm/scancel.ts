@@ -1,0 +1,76 @@
+/** scancel: stops jobs and members of arrays, or sends them a signal. */
+import { groupBy } from '../../base/group-by.js';
+import type { JobRecord } from '../../protocol/job-records.js';
+import type { MasterClient } from '../cli/master-client.js';
+import { checkClusters, connect, isError, readJobs } from './cluster.js';
+import type { SlurmCommand } from './command.js';
+import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
+import {
+  isActive, type JobRow, labelOf, readJobIds, readStates, rowFilterOf, rowsOf, rowsWithIds, usersOf,
+} from './job-rows.js';
+import { readSignal } from './values.js';
+
+const FILTERS = ['me', 'user', 'name', 'account', 'partition', 'qos', 'nodelist', 'state'];
+/** A longer list of indices would not fit into a URL. */
+const ROWS_PER_REQUEST = 500;
+
+/** Sends an action to the job; with `indices` if the rows are only some of its members. */
+export async function actOn(request: MasterClient, rows: readonly JobRow[], action: string): Promise<void> {
+  const indices = rows.flatMap(({ index }) => index?.replace(/%\d+$/, '').split(',') ?? []);
+  const path = `/jobs/${rows[0]!.job.number}/${action}`;
+  if (indices.length === 0) await request(path, {});
+  for (let at = 0; at < indices.length; at += ROWS_PER_REQUEST) {
+    const listed = indices.slice(at, at + ROWS_PER_REQUEST).join(',');
+    await request(`${path}${action.includes('?') ? '&' : '?'}indices=${listed}`, {});
+  }
+}
+
+/** Whether the rows are all that is left of the job. */
+export function isWhole(job: JobRecord, rows: readonly JobRow[]): boolean {
+  const ids = new Set(rows.map(({ id }) => id));
+  return rowsOf(job).filter(isActive).every(({ id }) => ids.has(id));
+}
+
+export const scancel: SlurmCommand = {
+  usage: '[OPTION…] [JOB[_INDEX]…]',
+  options: `account|A= batch|b clusters|cluster|M= full|f me name|jobname|n= nodelist|w= partition|p= qos|q= quiet|Q
+    signal|s= state|t= user|u=`,
+  inert: 'ctld hurry|H verbose|v',
+  async run({ options, operands }, context) {
+    checkClusters(options);
+    const ids = operands.length === 0 ? undefined : readJobIds(operands);
+    if (ids === undefined && options.lastOf(...FILTERS) === undefined) throw new SlurmError('name a job or a filter');
+    const ofStep = ids?.find(({ step }) => step !== null);
+    if (ofStep !== undefined) throw refused('job id', ofStep.text, 'steps are not recorded; send a signal to their srun');
+    const signal = readSignal(options.get('signal') ?? 'KILL');
+    const states = readStates(options.list('state') ?? ['ALL']);
+    const request = connect(context);
+    const filters = { name: options.list('name'), user: usersOf(options), role: options.list('account') };
+    const jobs = await readJobs(request, { number: ids?.map(({ number }) => number), ...filters, active: true });
+    const selected = rowsWithIds(jobs, ids).filter(rowFilterOf(options))
+      .filter((row) => isActive(row) && states.includes(row.state));
+    const target = options.has('full') ? 'all' : options.has('batch') ? 'command' : 'steps';
+    let status = 0;
+    const fail = (number: number, reason: string): void => {
+      context.err(`scancel: error: job ${number}: ${reason}`);
+      status = 1;
+    };
+    if (signal !== 'KILL' && selected.length === 0 && ids?.[0] !== undefined && !options.has('quiet')) {
+      fail(ids[0].number, UNKNOWN_JOB);
+    }
+    for (const [job, rows] of groupBy(selected, (row) => row.job)) {
+      try {
+        // `scancel --me` must not stop the user's services.
+        if (ids === undefined && labelOf(rows[0]!, 'tasks') === undefined) {
+          context.err(`scancel: job ${job.number} was not submitted by sbatch or srun; name its id to cancel it`);
+        } else if (signal !== 'KILL') await actOn(request, rows, `signal?signal=${signal}&target=${target}`);
+        else if (isWhole(job, rows)) await request(`/jobs/${job.number}/stop?active`, {});
+        else await actOn(request, rows, 'cancel');
+      } catch (error) {
+        if (!isError(error, 'FORBIDDEN') && !isError(error, 'NOT_AVAILABLE')) throw error;
+        fail(job.number, error.reason);
+      }
+    }
+    return status;
+  },
+};

@@ -1,0 +1,158 @@
+/** scontrol: shows jobs, nodes, partitions and settings, converts lists of hosts, and holds or requeues jobs. */
+import { groupBy } from '../../base/group-by.js';
+import { MAX_INDICES } from '../../base/index-set.js';
+import type { CommandContext } from '../cli/context.js';
+import { printableCell } from '../columns/spreadsheet.js';
+import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
+import type { SlurmCommand } from './command.js';
+import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
+import { compressHosts, expandHosts } from './hostlist.js';
+import {
+  accountOf, isActive, type JobRow, labelOf, outputPathOf, partitionOf, printTres, readJobIds, rowsWithIds,
+} from './job-rows.js';
+import { allPartitions, DEFAULT_PARTITION, type Node, partitionsOf, printGres, readNodes } from './nodes.js';
+import { actOn, isWhole } from './scancel.js';
+import { printFeatures, totalOf, usedOf } from './sinfo.js';
+import { endOf, MIN_JOB_AGE_SECONDS, startOf } from './squeue.js';
+import { KILL_WAIT_SECONDS, printDependency } from './submit.js';
+import { printMoment, printSize, printSpan } from './values.js';
+
+const NONE = '(null)';
+const REQUESTS = 'show job|node|partition|config|hostnames|hostlist, hold|release|requeue JOB, ping';
+
+const SETTINGS = {
+  ClusterName: CLUSTER_NAME,
+  KillWait: `${KILL_WAIT_SECONDS} sec`,
+  MaxArraySize: MAX_INDICES,
+  MinJobAge: `${MIN_JOB_AGE_SECONDS} sec`,
+  MpiDefault: 'none',
+};
+
+function linesOfJob(row: JobRow): string[] {
+  const { job, hosts, index } = row;
+  const label = (name: string, absent = NONE): string => labelOf(row, name) ?? absent;
+  const ifAny = (name: string, value: string | undefined): string[] => (value ? [`${name}=${value}`] : []);
+  const member = index === null ? '' : ` ArrayJobId=${job.number} ArrayTaskId=${index}`;
+  const throttle = job.parallelism === null ? '' : ` ArrayTaskThrottle=${job.parallelism}`;
+  const dependency = (row.state === 'PENDING' && printDependency(job.after)) || NONE;
+  return [
+    `JobId=${row.number}${member}${throttle} JobName=${job.display_name}`,
+    `UserId=${job.user}(${label('uid', 'N/A')})`,
+    `Priority=${job.priority} Nice=${0 - job.priority} Account=${accountOf(row) ?? NONE} QOS=${label('qos', 'normal')}`,
+    `JobState=${row.state} Reason=${row.reason} Dependency=${dependency}`,
+    `Requeue=${Number(job.requeue)} Restarts=${row.restarts} ExitCode=${row.exitCode}:${row.signal}`,
+    `RunTime=${printSpan(row.elapsed)} TimeLimit=${printSpan(job.time_limit)}`,
+    `SubmitTime=${printMoment(job.created, '')}`,
+    `StartTime=${printMoment(startOf(row), 'Unknown')} EndTime=${printMoment(endOf(row), 'Unknown')}`,
+    `Partition=${partitionOf(row)}`,
+    `ReqNodeList=${label('nodelist')} ExcNodeList=${label('exclude')}`,
+    `NodeList=${compressHosts(hosts)}`,
+    ...ifAny('BatchHost', hosts[0]),
+    `NumNodes=${row.nodes} NumCPUs=${row.cpus} NumTasks=${label('tasks', '1')} CPUs/Task=${label('cpus-per-task', '1')}`,
+    `TRES=${printTres(row)}`,
+    `MinMemoryNode=${printSize(job.resources['mem'] ?? 0)}`,
+    `Features=${label('constraint')}`,
+    `Command=${label('command')}`,
+    `WorkDir=${job.chdir ?? NONE}`,
+    ...ifAny('Comment', labelOf(row, 'comment')),
+    ...ifAny('SystemComment', row.launchFailure || (row.state === 'PENDING' ? job.message : '')),
+    ...ifAny('StdErr', outputPathOf(row, 'stderr')),
+    ...ifAny('StdOut', outputPathOf(row, 'stdout')),
+  ];
+}
+
+function linesOfNode(node: Node): string[] {
+  return [
+    `NodeName=${node.name}`,
+    `CPUAlloc=${usedOf(node, 'cpus')} CPUTot=${totalOf(node, 'cpus')}`,
+    `AvailableFeatures=${printFeatures(node)}`,
+    `Gres=${printGres(node.total ?? {}) || NONE}`,
+    `NodeAddr=${node.name} NodeHostName=${node.name}`,
+    `RealMemory=${totalOf(node, 'mem')} AllocMem=${usedOf(node, 'mem')}`,
+    `State=${node.state.toUpperCase()} TmpDisk=${totalOf(node, 'disk')}`,
+    `Partitions=${partitionsOf(node).join(',')}`,
+    ...(node.reason === '' ? [] : [`Reason=${node.reason}`]),
+  ];
+}
+
+function linesOfPartition(name: string, all: readonly Node[]): string[] {
+  const nodes = all.filter((node) => partitionsOf(node).includes(name));
+  const cpus = nodes.reduce((sum, node) => sum + totalOf(node, 'cpus'), 0);
+  return [
+    `PartitionName=${name}`,
+    `Default=${name === DEFAULT_PARTITION ? 'YES' : 'NO'} MaxNodes=UNLIMITED MaxTime=UNLIMITED`,
+    `Nodes=${compressHosts(nodes.map((node) => node.name))}`,
+    `State=UP TotalCPUs=${cpus} TotalNodes=${nodes.length}`,
+  ];
+}
+
+/** Each record is a list of lines. */
+async function recordsOf(entity: string, name: string | undefined, context: CommandContext): Promise<string[][]> {
+  const request = connect(context);
+  if (/^job(?:s|id)?$/.test(entity)) {
+    const ids = name === undefined ? undefined : readJobIds([name]);
+    const since = ids === undefined ? Date.now() / 1000 - MIN_JOB_AGE_SECONDS : undefined;
+    const rows = rowsWithIds(await readJobs(request, { number: ids?.map(({ number }) => number), since }), ids);
+    if (rows.length === 0 && ids !== undefined) throw new SlurmError(UNKNOWN_JOB);
+    return rows.length === 0 ? [['No jobs in the system']] : rows.map(linesOfJob);
+  }
+  if (!/^(?:nodes?|part(?:itions?)?)$/.test(entity)) throw refused('request', `show ${entity}`, `use ${REQUESTS}`);
+  const nodes = await readNodes(request);
+  const names = name === undefined ? undefined : expandHosts(name);
+  const records = entity.startsWith('node')
+    ? nodes.filter((node) => names?.includes(node.name) ?? true).map(linesOfNode)
+    : allPartitions(nodes).filter((one) => names?.includes(one) ?? true).map((one) => linesOfPartition(one, nodes));
+  if (records.length === 0 && name !== undefined) throw refused(entity, name, 'it does not exist; sinfo lists them');
+  return records;
+}
+
+async function show(words: readonly string[], isOneLine: boolean, context: CommandContext): Promise<string[]> {
+  const [given = '', name] = words.flatMap((word) => word.split('='));
+  const entity = given.toLowerCase();
+  if (/^conf/.test(entity)) return Object.entries(SETTINGS).map(([key, value]) => `${key.padEnd(23)} = ${value}`);
+  if (entity.startsWith('host')) {
+    const hosts = expandHosts(name ?? context.environment['SLURM_JOB_NODELIST'] ?? '');
+    if (hosts.length === 0) throw new SlurmError('the list of hosts is empty');
+    if (/^hostnames?$/.test(entity)) return hosts;
+    if (entity === 'hostlist') return [compressHosts(hosts)];
+  }
+  const records = await recordsOf(entity, name, context);
+  return records.map((lines) => (isOneLine ? lines.map(printableCell).join(' ') : `${lines.map(printableCell).join('\n   ')}\n`));
+}
+
+async function change(action: string, words: readonly string[], context: CommandContext): Promise<void> {
+  const ids = readJobIds(words.map((word) => word.replace(/^job(?:id)?=/i, '')));
+  if (ids.length === 0) throw new SlurmError(`${action} needs a job id`);
+  const request = connect(context);
+  const jobs = await readJobs(request, { number: ids.map(({ number }) => number) });
+  const unknown = ids.find((id) => rowsWithIds(jobs, [id]).length === 0);
+  if (unknown !== undefined) throw new SlurmError(`${UNKNOWN_JOB}: ${unknown.text}`);
+  for (const [job, rows] of groupBy(rowsWithIds(jobs, ids), (row) => row.job)) {
+    const id = String(job.number);
+    if (action === 'requeue') {
+      const begun = rows.filter(({ state }) => state !== 'PENDING');
+      if (begun.length === 0) throw refused('job', id, 'it has not started');
+      await actOn(request, begun, action);
+    } else if (!rows.some(isActive)) throw refused('job', id, 'it has ended');
+    else if (isWhole(job, rows)) await request(`/jobs/${id}/${action}`, {});
+    else throw refused('job', id, `${action} takes only the whole array`);
+  }
+}
+
+export const scontrol: SlurmCommand = {
+  usage: `[OPTION…] ${REQUESTS}`,
+  options: 'clusters|cluster|M= oneliner|o',
+  inert: 'all|a details|d hide local quiet|Q verbose|v',
+  async run({ options, operands: [given = '', ...words] }, context) {
+    checkClusters(options);
+    const verb = given.toLowerCase().replace('uhold', 'hold');
+    if (verb === 'show') {
+      context.write((await show(words, options.has('oneliner'), context)).map((line) => `${line}\n`).join(''));
+    } else if (verb === 'ping') {
+      await connect(context, 0)('/health');
+      context.out(`Slurmctld(primary) at ${CLUSTER_NAME} is UP`);
+    } else if (['hold', 'release', 'requeue'].includes(verb)) await change(verb, words, context);
+    else throw refused('request', given, `it is not supported; use ${REQUESTS}`);
+    return 0;
+  },
+};

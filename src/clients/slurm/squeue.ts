@@ -1,0 +1,128 @@
+/** squeue: lists waiting and running jobs, and on request those that have ended lately. */
+import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
+import type { SlurmCommand } from './command.js';
+import { UNKNOWN_JOB } from './errors.js';
+import { columnsOf, dateLine, type Field, printRows, sortRows } from './formats.js';
+import { compressHosts } from './hostlist.js';
+import {
+  accountOf, isActive, type JobRow, labelOf, outputPathOf, partitionOf, printTres, readJobIds, readStates, rowFilterOf,
+  rowsWithIds, type State, STATES, usersOf,
+} from './job-rows.js';
+import { printGres } from './nodes.js';
+import type { Options } from './options.js';
+import { printDependency } from './submit.js';
+import { printMoment, printSize, printSpan } from './values.js';
+
+/** How long jobs are listed after their end. */
+export const MIN_JOB_AGE_SECONDS = 300;
+
+const NONE = '(null)';
+const label = (name: string, absent = NONE) => (row: JobRow): string => labelOf(row, name) ?? absent;
+
+export function startOf({ started, job }: JobRow): number | null {
+  return started ?? job.planned_start;
+}
+
+/** Of an active job: when its time limit ends. */
+export function endOf(row: JobRow): number | null {
+  const start = startOf(row);
+  return row.ended ?? (start === null || row.job.time_limit === null ? null : start + row.job.time_limit);
+}
+
+function hostsOrReason({ state, reason, hosts }: JobRow): string {
+  return state === 'PENDING' || reason !== 'None' ? `(${reason})` : compressHosts(hosts);
+}
+
+function timeLeft({ job: { time_limit: limit }, elapsed }: JobRow): string {
+  return printSpan(limit === null ? null : limit - elapsed, true);
+}
+
+const FIELDS: readonly Field<JobRow>[] = [
+  ['i', 'jobarrayid', 'JOBID', ({ id }) => id],
+  ['A', 'jobid', 'JOBID', ({ number }) => number],
+  ['F', 'arrayjobid', 'ARRAY_JOB_ID', ({ job }) => job.number],
+  ['K', 'arraytaskid', 'ARRAY_TASK_ID', ({ index }) => index ?? 'N/A'],
+  ['j', 'name', 'NAME', ({ job }) => job.display_name],
+  ['u', 'username', 'USER', ({ job }) => job.user],
+  ['U', 'userid', 'UID', label('uid', 'N/A')],
+  ['a', 'account', 'ACCOUNT', (row) => accountOf(row) ?? NONE],
+  ['P', 'partition', 'PARTITION', partitionOf],
+  ['q', 'qos', 'QOS', label('qos', 'normal')],
+  ['t', 'statecompact', 'ST', ({ state }) => STATES[state]],
+  ['T', 'state', 'STATE', ({ state }) => state],
+  ['r', 'reason', 'REASON', ({ reason }) => reason],
+  ['R', 'reasonlist', 'NODELIST(REASON)', hostsOrReason],
+  ['N', 'nodelist', 'NODELIST', ({ hosts }) => compressHosts(hosts)],
+  ['B', 'batchhost', 'EXEC_HOST', ({ hosts }) => hosts[0] ?? 'n/a'],
+  ['n', 'reqnodes', 'REQ_NODES', label('nodelist', '')],
+  ['x', 'excnodes', 'EXC_NODES', label('exclude', '')],
+  ['Y', 'schednodes', 'SCHEDNODES', () => NONE],
+  ['v', 'reservation', 'RESERVATION', () => NONE],
+  ['D', 'numnodes', 'NODES', ({ nodes }) => nodes],
+  ['C', 'numcpus', 'CPUS', ({ cpus }) => cpus],
+  ['c', 'mincpus', 'MIN_CPUS', label('cpus-per-task', '1')],
+  ['m', 'minmemory', 'MIN_MEMORY', ({ job }) => printSize(job.resources['mem'] ?? 0)],
+  ['d', 'mintmpdisk', 'MIN_TMP_DISK', ({ job }) => job.resources['disk'] ?? 0],
+  ['b', 'tres-per-node', 'TRES_PER_NODE', ({ job }) => printGres(job.resources).replace(/^(?=.)/, 'gres:') || 'N/A'],
+  ['f', 'feature', 'FEATURES', label('constraint')],
+  ['M', 'timeused', 'TIME', ({ elapsed }) => printSpan(elapsed, true)],
+  ['l', 'timelimit', 'TIME_LIMIT', ({ job }) => printSpan(job.time_limit, true)],
+  ['L', 'timeleft', 'TIME_LEFT', timeLeft],
+  ['V', 'submittime', 'SUBMIT_TIME', ({ job }) => printMoment(job.created, '')],
+  ['S', 'starttime', 'START_TIME', (row) => printMoment(startOf(row), 'N/A')],
+  ['e', 'endtime', 'END_TIME', (row) => printMoment(endOf(row), row.state === 'PENDING' ? 'N/A' : 'NONE')],
+  ['E', 'dependency', 'DEPENDENCY', ({ job, state }) => (state === 'PENDING' && printDependency(job.after)) || NONE],
+  ['Q', 'prioritylong', 'PRIORITY', ({ job }) => job.priority],
+  ['p', 'priority', 'PRIORITY', ({ job }) => job.priority],
+  ['y', 'nice', 'NICE', ({ job }) => 0 - job.priority],
+  ['k', 'comment', 'COMMENT', label('comment')],
+  ['w', 'wckey', 'WCKEY', label('wckey')],
+  ['o', 'command', 'COMMAND', label('command')],
+  ['Z', 'workdir', 'WORK_DIR', ({ job }) => job.chdir ?? NONE],
+  ['', 'numtasks', 'TASKS', label('tasks', '1')],
+  ['', 'tres-alloc', 'TRES_ALLOC', printTres],
+  ['', 'exit_code', 'EXIT_CODE', ({ exitCode, signal }) => exitCode * 256 + signal],
+  ['', 'restartcnt', 'RESTART_COUNT', ({ restarts }) => restarts],
+  ['', 'stdout', 'STDOUT', (row) => outputPathOf(row, 'stdout') ?? NONE],
+  ['', 'stderr', 'STDERR', (row) => outputPathOf(row, 'stderr') ?? NONE],
+  ['', 'cluster', 'CLUSTER', () => CLUSTER_NAME],
+];
+
+function standardFormat(options: Options): string {
+  if (options.has('only-job-state')) return '%.18i %.2t';
+  if (options.has('start')) return '%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R';
+  return `%.18i %.9P %.8j %.8u ${options.has('long') ? '%.8T %.10M %.9l' : '%.2t %.10M'} %.6D %R`;
+}
+
+export const squeue: SlurmCommand = {
+  usage: '[OPTION…]',
+  options: `account|A= array|r clusters|cluster|M= format|o= Format|O= jobs|j? long|l me name|n= nodelist|nodes|w=
+    noheader|h only-job-state partition|p= qos|q= sort|S= start states|t= user|users|u=`,
+  inert: 'all|a hide local noconvert verbose|v',
+  async run({ options, operands }, context) {
+    checkClusters(options);
+    const columns = columnsOf(FIELDS, options, context.environment['SQUEUE_FORMAT'] ?? standardFormat(options));
+    const named = readJobIds([...(options.list('jobs') ?? []), ...operands]);
+    const ids = named.length === 0 ? undefined : named;
+    const words = options.list('states') ?? (options.has('start') ? ['PD'] : ['PD', 'R', 'CG']);
+    const states: readonly State[] = readStates(words);
+    const hasEnded = states.some((state) => !isActive({ state }));
+    const since = Date.now() / 1000 - MIN_JOB_AGE_SECONDS;
+    const filters = { name: options.list('name'), user: usersOf(options), role: options.list('account') };
+    const period = ids !== undefined ? {} : hasEnded ? { since } : { active: true as const };
+    const number = ids?.map((id) => id.number);
+    const request = connect(context);
+    const jobs = await readJobs(request, { number, ...filters, ...period });
+    if (jobs.length === 0 && ids?.length === 1 && (await readJobs(request, { number })).length === 0) {
+      context.err(`slurm_load_jobs error: ${UNKNOWN_JOB}`);
+      return 1;
+    }
+    const rows = rowsWithIds(jobs, ids, options.has('array')).filter(rowFilterOf(options))
+      .filter(({ state, ended }) => states.includes(state) && (ids !== undefined || (ended ?? since) >= since));
+    const keys = options.list('sort') ?? (options.has('start') ? ['S'] : ['P', 't', '-Q']);
+    const hasHeader = !options.has('noheader');
+    if (hasHeader && options.has('long')) context.out(dateLine());
+    context.write(printRows(columns, sortRows(FIELDS, rows, keys), hasHeader));
+    return 0;
+  },
+};

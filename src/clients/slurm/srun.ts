@@ -1,0 +1,130 @@
+/** srun: starts tasks on the nodes of the job that it runs in. Outside of a job it first submits one for them. */
+import { basename } from 'node:path';
+import type { JobRecord } from '../../protocol/job-records.js';
+import type { CommandContext } from '../cli/context.js';
+import { cancellable } from '../cli/interrupts.js';
+import type { MasterClient } from '../cli/master-client.js';
+import { findContainer, runInContainer, type TaskContainer } from '../cli/tasks/exec.js';
+import { attempts, awaitJob, connect } from './cluster.js';
+import type { SlurmCommand } from './command.js';
+import type { Environment } from './environment.js';
+import { refused, SlurmError } from './errors.js';
+import { INERT_JOB_OPTIONS, JOB_OPTIONS } from './job-options.js';
+import { rowsOf } from './job-rows.js';
+import type { Options } from './options.js';
+import { layoutOf, type Part, StepMarks, takeAny } from './step-layout.js';
+import { runStep } from './step.js';
+import { jobOf, submit } from './submit.js';
+
+/** When the user is told that the job waits. */
+const NOTICE_AFTER_MS = 2_000;
+
+/**
+ * The script of a job of srun. It ends with the status that srun writes into a pipe. It fails if srun dies, which closes
+ * the pipe, or has not connected within a minute. It survives SIGTERM, so that the tasks have time to end.
+ */
+const HOLDER = `#!/bin/sh
+cd "$MESOS_SANDBOX" && mkfifo .status || exit
+trap '' TERM
+(trap - TERM; sleep 60; [ -e .connected ] || echo > .status) &
+read -r status < .status
+exit "\${status:-1}"`;
+const CONNECT = `trap '' TERM; cd "$MESOS_SANDBOX"; until [ -p .status ]; do sleep 0.1; done; : > .connected
+exec 3> .status; while sleep 60; do :; done`;
+const REPORT = 'echo "$0" > "$MESOS_SANDBOX/.status"';
+
+/** Waits until the job runs on all its nodes. Throws SlurmError if it has ended. */
+function awaitStart(request: MasterClient, number: number, onWait: (job: JobRecord) => void, signal?: AbortSignal):
+Promise<JobRecord> {
+  return awaitJob(request, number, (job) => {
+    const [row] = rowsOf(job);
+    if (job.ended !== null) throw new SlurmError(`job ${number} has ended: ${row?.launchFailure || row?.state}`);
+    if (job.instances.filter(({ state }) => state === 'RUNNING').length === job.count) return job;
+    onWait(job);
+    return undefined;
+  }, signal);
+}
+
+async function containersOf(request: MasterClient, job: JobRecord, nodes: number[]): Promise<Map<number, TaskContainer>> {
+  const instances = job.instances.filter(({ index }) => nodes.includes(index));
+  return new Map(await Promise.all(instances.map(async ({ index, task_id: task }) =>
+    [index, await findContainer(request, task ?? '')] as const)));
+}
+
+async function runInJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
+  const job = context.environment;
+  const { METE_HOSTS: all, METE_HOST: host = '', METE_INDEX: index, MESOS_SANDBOX: sandbox = '' } = job;
+  const hosts = (all ?? host).split(',');
+  const place = layoutOf(options, hosts, job);
+  const marks = new StepMarks(sandbox);
+  // A task of a step that starts another one shares its resources with it.
+  const isSharing = options.has('overlap') || job['SLURM_STEP_ID'] !== undefined;
+  let parts: Part[] | null = null;
+  const pauses = attempts();
+  while (parts === null) {
+    marks.release();
+    await pauses.next();
+    parts = place(isSharing ? takeAny : marks.take);
+  }
+  try {
+    const remote = parts.map(({ node }) => node).filter((node) => all !== undefined && node !== Number(index));
+    let containers = new Map<number, TaskContainer>();
+    if (remote.length > 0) {
+      const request = connect(context, Infinity);
+      containers = await containersOf(request, await awaitStart(request, Number(job['SLURM_JOB_ID']), () => null), remote);
+    }
+    return await runStep({ options, command, id: marks.nextStep(), hosts, parts, job, containers }, context);
+  } finally {
+    marks.release();
+  }
+}
+
+async function runAsJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
+  const request = connect(context);
+  const submission = { options, defaultName: basename(command[0]!), command: command[0], ...context };
+  const spec = { ...(await jobOf(submission, request)), script: HOLDER, requeue: false };
+  const startMs = Date.now();
+  const { number, warning } = await submit(request, spec);
+  let hasTold = options.has('quiet');
+  const tell = ({ waits_for: cause }: JobRecord): void => {
+    if (hasTold || cause === null || Date.now() - startMs < NOTICE_AFTER_MS) return;
+    hasTold = true;
+    context.err(`srun: job ${number} queued and waiting for resources; ${warning ?? `mete why ${number} says why`}`);
+  };
+  try {
+    const started = await cancellable(({ signal }) => awaitStart(connect(context, Infinity, signal), number, tell, signal));
+    const hosts = rowsOf(started)[0]!.hosts;
+    const containers = await containersOf(request, started, [...hosts.keys()]);
+    const inFirst = (...words: string[]): Promise<number> =>
+      runInContainer(containers.get(0)!, ['sh', '-c', ...words], {}, context);
+    // It ends with the job, whose state is reported below.
+    inFirst(CONNECT).catch(() => undefined);
+    const cpus = String(spec.resources?.['cpus']);
+    const job: Environment = { ...spec.env, SLURM_JOB_ID: `${number}`, SLURM_JOB_NAME: spec.displayName, SLURM_CPUS_ON_NODE: cpus };
+    const parts = layoutOf(options, hosts, job)(takeAny) ?? [];
+    const status = await runStep({ options, command, id: 0, hosts, parts, job, containers }, context);
+    await inFirst(REPORT, String(status)).catch(() => undefined);
+    const { state } = await awaitJob(request, number, (now) => (now.ended === null ? undefined : rowsOf(now)[0]));
+    if (state !== 'COMPLETED' && state !== 'FAILED') context.err(`srun: error: job ${number} has ended: ${state}`);
+    return status || Number(state !== 'COMPLETED');
+  } catch (error) {
+    await request(`/jobs/${number}/stop?active`, {});
+    throw error;
+  }
+}
+
+export const srun: SlurmCommand = {
+  usage: '[OPTION…] COMMAND [ARGUMENT…]',
+  options: `${JOB_OPTIONS} distribution|m= input|i= kill-on-bad-exit|K? label|l mpi= overcommit|O overlap pty relative|r=
+    unbuffered|u`,
+  inert: `${INERT_JOB_OPTIONS} cpu-bind|cpu_bind= exact external-launcher preserve-env|E wait|W= whole`,
+  hasProgram: true,
+  run({ options, operands }, context) {
+    if (operands.length === 0) throw new SlurmError('a command is missing');
+    const [mpi = 'none', input = '0'] = [options.get('mpi'), options.get('input')];
+    if (mpi !== 'none') throw refused('--mpi', mpi, 'there is no PMI server; start MPI programs with mpirun');
+    if (input !== '0' && input !== 'none') throw refused('--input', input, 'only task 0 gets standard input; use <FILE');
+    const { SLURM_JOB_ID: id, MESOS_SANDBOX: sandbox } = context.environment;
+    return (id !== undefined && sandbox !== undefined ? runInJob : runAsJob)(options, operands, context);
+  },
+};

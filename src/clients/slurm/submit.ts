@@ -1,0 +1,140 @@
+/** Translates the options of sbatch and srun into a job, and submits it. */
+import { resolve } from 'node:path';
+import { defined } from '../../base/defined.js';
+import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { ownUser } from '../../base/own-user.js';
+import type { JobSummary } from '../../protocol/job-responses.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
+import type { MasterClient } from '../cli/master-client.js';
+import { allocationOf } from './allocation.js';
+import { checkClusters, readJobs } from './cluster.js';
+import { asText, type Environment, jobEnvironment } from './environment.js';
+import { malformed, refused } from './errors.js';
+import { readNodes } from './nodes.js';
+import type { Options } from './options.js';
+import { readMoment, readSignal, readTimeLimit } from './values.js';
+
+/** The master names it by its number. */
+export type NewJob = Omit<JobSpec, 'name'>;
+type After = NonNullable<JobSpec['after']>;
+
+/** Between SIGTERM and SIGKILL, as Slurm's default. */
+export const KILL_WAIT_SECONDS = 30;
+const DEFAULT_WARNING_SECONDS = '60';
+const DEFAULT_NICE = '100';
+
+/** Options that the job keeps as labels `slurm.NAME`, for squeue and sacct. */
+const LABELLED = ['partition', 'comment', 'qos', 'wckey', 'constraint', 'cpus-per-task', 'nodelist', 'exclude'];
+
+const CONDITIONS = new Map<string, After[string]>([
+  ['afterok', 'succeeded'], ['afternotok', 'failed'], ['afterany', 'ended'], ['after', 'started'],
+]);
+
+export function printDependency(after: After): string {
+  const words = new Map([...CONDITIONS].map(([word, condition]) => [condition, word]));
+  return Object.entries(after).map(([job, condition]) => `${words.get(condition)}:${job}`).join(',');
+}
+
+/** Reads `afterok:1:2,afterany:3,singleton`. A bare number continues the list before it. */
+async function dependenciesOf(text: string, name: string, request: MasterClient): Promise<After> {
+  const after: After = {};
+  let condition: After[string] = 'ended';
+  for (const word of text.split(/[,:]/)) {
+    if (word === 'singleton') {
+      const earlier = await readJobs(request, { name: [name], user: [ownUser()], active: true });
+      for (const { number } of earlier) after[number] ??= 'ended';
+    } else if (CONDITIONS.has(word)) condition = CONDITIONS.get(word)!;
+    else if (/^\d{1,15}(?:_\*)?$/.test(word)) after[parseInt(word, 10)] = condition;
+    else {
+      const supported = `${[...CONDITIONS.keys()].join(', ')} with whole jobs, and singleton, joined by commas`;
+      throw refused('--dependency', text, `supported are ${supported}`);
+    }
+  }
+  if (CONDITIONS.has(text.split(/[,:]/).at(-1)!)) throw refused('--dependency', text, 'a job id is missing');
+  return after;
+}
+
+/** Reads `--array 1-9:2%3`. */
+function arrayOf(text: string): { indices: number[]; fields: Pick<JobSpec, 'indices' | 'parallelism'> } {
+  const [, listed = '', limit = '0'] = /^\[?([^%\]]*)\]?(?:%(\d{1,9}))?$/.exec(text) ?? [];
+  const indices = parseIndices(listed);
+  if (indices === null) throw refused('--array', text, INDICES_HINT);
+  const isLimited = Number(limit) > 0 && Number(limit) < indices.length;
+  return { indices, fields: { indices: listed, ...(isLimited ? { parallelism: Number(limit) } : {}) } };
+}
+
+/** Reads `--signal [B:]SIGNAL[@SECONDS]`. */
+function warningOf(text: string): NonNullable<JobSpec['warning']> {
+  const [, flags = '', signal = '', seconds = DEFAULT_WARNING_SECONDS] =
+    /^(?:([BR]{1,2}):)?(\w+)(?:@(\d{1,5}))?$/i.exec(text) ?? ['', '', text];
+  return { signal: readSignal(signal), before: `${seconds}secs`, target: /b/i.test(flags) ? 'command' : 'steps' };
+}
+
+function priorityOf(nice: string): number {
+  if (!/^-?\d{0,9}$/.test(nice)) throw malformed('--nice', nice, 'write a whole number');
+  return 0 - Number(nice || DEFAULT_NICE);
+}
+
+/** The fields that need no knowledge of the cluster. */
+function plainFieldsOf(options: Options): NewJob {
+  const read = <T>(name: string, reader: (text: string) => T): T | undefined =>
+    (options.has(name) ? reader(options.get(name)!) : undefined);
+  const limit = read('time', readTimeLimit) ?? null;
+  const begin = read('begin', (text) => readMoment('--begin', text, Date.now() / 1000, true));
+  const exclusive = options.get('exclusive');
+  if (exclusive) throw refused('--exclusive', exclusive, 'only whole nodes are supported; omit the value');
+  return defined({
+    chdir: resolve(options.get('chdir') ?? '.'),
+    // Agents replace root as they do for `mete run`.
+    user: ownUser() === 'root' ? undefined : ownUser(),
+    role: options.get('account') || undefined,
+    priority: read('nice', priorityOf),
+    duration: limit === null ? undefined : `${limit}secs`,
+    killTimeout: `${KILL_WAIT_SECONDS}secs`,
+    warning: read('signal', warningOf),
+    notBefore: begin === undefined ? undefined : new Date(begin * 1000).toISOString(),
+    exclusive: exclusive === undefined ? undefined : true,
+    hold: options.has('hold') || undefined,
+    requeue: options.lastOf('requeue', 'no-requeue') === 'no-requeue' ? false : undefined,
+  });
+}
+
+export interface Submission {
+  readonly options: Options;
+  /** The name without `--job-name`. */
+  readonly defaultName: string;
+  /** What `scontrol show job` prints as the command. */
+  readonly command: string | undefined;
+  readonly environment: Environment;
+}
+
+/** The job without its program and output. Throws SlurmError. */
+export async function jobOf(submission: Submission, request: MasterClient): Promise<NewJob> {
+  const { options, defaultName, command, environment } = submission;
+  checkClusters(options);
+  const plain = plainFieldsOf(options);
+  const displayName = options.get('job-name') || defaultName;
+  const array = options.has('array') ? arrayOf(options.get('array')!) : null;
+  const allocation = allocationOf(options, await readNodes(request));
+  const { nodes, tasks = nodes } = allocation;
+  if (array !== null && nodes > 1) throw refused('--array', options.get('array')!, 'its members must fit on one node');
+  const dependency = options.get('dependency') ?? '';
+  const given = Object.fromEntries(LABELLED.map((name) => [name, options.get(name) || undefined]));
+  const labels = asText({ ...given, tasks, command, uid: process.getuid?.(), gid: process.getgid?.() });
+  return {
+    displayName,
+    ...plain,
+    ...allocation.fields,
+    ...array?.fields,
+    ...(nodes === 1 ? {} : { count: nodes, gang: true, maxPerAgent: 1, firstOnly: true }),
+    ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, displayName, request) }),
+    ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
+    labels: Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
+  };
+}
+
+/** The key makes a repeated request harmless. It needs no secrecy, and node:crypto would delay the start. */
+export async function submit(request: MasterClient, job: NewJob): Promise<JobSummary & { number: number }> {
+  const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
+  return (await request(`/jobs?key=${key}`, job)) as JobSummary & { number: number };
+}
