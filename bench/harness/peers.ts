@@ -37,7 +37,8 @@ while os.wait()[0] != child:
     pass
 `;
 
-function isolated(program: readonly string[]): string[] {
+/** The arguments of `unshare` that run a program in the namespaces. */
+export function isolated(program: readonly string[]): string[] {
   const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
   return [...NAMESPACES, ...user, 'python3', '-c', INIT, ...program];
 }

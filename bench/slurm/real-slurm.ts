@@ -12,8 +12,8 @@ const START_TIMEOUT_MS = 120_000;
 const FIRST_NODE_PORT = 6820;
 
 export interface SlurmSetup {
-  /** The fields of each node in slurm.conf, such as `CPUs=4`. The nodes are named n1, n2 and so on. */
-  readonly nodes: readonly string[];
+  /** The fields of each node in slurm.conf, such as `CPUs=4`, by its name. */
+  readonly nodes: Readonly<Record<string, string>>;
   /** With slurmdbd and MariaDB, which sacct needs. */
   readonly accounting?: boolean;
   /** Further lines of slurm.conf. */
@@ -60,8 +60,8 @@ function configuration(directory: string, { nodes, accounting = false, settings 
     ...(accounting ? storage : {}),
     ...settings,
   });
-  const machines = nodes.map((fields, i) =>
-    `NodeName=n${i + 1} NodeHostname=${hostname()} NodeAddr=127.0.0.1 Port=${FIRST_NODE_PORT + i} ${fields}\n`);
+  const machines = Object.entries(nodes).map(([name, fields], i) =>
+    `NodeName=${name} NodeHostname=${hostname()} NodeAddr=127.0.0.1 Port=${FIRST_NODE_PORT + i} ${fields}\n`);
   return `${general}${machines.join('')}PartitionName=main Nodes=ALL Default=YES\n`;
 }
 
@@ -77,11 +77,13 @@ async function until(what: string, isDone: () => boolean): Promise<void> {
   throw new Error(`${what} did not start in time`);
 }
 
-async function startAccounting(debian: string, directory: string, env: NodeJS.ProcessEnv, shared: string): Promise<void> {
+/** `shared`: the settings that the controller has, too. */
+async function startDatabase(debian: string, directory: string, env: NodeJS.ProcessEnv, shared: string): Promise<void> {
   const place = ['--no-defaults', `--basedir=${debian}/usr`, `--datadir=${directory}/database`, '--user=root'];
   outputOf('mariadb-install-db', [...place, '--skip-test-db'], { env });
   const socket = `${directory}/database-socket`;
-  startDaemon('mariadbd', [...place, `--socket=${socket}`, '--bind-address=127.0.0.1', '--skip-grant-tables'], env, directory);
+  const access = [`--socket=${socket}`, '--bind-address=127.0.0.1', '--skip-grant-tables'];
+  startDaemon('mariadbd', [...place, ...access], env, directory);
   await until('MariaDB', () => existsSync(socket));
   const own = linesOf({
     DbdHost: hostname(),
@@ -114,17 +116,18 @@ export async function startSlurm(installed: string, directory: string, setup: Sl
   startDaemon('munged', ['--foreground', '--force', '--num-threads=10', `--key-file=${key}`, ...files], env, directory);
   await until('munged', () => existsSync(join(directory, 'munge-socket')));
   const debian = join(installed, 'debian');
-  if (setup.accounting === true) await startAccounting(debian, directory, env, shared);
+  if (setup.accounting === true) await startDatabase(debian, directory, env, shared);
   // With accounting, the controller crashes unless it runs under its plain name.
   const controller = join(directory, 'slurmctld');
   symlinkSync(outputOf('sh', ['-c', 'command -v slurmctld-wlm'], { env }).trim(), controller);
   startDaemon('slurmctld', ['-D', '-c'], { ...env, PATH: directory }, directory);
   const step = join(debian, 'usr', 'sbin', 'slurmstepd-wlm');
-  for (let node = 1; node <= setup.nodes.length; node++) {
-    mkdirSync(join(directory, `spool-n${node}`));
-    startDaemon('slurmd-wlm', ['-D', '-N', `n${node}`, ...(existsSync(step) ? ['-d', step] : [])], env, directory);
+  const names = Object.keys(setup.nodes);
+  for (const name of names) {
+    mkdirSync(join(directory, `spool-${name}`));
+    startDaemon('slurmd-wlm', ['-D', '-N', name, ...(existsSync(step) ? ['-d', step] : [])], env, directory);
   }
   const states = (): string => outputOf('sinfo', ['--noheader', '--format=%T %D'], { env });
-  await until('Slurm', () => states() === `idle ${setup.nodes.length}\n`);
+  await until('Slurm', () => states() === `idle ${names.length}\n`);
   return env;
 }

@@ -26,7 +26,7 @@ export const slurm: Peer = {
   commands: 100,
   install: installSlurm,
   start: async (directory, workDirectory) => {
-    const env = await startSlurm(directory, workDirectory, { nodes: [`CPUs=${PROCESSORS}`] });
+    const env = await startSlurm(directory, workDirectory, { nodes: { n1: `CPUs=${PROCESSORS}` } });
     return {
       run: (commands) => runArray(commands, workDirectory, env),
       submitOne: () => timeProgram('srun', ['true'], { env, cwd: workDirectory }),

@@ -172,8 +172,8 @@ export async function runCli(args: readonly string[], outer: CommandContext): Pr
     return ExitCode.OK;
   }
   // Slurm's commands have their own syntax of options.
-  const ofSlurm = args[0] === 'slurm' ? await (await import('../slurm/commands.js')).runSlurm(args.slice(1), context) : null;
-  if (ofSlurm !== null) return ofSlurm;
+  const slurm = args[0] === 'slurm' ? await import('../slurm/commands.js') : null;
+  if (slurm?.COMMANDS.has(args[1] ?? '') === true) return slurm.runSlurm(args.slice(1), context);
   const groups = await groupsFor(args);
   const program = buildProgram(groups, context, (given) => (code = given));
   if (args.length === 0) {

@@ -42,7 +42,7 @@ function placementOf(options: Options, all: readonly Node[]): Placement & { suit
     const attributes = suitable.flatMap((node) => choices.flatMap((one) => featuresOf(node).get(one) ?? []));
     const [name = '', other] = new Set(attributes);
     if (other !== undefined || (term !== features && /^[^(].*\|/.test(term))) {
-      throw refused('--constraint', features, 'write a&b, a|b or a&(b|c); alternatives must be values of one attribute');
+      throw refused('--constraint', features, 'write a&b, a|b or a&(b|c), with alternatives of one attribute');
     }
     anyOf[name] = choices.map((one) => (one === name ? 'true' : one)).join(',');
   }
@@ -104,7 +104,8 @@ export function sizeFor(options: Options, nodes: number): { tasks?: number; reso
   const inAll = gpusOf(options, 'gpus')?.count ?? 0;
   const stated = Math.max(amounts['gpus'] ?? 0, gpusOf(options, 'gpus-per-node')?.count ?? 0, Math.ceil(inAll / nodes));
   const perTask = gpusOf(options, 'gpus-per-task')?.count ?? 0;
-  const byGpus = perTask > 0 ? Math.floor((inAll || stated * nodes) / perTask) : (inAll || stated * nodes) * (perGpu ?? 0);
+  const total = inAll || stated * nodes;
+  const byGpus = perTask > 0 ? Math.floor(total / perTask) : total * (perGpu ?? 0);
   const tasks = countOf(options, 'ntasks') ?? (perNode === undefined ? byGpus || undefined : perNode * nodes);
   const tasksHere = Math.ceil((tasks ?? nodes) / nodes);
   const gpus = Math.max(stated, tasksHere * perTask, perGpu === undefined ? 0 : Math.ceil(tasksHere / perGpu));

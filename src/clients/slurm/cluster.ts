@@ -49,7 +49,7 @@ export function connect(context: CommandContext, retryMs = RETRY_MS, signal?: Ab
 /** `--clusters` may only name this one. Throws SlurmError. */
 export function checkClusters(options: Options): void {
   const other = options.list('clusters')?.find((name) => name !== 'all' && name !== CLUSTER_NAME);
-  if (other !== undefined) throw refused('--clusters', other, `the cluster is ${CLUSTER_NAME}; METE_CONTEXT selects others`);
+  if (other !== undefined) throw refused('--clusters', other, `use ${CLUSTER_NAME}, or set METE_CONTEXT`);
 }
 
 /** The filters of `GET /history/jobs`. */

@@ -38,10 +38,9 @@ async function helpOf(name: string, { usage, options, inert }: SlurmCommand, col
   return `Usage: ${name} ${usage}\n${about}\n\nOptions:\n${listed(options)}\n\nWithout effect:\n${listed(inert)}`;
 }
 
-/** Returns the exit status; null unless the first argument names one of Slurm's commands. */
-export async function runSlurm([name = '', ...args]: readonly string[], context: CommandContext): Promise<number | null> {
-  const command = await COMMANDS.get(name)?.[1]();
-  if (command === undefined) return null;
+/** Returns the exit status. REQUIRES: `COMMANDS` has the name. */
+export async function runSlurm([name = '', ...args]: readonly string[], context: CommandContext): Promise<number> {
+  const command = await COMMANDS.get(name)![1]();
   try {
     const table = optionTable(`help|h usage version|V ${command.options} ${command.inert}`);
     const line = parseOptions(table, args, command.hasProgram);
@@ -52,8 +51,7 @@ export async function runSlurm([name = '', ...args]: readonly string[], context:
   } catch (error) {
     if (error instanceof CancelledError) return ExitCode.CANCELLED;
     if (!(error instanceof SlurmError) && !(error instanceof MeteError)) throw error;
-    const { message } = error;
-    context.err(`${name}: error: ${printableCell(error instanceof MeteError ? message.replace(/^\w+: /, '') : message)}`);
+    context.err(`${name}: error: ${printableCell(error.message.replace(/^[A-Z_]+: /, ''))}`);
     return error instanceof SlurmError && error.isUsage && command.hasProgram ? USAGE_STATUS : ExitCode.FAILED;
   }
 }
@@ -76,7 +74,7 @@ async function link(directory: string, { self, environment, out, err }: CommandC
 }
 
 export function addSlurmCommands(program: Command, context: CommandContext): void {
-  const slurm = program.command('slurm').description("Slurm's commands, for Nextflow, Snakemake, Dask and batch scripts");
+  const slurm = program.command('slurm').description("Slurm's commands, for workflow tools and batch scripts");
   slurm
     .command('link')
     .description('install the commands under their own names')

@@ -17,7 +17,7 @@ const ALWAYS = /^(?:HOME|USER|LOGNAME|SHELL|PATH|XDG_CONFIG_HOME|METE_\w+|SLURM_
 
 /** Reads `--export [ALL|NONE,]NAME[=VALUE],…`; a value in quotes may have commas. */
 export function exportedBy(text = 'ALL', environment: Environment = {}): Record<string, string> {
-  const items = text.match(/(?:"[^"]*"|'[^']*'|[^,])+/g) ?? [];
+  const items: string[] = text.match(/(?:"[^"]*"|'[^']*'|[^,])+/g) ?? [];
   const isAll = items.some((item) => item.toUpperCase() === 'ALL');
   const kept = Object.entries(callerEnvironment(environment))
     .filter(([name]) => isAll || ALWAYS.test(name) || items.includes(name));

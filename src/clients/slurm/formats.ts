@@ -36,7 +36,8 @@ export function columnsOf<Row>(fields: readonly Field<Row>[], options: Options, 
   const parts = (options.get('format') ?? standard).matchAll(/%(?!%)(\.?)(#|\d{0,4})(.?)|%%|[^%]+/gs);
   return [...parts].map(([text, dot, width, letter]) => {
     if (letter === undefined) return { field: null, width: 0, isRight: false, suffix: text === '%%' ? '%' : text };
-    return { field: fieldOf(fields, 0, letter), width: width === '#' ? -1 : Number(width), isRight: dot === '.', suffix: '' };
+    const field = fieldOf(fields, 0, letter);
+    return { field, width: width === '#' ? -1 : Number(width), isRight: dot === '.', suffix: '' };
   });
 }
 

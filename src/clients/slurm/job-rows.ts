@@ -162,7 +162,7 @@ export function rowsWithIds(jobs: readonly JobRecord[], ids: readonly JobId[] | 
   const members = new Set(ids?.flatMap(({ number, indices }) => [...(indices ?? [])].map((one) => `${number}_${one}`)));
   return jobs.flatMap((job) => {
     if (ids === undefined || whole.has(job.number)) return rowsOf(job, isEach);
-    const isSelected: MemberFilter = (index, number) => whole.has(number ?? -1) || members.has(`${job.number}_${index}`);
+    const isSelected: MemberFilter = (index, own) => whole.has(own ?? -1) || members.has(`${job.number}_${index}`);
     return isArray(job) ? rowsOf(job, isEach, isSelected) : [];
   });
 }

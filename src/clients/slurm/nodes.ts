@@ -63,7 +63,9 @@ export function allPartitions(nodes: readonly Node[]): string[] {
   return [...new Set([DEFAULT_PARTITION, ...nodes.flatMap(partitionsOf)])];
 }
 
-/** Each feature with the name of its attribute: `avx512:true` gives the feature `avx512`, and `cpu:epyc` gives `epyc`. */
+/**
+ * Each feature with the name of its attribute: `avx512:true` gives the feature `avx512`, and `cpu:epyc` gives `epyc`.
+ */
 export function featuresOf({ attributes }: Node): Map<string, string> {
   const others = Object.entries(attributes).filter(([name]) => name !== 'partition');
   return new Map(others.map(([name, value]) => [value === 'true' ? name : String(value), name]));

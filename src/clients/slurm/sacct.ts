@@ -82,7 +82,7 @@ const LONG = 'JobID,JobIDRaw,JobName,Partition,NTasks,AllocCPUS,Elapsed,State,Ex
 function fieldOf(text: string): Field {
   const [, name = '', width] = /^(\w+)(?:%(-?\d{1,4}))?$/.exec(text.trim().toLowerCase()) ?? [];
   const found = FIELDS.find(([title]) => name !== '' && title.toLowerCase().startsWith(name));
-  if (found === undefined) throw refused('field', text, 'it is unknown or not supported; --helpformat lists the fields');
+  if (found === undefined) throw refused('field', text, 'it is unknown or not supported; see --helpformat');
   const [title, standard, ...values] = found;
   return [title, Number(width ?? 0) || standard, ...values];
 }
@@ -116,7 +116,7 @@ function periodOf(options: Options, now: number): { since: number; until: number
 function wasIn(row: JobRow, state: State, since: number, until: number): boolean {
   const { job, started, ended } = row;
   if (state === 'PENDING') return job.created <= until && (started ?? Infinity) >= since;
-  if (state === 'RUNNING') return row.hosts.length > 0 && (started ?? Infinity) <= until && (ended ?? Infinity) >= since;
+  if (state === 'RUNNING') return row.hosts.length > 0 && (started ?? 0) <= until && (ended ?? Infinity) >= since;
   return row.state === state && ended !== null && ended >= since && ended <= until;
 }
 
@@ -152,7 +152,8 @@ export const sacct: SlurmCommand = {
       fields.map(([, , ofJob]) => ofJob(row)),
       ...(hasScripts && row.hosts.length > 0 ? [fields.map(([, , ofJob, ofScript = ofJob]) => ofScript(row))] : []),
     ]);
-    context.write(printTable(fields, cells.map((values) => values.map((one) => printableCell(String(one ?? '')))), options));
+    const texts = cells.map((values) => values.map((value) => printableCell(String(value ?? ''))));
+    context.write(printTable(fields, texts, options));
     return 0;
   },
 };

@@ -41,7 +41,7 @@ export const scancel: SlurmCommand = {
     const ids = operands.length === 0 ? undefined : readJobIds(operands);
     if (ids === undefined && options.lastOf(...FILTERS) === undefined) throw new SlurmError('name a job or a filter');
     const ofStep = ids?.find(({ step }) => step !== null);
-    if (ofStep !== undefined) throw refused('job id', ofStep.text, 'steps are not recorded; send a signal to their srun');
+    if (ofStep !== undefined) throw refused('job id', ofStep.text, 'to end a step, send a signal to its srun');
     const signal = readSignal(options.get('signal') ?? 'KILL');
     const states = readStates(options.list('state') ?? ['ALL']);
     const request = connect(context);

@@ -32,6 +32,7 @@ function linesOfJob(row: JobRow): string[] {
   const { job, hosts, index } = row;
   const label = (name: string, absent = NONE): string => labelOf(row, name) ?? absent;
   const ifAny = (name: string, value: string | undefined): string[] => (value ? [`${name}=${value}`] : []);
+  const perTask = label('cpus-per-task', '1');
   const member = index === null ? '' : ` ArrayJobId=${job.number} ArrayTaskId=${index}`;
   const throttle = job.parallelism === null ? '' : ` ArrayTaskThrottle=${job.parallelism}`;
   const dependency = (row.state === 'PENDING' && printDependency(job.after)) || NONE;
@@ -48,7 +49,7 @@ function linesOfJob(row: JobRow): string[] {
     `ReqNodeList=${label('nodelist')} ExcNodeList=${label('exclude')}`,
     `NodeList=${compressHosts(hosts)}`,
     ...ifAny('BatchHost', hosts[0]),
-    `NumNodes=${row.nodes} NumCPUs=${row.cpus} NumTasks=${label('tasks', '1')} CPUs/Task=${label('cpus-per-task', '1')}`,
+    `NumNodes=${row.nodes} NumCPUs=${row.cpus} NumTasks=${label('tasks', '1')} CPUs/Task=${perTask}`,
     `TRES=${printTres(row)}`,
     `MinMemoryNode=${printSize(job.resources['mem'] ?? 0)}`,
     `Features=${label('constraint')}`,
@@ -111,13 +112,13 @@ async function show(words: readonly string[], isOneLine: boolean, context: Comma
   const entity = given.toLowerCase();
   if (/^conf/.test(entity)) return Object.entries(SETTINGS).map(([key, value]) => `${key.padEnd(23)} = ${value}`);
   if (entity.startsWith('host')) {
-    const hosts = expandHosts(name ?? context.environment['SLURM_JOB_NODELIST'] ?? '');
+    const hosts = expandHosts(name ?? context.environment['SLURM_NODELIST'] ?? '');
     if (hosts.length === 0) throw new SlurmError('the list of hosts is empty');
     if (/^hostnames?$/.test(entity)) return hosts;
     if (entity === 'hostlist') return [compressHosts(hosts)];
   }
-  const records = await recordsOf(entity, name, context);
-  return records.map((lines) => (isOneLine ? lines.map(printableCell).join(' ') : `${lines.map(printableCell).join('\n   ')}\n`));
+  const records = (await recordsOf(entity, name, context)).map((lines) => lines.map(printableCell));
+  return records.map((lines) => (isOneLine ? lines.join(' ') : `${lines.join('\n   ')}\n`));
 }
 
 async function change(action: string, words: readonly string[], context: CommandContext): Promise<void> {

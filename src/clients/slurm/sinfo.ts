@@ -5,7 +5,9 @@ import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';
 import { columnsOf, dateLine, type Field, printRows, sortRows } from './formats.js';
 import { compressHosts, expandHosts } from './hostlist.js';
-import { allPartitions, DEFAULT_PARTITION, featuresOf, type Node, partitionsOf, printGres, readNodes } from './nodes.js';
+import {
+  allPartitions, DEFAULT_PARTITION, featuresOf, type Node, partitionsOf, printGres, readNodes,
+} from './nodes.js';
 import type { Options } from './options.js';
 
 interface Row {
@@ -121,8 +123,8 @@ export const sinfo: SlurmCommand = {
       return nodes.map((node) => ({ partition, nodes: [node] }));
     });
     const shared = columns.flatMap(({ field }) => (field === null || SUMS.includes(field) ? [] : [field]));
-    const groups = groupBy(members, (row) => (options.has('Node') ? row : shared.map((field) => field[3](row)).join('\n')));
-    const rows = [...groups.values()].map((group) =>
+    const keyOf = (row: Row): unknown => (options.has('Node') ? row : shared.map((field) => field[3](row)).join('\n'));
+    const rows = [...groupBy(members, keyOf).values()].map((group) =>
       ({ partition: group[0]!.partition, nodes: [...new Set(group.flatMap(({ nodes }) => nodes))] }));
     const hasHeader = !options.has('noheader');
     if (hasHeader && options.has('long')) context.out(dateLine());

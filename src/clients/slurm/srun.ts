@@ -4,24 +4,23 @@ import type { JobRecord } from '../../protocol/job-records.js';
 import type { CommandContext } from '../cli/context.js';
 import { cancellable } from '../cli/interrupts.js';
 import type { MasterClient } from '../cli/master-client.js';
-import { findContainer, runInContainer, type TaskContainer } from '../cli/tasks/exec.js';
+import { findContainer, runInContainer } from '../cli/tasks/exec.js';
 import { attempts, awaitJob, connect } from './cluster.js';
 import type { SlurmCommand } from './command.js';
-import type { Environment } from './environment.js';
 import { refused, SlurmError } from './errors.js';
 import { INERT_JOB_OPTIONS, JOB_OPTIONS } from './job-options.js';
 import { rowsOf } from './job-rows.js';
 import type { Options } from './options.js';
 import { layoutOf, type Part, StepMarks, takeAny } from './step-layout.js';
-import { runStep } from './step.js';
+import { runStep, type Step } from './step.js';
 import { jobOf, submit } from './submit.js';
 
 /** When the user is told that the job waits. */
 const NOTICE_AFTER_MS = 2_000;
 
 /**
- * The script of a job of srun. It ends with the status that srun writes into a pipe. It fails if srun dies, which closes
- * the pipe, or has not connected within a minute. It survives SIGTERM, so that the tasks have time to end.
+ * The script of a job of srun. It ends with the status that srun writes into a pipe. It fails if srun dies, which
+ * closes the pipe, or has not connected within a minute. It survives SIGTERM, so that the tasks have time to end.
  */
 const HOLDER = `#!/bin/sh
 cd "$MESOS_SANDBOX" && mkfifo .status || exit
@@ -45,7 +44,7 @@ Promise<JobRecord> {
   }, signal);
 }
 
-async function containersOf(request: MasterClient, job: JobRecord, nodes: number[]): Promise<Map<number, TaskContainer>> {
+async function containersOf(request: MasterClient, job: JobRecord, nodes: number[]): Promise<Step['containers']> {
   const instances = job.instances.filter(({ index }) => nodes.includes(index));
   return new Map(await Promise.all(instances.map(async ({ index, task_id: task }) =>
     [index, await findContainer(request, task ?? '')] as const)));
@@ -68,10 +67,11 @@ async function runInJob(options: Options, command: readonly string[], context: C
   }
   try {
     const remote = parts.map(({ node }) => node).filter((node) => all !== undefined && node !== Number(index));
-    let containers = new Map<number, TaskContainer>();
+    let containers: Step['containers'] = new Map();
     if (remote.length > 0) {
       const request = connect(context, Infinity);
-      containers = await containersOf(request, await awaitStart(request, Number(job['SLURM_JOB_ID']), () => null), remote);
+      const started = await awaitStart(request, Number(job['SLURM_JOB_ID']), () => null);
+      containers = await containersOf(request, started, remote);
     }
     return await runStep({ options, command, id: marks.nextStep(), hosts, parts, job, containers }, context);
   } finally {
@@ -92,7 +92,8 @@ async function runAsJob(options: Options, command: readonly string[], context: C
     context.err(`srun: job ${number} queued and waiting for resources; ${warning ?? `mete why ${number} says why`}`);
   };
   try {
-    const started = await cancellable(({ signal }) => awaitStart(connect(context, Infinity, signal), number, tell, signal));
+    const started = await cancellable(({ signal }) =>
+      awaitStart(connect(context, Infinity, signal), number, tell, signal));
     const hosts = rowsOf(started)[0]!.hosts;
     const containers = await containersOf(request, started, [...hosts.keys()]);
     const inFirst = (...words: string[]): Promise<number> =>
@@ -100,7 +101,7 @@ async function runAsJob(options: Options, command: readonly string[], context: C
     // It ends with the job, whose state is reported below.
     inFirst(CONNECT).catch(() => undefined);
     const cpus = String(spec.resources?.['cpus']);
-    const job: Environment = { ...spec.env, SLURM_JOB_ID: `${number}`, SLURM_JOB_NAME: spec.displayName, SLURM_CPUS_ON_NODE: cpus };
+    const job = { ...spec.env, SLURM_JOB_ID: `${number}`, SLURM_JOB_NAME: spec.displayName, SLURM_CPUS_ON_NODE: cpus };
     const parts = layoutOf(options, hosts, job)(takeAny) ?? [];
     const status = await runStep({ options, command, id: 0, hosts, parts, job, containers }, context);
     await inFirst(REPORT, String(status)).catch(() => undefined);
@@ -115,15 +116,15 @@ async function runAsJob(options: Options, command: readonly string[], context: C
 
 export const srun: SlurmCommand = {
   usage: '[OPTION…] COMMAND [ARGUMENT…]',
-  options: `${JOB_OPTIONS} distribution|m= input|i= kill-on-bad-exit|K? label|l mpi= overcommit|O overlap pty relative|r=
-    unbuffered|u`,
+  options: `${JOB_OPTIONS} distribution|m= input|i= kill-on-bad-exit|K? label|l mpi= overcommit|O overlap pty
+    relative|r= unbuffered|u`,
   inert: `${INERT_JOB_OPTIONS} cpu-bind|cpu_bind= exact external-launcher preserve-env|E wait|W= whole`,
   hasProgram: true,
   run({ options, operands }, context) {
     if (operands.length === 0) throw new SlurmError('a command is missing');
     const [mpi = 'none', input = '0'] = [options.get('mpi'), options.get('input')];
     if (mpi !== 'none') throw refused('--mpi', mpi, 'there is no PMI server; start MPI programs with mpirun');
-    if (input !== '0' && input !== 'none') throw refused('--input', input, 'only task 0 gets standard input; use <FILE');
+    if (input !== '0' && input !== 'none') throw refused('--input', input, 'use <FILE; it goes to task 0');
     const { SLURM_JOB_ID: id, MESOS_SANDBOX: sandbox } = context.environment;
     return (id !== undefined && sandbox !== undefined ? runInJob : runAsJob)(options, operands, context);
   },

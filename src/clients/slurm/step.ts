@@ -1,5 +1,5 @@
 /** Runs the tasks of a step: on this node as children, on others as `mete exec` does. All output goes through srun. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { STEP_VARIABLE } from '../../protocol/messages/task-signals.js';
 import type { CommandContext } from '../cli/context.js';
+import { callerEnvironment } from '../cli/jobs/caller-environment.js';
 import { runInContainer, type TaskContainer } from '../cli/tasks/exec.js';
 import { asText, type Environment, exportedBy } from './environment.js';
 import { refused } from './errors.js';
@@ -124,7 +125,9 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   const { options, command, hosts, containers } = step;
   const tasks = tasksOf(step);
   const exported = exportedBy(options.get('export'), context.environment);
-  const own = Object.entries(context.environment).filter(([name]) => !(name in exportedBy('ALL', { [name]: '' })));
+  // Variables of this machine, such as its GPUs, reach only its own tasks.
+  const portable = callerEnvironment(context.environment);
+  const own = Object.entries(context.environment).filter(([name]) => !Object.hasOwn(portable, name));
   const children: ChildProcess[] = [];
   const files = new Map<string, number>();
   const signalAll = (signal: NodeJS.Signals): void => {
@@ -133,7 +136,8 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     // A task that has ended needs no signal.
     for (const container of containers.values()) runInContainer(container, words, {}, context).catch(() => undefined);
   };
-  const outputs = tasks.map((task) => [options.get('output'), options.get('error') ?? options.get('output')].map((file, i) => {
+  const patterns = [options.get('output'), options.get('error') ?? options.get('output')];
+  const outputs = tasks.map((task) => patterns.map((file, i) => {
     const write = file === undefined ? [context.write, context.writeErr][i]! : outputOf(step, task, file, files);
     const label = options.has('label') ? `${String(task.rank).padStart(String(tasks.length - 1).length)}: ` : '';
     const isDirect = label === '' && (tasks.length === 1 || options.has('unbuffered') || options.has('pty'));
@@ -148,8 +152,8 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     const hasInput = task.rank === 0 && options.get('input') !== 'none';
     let status: number;
     if (container === undefined) {
-      const stdio = [hasInput ? 'inherit' : 'ignore', 'pipe', 'pipe'] as const;
-      const child = spawn(words[0]!, words.slice(1), { env: { ...Object.fromEntries(own), ...env }, stdio: [...stdio] });
+      const stdio: StdioOptions = [hasInput ? 'inherit' : 'ignore', 'pipe', 'pipe'];
+      const child = spawn(words[0]!, words.slice(1), { env: { ...Object.fromEntries(own), ...env }, stdio });
       children.push(child);
       child.stdout?.on('data', out);
       child.stderr?.on('data', err);

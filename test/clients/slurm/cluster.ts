@@ -1,0 +1,26 @@
+/** A cluster of mete with the nodes of cases.ts, and Slurm's commands in a directory. */
+import { join } from 'node:path';
+import { type Cluster, FAST, PORTABLE, startCluster } from '../../e2e/cluster.js';
+import { type Ground, waitFor } from '../../e2e/ground.js';
+import { HOSTS, NODE } from './cases.js';
+
+export interface SlurmCluster extends Cluster {
+  /** With the commands first in PATH. */
+  readonly env: Readonly<Record<string, string>>;
+}
+
+export async function startForSlurm(ground: Ground, flags: readonly string[] = []): Promise<SlurmCluster> {
+  const { directory } = ground;
+  const cluster = await startCluster(ground, FAST.missing === false ? FAST : PORTABLE, {
+    agents: 0,
+    resources: `cpus:${NODE.cpus};mem:${NODE.mem};disk:0;ports:[31000-31099]`,
+    masterFlags: ['--work-dir', join(directory, 'master'), ...flags],
+  });
+  await Promise.all(HOSTS.map((host, i) =>
+    cluster.addAgent(['--ip', host, '--hostname', host, ...(i === 0 ? ['--attributes', 'fast:true'] : [])])));
+  await waitFor('agents to register', async () => (await cluster.state()).activated_slaves === HOSTS.length);
+  const bin = join(directory, 'bin');
+  await ground.succeed(['slurm', 'link', bin]);
+  const PATH = `${bin}:${process.env['PATH']}`;
+  return { ...cluster, env: { PATH, METE_MASTER: cluster.master, HOME: directory, TMPDIR: directory } };
+}

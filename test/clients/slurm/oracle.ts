@@ -1,0 +1,24 @@
+/**
+ * A program that runs the cases against Debian's Slurm, and prints the table with its answers. Its arguments: where
+ * Slurm is unpacked, and a work directory. It needs the namespaces of bench/harness/peers.ts.
+ */
+import { startSlurm } from '../../../bench/slurm/real-slurm.js';
+import { FIRST_NUMBER, HOSTS, NODE, readCases, runCase } from './cases.js';
+
+const [installed = '', directory = ''] = process.argv.slice(2);
+const size = `CPUs=${NODE.cpus} RealMemory=${NODE.mem}`;
+const env = await startSlurm(installed, directory, {
+  accounting: true,
+  nodes: { [HOSTS[0]]: `${size} Features=fast`, [HOSTS[1]]: size },
+  settings: {
+    FirstJobId: String(FIRST_NUMBER),
+    SelectTypeParameters: 'CR_CPU_Memory',
+    DefMemPerCPU: String(NODE.mem / NODE.cpus),
+    SchedulerParameters: 'batch_sched_delay=0,sched_interval=1',
+    ProctrackType: 'proctrack/linuxproc',
+  },
+});
+const { header, cases } = readCases();
+const parts = [header];
+for (const given of cases) parts.push(`## ${given.title}\n${(await runCase(given, directory, env)).text}`);
+process.stdout.write(`${parts.join('\n\n')}\n`, () => process.exit(0));
