@@ -1,11 +1,16 @@
 /**
  * A program that runs the cases against Debian's Slurm, and prints the table with its answers. Its arguments: where
- * Slurm is unpacked, and a work directory. It needs the namespaces of bench/harness/peers.ts.
+ * Slurm is unpacked, and a work directory. It needs the namespaces of bench/harness/peers.ts. Without a work directory
+ * it only unpacks Slurm, which needs the network.
  */
-import { startSlurm } from '../../../bench/slurm/real-slurm.js';
+import { installSlurm, startSlurm } from '../../../bench/slurm/real-slurm.js';
 import { FIRST_NUMBER, HOSTS, NODE, readCases, runCase } from './cases.js';
 
 const [installed = '', directory = ''] = process.argv.slice(2);
+if (directory === '') {
+  installSlurm(installed, true);
+  process.exit(0);
+}
 const size = `CPUs=${NODE.cpus} RealMemory=${NODE.mem}`;
 const env = await startSlurm(installed, directory, {
   accounting: true,

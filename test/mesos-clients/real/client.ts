@@ -23,6 +23,8 @@ export interface Context {
   /** Where the client is installed. */
   readonly directory: string;
   readonly ground: Ground;
+  /** Whether recorded results are to be replaced. */
+  readonly write: boolean;
   /** Runs a check; reports a failure and continues. */
   readonly check: (check: Check, run: () => Promise<void>) => Promise<void>;
 }

@@ -1,12 +1,13 @@
 /**
- * `npm run test:clients [-- --only TEXT] [-- --write]`: installs third-party Mesos clients from their registries, and
- * runs them unmodified against real masters and agents. --write writes the results into docs/mesos/compatibility.md;
- * without it the page must have the same results.
+ * `npm run test:clients [-- --of mesos|slurm] [--only TEXT] [--write]`: installs third-party clients of Mesos and Slurm
+ * from their registries, and runs them unmodified against real masters and agents. --write writes the results of
+ * Mesos' clients into docs/mesos/compatibility.md; without it the page must have the same results.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { SLURM_CLIENTS } from '../../clients/slurm/real/clients.js';
 import { openGround } from '../../e2e/ground.js';
 import { AVMESOS } from './avmesos.js';
 import { type Check, type Client, MissingTool, Unavailable } from './client.js';
@@ -24,7 +25,8 @@ const CLIENTS: readonly Client[] = [
   PYMESOS, MESOS_GO, AVMESOS, JAVA_DRIVERS, SPARK, SINGULARITY, TFMESOS2, FLINK, NAGIOS,
 ];
 
-const { values } = parseArgs({ options: { only: { type: 'string' }, write: { type: 'boolean' } } });
+const TEXT = { type: 'string' } as const;
+const { values } = parseArgs({ options: { of: TEXT, only: TEXT, write: { type: 'boolean' } } });
 const only = values.only?.toLowerCase() ?? '';
 const isCi = (process.env['CI'] ?? '') !== '';
 
@@ -58,7 +60,7 @@ async function play(client: Client, directory: string): Promise<void> {
   };
   try {
     mkdirSync(directory);
-    await client.run({ directory, ground, check });
+    await client.run({ directory, ground, check, write: values.write === true });
   } catch (error) {
     const text = `${name} ${version}`;
     if (error instanceof Unavailable && !(isCi && error instanceof MissingTool)) {
@@ -79,15 +81,23 @@ async function play(client: Client, directory: string): Promise<void> {
 }
 
 const root = mkdtempSync(join(tmpdir(), 'mete-clients-'));
-const chosen = CLIENTS.filter(({ name }) => name.toLowerCase().includes(only));
+
+async function playAll(of: string, clients: readonly Client[]): Promise<number> {
+  const chosen = clients.filter(({ name }) => (values.of ?? of) === of && name.toLowerCase().includes(only));
+  await Promise.all(chosen.map((client) => play(client, join(root, client.name.replaceAll(' ', '-')))));
+  return chosen.length;
+}
+
+let isWhole: boolean;
 try {
-  await Promise.all(chosen.map((client) => play(client, join(root, client.name))));
+  isWhole = (await playAll('mesos', CLIENTS)) === CLIENTS.length && failed === 0 && skipped.length === 0;
+  await playAll('slurm', SLURM_CLIENTS);
 } finally {
   rmSync(root, { recursive: true, force: true });
 }
-const isWhole = failed === 0 && skipped.length === 0 && chosen.length === CLIENTS.length;
-if (isWhole && values.write === true) writePage(passed);
-else if (isWhole && !checkPage(passed)) {
+const ofMesos = passed.filter(({ client }) => CLIENTS.includes(client));
+if (isWhole && values.write === true) writePage(ofMesos);
+else if (isWhole && !checkPage(ofMesos)) {
   failed++;
   report('FAILED', 'docs/mesos/compatibility.md', 'it differs from this run: npm run test:clients -- --write');
 }

@@ -1,0 +1,164 @@
+/** Real clients of Slurm against mete's commands, and Slurm itself against the recorded answers. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isolated } from '../../../../bench/harness/peers.js';
+import { waitFor } from '../../../e2e/ground.js';
+import { type Client, type Context, lastLines, MissingTool, runTool } from '../../../mesos-clients/real/client.js';
+import { CASES_FILE } from '../cases.js';
+import { installNextflow, installPython, VERSIONS, Workplace } from './workplace.js';
+
+const ORACLE = fileURLToPath(new URL('../oracle.ts', import.meta.url));
+const ORACLE_LIMIT_MS = 900_000;
+const ENDS = 'jobs succeed, fail, time out and are cancelled, while the master is killed';
+const EXAMPLE = 'runs as in the docs';
+const ALL_ENDS = 'COMPLETED FAILED TIMEOUT CANCELLED';
+
+type Checks = Readonly<Record<string, (place: Workplace) => Promise<void>>>;
+
+function client(
+  name: string,
+  version: string,
+  checks: Checks,
+  install: (context: Context) => Promise<string> = installPython,
+  masterFlags: readonly string[] = [],
+): Client {
+  return {
+    name,
+    version,
+    registry: 'PyPI',
+    async run(context) {
+      const place = await Workplace.open(context, await install(context), masterFlags);
+      for (const [what, check] of Object.entries(checks)) await context.check({ program: name, what }, () => check(place));
+    },
+  };
+}
+
+/** `seen`: what ends.py prints. */
+function endsInPython(name: string, states: string, seen: object): Checks {
+  return {
+    async [ENDS](place) {
+      const found = await place.runEnds(`python ends.py ${name}`, false);
+      assert.equal(found.ended.code, 0, lastLines(found.ended));
+      assert.deepEqual([found.states, JSON.parse(found.ended.stdout)], [states, seen]);
+    },
+  };
+}
+
+function pythonExample(file: string, printed: string): Checks {
+  return { [EXAMPLE]: async (place) => assert.equal(await place.runExample(file, `python ${file}`), printed) };
+}
+
+function smallProgram(name: string, printed: string): Checks {
+  return { 'runs jobs': async (place) => assert.equal(await place.succeed(`python others.py ${name}`), printed) };
+}
+
+const SNAKEMAKE_FLAGS = '--executor slurm --jobs 50 --slurm-init-seconds-before-status-checks 2';
+
+const SNAKEMAKE = client('Snakemake', VERSIONS.snakemake, {
+  async [EXAMPLE](place) {
+    assert.equal(await place.runExample('Snakefile', `snakemake ${SNAKEMAKE_FLAGS} >&2; cat 1.txt 2.txt`), '1\n4');
+  },
+  async [ENDS](place) {
+    const { ended, states } = await place.runEnds(`snakemake -s ends.smk --keep-going ${SNAKEMAKE_FLAGS}`, true);
+    const reported = [...ended.stderr.matchAll(/SLURM status is: '(\w+)'/g)].map(([, state]) => state);
+    assert.deepEqual([ended.code, states], [1, ALL_ENDS], lastLines(ended));
+    assert.deepEqual([...new Set(reported)].sort(), ['CANCELLED', 'FAILED', 'TIMEOUT']);
+    assert.equal(await place.succeed('ls *.done'), 'succeed.done');
+  },
+});
+
+const NEXTFLOW = client('Nextflow', '24.10.0', {
+  async [EXAMPLE](place) {
+    const line = "nextflow -q run main.nf -process.executor slurm | grep . | sort | xargs";
+    assert.equal(await place.runExample('main.nf', line), '1 4 9');
+  },
+  async [ENDS](place) {
+    const line = 'nextflow run ends.nf -process.executor slurm -with-trace trace.txt';
+    const { ended, states } = await place.runEnds(line, true);
+    // Its script exits at the signal that it has asked for before the time limit.
+    assert.deepEqual([ended.code, states], [0, 'COMPLETED FAILED FAILED CANCELLED'], lastLines(ended));
+    const trace = (await place.succeed('tail -n +2 trace.txt | cut -f 4-6 | sort')).replaceAll('\t', ' ').split('\n');
+    assert.deepEqual(trace, [
+      'job (cancel) FAILED 143', 'job (fail) FAILED 3', 'job (succeed) COMPLETED 0', 'job (timeout) FAILED 140',
+    ]);
+  },
+}, installNextflow);
+
+// At the signal before its time limit, a job without a checkpoint fails.
+const SUBMITIT = client('submitit', VERSIONS.submitit, {
+  ...pythonExample('with_submitit.py', '[1, 4, 9]'),
+  ...endsInPython('submitit', 'COMPLETED FAILED FAILED CANCELLED', {
+    succeed: 'COMPLETED', fail: 'FAILED', timeout: 'FAILED', cancel: 'CANCELLED',
+  }),
+});
+
+const PREEMPTED = client('submitit at preemption', VERSIONS.submitit, {
+  async 'saves its state and goes on'(place) {
+    const result = place.succeed('python others.py preemption');
+    result.catch(() => undefined);
+    await waitFor('the job to count', () => existsSync(join(place.cwd, 'counting')));
+    await place.succeed('sbatch --wait --nice=-10 -c 4 -w 127.0.0.1 --wrap true');
+    assert.equal(await result, 'resumed 1');
+  },
+}, installPython, ['--preemption', '--preemption-wait', '1secs']);
+
+const DASK = client('dask-jobqueue', VERSIONS['dask-jobqueue'], {
+  ...pythonExample('with_dask.py', '[1, 4, 9]'),
+  ...endsInPython('dask', ALL_ENDS, { succeed: 1024, workers: 0 }),
+});
+
+const PARSL = client('Parsl', VERSIONS.parsl, {
+  ...pythonExample('with_parsl.py', '[1, 4, 9]'),
+  ...endsInPython('parsl', ALL_ENDS, { succeed: 'COMPLETED', fail: 'FAILED', timeout: 'TIMEOUT', cancel: 'CANCELLED' }),
+});
+
+/** Debian's packages, for the system's Python. */
+async function needParallel(): Promise<string> {
+  const found = await runTool('sh', ['-c', 'mpirun -V && /usr/bin/python3 -c "import mpi4py, torch"'], { limitMs: 120_000 });
+  if (found.code !== 0) throw new MissingTool('install openmpi-bin, python3-mpi4py and python3-torch');
+  return '/usr/bin';
+}
+
+const RANKS = '127.0.0.1 6\n127.0.0.1 6\n127.0.0.2 6\n127.0.0.2 6';
+
+const PARALLEL = client('torchrun and mpirun', 'of Debian', {
+  async 'torchrun on two nodes, as in the docs'(place) {
+    const line = `sed -i 's/train.py/others.py torch/' train.sh; sbatch -QW -o out -e err train.sh || cat err >&2; sort out`;
+    assert.equal(await place.runExample('train.sh', line), RANKS);
+  },
+  async 'mpirun on two nodes'(place) {
+    const mpirun = 'mpirun --allow-run-as-root --bind-to none --mca btl self,tcp --mca btl_tcp_if_include lo';
+    const job = `${mpirun} --mca oob_tcp_if_include lo python3 others.py mpi`;
+    const line = `sbatch -QW -o out -e err -N 2 --ntasks-per-node 2 --wrap '${job}' || cat err >&2; sort out`;
+    assert.equal(await place.succeed(line), RANKS);
+  },
+}, needParallel);
+
+const SLURM: Client = {
+  name: 'Slurm as the oracle',
+  version: '22.05',
+  registry: 'Debian',
+  async run({ directory, check, write }) {
+    if (process.getuid?.() !== 0 || !existsSync('/etc/debian_version')) throw new MissingTool('it needs root on Debian');
+    const work = join(directory, 'work');
+    mkdirSync(work);
+    const program = [process.execPath, '--import', 'tsx', ORACLE, directory];
+    await check({ program: 'cases.txt', what: 'Slurm gives the recorded answers' }, async () => {
+      const installed = await runTool(program[0]!, program.slice(1), { limitMs: ORACLE_LIMIT_MS });
+      assert.equal(installed.code, 0, lastLines(installed));
+      const ended = await runTool('unshare', isolated([...program, work]), { limitMs: ORACLE_LIMIT_MS });
+      assert.ok(ended.stdout !== '', lastLines(ended));
+      if (write) writeFileSync(CASES_FILE, ended.stdout);
+      assert.equal(ended.stdout, readFileSync(CASES_FILE, 'utf8'));
+    });
+  },
+};
+
+export const SLURM_CLIENTS: readonly Client[] = [
+  SLURM, SNAKEMAKE, NEXTFLOW, SUBMITIT, PREEMPTED, DASK, PARSL, PARALLEL,
+  client('PSI-J', VERSIONS['psij-python'], smallProgram('psij', 'COMPLETED FAILED')),
+  client('executorlib', VERSIONS['executorlib[cluster]'], smallProgram('executorlib', '1025')),
+  client('Toil', VERSIONS.toil, smallProgram('toil', 'in a job')),
+];

@@ -1,0 +1,85 @@
+"""Small programs for further clients; the argument selects one. Each prints its result."""
+import os
+import sys
+import time
+
+
+class Counter:
+    """Counts until it has been preempted once; submitit stores it at the signal, and starts it again."""
+
+    count = 0
+
+    def __call__(self):
+        if self.count > 0:
+            return f"resumed {os.environ['SLURM_RESTART_COUNT']}"
+        while True:
+            self.count += 1
+            open("counting", "w").close()
+            time.sleep(0.2)
+
+    def checkpoint(self):
+        import submitit
+
+        return submitit.helpers.DelayedSubmission(self)
+
+
+def with_preemption():
+    import submitit
+
+    executor = submitit.AutoExecutor("logs")
+    executor.update_parameters(timeout_min=30, cpus_per_task=4, slurm_nodelist="127.0.0.1")
+    return executor.submit(Counter()).result()
+
+
+def with_psij():
+    from psij import Job, JobExecutor, JobSpec
+    from psij.executors.batch.slurm import SlurmExecutorConfig
+
+    config = SlurmExecutorConfig(queue_polling_interval=1, initial_queue_polling_delay=1)
+    executor = JobExecutor.get_instance("slurm", config=config)
+    jobs = [Job(JobSpec(executable=program)) for program in ("/bin/true", "/bin/false")]
+    for job in jobs:
+        executor.submit(job)
+    return " ".join(str(job.wait().state) for job in jobs)
+
+
+def with_executorlib():
+    from executorlib import SlurmClusterExecutor
+
+    with SlurmClusterExecutor(cache_directory="cache") as executor:
+        return executor.submit(sum, [executor.submit(pow, 2, 10).result(), 1]).result()
+
+
+def job_id():
+    return "in a job" if "SLURM_JOB_ID" in os.environ else "local"
+
+
+def with_toil():
+    from toil.common import Toil
+    from toil.job import Job
+
+    options = Job.Runner.getDefaultOptions("store")
+    options.batchSystem = "slurm"
+    options.disableCaching = True
+    with Toil(options) as toil:
+        return toil.start(Job.wrapFn(job_id, memory="500M", cores=1, disk="1M"))
+
+
+def with_torch():
+    import torch
+    import torch.distributed as distributed
+
+    distributed.init_process_group("gloo")
+    total = torch.tensor(distributed.get_rank())
+    distributed.all_reduce(total)
+    return f"{os.environ['SLURMD_NODENAME']} {total.item()}"
+
+
+def with_mpi():
+    from mpi4py import MPI
+
+    return f"{os.environ['SLURMD_NODENAME']} {MPI.COMM_WORLD.allreduce(MPI.COMM_WORLD.rank)}"
+
+
+if __name__ == "__main__":
+    sys.stdout.write(f"{globals()['with_' + sys.argv[1]]()}\n")
