@@ -13,7 +13,7 @@ export const NODE = { cpus: 4, mem: 8000 } as const;
 /** The numbers of jobs begin here, so that no other number looks like one. */
 export const FIRST_NUMBER = 7001;
 
-const LIMIT_MS = 180_000;
+const LIMIT_MS = 30_000;
 
 /** Slurm's accounting lags, so cases wait for what they expect. */
 const FUNCTIONS = `

@@ -1,0 +1,89 @@
+/** Translation of options into resources of jobs and steps, also for GPUs, which the recorded cases lack. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { type Allocation, allocationOf } from '../../../src/clients/slurm/allocation.js';
+import { jobEnvironment } from '../../../src/clients/slurm/environment.js';
+import type { Node } from '../../../src/clients/slurm/nodes.js';
+import { type Options, optionTable, parseOptions } from '../../../src/clients/slurm/options.js';
+import { srun } from '../../../src/clients/slurm/srun.js';
+import { layoutOf, StepMarks, takeAny } from '../../../src/clients/slurm/step-layout.js';
+
+const optionsOf = (line: string): Options => parseOptions(optionTable(srun.options), line.split(' ')).options;
+
+function node(name: string, attributes: Node['attributes'], total: Node['total']): Node {
+  return { name, attributes, total, state: 'idle', reason: '', used: {} };
+}
+
+const NODES = [
+  node('c1', { cpu: 'xeon', ib: 'true' }, { cpus: 8, mem: 8000 }),
+  ...['g1', 'g2'].map((name) => node(name, { cpu: 'epyc', partition: 'gpu' }, { cpus: 16, mem: 64_000, gpus: 4 })),
+];
+const allocated = (line: string, nodes = NODES): Allocation => allocationOf(optionsOf(line), nodes);
+
+test('every option for resources reaches the job', () => {
+  const cases = [
+    ['-c 2', 1, { cpus: 2, mem: 2000 }],
+    ['-p gpu -c 2', 1, { cpus: 2, mem: 8000 }],
+    ['-p gpu --mem 0', 1, { cpus: 1, mem: 64_000 }],
+    ['-n 20 --mem-per-cpu 1G', 2, { cpus: 10, mem: 10_240 }],
+    ['-n 20', 2, { cpus: 10, mem: 40_000 }],
+    ['--gres gpu:a100:2 --cpus-per-gpu 3 --mem-per-gpu 1G', 1, { cpus: 6, gpus: 2, mem: 2048 }],
+    ['--gpus 8 --mem 1', 2, { cpus: 1, gpus: 4, mem: 1 }],
+    ['-N 2 --ntasks-per-node 2 --gpus-per-task 2 --mem 1', 2, { cpus: 2, gpus: 4, mem: 1 }],
+    ['--gpus 2 --ntasks-per-gpu 3 --mem 1', 1, { cpus: 6, gpus: 2, mem: 1 }],
+    ['-w g[1-2] --mem 1', 2, { cpus: 1, mem: 1 }],
+  ] as const;
+  for (const [line, nodes, resources] of cases) {
+    const found = allocated(line);
+    assert.deepEqual([found.nodes, found.fields.resources], [nodes, resources], line);
+  }
+  assert.equal(allocated('--gres gpu:a100:2').fields.gpuModel, 'a100');
+  assert.throws(() => allocated('--gres fpga:1'), /needs fpga:1 on a node, and the largest has 0/);
+  assert.throws(() => allocated('--tmp 1G'), /needs disk:1024/);
+});
+
+test('partitions, features and hosts become conditions on attributes', () => {
+  assert.deepEqual(allocated('-C ib&(xeon|epyc)').fields.anyOf, { ib: 'true', cpu: 'xeon,epyc' });
+  const { anyOf, noneOf } = allocated('-p gpu -x g1').fields;
+  assert.deepEqual([anyOf, noneOf], [{ partition: 'gpu' }, { hostname: 'g1' }]);
+  for (const line of ['-C ib|epyc', '-C ib&xeon|epyc', '-p gpu -C ib', '-p gpu -w c1']) {
+    assert.throws(() => allocated(line), /--constraint|--nodelist/, line);
+  }
+});
+
+test('a new leader that waits for its agents refuses no size', () => {
+  assert.deepEqual(allocated('--mem 1T', [node('c1', {}, null)]).fields.resources, { cpus: 1, mem: 1024 ** 2 });
+});
+
+test('a job does not inherit the description of the job that submits it', () => {
+  const outer = { SLURM_NTASKS: '8', SLURM_ARRAY_TASK_ID: '3', CUDA_VISIBLE_DEVICES: '1', OWN: 'kept' };
+  const { env } = jobEnvironment(optionsOf('-c 1'), allocated('-c 1'), null, outer);
+  assert.deepEqual(Object.keys(outer).filter((name) => name in env), ['OWN']);
+});
+
+const JOB = { SLURM_CPUS_ON_NODE: '2', SLURM_GPUS_ON_NODE: '4', SLURM_NTASKS: '4' };
+
+test('tasks get their own GPUs only on request', () => {
+  const gpusOf = (line: string): unknown => layoutOf(optionsOf(line), ['a', 'b'], JOB)(takeAny)?.map(({ gpus }) => gpus);
+  assert.deepEqual(gpusOf('--gpus-per-task 2'), [[[0, 1], [2, 3]], [[0, 1], [2, 3]]]);
+  assert.deepEqual(gpusOf('-n 2'), [[[]], [[]]]);
+  assert.throws(() => gpusOf('--gpus-per-task 3'), /needs more than the 2 cpus and 4 GPUs/);
+});
+
+test('concurrent steps divide the job, and a killed one holds nothing', (context) => {
+  const sandbox = mkdtempSync(join(tmpdir(), 'mete-steps-'));
+  context.after(() => rmSync(sandbox, { recursive: true }));
+  // No process has this pid.
+  symlinkSync('99999999', join(sandbox, '.cpu-0-0'));
+  const place = layoutOf(optionsOf('-n 1 --gres gpu:2'), ['a', 'b'], JOB);
+  const steps = Array.from({ length: 5 }, () => new StepMarks(sandbox));
+  const placed = (marks: StepMarks): string | undefined =>
+    place(marks.take)?.map((part) => `${part.node}: ${part.gpus.join()}`).join();
+  assert.deepEqual(steps.map(placed), ['0: 0,1', '0: 2,3', '1: 0,1', '1: 2,3', undefined]);
+  assert.deepEqual(steps.map((marks) => marks.nextStep()), [0, 1, 2, 3, 4]);
+  steps[2]!.release();
+  assert.equal(placed(steps[4]!), '1: 0,1');
+});

@@ -1,0 +1,83 @@
+/** The parsers of Slurm's notations: round trips, and random text, which must give a result or a SlurmError. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { allocationOf } from '../../../src/clients/slurm/allocation.js';
+import { exportedBy } from '../../../src/clients/slurm/environment.js';
+import { SlurmError } from '../../../src/clients/slurm/errors.js';
+import { columnsOf, printRows } from '../../../src/clients/slurm/formats.js';
+import { compressHosts, expandHosts } from '../../../src/clients/slurm/hostlist.js';
+import { readJobIds } from '../../../src/clients/slurm/job-rows.js';
+import { directivesOf, Options, optionTable, parseOptions } from '../../../src/clients/slurm/options.js';
+import { sbatch } from '../../../src/clients/slurm/sbatch.js';
+import { printSize, printSpan, readMoment, readTimeLimit, sizeOf } from '../../../src/clients/slurm/values.js';
+import fc from '../../property.js';
+
+const TABLE = optionTable('job-name|J= hold|H nice? quiet|Q');
+
+test('options mean the same in every spelling', () => {
+  const spelled = fc.string({ minLength: 1 }).chain((value) => fc.constantFrom<[string[], [string, string][]]>(
+    [['-J', value], [['job-name', value]]],
+    [[`-J${value}`], [['job-name', value]]],
+    [[`-HQJ${value}`], [['hold', ''], ['quiet', ''], ['job-name', value]]],
+    [['--job', value], [['job-name', value]]],
+    [[`--job-name=${value}`], [['job-name', value]]],
+    [[`--nice=${value}`], [['nice', value]]],
+    [['--nice'], [['nice', '']]],
+  ));
+  fc.assert(fc.property(fc.array(spelled), fc.array(fc.string()), (given, rest) => {
+    const { options, operands } = parseOptions(TABLE, [...given.flatMap(([words]) => words), 'script', ...rest], true);
+    assert.deepEqual(options.given, given.flatMap(([, meant]) => meant));
+    assert.deepEqual(operands, ['script', ...rest]);
+  }));
+});
+
+test('directives keep any quoted word, up to the first command', () => {
+  fc.assert(fc.property(fc.array(fc.array(fc.string())), fc.constantFrom('"', "'"), (lines, quote) => {
+    const quoted = (word: string): string => quote + word.replace(/["'\\]/g, '\\$&') + quote;
+    const header = lines.map((words) => `#SBATCH ${words.map(quoted).join(' \t')} # it's a comment\n\n # text\n`);
+    assert.deepEqual(directivesOf(`#!/bin/sh\n${header.join('')}true\n#SBATCH --hold\n`), lines.flat());
+  }));
+});
+
+test('lists of hosts, time limits and sizes are read as they were printed', () => {
+  fc.assert(fc.property(fc.array(fc.stringMatching(/^(n|a-1\.b|r2n)[019]{0,3}$/)), (hosts) => {
+    assert.deepEqual(expandHosts(compressHosts(hosts)), hosts);
+  }));
+  fc.assert(fc.property(fc.integer({ min: 1, max: 500_000 }), fc.boolean(), (count, isShort) => {
+    assert.equal(readTimeLimit(printSpan(count * 60, isShort)), count * 60);
+    assert.equal(sizeOf(new Options([['mem', printSize(count * 512)]]), 'mem'), count * 512);
+  }));
+});
+
+test('a list of too many hosts is refused before it is built', () => {
+  for (const list of ['n[1-999999999999]', 'a[1-999]b[1-999]', `n[${'1-99999,'.repeat(10_000)}1]`]) {
+    assert.throws(() => expandHosts(list), /at most 100000 hosts/);
+  }
+});
+
+test('random text gives a result or an error with a message', () => {
+  const pieces = [...'-=%[](),:_.|&#"\'\\ \n019aJNj', '--', 'gpu', 'now', '#SBATCH', '99999999999', '__proto__'];
+  const text = fc.array(fc.constantFrom(...pieces), { maxLength: 12 }).map((parts) => parts.join(''));
+  const table = optionTable(`${sbatch.options} ${sbatch.inert}`);
+  const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total: { cpus: 2 }, used: {} }] as const;
+  const flags = [...table.keys()];
+  fc.assert(fc.property(text, text, fc.constantFrom(...flags), fc.constantFrom(...flags), (one, other, flag, second) => {
+    const readers = [
+      () => allocationOf(parseOptions(table, [flag, one, second, other]).options, nodes),
+      () => parseOptions(table, directivesOf(`#SBATCH ${one}\n${other}`)),
+      () => printRows(columnsOf([['j', 'a', 'NAME', String]], new Options([]), one), [other], true),
+      () => exportedBy(one, { a: other }),
+      ...[expandHosts, readTimeLimit].map((read) => () => read(one)),
+      () => readJobIds([one, other]),
+      () => readMoment('--begin', one, 1e9, true),
+    ];
+    for (const read of readers) {
+      try {
+        read();
+      } catch (error) {
+        if (!(error instanceof SlurmError)) throw error;
+        assert.doesNotMatch(error.message, /undefined|NaN/);
+      }
+    }
+  }), { numRuns: Number(process.env['METE_FUZZ_RUNS'] ?? 2_000) });
+});
