@@ -62,6 +62,8 @@ export interface Executors {
   resize(containerId: ContainerId, limits: () => ResourceLimits): void;
   /** The cgroup of a running container, if it has one. */
   groupOf(containerId: ContainerId): ContainerGroup | undefined;
+  /** Resolves when a running container has ended. */
+  endOf(containerId: ContainerId): Promise<unknown> | undefined;
   destroy(containerId: ContainerId): void;
   /** Kills all containers except those of `keep`; resolves when they are gone. */
   destroyAll(keep?: ReadonlySet<ContainerId>): Promise<void>;
@@ -385,6 +387,7 @@ export function createExecutors(options: ExecutorsOptions): Executors {
     },
     resize: (containerId, limits) => entries.get(containerId)?.container?.resize?.(limits()),
     groupOf: (containerId) => entries.get(containerId)?.container?.group,
+    endOf: (containerId) => entries.get(containerId)?.container?.ended,
     destroy: (containerId) => {
       const entry = entries.get(containerId);
       if (entry !== undefined) destroy(entry);

@@ -96,6 +96,7 @@ function contextOf(options: RouteOptions): AgentReadContext {
     sessions: new Sessions(({ containerId }, parentId) => ({
       setup: setupOf(containerizers, parentId),
       entrances: (driver.executors.groupOf(containerId) ?? standalone.groupOf(containerId))?.entrances ?? [],
+      ended: driver.executors.endOf(containerId) ?? standalone.wait(containerId),
     })),
     standalone,
     driver,

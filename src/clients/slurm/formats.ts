@@ -16,6 +16,7 @@ export interface Column<Row> {
 }
 
 const DEFAULT_WIDTH = 20;
+const MIN_FITTED_WIDTH = 9;
 
 function fieldOf<Row>(fields: readonly Field<Row>[], key: 0 | 1, wanted: string): Field<Row> {
   const found = fields.find((field) => wanted !== '' && field[key] === wanted);
@@ -45,7 +46,7 @@ export function printRows<Row>(columns: readonly Column<Row>[], rows: readonly R
   const titles = columns.map(({ field }) => field?.[2] ?? '');
   const values = rows.map((row) => columns.map(({ field }) => printableCell(String(field?.[3](row) ?? ''))));
   const widths = columns.map(({ width }, i) =>
-    (width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), titles[i]!.length + 1)));
+    (width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), MIN_FITTED_WIDTH)));
   const lineOf = (cells: readonly string[]): string => columns.map(({ isRight, suffix }, i) => {
     const [cell, width] = [cells[i]!, widths[i]!];
     if (width === 0) return cell + suffix;

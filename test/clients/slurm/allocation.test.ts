@@ -67,7 +67,8 @@ test('a job does not inherit the description of the job that submits it', () => 
 const JOB = { SLURM_CPUS_ON_NODE: '2', SLURM_GPUS_ON_NODE: '4', SLURM_NTASKS: '4' };
 
 test('tasks get their own GPUs only on request', () => {
-  const gpusOf = (line: string): unknown => layoutOf(optionsOf(line), ['a', 'b'], JOB)(takeAny)?.map(({ gpus }) => gpus);
+  const gpusOf = (line: string): unknown =>
+    layoutOf(optionsOf(line), ['a', 'b'], JOB)(takeAny)?.map(({ gpus }) => gpus);
   assert.deepEqual(gpusOf('--gpus-per-task 2'), [[[0, 1], [2, 3]], [[0, 1], [2, 3]]]);
   assert.deepEqual(gpusOf('-n 2'), [[[]], [[]]]);
   assert.throws(() => gpusOf('--gpus-per-task 3'), /needs more than the 2 cpus and 4 GPUs/);

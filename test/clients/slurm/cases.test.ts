@@ -5,7 +5,7 @@ import { openGround } from '../../e2e/ground.js';
 import { FIRST_NUMBER, readCases, runCase } from './cases.js';
 import { startForSlurm } from './cluster.js';
 
-const skip = process.platform !== 'linux' || process.getuid?.() !== 0 ? 'the answers are those for root on Linux' : false;
+const skip = (process.platform !== 'linux' || process.getuid?.() !== 0) && 'the answers are those for root on Linux';
 
 test('the commands answer as Slurm does', { skip }, async (context) => {
   const ground = await openGround();

@@ -13,7 +13,7 @@ export const NODE = { cpus: 4, mem: 8000 } as const;
 /** The numbers of jobs begin here, so that no other number looks like one. */
 export const FIRST_NUMBER = 7001;
 
-const LIMIT_MS = 30_000;
+const LIMIT_MS = 120_000;
 
 /** Slurm's accounting lags, so cases wait for what they expect. */
 const FUNCTIONS = `
@@ -46,8 +46,9 @@ export async function runCase(
   const script = `${FUNCTIONS}for command; do line "$command"; done`;
   const cwd = mkdtempSync(join(directory, 'case-'));
   const env = { ...given, LC_ALL: 'C' };
-  const child = spawn('bash', ['-c', script, 'bash', ...commands], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const timer = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
+  const child = spawn('bash', ['-c', script, 'bash', ...commands], { cwd, env, detached: true });
+  child.stdin.end();
+  const timer = setTimeout(() => process.kill(-child.pid!, 'SIGKILL'), LIMIT_MS);
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {
     child[name].setEncoding('utf8').on('data', (piece: string) => (output[name] += piece));

@@ -59,9 +59,10 @@ test('random text gives a result or an error with a message', () => {
   const pieces = [...'-=%[](),:_.|&#"\'\\ \n019aJNj', '--', 'gpu', 'now', '#SBATCH', '99999999999', '__proto__'];
   const text = fc.array(fc.constantFrom(...pieces), { maxLength: 12 }).map((parts) => parts.join(''));
   const table = optionTable(`${sbatch.options} ${sbatch.inert}`);
-  const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total: { cpus: 2 }, used: {} }] as const;
-  const flags = [...table.keys()];
-  fc.assert(fc.property(text, text, fc.constantFrom(...flags), fc.constantFrom(...flags), (one, other, flag, second) => {
+  const total = { cpus: 2 };
+  const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total, used: {} }] as const;
+  const flags = fc.constantFrom(...table.keys());
+  fc.assert(fc.property(text, text, flags, flags, (one, other, flag, second) => {
     const readers = [
       () => allocationOf(parseOptions(table, [flag, one, second, other]).options, nodes),
       () => parseOptions(table, directivesOf(`#SBATCH ${one}\n${other}`)),

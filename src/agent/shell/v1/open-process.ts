@@ -148,6 +148,8 @@ export interface ParentPlace {
   readonly setup: ContainerSetup | null;
   /** The `cgroup.procs` files of the executor, whose limits hold for the command. */
   readonly entrances: readonly string[];
+  /** Resolves at the end of the executor's container. */
+  readonly ended: Promise<unknown> | undefined;
 }
 
 /** Rejects with MeteError. */

@@ -147,8 +147,14 @@ export class Sessions {
     }
   }
 
-  private open(executor: ParentContainer, body: OperatorLaunch): Promise<AttachedProcess> {
-    return openProcess(executor, body, this.placeOf(executor, body.containerId.parent?.value ?? executor.containerId));
+  private async open(executor: ParentContainer, body: OperatorLaunch): Promise<AttachedProcess> {
+    const place = this.placeOf(executor, body.containerId.parent?.value ?? executor.containerId);
+    const opened = await openProcess(executor, body, place);
+    // It does not descend from the container's processes, so without a cgroup nothing else ends it.
+    const running = new Set([opened]);
+    void opened.ended.then(() => running.clear());
+    void place.ended?.then(() => running.forEach((process) => process.kill()));
+    return opened;
   }
 
   /** Forgets the oldest session that has ended, if there are many. */

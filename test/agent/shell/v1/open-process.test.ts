@@ -33,7 +33,7 @@ test('a command in the container of a task gets nothing from processes of other 
   const variables = { METE_TASK_ID: `${value}/t`, MESOS_TASK_ID: 't', MESOS_SANDBOX: '/' };
   const open = (): ReturnType<typeof openProcess> => {
     const launch = { containerId: { value: 'session', parent: { value } }, command: { value: 'echo $OWNER' } };
-    return openProcess(executor, launch, { setup: null, entrances: [] });
+    return openProcess(executor, launch, { setup: null, entrances: [], ended: undefined });
   };
   const start = async (uid: number, OWNER: string): Promise<() => void> => {
     const child = spawn('/bin/sleep', ['100'], { uid, cwd: '/', env: { ...variables, OWNER }, stdio: 'ignore' });
@@ -69,7 +69,7 @@ test('the user of a command in a Docker container is a name, as in ACLs', async 
   const setup: DockerSetup = { containerizer: 'docker', socket: 'no-such-socket', name: 'c', body: null };
   const open = (user: string): ReturnType<typeof openProcess> => {
     const launch = { containerId: { value: 'session', parent: { value: 'c' } }, command: { value: 'id', user } };
-    return openProcess({} as Executor, launch, { setup, entrances: [] });
+    return openProcess({} as Executor, launch, { setup, entrances: [], ended: undefined });
   };
   for (const user of ['0', '0:0', 'root:root', '']) {
     await assert.rejects(open(user), { code: 'INVALID_ARGUMENT', field: 'user', value: user });

@@ -71,6 +71,15 @@ test('[C94] a session passes on large input, at the pace of the command', async 
   assert.equal(output().trim(), '5000000');
 });
 
+test('[C94] a session ends with its task', async () => {
+  const scheduler = await cluster.addFramework();
+  const command = { value: 'until [ -e end ]; do sleep 0.05; done' };
+  await scheduler.launch([{ taskId: 'short' as TaskId, command }]);
+  const container = (await scheduler.running('short')).containerStatus!.containerId!;
+  const { session } = await run('touch end; sleep 1000', { parent: container });
+  assert.equal(await session.ended, 9);
+});
+
 test('[C94] a command that is killed by a signal reports it', async () => {
   const { session } = await run('kill -9 $$');
   assert.equal(await session.ended, 9);

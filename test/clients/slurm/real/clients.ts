@@ -30,7 +30,9 @@ function client(
     registry: 'PyPI',
     async run(context) {
       const place = await Workplace.open(context, await install(context), masterFlags);
-      for (const [what, check] of Object.entries(checks)) await context.check({ program: name, what }, () => check(place));
+      for (const [what, check] of Object.entries(checks)) {
+        await context.check({ program: name, what }, () => check(place));
+      }
     },
   };
 }
@@ -116,23 +118,24 @@ const PARSL = client('Parsl', VERSIONS.parsl, {
 
 /** Debian's packages, for the system's Python. */
 async function needParallel(): Promise<string> {
-  const found = await runTool('sh', ['-c', 'mpirun -V && /usr/bin/python3 -c "import mpi4py, torch"'], { limitMs: 120_000 });
+  const probe = 'mpirun -V && /usr/bin/python3 -c "import mpi4py, torch"';
+  const found = await runTool('sh', ['-c', probe], { limitMs: ORACLE_LIMIT_MS });
   if (found.code !== 0) throw new MissingTool('install openmpi-bin, python3-mpi4py and python3-torch');
   return '/usr/bin';
 }
 
+const submitted = (job: string): string => `sbatch -QW -o out -e err ${job} || { cat err; exit 1; }; sort out`;
 const RANKS = '127.0.0.1 6\n127.0.0.1 6\n127.0.0.2 6\n127.0.0.2 6';
 
 const PARALLEL = client('torchrun and mpirun', 'of Debian', {
   async 'torchrun on two nodes, as in the docs'(place) {
-    const line = `sed -i 's/train.py/others.py torch/' train.sh; sbatch -QW -o out -e err train.sh || cat err >&2; sort out`;
+    const line = `sed -i 's/train.py/others.py torch/' train.sh; ${submitted('train.sh')}`;
     assert.equal(await place.runExample('train.sh', line), RANKS);
   },
   async 'mpirun on two nodes'(place) {
     const mpirun = 'mpirun --allow-run-as-root --bind-to none --mca btl self,tcp --mca btl_tcp_if_include lo';
     const job = `${mpirun} --mca oob_tcp_if_include lo python3 others.py mpi`;
-    const line = `sbatch -QW -o out -e err -N 2 --ntasks-per-node 2 --wrap '${job}' || cat err >&2; sort out`;
-    assert.equal(await place.succeed(line), RANKS);
+    assert.equal(await place.succeed(submitted(`-N 2 --ntasks-per-node 2 --wrap '${job}'`)), RANKS);
   },
 }, needParallel);
 
@@ -141,7 +144,7 @@ const SLURM: Client = {
   version: '22.05',
   registry: 'Debian',
   async run({ directory, check, write }) {
-    if (process.getuid?.() !== 0 || !existsSync('/etc/debian_version')) throw new MissingTool('it needs root on Debian');
+    if (!existsSync('/etc/debian_version')) throw new MissingTool('it needs Debian');
     const work = join(directory, 'work');
     mkdirSync(work);
     const program = [process.execPath, '--import', 'tsx', ORACLE, directory];

@@ -36,8 +36,8 @@ export async function installPython({ directory }: Context): Promise<string> {
 /** Returns the directory of the program `nextflow`. */
 export async function installNextflow({ directory }: Context): Promise<string> {
   const classPath = await copyDependencies(join(HERE, 'pom.xml'), join(directory, 'lib'));
-  const packages = ['lang', 'io', 'nio', 'net', 'util', 'util.concurrent.locks', 'util.concurrent.atomic', 'nio.file.spi'];
-  const opened = [...packages.map((name) => `java.${name}`), 'sun.nio.ch', 'sun.nio.fs'];
+  const packages = ['lang', 'io', 'nio', 'net', 'util', 'util.concurrent.locks', 'util.concurrent.atomic'];
+  const opened = [...packages.map((name) => `java.${name}`), 'java.nio.file.spi', 'sun.nio.ch', 'sun.nio.fs'];
   const flags = ['-XX:TieredStopAtLevel=1', ...opened.map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`)];
   const script = `#!/bin/sh\nexec java ${flags.join(' ')} -cp '${classPath}' nextflow.cli.Launcher "$@"\n`;
   mkdirSync(join(directory, 'bin'));
@@ -96,7 +96,7 @@ export class Workplace {
     if (cancels) await this.succeed('scancel $(cat cancel.id)');
     const ended = await client;
     await waitFor('all jobs to end', async () => (await this.succeed('squeue --noheader')) === '');
-    const states = await this.succeed(`for id in $(cat ${files.join(' ')}); do sacct -XnP -o State -j $id; done | xargs`);
-    return { ended, states };
+    const query = `for id in $(cat ${files.join(' ')}); do sacct -XnP -o State -j $id; done | xargs`;
+    return { ended, states: await this.succeed(query) };
   }
 }
