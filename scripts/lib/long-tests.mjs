@@ -27,6 +27,7 @@ export const LONG = [
   'bench/',
   'clients/cli/forecasts',
   'clients/cli/simulation',
+  'clients/slurm/cases',
   'clients/ui/actions',
   'clients/ui/certs-cluster',
   'clients/ui/container-',
