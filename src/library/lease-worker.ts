@@ -1,5 +1,5 @@
 /**
- * The worker's side of a lease: a job that the client bundles, so it runs on agents of every version. Its thread
+ * The worker's side of a lease: a module that the client bundles, so it runs on agents of every version. Its thread
  * connects to the client and runs the calls that arrive, one at a time. Each result is written before the next call
  * starts, so after a crash the client knows which call was running.
  */
@@ -14,13 +14,13 @@ import { loadedCodes, loadFunction } from './load-function.js';
 import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction, tapOutput } from './remote-function.js';
 import { decodeValue, encodeValue } from './values.js';
 
-/** The piece of the job: where to connect, and with TLS the certificate of the client. */
+/** The piece of the module: where to connect, and with TLS the certificate of the client. */
 export interface LeasePiece {
   readonly url: string;
   readonly ca?: string | undefined;
 }
 
-/** The result of the job. */
+/** The result of the module. */
 interface Totals {
   calls: number;
   failures: number;
@@ -82,7 +82,7 @@ class LeaseWorker {
 
   constructor(
     private readonly socket: Socket,
-    private readonly job: RunContext<never>,
+    private readonly task: RunContext<never>,
   ) {}
 
   async serve(): Promise<Totals> {
@@ -144,7 +144,7 @@ class LeaseWorker {
     };
     const timer = batch.length > 1 ? setTimeout(giveBack, BATCH_MS) : undefined;
     const endMs = performance.now() + BATCH_MS;
-    while (batch.length > 0 && !this.isClosed && !this.isTainted && !this.job.cancelled) {
+    while (batch.length > 0 && !this.isClosed && !this.isTainted && !this.task.cancelled) {
       await this.runCall(batch.pop()!);
       if (performance.now() >= endMs) giveBack();
     }
@@ -152,7 +152,7 @@ class LeaseWorker {
     if (--this.batches > 0) return;
     this.idle.refresh();
     if (this.isClosed) this.finish();
-    else if (this.isTainted || this.job.cancelled) this.leave();
+    else if (this.isTainted || this.task.cancelled) this.leave();
   }
 
   private async runCall(call: Waiting): Promise<void> {
@@ -160,7 +160,7 @@ class LeaseWorker {
     const startMs = performance.now();
     let sawCancel = false;
     let wrongReports = 0;
-    const isCancelled = (): boolean => (sawCancel ||= this.isClosed || this.job.cancelled);
+    const isCancelled = (): boolean => (sawCancel ||= this.isClosed || this.task.cancelled);
     const context: RemoteContext = {
       progress: (done) => {
         if (this.running !== call) return;
@@ -240,6 +240,6 @@ class LeaseWorker {
 }
 
 export default {
-  run: async (piece: LeasePiece, job: RunContext<never>): Promise<Totals> =>
-    new LeaseWorker(await connectTo(piece), job).serve(),
+  run: async (piece: LeasePiece, task: RunContext<never>): Promise<Totals> =>
+    new LeaseWorker(await connectTo(piece), task).serve(),
 };

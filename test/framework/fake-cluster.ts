@@ -112,7 +112,7 @@ export class FakeCluster {
       case 'MergeResult':
         this.later(this.faults.mergeMs ?? 1, () => this.merge(effect));
         break;
-      case 'JobEnded':
+      case 'ModuleEnded':
         assert.equal(this.end, null, 'a job ends once');
         this.end = effect.end;
         break;

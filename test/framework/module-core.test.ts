@@ -224,7 +224,7 @@ test('the memory of the executor counts only on agents where it does not run yet
 test('a cancelled job tears the framework down and merges nothing more', () => {
   const cluster = new FakeCluster({ task: TASK, work: { units: 1e9, unit: 'bytes' } }, agents(2));
   cluster.run(2000);
-  cluster.give({ type: 'JobStopped', at: cluster.nowMs, reason: 'cancelled', byUser: true });
+  cluster.give({ type: 'ModuleStopped', at: cluster.nowMs, reason: 'cancelled', byUser: true });
   assert.deepEqual(cluster.end, { type: 'cancelled', reason: 'cancelled' });
   assert.equal(cluster.tally.calls.get('TEARDOWN'), 1);
   const { merged } = cluster.tally;
@@ -244,7 +244,7 @@ test('the scheduler of a detached job subscribes, and keeps its framework until 
     assert.deepEqual([calls.get('SUBSCRIBE'), calls.get('UPDATE_FRAMEWORK'), calls.get('TEARDOWN')], [1, 1, undefined]);
     const killed = new FakeCluster(job, agents(1));
     killed.run();
-    killed.give({ type: 'JobStopped', at: killed.nowMs, reason: 'cancelled', byUser: true });
+    killed.give({ type: 'ModuleStopped', at: killed.nowMs, reason: 'cancelled', byUser: true });
     assert.equal(killed.tally.calls.get('TEARDOWN'), 1);
   }
 });

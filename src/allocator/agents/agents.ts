@@ -3,7 +3,7 @@ import { invalid } from '../../base/errors.js';
 import type { Attribute } from '../../resources/attributes.js';
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { agentIndexOf, agentOf, checkResources, checkUnavailability } from '../checks/checks.js';
+import { agentIndexOf, agentOf, checkResources } from '../checks/checks.js';
 import { dropPiece } from '../demand/gangs.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentUpdate, Unavailability, Used } from '../model.js';
@@ -225,7 +225,6 @@ export function updateWhitelist(state: AllocatorState, hostnames: Iterable<strin
 
 export function updateUnavailability(state: AllocatorState, id: string, unavailability: Unavailability | null): void {
   const agent = agentOf(state, id);
-  checkUnavailability('unavailability', unavailability);
   for (const framework of state.frameworks.values()) framework.inverseFilters.delete(id);
   agent.maintenance = maintenanceOf(unavailability);
   if (unavailability === null) state.inMaintenance.delete(agent);

@@ -1,7 +1,7 @@
 /** Adds agents. They come in batches with one profile, so what follows from it is checked and computed once. */
 import { NO_QUANTITIES } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
-import { alreadyExists, checkId, checkUnavailability } from '../checks/checks.js';
+import { alreadyExists, checkId } from '../checks/checks.js';
 import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentBatch, AgentOptions, Client, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
@@ -130,7 +130,6 @@ export function insertAgent(state: AllocatorState, options: AgentOptions, used: 
 function admit(state: AllocatorState, batch: AgentBatch, uses: readonly (readonly Used[])[]): AgentProfile {
   const { ids, capabilities } = batch;
   for (const list of uses) if (list.length > 1) checkSum(list);
-  checkUnavailability('unavailability', batch.unavailability ?? null);
   const total = state.arithmetic.share(batch.total);
   state.totals.check('total', NO_QUANTITIES, scalarsOf([[total, ids.length]]));
   ensureKindsOf(state, 'total', total, uses.length === 1 ? uses[0] : uses.flat());

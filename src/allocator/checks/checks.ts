@@ -3,7 +3,7 @@ import { invalid, MeteError } from '../../base/errors.js';
 import { validateRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
 import { checkTime, isList } from './basic-checks.js';
-import type { FrameworkRecord, Unavailability } from '../model.js';
+import type { FrameworkRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 
 export { checkId, checkResources, checkTime, isList } from './basic-checks.js';
@@ -32,12 +32,6 @@ export function checkWeight(role: string, weight: number): void {
     reason: 'it is not a positive number in range',
     hint: `give a number from ${MIN_WEIGHT} to ${MAX_WEIGHT}`,
   });
-}
-
-export function checkUnavailability(field: string, unavailability: Unavailability | null): void {
-  if (unavailability === null) return;
-  checkTime(`${field}.startMs`, unavailability.startMs);
-  if (unavailability.durationMs !== undefined) checkTime(`${field}.durationMs`, unavailability.durationMs);
 }
 
 export function agentOf(state: AllocatorState, id: string): AgentRecord {

@@ -2,6 +2,7 @@
  * The queued requests in the planner's numbers. Each is in the subqueue of its user and tier, so a change of one
  * request does not touch the others.
  */
+import { insertionPoint } from '../../base/insertion-point.js';
 import type { RoleClients } from '../model.js';
 import { type PlannedWork, type Spread, startsById } from '../planner/search/plan-model.js';
 import { comparison, ordered, type Ranking } from '../planner/search/request-order.js';
@@ -130,18 +131,6 @@ function rankingOf({ plan, settings, clockMs }: AllocatorState, cache: PlanCache
   const { promised } = startsById(cache.later);
   const nowMs = plan.plannedMs ?? clockMs;
   return { order: isTimed ? settings.planOrder : 'fifo', nowMs, total: cache.total, promised };
-}
-
-/** The first position whose item is not before the new one. */
-function insertionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isBefore(items[middle]!)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 function joinSubqueue(state: AllocatorState, cache: PlanCache, entry: QueuedEntry): void {

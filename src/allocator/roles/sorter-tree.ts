@@ -5,6 +5,7 @@
  * its own node, so that it competes with its children; when the children are removed, the leaf merges back. Siblings
  * have labels in the byte order of their names, with gaps, so that adding one rarely renumbers.
  */
+import { insertionPoint } from '../../base/insertion-point.js';
 import { compareUtf8 } from '../../base/utf8.js';
 import { NodeState } from '../engine/opcodes.js';
 import type { EngineProgram } from '../program/program.js';
@@ -148,14 +149,7 @@ export class SorterTree {
   }
 
   private placeOf(siblings: readonly TreeNode[], name: string): number {
-    let low = 0;
-    let high = siblings.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (compareUtf8(siblings[middle]!.name, name) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return insertionPoint(siblings, (sibling) => compareUtf8(sibling.name, name) < 0);
   }
 
   private childOf(node: TreeNode, name: string): TreeNode | undefined {

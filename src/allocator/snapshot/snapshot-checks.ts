@@ -3,23 +3,12 @@
  * exist. An incomplete snapshot is rejected as a whole.
  */
 import { invalid } from '../../base/errors.js';
-import { checkId, checkTime } from '../checks/basic-checks.js';
+import { checkTime } from '../checks/basic-checks.js';
 import {
-  type Check,
-  checkAttribute,
-  checkDomain,
-  checkFields,
-  checkFlag,
-  checkList,
-  checkObject,
-  checkRoleUsages,
-  checkText,
-  checkTexts,
-  checkWindow,
+  type Check, checkAttribute, checkDomain, checkFields, checkFlag, checkIdOf, checkList, checkObject, checkRoleUsages,
+  checkText, checkTexts, checkWindow,
 } from '../checks/input-checks.js';
 import type { AllocatorSnapshot } from './snapshot-format.js';
-
-const checkAnyId: Check = (field, value) => checkId(field, value as string);
 
 const checkMoment: Check = (field, value) => checkTime(field, value as number);
 
@@ -69,10 +58,10 @@ const checkInverseOfferResponse: Check = (field, value) => {
 
 const checkTimer = objectOf({ deadlineMs: checkMoment, generation: checkCount });
 
-const checkHolding = objectOf({ frameworkId: checkAnyId, role: checkText, resources: checkPresent });
+const checkHolding = objectOf({ frameworkId: checkIdOf, role: checkText, resources: checkPresent });
 
 const checkAgent = objectOf({
-  id: checkAnyId,
+  id: checkIdOf,
   ordinal: checkPositive,
   hostname: checkText,
   attributes: listOf(checkAttribute),
@@ -95,7 +84,7 @@ const checkAgent = objectOf({
 });
 
 const checkFrameworkFields = objectOf({
-  id: checkAnyId,
+  id: checkIdOf,
   active: checkFlag,
   roles: checkTexts,
   clients: checkTexts,
@@ -126,16 +115,16 @@ const checkFramework: Check = (field, value) => {
 };
 
 const checkFilter = objectOf({
-  frameworkId: checkAnyId,
+  frameworkId: checkIdOf,
   role: checkText,
-  agentId: checkAnyId,
+  agentId: checkIdOf,
   resources: checkPresent,
   deadlineMs: checkMoment,
   generation: checkCount,
 });
 
 const checkWindowOfClient = objectOf({
-  frameworkId: checkAnyId,
+  frameworkId: checkIdOf,
   role: checkText,
   size: checkPositive,
   room: checkCount,
@@ -145,24 +134,24 @@ const checkWindowOfClient = objectOf({
 const checkGangs = objectOf({
   restUntilMs: checkMoment,
   offered: checkCount,
-  queue: listOf(objectOf({ frameworkId: checkAnyId, role: checkText, isDue: checkFlag, holdMs: checkMoment })),
+  queue: listOf(objectOf({ frameworkId: checkIdOf, role: checkText, isDue: checkFlag, holdMs: checkMoment })),
   gathering: orNull(
     objectOf({
-      frameworkId: checkAnyId,
+      frameworkId: checkIdOf,
       role: checkText,
       value: checkText,
       untilMs: checkMoment,
       generation: checkCount,
-      pieces: listOf(objectOf({ agentId: checkAnyId, resources: checkPresent, tasks: checkPositive })),
+      pieces: listOf(objectOf({ agentId: checkIdOf, resources: checkPresent, tasks: checkPositive })),
     }),
   ),
 });
 
-const checkAgentIds = listOf(checkAnyId);
+const checkAgentIds = listOf(checkIdOf);
 const checkPairs = listOf(listOf(checkPresent));
 
 const checkQueue = objectOf({
-  frameworkId: checkAnyId,
+  frameworkId: checkIdOf,
   role: checkText,
   failing: checkPairs,
   servedMs: checkPairs,
@@ -190,13 +179,13 @@ const checkPlan = objectOf({
   rests: listOf(objectOf({ role: checkText, untilMs: checkMoment })),
   ends: listOf((field, value) => {
     checkHolding(field, value);
-    objectOf({ agentId: checkAnyId, endMs: checkMoment, isEstimate: checkFlag })(field, value);
+    objectOf({ agentId: checkIdOf, endMs: checkMoment, isEstimate: checkFlag })(field, value);
   }),
   starts: listOf(
     objectOf({
       serial: checkPositive,
       isPromised: checkFlag,
-      slots: listOf(objectOf({ agentId: checkAnyId, count: checkPositive, startMs: checkMoment })),
+      slots: listOf(objectOf({ agentId: checkIdOf, count: checkPositive, startMs: checkMoment })),
     }),
   ),
 });
@@ -216,7 +205,7 @@ const checkShape = objectOf({
   expectedAgents: orNull(checkCount),
   pending: checkFlag,
   pendingAll: checkFlag,
-  pendingAgents: listOf(checkAnyId),
+  pendingAgents: listOf(checkIdOf),
   whitelist: orNull(checkTexts),
   weights: listOf(objectOf({ role: checkText, weight: checkMoment })),
   quotas: listOf(objectOf({ role: checkText, guarantees: checkPresent, limits: checkPresent })),

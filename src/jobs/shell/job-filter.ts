@@ -1,6 +1,7 @@
 /** The filters of `GET /history/jobs`. They apply alike to the jobs of the registry and to those of the archive. */
 import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
+import { insertionPoint } from '../../base/insertion-point.js';
 import { integer, number } from '../../daemon/settings/value-types.js';
 
 /** What filters and permissions need to know of a job. Times are in seconds since 1970. */
@@ -56,13 +57,8 @@ export function filterIn(query: string): JobFilter {
 
 /** Whether the filter allows one of the numbers from `first` to `last`. */
 export function allowsNumbers({ numbers }: JobFilter, first: number, last: number): boolean {
-  let [low, high] = [0, numbers.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numbers[middle]! < first) low = middle + 1;
-    else high = middle;
-  }
-  return numbers.length === 0 || (numbers[low] ?? Infinity) <= last;
+  const next = numbers[insertionPoint(numbers, (number) => number < first)] ?? Infinity;
+  return numbers.length === 0 || next <= last;
 }
 
 export function matches(filter: JobFilter, { first, last, name, user, role, created, ended }: JobFacts): boolean {

@@ -5,10 +5,10 @@
 import { createRandom, type Random } from '../../base/random.js';
 import { invalid } from '../../base/errors.js';
 import { inRacks, parseAgentGroups } from '../workloads/model/agent-groups.js';
-import { amountsOf } from '../workloads/model/amounts.js';
+import { amountsOfAgents } from '../workloads/model/amounts.js';
 import { type Arrivals, ARRIVALS } from '../workloads/model/arrivals.js';
 import { heavyLengthMs } from '../workloads/model/synthetic.js';
-import type { AgentGroup, FrameworkPlan, TaskBatch, Workload } from '../workloads/model/workload.js';
+import type { AgentGroup, FrameworkPlan, Need, TaskBatch, Workload } from '../workloads/model/workload.js';
 import { parseMix, type Profile, PROFILES } from './profiles.js';
 
 export interface MixParameters {
@@ -60,7 +60,7 @@ interface Member {
 /** Throws MeteError (INVALID_ARGUMENT) for an invalid mix, or if the rate cannot be derived. */
 export function mixedWorkload(name: string, parameters: MixParameters, seed: number): Workload {
   const agents = agentGroupsOf(parameters);
-  const all = totalOf(agents);
+  const all = amountsOfAgents(agents);
   const members = membersOf(parameters);
   const submissionRate = rateFor(members, parameters, all.cpus);
   return {
@@ -83,21 +83,6 @@ export function agentGroupsOf(parameters: Pick<MixParameters, 'agents' | 'agentR
   return inRacks(typeof agents === 'number' ? ofCount(agents) : parseAgentGroups(agents, '--agents', ofCount), racks);
 }
 
-interface Amounts {
-  readonly cpus: number;
-  readonly mem: number;
-}
-
-function totalOf(agents: readonly AgentGroup[]): Amounts {
-  const total = { cpus: 0, mem: 0 };
-  for (const { count, resources } of agents) {
-    const { cpus = 0, mem = 0 } = amountsOf(resources);
-    total.cpus += cpus * count;
-    total.mem += mem * count;
-  }
-  return total;
-}
-
 function membersOf({ mix, roles }: MixParameters): Member[] {
   const members: Member[] = [];
   for (const { profile: name, frameworks } of parseMix(mix)) {
@@ -115,7 +100,7 @@ function membersOf({ mix, roles }: MixParameters): Member[] {
 
 interface TaskShape {
   readonly count: number;
-  readonly need: Amounts;
+  readonly need: Need;
   readonly lengthMs: number;
 }
 
@@ -152,7 +137,7 @@ function rateFor(members: readonly Member[], parameters: MixParameters, allCpus:
   throw invalid('--rate', rate, reason, hint);
 }
 
-function quotasOf(members: readonly Member[], { guaranteed }: MixParameters, all: Amounts): Record<string, string> {
+function quotasOf(members: readonly Member[], { guaranteed }: MixParameters, all: Need): Record<string, string> {
   const roles = new Set(members.map(({ plan }) => plan.role));
   if (guaranteed === 0) return {};
   const each = (amount: number): number => Math.floor((amount * guaranteed * 1000) / roles.size) / 1000;

@@ -3,6 +3,7 @@
  * the last task, and checks that none was lost.
  */
 import { MeteError } from '../../base/errors.js';
+import { countAgents } from '../workloads/model/amounts.js';
 import { checkEnd } from './end-check.js';
 import type { Row } from './figures.js';
 import { type LatencySet, packLatencies } from './histograms.js';
@@ -122,7 +123,7 @@ function haveEnded({ ended, runningAfterKill }: Counts, tasks: number): boolean 
 
 async function waitForAll(watch: Watch, options: LoadOptions): Promise<{ agents: number; frameworks: number }> {
   const { workload } = options;
-  const agents = workload.agents.reduce((sum, { count }) => sum + count, 0);
+  const agents = countAgents(workload.agents);
   const frameworks = workload.frameworks.length;
   const timeoutMs = joinTimeout(options, agents);
   const areAll = (counts: Counts): boolean => counts.agents >= agents && counts.frameworks >= frameworks;

@@ -5,7 +5,7 @@
 import { dominantShare } from '../../allocator/engine/share-order.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
-import { amountsOfMessages } from './model/amounts.js';
+import { amountsOfMessages, KINDS } from './model/amounts.js';
 import type { LaunchedTask, TaskStep } from './model/framework-state.js';
 import {
   createDurationHistogram,
@@ -16,7 +16,7 @@ import {
 } from './model/duration-histogram.js';
 import type { Workload } from './model/workload.js';
 import {
-  type Amounts, createUsageLedger, fairness, KINDS, recordTask, strandedShares, type UsageLedger, waitingNeeds,
+  type Amounts, createUsageLedger, fairness, recordTask, strandedShares, type UsageLedger, waitingNeeds,
 } from './usage-ledger.js';
 import { type JobResults, JobTimes } from './job-times.js';
 import type { Simulation } from './simulation.js';

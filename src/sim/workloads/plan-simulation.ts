@@ -8,13 +8,10 @@ import {
 import { makePlan } from '../../allocator/planner/search/planner.js';
 import { Heap } from '../../base/heap.js';
 import { mix32, uniform } from '../../base/mix32.js';
-import { amountsOf } from './model/amounts.js';
+import { amountsOf, KINDS } from './model/amounts.js';
 import type { AgentGroup, TaskBatch, Workload } from './model/workload.js';
 import { addJobs, type JobResult, jobResult, NO_JOBS } from './job-times.js';
 import { type SimulateOptions, simulateWorkload } from './simulate-workload.js';
-
-/** Kinds of resources that jobs need. */
-const KINDS = ['cpus', 'mem', 'gpus'] as const;
 
 /** Thousandths, as in the allocator. */
 const MILLI = 1000;

@@ -3,6 +3,7 @@ import type { EngineFactory } from '../../allocator/engine/engine.js';
 import type { AllocatorOptions } from '../../allocator/state.js';
 import { defined } from '../../base/defined.js';
 import type { PreemptionSettings } from '../../master/core/preemption/settings.js';
+import { countAgents } from './model/amounts.js';
 import type { Workload } from './model/workload.js';
 import { type LostWork, LostWorkMeasure } from './lost-work.js';
 import { createMeasure, type Measured } from './measure.js';
@@ -78,7 +79,7 @@ export function simulateWorkload(given: Workload, options: SimulateOptions): Sim
     },
   });
   const endMs = world.startMs + Math.min(untilMs ?? Infinity, workload.endMs ?? Infinity);
-  const agents = workload.agents.reduce((sum, { count }) => sum + count, 0);
+  const agents = countAgents(workload.agents);
   let sampleMs = FIRST_SAMPLE_MS * Math.ceil(agents / AGENTS_PER_SAMPLE);
   const warmMs = world.startMs + warmUpMs;
   const isOver = (): boolean => simulation.isSubmitted && simulation.openTasks === 0;

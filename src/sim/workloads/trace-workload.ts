@@ -202,11 +202,8 @@ class Users {
   readonly names: string[] = [];
   readonly roles: string[] = [];
   private readonly numbers = new Map<string, number>();
-  private readonly most: number;
 
-  constructor(most: number) {
-    this.most = most;
-  }
+  constructor(private readonly most: number) {}
 
   numberOf(user: string | null, job: string): number {
     const given = user ?? `jobs-${(nameSalt(job) % Math.min(DEFAULT_USERS, this.most)) + 1}`;

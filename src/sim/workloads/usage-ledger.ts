@@ -3,11 +3,9 @@
  * steps. Computes dominant shares, fairness, and stranded resources (free, but too small for any waiting task).
  */
 import type { AgentId } from '../../protocol/schema/schema.js';
-import { amountsOf } from './model/amounts.js';
+import { amountsOfAgents, KINDS } from './model/amounts.js';
 import type { LaunchedTask, SimulatedFramework } from './model/framework-state.js';
 import type { Need, Workload } from './model/workload.js';
-
-export const KINDS = ['cpus', 'mem', 'gpus'] as const;
 
 /** Indexed like KINDS. */
 export type Amounts = Float64Array;
@@ -21,16 +19,8 @@ export interface UsageLedger {
   readonly roleOf: readonly Amounts[];
 }
 
-export function totalOf(workload: Workload): Amounts {
-  const total = new Float64Array(KINDS.length);
-  for (const { count, resources } of workload.agents) {
-    const amounts = amountsOf(resources);
-    KINDS.forEach((kind, i) => (total[i]! += count * (amounts[kind] ?? 0)));
-  }
-  return total;
-}
-
 export function createUsageLedger(workload: Workload): UsageLedger {
+  const total = amountsOfAgents(workload.agents);
   const byRole = new Map<string, Amounts>();
   const roleOf = workload.frameworks.map(({ role }) => {
     const amounts = byRole.get(role) ?? new Float64Array(KINDS.length);
@@ -38,7 +28,7 @@ export function createUsageLedger(workload: Workload): UsageLedger {
     return amounts;
   });
   return {
-    total: totalOf(workload),
+    total: Float64Array.from(KINDS, (kind) => total[kind]),
     used: new Float64Array(KINDS.length),
     byFramework: workload.frameworks.map(() => new Float64Array(KINDS.length)),
     byRole,

@@ -23,7 +23,7 @@ import { checkOpenFiles, type LoadSizes, sourceAddresses } from '../../../sim/lo
 import { createAuthority, issueCertificate } from '../../../platform/tls/certificates.js';
 import { Tls, type TlsFiles } from '../../../platform/tls/tls.js';
 import { reportPage } from '../../../sim/report/page.js';
-import { quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
+import { countAgents, quotasOfWorkload } from '../../../sim/workloads/model/amounts.js';
 import { createCancelController } from '../interrupts.js';
 import { createLiveDisplay, type LiveDisplay } from '../live-display.js';
 import { comparisonText, resultText, rowLine, rowTable } from './output.js';
@@ -174,7 +174,7 @@ export function compareLoads(
 
 function sizesOf({ workload }: OpenWorkload, config: TestConfiguration): LoadSizes {
   const { agents, frameworks } = workload;
-  const count = agents.reduce((sum, group) => sum + group.count, 0);
+  const count = countAgents(agents);
   const processes = config.processes ?? Math.ceil(count / AGENTS_PER_PROCESS);
   return { agents: count, frameworks: frameworks.length, processes, hasMaster: config.master === undefined };
 }

@@ -2,6 +2,7 @@
 import { counted } from '../../../base/counted.js';
 import { valueText } from '../../../sim/report/units.js';
 import type { GroupResult } from '../../../sim/workloads/measure.js';
+import { countAgents } from '../../../sim/workloads/model/amounts.js';
 import type { SimulationResult } from '../../../sim/workloads/simulate-workload.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
 import { jobMetricsOf, type Metric, metricsOf } from './metrics.js';
@@ -16,8 +17,7 @@ const percent = (share: number | null | undefined): string =>
   share === null || share === undefined ? '–' : `${(share * 100).toFixed(share < 0.0995 && share > 0 ? 1 : 0)} %`;
 
 function sizeOf({ agents, frameworks }: Workload): string {
-  const count = agents.reduce((sum, group) => sum + group.count, 0);
-  return `${counted(count, 'agent')}, ${counted(frameworks.length, 'framework')}`;
+  return `${counted(countAgents(agents), 'agent')}, ${counted(frameworks.length, 'framework')}`;
 }
 
 /** The terminal output. */

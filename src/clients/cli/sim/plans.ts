@@ -1,6 +1,7 @@
 /** `mete sim … --policy plan`: how long jobs wait if their users state how long they take. */
 import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/planner/search/plan-model.js';
 import { invalid } from '../../../base/errors.js';
+import { flagOf } from '../../../daemon/settings/setting.js';
 import { valueText } from '../../../sim/report/units.js';
 import {
   combined, overstated, sampled, simulatePlan, simulateWithMaster,
@@ -29,8 +30,6 @@ const OWN = ['order', 'samples', 'sampleSize', 'overstate', 'withMaster'] as con
 
 /** Flags that have no effect on a plan. */
 const UNUSED = ['compare', 'html', 'quota', 'until', 'forecasts', 'usageHalfLife'] as const;
-
-const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
 /** Whether the flags choose a plan. Throws MeteError if they cannot be combined. */
 export function isPlanned(flags: SimulationFlags & PlanFlags): boolean {

@@ -6,7 +6,6 @@ import type { DemandJson, FrameworkFields } from '../../../protocol/master-respo
 import { OPERATOR_RESPONSES } from '../../../protocol/messages/operator.js';
 import { fromV1Json } from '../../../protocol/v1/read.js';
 import { valueText } from '../../../sim/report/units.js';
-import { KINDS } from '../../../sim/workloads/usage-ledger.js';
 import type { ClusterSnapshot } from '../../../sim/workloads/cluster-snapshot.js';
 import type { PolicyName } from '../../../sim/workloads/policies.js';
 import type { Preempted } from '../../../sim/workloads/preemption-preview.js';
@@ -18,7 +17,7 @@ import {
   quotaOf,
   replaceGuarantees,
 } from '../../../sim/workloads/what-if.js';
-import { amountsOf } from '../../../sim/workloads/model/amounts.js';
+import { amountsOf, KINDS } from '../../../sim/workloads/model/amounts.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';

@@ -3,7 +3,7 @@
  *
  * Contract of the driver: it handles `MergeResult` by merging the part and reports `ResultMerged`, or `ResultRejected`
  * if the result is unusable. It merges nothing else. `MergeResult` is repeated for a piece until one result is merged.
- * `JobEnded` comes once.
+ * `ModuleEnded` comes once.
  */
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import type { SchedulerEffect, SchedulerInput } from '../../driver/core/events.js';
@@ -17,8 +17,8 @@ export type ModuleInput =
   | { readonly type: 'ProgressReported'; readonly at: number; readonly taskId: string; readonly doneUnits: number }
   /** The result is written: a scheduler that runs as a task of its framework ends it. */
   | { readonly type: 'ResultDelivered'; readonly at: number }
-  /** The user cancelled the job, or the job has a bug. */
-  | { readonly type: 'JobStopped'; readonly at: number; readonly reason: string; readonly byUser: boolean };
+  /** The user cancelled the module, or the module has a bug. */
+  | { readonly type: 'ModuleStopped'; readonly at: number; readonly reason: string; readonly byUser: boolean };
 
 export interface MergeResult {
   readonly type: 'MergeResult';
@@ -37,7 +37,7 @@ export type ModuleEnd =
   /** `unavailable`: no master was reachable. */
   | { readonly type: 'failed'; readonly unavailable: boolean; readonly reasons: readonly string[] };
 
-export type ModuleEffect = SchedulerEffect | MergeResult | { readonly type: 'JobEnded'; readonly end: ModuleEnd };
+export type ModuleEffect = SchedulerEffect | MergeResult | { readonly type: 'ModuleEnded'; readonly end: ModuleEnd };
 
 export interface ModuleEffects {
   push(effect: ModuleEffect): unknown;

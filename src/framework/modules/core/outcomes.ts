@@ -209,7 +209,7 @@ export function handleFailure(
  * until `ResultDelivered`, because the master kills the tasks of a framework that has ended.
  */
 export function endModule(state: ModuleState, end: ModuleEnd, effects: ModuleEffects): void {
-  if (!state.ended) effects.push({ type: 'JobEnded', end });
+  if (!state.ended) effects.push({ type: 'ModuleEnded', end });
   state.ended = true;
   if (state.config.ownTaskId === undefined || end.type === 'cancelled') stop(state.scheduler, false, null, effects);
 }

@@ -25,7 +25,7 @@ export function reduceModule(state: ModuleState, event: ModuleInput, effects: Mo
       if (attempt !== undefined) attempt.doneUnits = Math.max(attempt.doneUnits, event.doneUnits);
       return;
     }
-    case 'JobStopped': {
+    case 'ModuleStopped': {
       const { reason, byUser } = event;
       const failed = { type: 'failed', unavailable: false, reasons: [reason] } as const;
       endModule(state, byUser ? { type: 'cancelled', reason } : failed, effects);

@@ -97,7 +97,7 @@ function performOne(effect: EffectBatch<ModuleEffect, SchedulerCall>['rest'][num
       return log(effect.level, effect.text, effect.fields);
     case 'MergeResult':
       return merger.take(effect);
-    case 'JobEnded':
+    case 'ModuleEnded':
       return ended(effect.end);
     case 'Stopped':
       return stopped();
@@ -136,7 +136,9 @@ function driveCore(run: ModuleRun, state: ModuleState): Promise<Driven> {
       now: () => runner.now(),
       push,
     });
-    const cancel = (): void => void push({ type: 'JobStopped', at: runner.now(), reason: 'cancelled', byUser: true });
+    const cancel = (): void => {
+      push({ type: 'ModuleStopped', at: runner.now(), reason: 'cancelled', byUser: true });
+    };
     const ticker = setInterval(() => run.onProgress?.(viewProgress(state)), run.progressMs).unref();
     const halt = (): void => {
       clearInterval(ticker);

@@ -19,7 +19,7 @@ export interface MergerOptions {
   readonly now: () => number;
   /** Maps error stacks to the module's source files. */
   readonly mapStack: StackMapper;
-  /** Receives ResultMerged and ResultRejected, and JobStopped if `start` or `merge` threw. */
+  /** Receives ResultMerged and ResultRejected, and ModuleStopped if `start` or `merge` threw. */
   readonly push: (event: ModuleInput) => unknown;
 }
 
@@ -56,7 +56,7 @@ export function createMerger(options: MergerOptions): Merger {
   const stop = (name: 'start' | 'merge', error: unknown): void => {
     broken = true;
     const reason = `${name} of the module threw: ${mapStack(thrownText(error))}`;
-    push({ type: 'JobStopped', at: now(), reason, byUser: false });
+    push({ type: 'ModuleStopped', at: now(), reason, byUser: false });
   };
   started.catch((error: unknown) => stop('start', error));
 

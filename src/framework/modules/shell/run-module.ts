@@ -59,7 +59,7 @@ export interface RunModuleOptions {
   readonly task?: TaskSpec;
   /** The module fails after so many failures of one piece; default 3. */
   readonly maxAttempts?: number;
-  /** Name of the framework; default `mete JOB`. */
+  /** Name of the framework; default `mete MODULE`. */
   readonly name?: string;
   readonly principal?: string;
   /** Whether tasks survive a restart of their agent; default true. */

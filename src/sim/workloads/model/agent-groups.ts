@@ -1,5 +1,5 @@
 /** Groups of agents: as command line options (`20*cpus:16;mem:65536`, or a number of default agents), and in racks. */
-import { MeteError } from '../../../base/errors.js';
+import { invalid } from '../../../base/errors.js';
 import { amountsOf } from './amounts.js';
 import type { AgentGroup } from './workload.js';
 
@@ -10,13 +10,13 @@ export function parseAgentGroups(
   defaultGroups: (count: number) => readonly AgentGroup[],
 ): AgentGroup[] {
   return texts.flatMap((text) => {
-    const invalid = (reason: string, hint: string): MeteError =>
-      new MeteError('INVALID_ARGUMENT', { field, value: text, reason, hint });
     const [, count = '', resources] = /^(\d+)(?:\*(.+))?$/.exec(text) ?? [];
-    if (Number(count) < 1) throw invalid('it is not a number of agents', "write 20 or '20*cpus:16;mem:65536'");
+    if (Number(count) < 1) {
+      throw invalid(field, text, 'it is not a number of agents', "write 20 or '20*cpus:16;mem:65536'");
+    }
     if (resources === undefined) return defaultGroups(Number(count));
     const { cpus, mem } = amountsOf(resources);
-    if (cpus === undefined || mem === undefined) throw invalid('cpus or mem is missing', 'set both');
+    if (cpus === undefined || mem === undefined) throw invalid(field, text, 'cpus or mem is missing', 'set both');
     return [{ count: Number(count), resources }];
   });
 }

@@ -2,7 +2,7 @@
 import type { Resource } from '../../../protocol/messages/common.js';
 import { resourcesToMessages } from '../../../resources/message-form.js';
 import { parseResources } from '../../../resources/parse-text.js';
-import type { Workload } from './workload.js';
+import type { AgentGroup, Need, Workload } from './workload.js';
 
 /** `cpus:8;mem:16384` as `{ cpus: 8, mem: 16384 }`. Throws MeteError INVALID_RESOURCES. */
 export function amountsOf(resources: string): Record<string, number> {
@@ -27,4 +27,20 @@ export function quotasOfWorkload({ quotas = {}, limits = {} }: Pick<Workload, 'q
     Object.hasOwn(texts, role) ? amountsOf(texts[role]!) : {};
   const roles = Object.keys({ ...quotas, ...limits });
   return roles.map((role) => ({ role, guarantees: of(quotas, role), limits: of(limits, role) }));
+}
+
+/** The kinds of resources that simulated tasks need. */
+export const KINDS = ['cpus', 'mem', 'gpus'] as const;
+
+export function countAgents(groups: readonly AgentGroup[]): number {
+  return groups.reduce((sum, { count }) => sum + count, 0);
+}
+
+export function amountsOfAgents(groups: readonly AgentGroup[]): Required<Need> {
+  const total = { cpus: 0, mem: 0, gpus: 0 };
+  for (const { count, resources } of groups) {
+    const amounts = amountsOf(resources);
+    for (const kind of KINDS) total[kind] += count * (amounts[kind] ?? 0);
+  }
+  return total;
 }

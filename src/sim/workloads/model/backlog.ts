@@ -1,4 +1,5 @@
 /** Tasks of a framework that wait for an offer, by priority, then oldest first; equal tasks are counted, not listed. */
+import { insertionPoint } from '../../../base/insertion-point.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import { type MilliNeeds, milliNeeds, offeredBy, roomFor, takeTask } from '../../../resources/offered.js';
@@ -38,15 +39,8 @@ export function createBacklog(): Backlog {
 
 /** The place behind all batches that have a higher priority, or the same and were not submitted later. */
 function placeOf({ waiting }: Backlog, { priority = 0, atMs }: TaskBatch): number {
-  let low = 0;
-  let high = waiting.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const other = waiting[middle]!;
-    if (other.priority === priority ? other.batch.atMs <= atMs : other.priority > priority) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return insertionPoint(waiting, (other) =>
+    (other.priority === priority ? other.batch.atMs <= atMs : other.priority > priority));
 }
 
 /** Returns the place of the batch. */

@@ -10,7 +10,7 @@
  * The arrival rate of jobs is derived from the requested load.
  */
 import { createRandom, type Random } from '../../../base/random.js';
-import { amountsOf } from './amounts.js';
+import { amountsOf, amountsOfAgents, KINDS } from './amounts.js';
 import { ARRIVALS } from './arrivals.js';
 import { meanOf, type Quantiles, valueAt } from './quantiles.js';
 import {
@@ -103,14 +103,11 @@ interface Scale {
 
 function scaleOf(agents: readonly AgentGroup[], options: SyntheticOptions): Scale {
   const { load, meanLengthMs = MEAN_LENGTH_MS, maxJobTasks = Infinity } = options;
-  const total = { cpus: 0, mem: 0, gpus: 0 };
+  const total = amountsOfAgents(agents);
   const largest = { cpus: 0, mem: 0, gpus: 0 };
-  for (const { count, resources } of agents) {
+  for (const { resources } of agents) {
     const amounts = amountsOf(resources);
-    for (const kind of ['cpus', 'mem', 'gpus'] as const) {
-      total[kind] += count * (amounts[kind] ?? 0);
-      largest[kind] = Math.max(largest[kind], amounts[kind] ?? 0);
-    }
+    for (const kind of KINDS) largest[kind] = Math.max(largest[kind], amounts[kind] ?? 0);
   }
   const needs = Math.min(1, largest.cpus / REFERENCE_MACHINE.cpus);
   const shares = [
