@@ -1,4 +1,4 @@
-/** Binary search. */
+/** Binary search for the place of an item in a sorted list. */
 
 /** The index of the first item for which `isBefore` is false. REQUIRES: it is false for all later ones, too. */
 export function insertionPoint<T>(items: ArrayLike<T>, isBefore: (item: T) => boolean): number {

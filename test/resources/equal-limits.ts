@@ -1,4 +1,4 @@
-/** Compares limits. */
+/** Compares the limits of quotas by their content. */
 import type { Limits } from '../../src/resources/limits.js';
 
 export function equalLimits(a: Limits, b: Limits): boolean {

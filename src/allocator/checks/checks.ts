@@ -2,7 +2,7 @@
 import { invalid, MeteError } from '../../base/errors.js';
 import { validateRole } from '../../resources/role-name.js';
 import type { AgentRecord } from '../agents/agent-record.js';
-import { checkTime, isList } from './basic-checks.js';
+import { isList } from './basic-checks.js';
 import type { FrameworkRecord } from '../model.js';
 import type { AllocatorState } from '../state.js';
 

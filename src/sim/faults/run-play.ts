@@ -10,7 +10,7 @@ import type { TaskState } from '../../protocol/messages/task.js';
 import { createDigest, digestOf } from '../../platform/runner/journal-digest.js';
 import type { EventSink } from '../../platform/runner/runner.js';
 import { Cluster } from '../cluster/cluster.js';
-import type { ExecutorFate } from '../cluster/hosts.js';
+import type { ExecutorFate, Restart } from '../cluster/hosts.js';
 import { createRandom, type Random } from '../../base/random.js';
 import { checkAgents, checkFrameworks, checkMaster, pendingWork } from './invariants.js';
 import { Network, type NetworkWatch } from '../cluster/network.js';
@@ -130,7 +130,7 @@ class PlayRun {
     for (const fault of play.faults) {
       this.at(fault.atMs, () => {
         this.log(`${fault.type} for ${fault.forMs}`);
-        FAULTS[fault.type](this, fault);
+        this.faults[fault.type](fault);
       });
     }
     this.runUntil(startMs + Math.max(play.chaosMs, 6000));
@@ -241,9 +241,31 @@ class PlayRun {
     return slowMs > 0 && random.chance(0.1) ? random.whole(0, slowMs) : random.whole(0, 3);
   }
 
-  /** Fault injection; FAULTS maps the types to them. */
-  readonly actions = {
-    cutHost: (target: number, forMs: number): void => {
+  private restartAgent(target: number, forMs: number, how: Restart): void {
+    const node = pick([...this.cluster.agents.values()], target);
+    if (node === undefined) return;
+    this.cluster.crashAgent(node.name);
+    this.world.schedule(this.world.nowMs + forMs, () => {
+      if (!node.process.alive) this.cluster.restartAgent(node.name, how);
+    });
+  }
+
+  /** `first`: the successor starts while the framework still runs. */
+  private replaceFramework(target: number, forMs: number, first: boolean): void {
+    const name = pick([...this.cluster.frameworks.keys()], target);
+    const before = name === undefined ? undefined : this.cluster.frameworks.get(name);
+    if (name === undefined || before === undefined || before.state.gone) return;
+    if (!first) before.crash();
+    this.world.schedule(this.world.nowMs + forMs, () => {
+      if (this.isWindingDown || this.cluster.frameworks.get(name) !== before || before.state.gone) return;
+      this.cluster.failOverFramework(name);
+      before.crash();
+    });
+  }
+
+  /** What each type of fault does. */
+  private readonly faults: Readonly<Record<FaultType, (fault: Pick<Fault, 'target' | 'forMs'>) => void>> = {
+    'cut-host': ({ target, forMs }) => {
       const hosts = [...this.cluster.agents.keys(), ...this.cluster.frameworks.keys()];
       const host = pick(hosts, target);
       if (host === undefined) return;
@@ -252,27 +274,16 @@ class PlayRun {
         this.network.heal('master', host);
       });
     },
-    breakLink: (target: number): void => {
+    'break-link': ({ target }) => {
       const end = pick(this.network.openLinks(), target);
       if (end !== undefined) this.network.break(end);
     },
-    crashAgent: (target: number, forMs: number): void => {
-      const node = pick([...this.cluster.agents.values()], target);
-      if (node === undefined) return;
-      this.cluster.crashAgent(node.name);
-      this.world.schedule(this.world.nowMs + forMs, () => {
-        if (!node.process.alive) this.cluster.restartAgent(node.name);
-      });
-    },
-    restartAgent: (target: number, forMs: number, how: 'disk' | 'reboot'): void => {
-      const node = pick([...this.cluster.agents.values()], target);
-      if (node === undefined) return;
-      this.cluster.crashAgent(node.name);
-      this.world.schedule(this.world.nowMs + forMs, () => {
-        if (!node.process.alive) this.cluster.restartAgent(node.name, how);
-      });
-    },
-    crashMaster: (target: number, forMs: number): void => {
+    'crash-agent': ({ target, forMs }) => this.restartAgent(target, forMs, 'nothing'),
+    'restart-agent': ({ target, forMs }) => this.restartAgent(target, forMs >> 3, 'disk'),
+    'reboot-agent': ({ target, forMs }) => this.restartAgent(target, forMs, 'reboot'),
+    'crash-framework': ({ target, forMs }) => this.replaceFramework(target, forMs, false),
+    'fail-over': ({ target, forMs }) => this.replaceFramework(target, forMs, true),
+    'crash-master': ({ target, forMs }) => {
       const { masters } = this.cluster;
       // Mostly the leader.
       const name = target % 3 === 0 ? pick([...masters.nodes.keys()], target) : this.cluster.master.name;
@@ -282,19 +293,19 @@ class PlayRun {
         masters.start(name);
       });
     },
-    freezeMaster: (forMs: number): void => {
+    'freeze-master': ({ forMs }) => {
       this.cluster.masters.freeze(this.cluster.master.name, forMs);
     },
-    cutMaster: (forMs: number): void => {
+    'cut-master': ({ forMs }) => {
       this.cluster.masters.cutFromElection(this.cluster.master.name, forMs);
     },
-    operate: (target: number): void => {
+    operate: ({ target }) => {
       const ids = [...this.cluster.agents.values()].flatMap(({ process }) => process.state.info.id ?? []);
       const call = operatorCall(target, pick(ids, target >> 4));
       if (call !== null) this.operate(call);
     },
     /** The agent shuts down for good; another one starts on its machine. */
-    unregisterAgent: (target: number, forMs: number): void => {
+    'unregister-agent': ({ target, forMs }) => {
       const node = pick([...this.cluster.agents.values()], target);
       if (node?.process.alive !== true) return;
       const { process } = node;
@@ -304,66 +315,35 @@ class PlayRun {
       });
     },
     /** An operator drains the agent to mark it gone. Odd targets unregister during that. */
-    retireAgent: (target: number, forMs: number): void => {
+    'retire-agent': ({ target, forMs }) => {
       const agentId = pick([...this.cluster.agents.values()], target)?.process.state.info.id;
       if (agentId === undefined) return;
       this.operate({ type: 'DRAIN_AGENT', agentId, maxGracePeriodMs: forMs >> 2, markGone: true });
       if (target % 2 === 0) return;
       this.world.schedule(this.world.nowMs + (forMs >> 2), () => {
-        this.actions.unregisterAgent(target, forMs);
+        this.faults['unregister-agent']({ target, forMs });
       });
     },
-    freeze: (target: number, forMs: number): void => {
+    freeze: ({ target, forMs }) => {
       const { agents, frameworks } = this.cluster;
       const agentProcesses = [...agents.values()].map((node) => node.process);
       pick([...agentProcesses, ...frameworks.values()], target)?.freeze(forMs);
     },
-    crashFramework: (target: number, forMs: number, first: boolean): void => {
-      const name = pick([...this.cluster.frameworks.keys()], target);
-      const before = name === undefined ? undefined : this.cluster.frameworks.get(name);
-      if (name === undefined || before === undefined || before.state.gone) return;
-      if (!first) before.crash();
-      this.world.schedule(this.world.nowMs + forMs, () => {
-        if (this.isWindingDown || this.cluster.frameworks.get(name) !== before || before.state.gone) return;
-        this.cluster.failOverFramework(name);
-        before.crash();
-      });
-    },
-    killExecutor: (target: number): void => {
+    'kill-executor': ({ target }) => {
       const node = pick([...this.cluster.executors.values()], target);
       if (node !== undefined) this.cluster.killExecutor(node, 9);
     },
-    hangExecutor: (target: number): void => {
+    'hang-executor': ({ target }) => {
       const process = pick([...this.cluster.executors.values()], target)?.process;
       if (process?.alive === true) process.push({ type: 'HangRequested', at: process.now() });
     },
-    tearDown: (target: number): void => {
+    'tear-down': ({ target }) => {
       const process = pick([...this.cluster.frameworks.values()], target);
       if (process?.alive !== true) return;
       process.push({ type: 'CallRequested', at: process.now(), call: { type: 'TEARDOWN' } });
     },
   };
 }
-
-const FAULTS: Readonly<Record<FaultType, (run: PlayRun, fault: Fault) => void>> = {
-  'break-link': (on, { target }) => on.actions.breakLink(target),
-  'cut-host': (on, { target, forMs }) => on.actions.cutHost(target, forMs),
-  'crash-agent': (on, { target, forMs }) => on.actions.crashAgent(target, forMs),
-  'restart-agent': (on, { target, forMs }) => on.actions.restartAgent(target, forMs >> 3, 'disk'),
-  'reboot-agent': (on, { target, forMs }) => on.actions.restartAgent(target, forMs, 'reboot'),
-  'crash-master': (on, { target, forMs }) => on.actions.crashMaster(target, forMs),
-  'freeze-master': (on, { forMs }) => on.actions.freezeMaster(forMs),
-  'cut-master': (on, { forMs }) => on.actions.cutMaster(forMs),
-  operate: (on, { target }) => on.actions.operate(target),
-  freeze: (on, { target, forMs }) => on.actions.freeze(target, forMs),
-  'crash-framework': (on, { target, forMs }) => on.actions.crashFramework(target, forMs, false),
-  'fail-over': (on, { target, forMs }) => on.actions.crashFramework(target, forMs, true),
-  'kill-executor': (on, { target }) => on.actions.killExecutor(target),
-  'hang-executor': (on, { target }) => on.actions.hangExecutor(target),
-  'tear-down': (on, { target }) => on.actions.tearDown(target),
-  'unregister-agent': (on, { target, forMs }) => on.actions.unregisterAgent(target, forMs),
-  'retire-agent': (on, { target, forMs }) => on.actions.retireAgent(target, forMs),
-};
 
 function pick<T>(items: readonly T[], target: number): T | undefined {
   return items[target % Math.max(1, items.length)];

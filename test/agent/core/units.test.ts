@@ -58,10 +58,13 @@ test('durations are formatted as in Mesos', () => {
 });
 
 test('ids that are invalid in paths are rejected with the texts of Mesos', () => {
-  for (const good of ['a', 'a.b', '...', 'ü'.repeat(255), 'a b:c']) assert.equal(validateId(good), null);
+  const goodIds = ['a', 'a.b', '...', 'x'.repeat(255), 'ü'.repeat(127), 'a b:c'];
+  for (const id of goodIds) assert.equal(validateId(id), null);
   const bad: [string, string][] = [
     ['', 'ID must not be empty'],
     ['x'.repeat(256), 'ID must not be greater than 255 characters'],
+    // The name of a directory has at most 255 bytes.
+    ['ü'.repeat(128), 'ID must not be greater than 255 characters'],
     ['..', "'..' is disallowed"],
     ['a/b', "'a/b' contains invalid characters"],
     ['a\\b', "'a\\b' contains invalid characters"],

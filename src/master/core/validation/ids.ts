@@ -1,4 +1,4 @@
-/** Validates uuids. */
+/** Validates the uuids of status updates and operations. */
 import type { Refusal } from './refusal.js';
 
 /** A uuid has 16 bytes. (Mesos also checks the version; here uuids are only compared.) */
