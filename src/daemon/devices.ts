@@ -1,8 +1,9 @@
 /** Finds the devices of an agent from its configuration. */
 import type { AgentDevices } from '../agent/shell/devices.js';
-import { findDevices, fitDevices } from '../containers/devices/find-devices.js';
+import { findDevices, fitDevices, recheckDevices } from '../containers/devices/find-devices.js';
 import { type Environment, MachineFiles } from '../containers/devices/machine-files.js';
 import type { Logger } from '../platform/telemetry/logger.js';
+import type { Device } from '../resources/devices.js';
 import type { AgentConfiguration } from './settings/agent-settings.js';
 
 /** Rejects with MeteError INVALID_ARGUMENT for an invalid file of devices. */
@@ -24,9 +25,14 @@ export async function openDevices(
     const count = offered.filter(({ resource }) => resource === name).length;
     if (count < (stated.get(name) ?? 0)) log('warn', `--resources has more ${name} than the ${count} found`);
   }
-  const findLost = async (): Promise<string[]> => {
+  const seen = new Set(all.map(({ id }) => id));
+  const recheck = async (): Promise<Device[]> => {
     const now = await findDevices(machine, config, () => undefined);
-    return found.map(({ id }) => id).filter((id) => !now.some((one) => one.id === id && one.isLost !== true));
+    for (const { id } of now) {
+      if (!seen.has(id)) log('warn', 'found a new device; restart the agent to offer it', { id });
+      seen.add(id);
+    }
+    return recheckDevices(all, now);
   };
-  return { all, check: found.length === 0 ? undefined : { findLost, intervalMs: config.deviceCheckIntervalMs } };
+  return { all, check: found.length === 0 ? undefined : { recheck, intervalMs: config.deviceCheckIntervalMs } };
 }

@@ -156,7 +156,8 @@ export interface DeviceJson {
   readonly id: string;
   readonly model: string;
   readonly memory_mb?: number;
-  readonly state: 'free' | 'used' | 'lost';
+  /** `unknown`: it was free when its agent disconnected. */
+  readonly state: 'free' | 'used' | 'lost' | 'unknown';
   /** The task or executor that has it, if the caller may view that. */
   readonly framework_id?: string;
   readonly task_id?: string;

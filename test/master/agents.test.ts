@@ -1,6 +1,7 @@
 /** Agents: registration, pings, disconnects, removal. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { viewAgent } from '../../src/master/core/views/agents.js';
 import { pidOf } from '../../src/master/core/views/describe.js';
 import type { AgentInfo } from '../../src/protocol/messages/framework.js';
 import { reregisterAgent, info, launched, running, TOTAL } from './agent-fixtures.js';
@@ -335,6 +336,17 @@ test('a changed total takes effect, and earlier offers are rescinded', () => {
   assert.deepEqual(amounts, [['cpus', 8, false], ['cpus', 2, true], ['mem', 64, false]]);
   agent.send({ type: 'UPDATE_AGENT', agentId: agent.id, ...totals });
   assert.deepEqual(framework.take('RESCIND'), [], 'no change');
+});
+
+test('the devices of a disconnected agent are not shown as free', () => {
+  const world = new World();
+  const agent = world.agent();
+  const devices = [{ resource: 'gpus', id: 'GPU-0', model: 'T4', isLost: false }];
+  agent.send({ type: 'UPDATE_AGENT', agentId: agent.id, devices });
+  const shown = (): unknown => viewAgent(world.state, world.state.agents.get(agent.id)!).devices?.[0]?.state;
+  assert.equal(shown(), 'free');
+  agent.close();
+  assert.equal(shown(), 'unknown');
 });
 
 test('the address that an agent advertises counts, not that of its connection; IPv6 has brackets', () => {

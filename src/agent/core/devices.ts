@@ -172,7 +172,9 @@ function report(state: AgentState, effects: Effects): void {
   for (const name of new Set(own.map(({ resource }) => resource))) {
     total = withAtMost(total, name, own.filter(({ resource, isLost }) => resource === name && isLost !== true).length);
   }
-  const devices = own.map(({ resource, id, model, memoryMb, isLost = false }): DeviceReport => {
+  // A task keeps a device that its agent has given up in a restart.
+  const listed = all.filter(({ id, isWithheld }) => isWithheld !== true || holders.has(id));
+  const devices = listed.map(({ resource, id, model, memoryMb, isLost = false }): DeviceReport => {
     const memory = memoryMb === undefined ? {} : { memoryMb };
     return { resource, id, model, isLost, ...memory, ...holderFields(holders.get(id)) };
   });
@@ -194,15 +196,15 @@ export function settleDevices(state: AgentState, effects: Effects): void {
 }
 
 /** Tasks keep devices that are lost: only they can tell whether they still work. */
-export function devicesChecked(state: AgentState, lostIds: readonly string[], effects: Effects): void {
+export function devicesChecked(state: AgentState, checked: readonly Device[], effects: Effects): void {
   const { devices } = state;
-  devices.all = devices.all.map((device) => {
-    const isLost = lostIds.includes(device.id);
-    if (isLost === (device.isLost ?? false)) return device;
-    log(effects, isLost ? 'warn' : 'info', isLost ? 'a device is lost' : 'a device works again', { id: device.id });
+  const wereLost = new Set(devices.all.filter(({ isLost }) => isLost === true).map(({ id }) => id));
+  devices.all = checked;
+  for (const { id, isLost = false } of checked) {
+    if (isLost === wereLost.has(id)) continue;
+    log(effects, isLost ? 'warn' : 'info', isLost ? 'a device is lost' : 'a device works again', { id });
     devices.isReported = false;
-    return { ...device, isLost };
-  });
+  }
 }
 
 export function standaloneHolds(

@@ -63,7 +63,7 @@ export type AgentEvent =
       readonly message: string;
     }
   /** The result of a check of the devices: the others work. */
-  | { readonly type: 'DevicesChecked'; readonly at: number; readonly lostIds: readonly string[] }
+  | { readonly type: 'DevicesChecked'; readonly at: number; readonly devices: readonly Device[] }
   /** A standalone container has these devices now. */
   | {
       readonly type: 'StandaloneDevices';

@@ -73,7 +73,7 @@ function handle(state: AgentState, event: AgentEvent, effects: Effects): void {
     case 'ExecutorLimited':
       return executorLimited(state, event, effects);
     case 'DevicesChecked':
-      return devicesChecked(state, event.lostIds, effects);
+      return devicesChecked(state, event.devices, effects);
     case 'StandaloneDevices':
       return standaloneHolds(state.devices, event);
     case 'ShutdownRequested':

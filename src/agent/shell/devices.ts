@@ -9,8 +9,8 @@ import type { AgentEvent } from '../core/events.js';
 
 export interface AgentDevices {
   readonly all: readonly Device[];
-  /** Absent: devices are never lost. */
-  readonly check?: { readonly findLost: () => Promise<readonly string[]>; readonly intervalMs: number } | undefined;
+  /** `recheck` gives the same devices in their current state. Absent: they never change. */
+  readonly check?: { readonly recheck: () => Promise<readonly Device[]>; readonly intervalMs: number } | undefined;
 }
 
 function offeredByResource(all: readonly Device[]): [resource: string, devices: Device[]][] {
@@ -61,8 +61,8 @@ export function watchDevices(check: AgentDevices['check'], { push, now, warn }: 
   let isStopped = false;
   const run = async (): Promise<void> => {
     try {
-      const lostIds = await check.findLost();
-      if (!isStopped) push({ type: 'DevicesChecked', at: now(), lostIds });
+      const devices = await check.recheck();
+      if (!isStopped) push({ type: 'DevicesChecked', at: now(), devices });
     } catch (error) {
       warn('failed to check the devices', error as Error);
     }

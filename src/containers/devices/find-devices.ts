@@ -101,6 +101,20 @@ export async function findDevices(
 }
 
 /**
+ * The devices of an agent, given those that the machine has `now`. A new device shifts the numbers of the others, and
+ * no cgroup hides it. So while the numbers are not those of the agent's start, tasks get UUIDs where there are any.
+ */
+export function recheckDevices(atStart: readonly Device[], now: readonly Device[]): Device[] {
+  const isRenumbered = now.some(({ id, index }) => !atStart.some((one) => one.id === id && one.index === index));
+  return atStart.map((device) => {
+    const current = now.find(({ id }) => id === device.id);
+    if (current === undefined) return { ...device, isLost: true };
+    const index = isRenumbered && device.uuid !== undefined ? undefined : current.index;
+    return { ...device, index, isLost: current.isLost ?? false };
+  });
+}
+
+/**
  * Fits devices to the amounts that the operator states: of more devices the first working ones are offered. GPUs that
  * are stated but not found at all are taken for those of CUDA, numbered from 0.
  */

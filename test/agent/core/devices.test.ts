@@ -116,7 +116,8 @@ test('a task gets the model that it names; later tasks do not take what it waits
 test('a lost GPU is neither offered nor assigned until it works again', () => {
   const agent = Harness.registered(machine('T4', 'T4'));
   const check = (...lostIds: string[]): number | undefined => {
-    agent.event({ type: 'DevicesChecked', at: agent.nowMs, lostIds });
+    const devices = agent.state.devices.all.map((device) => ({ ...device, isLost: lostIds.includes(device.id) }));
+    agent.event({ type: 'DevicesChecked', at: agent.nowMs, devices });
     return sent(agent.take(), 'UPDATE_AGENT').at(-1)?.totalResources?.find(({ name }) => name === 'gpus')?.scalar;
   };
   assert.equal(check('GPU-0'), 1);
@@ -144,6 +145,20 @@ test('[C88] assignments survive a restart of the agent', () => {
   assert.deepEqual(holders, [undefined, 'b', undefined, undefined]);
   agent.run(command('c', 3), checkpointing);
   assert.deepEqual(started(agent.take()), { c: '0,2,3' });
+});
+
+test('a task keeps, and is listed with, a GPU that its agent no longer offers after a restart', () => {
+  const before = Checkpointed.start(FOUR);
+  before.run(command('a', 1), { frameworkInfo: { ...frameworkInfo(), checkpoint: true } });
+  before.update(before.subscribe('a'), 'a', 'TASK_RUNNING', 1);
+  const agent = before.restart({ ...FOUR, devices: FOUR.devices!.map((one, n) => ({ ...one, isWithheld: n < 2 })) });
+  const listed = (): string[] | undefined =>
+    sent(agent.take(), 'UPDATE_AGENT').at(-1)?.devices?.map((device) => `${device.id} ${device.taskId ?? 'free'}`);
+  agent.subscribe('a');
+  agent.reregister();
+  assert.deepEqual(listed(), ['GPU-0 a', 'GPU-2 free', 'GPU-3 free']);
+  agent.exit('a');
+  assert.deepEqual(listed(), ['GPU-2 free', 'GPU-3 free']);
 });
 
 test('tasks of a former release keep the devices of their containers, and the others get the rest', () => {

@@ -31,6 +31,8 @@ let cluster: TestCluster;
 let agent: RunningAgent;
 let scheduler: TestScheduler;
 let lostIds: string[] = [];
+const recheck = (): Promise<Device[]> =>
+  Promise.resolve(NAMES.map(deviceOf).map((device) => ({ ...device, isLost: lostIds.includes(device.id) })));
 
 const fileOf = (name: string): string => join(cluster.root, name);
 
@@ -55,7 +57,7 @@ function addAgent(port = 0): Promise<RunningAgent> {
     workDir,
     containerizers: [createMesosContainerizer(containers)],
     isolation: { controllers: ['cpu', 'memory'], ...rules },
-    devices: { all: NAMES.map(deviceOf), check: { findLost: () => Promise.resolve(lostIds), intervalMs: 200 } },
+    devices: { all: NAMES.map(deviceOf), check: { recheck, intervalMs: 200 } },
     core: { version: '1.11.0', registrationBackoffMs: 10, executorRegistrationTimeoutMs: 600_000 },
   });
 }

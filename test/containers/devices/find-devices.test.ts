@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withDevices } from '../../../src/agent/shell/devices.js';
-import { findDevices, fitDevices } from '../../../src/containers/devices/find-devices.js';
+import { findDevices, fitDevices, recheckDevices } from '../../../src/containers/devices/find-devices.js';
 import type { MachineFiles } from '../../../src/containers/devices/machine-files.js';
 import { type Device, deviceVariables } from '../../../src/resources/devices.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
@@ -71,6 +71,19 @@ test('if nvidia-smi fails as a whole, the agent warns, and all GPUs are lost', a
   const found = await findDevices(machine, AUTO, (text) => warnings.push(text));
   assert.deepEqual(brief(found), ['GPU-3B 0 Tesla T4 /dev/nvidia0 lost']);
   assert.deepEqual(warnings, [`nvidia-smi reports no GPU: ${report}`]);
+});
+
+test('a GPU that appears after the start of the agent does not lead a task to the GPU of another', async (t) => {
+  const found = (...buses: string[]): Promise<Device[]> =>
+    find(madeUpMachine(t, { ...NODES, report: buses.map((bus) => gpuXml(bus, bus === '3B' ? '0' : '1')).join('') }));
+  const selectors = (all: readonly Device[]): (string | undefined)[] =>
+    (['all', 'own'] as const).map((view) => deviceVariables(all, all, view)['CUDA_VISIBLE_DEVICES']);
+  const atStart = await found('B1');
+  assert.deepEqual(selectors(recheckDevices(atStart, await found('3B', 'B1'))), ['GPU-B1', 'GPU-B1']);
+  assert.deepEqual(selectors(recheckDevices(atStart, await found('B1'))), ['0', '0']);
+  assert.deepEqual(recheckDevices(atStart, await found('3B')).map(({ isLost }) => isLost), [true]);
+  const withoutUuids = (all: readonly Device[]): Device[] => all.map((device) => ({ ...device, uuid: undefined }));
+  assert.equal(selectors(recheckDevices(withoutUuids(atStart), withoutUuids(await found('3B', 'B1'))))[0], '1');
 });
 
 test('any part of a report, and any other output, gives devices or none', async (t) => {

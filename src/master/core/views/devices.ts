@@ -16,10 +16,11 @@ function holderOf(state: MasterState, device: DeviceReport, visibility: Visibili
   return { framework_id: framework.id, executor_id: executor.info.executorId };
 }
 
-export function viewDevices(state: MasterState, { devices = [] }: Agent, visibility: Visibility): DeviceJson[] {
-  return devices.map((device) => {
+export function viewDevices(state: MasterState, agent: Agent, visibility: Visibility): DeviceJson[] {
+  const unused = agent.link === null ? 'unknown' : 'free';
+  return (agent.devices ?? []).map((device) => {
     const { resource, id, model, memoryMb, isLost, frameworkId } = device;
-    const use = frameworkId === undefined ? 'free' : 'used';
+    const use = frameworkId === undefined ? unused : 'used';
     const memory = memoryMb === undefined ? {} : { memory_mb: memoryMb };
     return { resource, id, model, ...memory, state: isLost ? 'lost' : use, ...holderOf(state, device, visibility) };
   });
