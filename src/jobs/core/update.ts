@@ -183,6 +183,8 @@ export function delayOf(instance: Instance): string | null {
   if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;
   if (phase === 'unreachable') return 'is unreachable';
+  const { gpuModel } = job.stored.spec;
+  if (phase === 'starting' && gpuModel !== undefined) return `is starting, or its agent has no free GPU ${gpuModel}`;
   if (phase !== 'running') return 'is starting';
   return healthError === '' ? 'is not healthy yet' : `is not healthy: ${healthError}`;
 }

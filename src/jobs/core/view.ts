@@ -60,14 +60,16 @@ export function failureIn({ counts, instances }: Job): string {
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
 function delayIn({ updating }: ControllerState, job: Job): string {
-  const { health } = job.stored.spec;
+  const { health, gpuModel } = job.stored.spec;
   if (lacksAgents(job)) return 'no agent is suitable';
   const [waiting] = job.ready;
   if (waiting !== undefined && placeText(waiting) !== '') return `instance ${waiting.index} ${delayOf(waiting)!}`;
   const isUpdating = updating.has(job);
-  if (!isUpdating && (health === undefined || job.healthy >= job.counts.running)) return '';
+  const mayLackGpu = gpuModel !== undefined && job.counts.starting > 0;
+  if (!isUpdating && !mayLackGpu && (health === undefined || job.healthy >= job.counts.running)) return '';
   for (const instance of job.instances.values()) {
-    const delay = isUpdating || instance.healthError !== '' ? delayOf(instance) : null;
+    const isDelayed = isUpdating || instance.healthError !== '' || (mayLackGpu && instance.phase === 'starting');
+    const delay = isDelayed ? delayOf(instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;
   }
   return '';

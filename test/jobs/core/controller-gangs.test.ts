@@ -69,6 +69,19 @@ test('a gang with a GPU model waits for an agent that has no other model', () =>
   assert.deepEqual(on.infos().map((info) => variablesOf(info)['METE_HOST']), ['uniform', 'uniform']);
 });
 
+test('a job says that a starting instance may be waiting for its GPU model', () => {
+  const on = new ControlledCluster(0);
+  on.create({ restart: 'never', resources: { gpus: 1 }, gpuModel: 't4' });
+  on.cluster.addAgent('mixed', 'cpus:8;mem:4096;gpus:2', 'gpus.model:nvidia-a100,tesla-t4');
+  const messages = new Set<string>();
+  for (let ms = 0; ms < 10_000; ms += 5) {
+    on.advance(5);
+    messages.add(on.job().message);
+  }
+  assert.ok(messages.has('instance 0 is starting, or its agent has no free GPU t4'));
+  assert.deepEqual([on.job().state, on.job().message], ['RUNNING', '']);
+});
+
 test('a cancelled rank ends its gang, also across a failover', () => {
   const on = new ControlledCluster(2);
   on.create(GANG);

@@ -19,10 +19,10 @@ interface Explanation {
 /** Reasons of `mete why` for what has got a task meanwhile. */
 const OVER: ReadonlySet<string> = new Set(['running', 'suppressed', 'demand-met', 'completed']);
 
-/** Null if it no longer waits. It never rejects. */
-export async function reasonOfWaiting(request: MasterClient, framework: string, task?: string): Promise<string | null> {
+/** `about` is the query of /why. Null if it no longer waits. It never rejects. */
+export async function reasonOfWaiting(request: MasterClient, about: Record<string, string>): Promise<string | null> {
   try {
-    const query = new URLSearchParams(task === undefined ? { framework } : { framework, task }).toString();
+    const query = new URLSearchParams(about).toString();
     const { summary, reasons: [first] } = (await request(`/why?${query}`)) as Explanation;
     return first !== undefined && OVER.has(first.reason) ? null : printableCell(summary);
   } catch {
@@ -38,8 +38,8 @@ export function explainsWaiting(
 ): OnWaiting {
   const request: MasterClient = async (path) =>
     clientAt(await findMaster(parseMasters(masters), tls), credential, TIMEOUT_MS, tls)(path);
-  return (frameworkId, taskId) => {
-    void reasonOfWaiting(request, frameworkId, taskId).then((reason) => {
+  return (framework, task) => {
+    void reasonOfWaiting(request, task === undefined ? { framework } : { framework, task }).then((reason) => {
       if (reason !== null) print(`mete: ${reason}`);
     });
   };

@@ -139,7 +139,9 @@ export function progressPrinter(request: MasterClient, { err, terminal }: Comman
     [printed, printedMs] = [line, performance.now()];
     if (job.state !== 'WAITING' || job.message !== '' || job.framework_id === null || hasExplained) return;
     hasExplained = true;
-    void reasonOfWaiting(request, job.framework_id).then((reason) => reason !== null && err(`mete: ${reason}`));
+    // Jobs share a framework, so the query names the request of this one.
+    const about = { framework: job.framework_id, request: job.request_id, request_role: job.role };
+    void reasonOfWaiting(request, about).then((reason) => reason !== null && err(`mete: ${reason}`));
   };
 }
 
