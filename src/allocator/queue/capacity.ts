@@ -1,8 +1,9 @@
 /** What an agent could run if its batch work had ended. */
+import { quotaOf } from '../planner/state/loads.js';
 import { amountAt, keyOf, mayUse, plannedAmounts, UNRESERVED } from '../planner/state/pools.js';
 import type { PlanCache, Entry } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
-import { isQueued } from './records.js';
+import { addTimes, isQueued } from './records.js';
 
 /** Every task needs these. All other resources, such as GPUs and ports, are special. */
 const COMMON = ['cpus', 'mem'];
@@ -73,6 +74,34 @@ export function competes(state: AllocatorState, cache: PlanCache, first: Entry, 
   if (roomOn(state, cache, first, agent) === 0) return false;
   const isMissing = (k: number): boolean => freeNow(cache, first, agent, k) < first.work.need[k]!;
   return !specialKinds(cache, first).some((k) => second.work.need[k] === 0 && isMissing(k));
+}
+
+/** The kinds of which the quota limit of its role leaves too little now for a task, or for all tasks of a gang. */
+export function lackingQuota({ space: { sums } }: PlanCache, { work, record }: Entry): number[] {
+  const { quota, need, isGang, pools } = work;
+  if (quota === undefined || pools !== undefined) return [];
+  const tasks = isGang ? record.wanted : 1;
+  return [...need.keys()].filter((k) => need[k]! > 0 && need[k]! * tasks > sums.belowLimit(quota, k));
+}
+
+/** Whether `second` would use a part of a quota limit that `first` lacks. */
+export function competesForQuota(cache: PlanCache, first: Entry, second: Entry): boolean {
+  return first.work.quota === second.work.quota && lackingQuota(cache, first).some((k) => second.work.need[k]! > 0);
+}
+
+/** Whether the quota limit leaves enough for the request when all work has ended, except services. */
+export function fitsLimitBesideServices({ plan }: AllocatorState, cache: PlanCache, { work, record }: Entry): boolean {
+  const { quota, need, isGang } = work;
+  if (quota === undefined) return true;
+  const used = new Map<string, number>();
+  for (const [client, { byId }] of plan.queues.byClient) {
+    if (quotaOf(cache.numbering, client) !== quota) continue;
+    for (const { queued, resources } of byId.values()) {
+      if (queued.isService) addTimes(used, resources, queued.runningOn.length);
+    }
+  }
+  const left = (k: number): number => cache.space.sums.limitOf(quota, k) - (used.get(cache.numbering.names[k]!) ?? 0);
+  return need.every((amount, k) => amount === 0 || amount * (isGang ? record.wanted : 1) <= left(k));
 }
 
 /** Whether the request is for more than the quota limit of its role, whatever else runs. */

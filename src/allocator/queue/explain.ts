@@ -2,7 +2,10 @@
 import { shareOfUser } from '../planner/state/roles.js';
 import type { PlanCache, Entry, QueuedEntry } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
-import { competes, exceedsLimit, freeNow, hasRoom, roomOn, tasksOnEmpty } from './capacity.js';
+import {
+  competes, competesForQuota, exceedsLimit, fitsLimitBesideServices, freeNow, hasRoom, lackingQuota, roomOn,
+  tasksOnEmpty,
+} from './capacity.js';
 import { type QueuedRecord, tierOf } from './records.js';
 
 /** Another request, and whose it is. */
@@ -15,6 +18,12 @@ export interface RequestName {
 export interface QueueExplanation {
   /** The request is for more than the quota limit of its role. */
   readonly exceedsLimit: boolean;
+  /** That limit leaves too little for it now. */
+  readonly lacksQuota: boolean;
+  /** The request for which the rest of that limit is held. */
+  readonly quotaHeldFor: RequestName | null;
+  /** It is a gang, and `maxPerAgent` allows too few tasks on the agents that it may use. */
+  readonly lacksAgents: boolean;
   /** It would fit on an empty agent, but on none beside the services that run there. */
   readonly isBlockedByServices: boolean;
   /** Agents with enough free resources that it does not use: it avoids them, or has `maxPerAgent` tasks there. */
@@ -39,13 +48,18 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     return work.need.every((amount, k) => amount <= freeNow(cache, entry, agent, k));
   });
   const failing = state.plan.queues.byClient.get(record.client)?.failing.keys() ?? [];
-  const unwanted = new Set([...record.queued.avoided, ...record.queued.excluded, ...failing]);
+  const { avoided, failedOn, excluded, maxPerAgent } = record.queued;
+  const unwanted = new Set([...avoided, ...failedOn, ...excluded, ...failing]);
   const suitable = free.filter((agent) => tasksOnEmpty(cache, entry, agent) > 0);
   const isAtMaximum = (agent: number): boolean => (work.spread?.running.get(agent) ?? 0) >= (work.spread?.most ?? 1);
   const isCapped = cache.agents.some((_, agent) => isAtMaximum(agent));
   const hasPlace = hasRoom(cache, entry, (agent) => roomOn(state, cache, entry, agent));
+  const usable = cache.agents.filter((_, agent) => tasksOnEmpty(cache, entry, agent) > 0).length;
   return {
     exceedsLimit: exceedsLimit(cache, entry),
+    lacksQuota: lackingQuota(cache, entry).length > 0,
+    quotaHeldFor: quotaHolderOf(state, cache, entry),
+    lacksAgents: work.isGang && maxPerAgent !== null && usable > 0 && usable * maxPerAgent < record.wanted,
     isBlockedByServices: entry.isFeasible && !hasPlace && !isCapped,
     avoided: free.filter((agent) => work.excluded?.[agent] === 1).map(idOf).filter((id) => unwanted.has(id)),
     atMaximum: suitable.filter(isAtMaximum).map(idOf),
@@ -60,6 +74,15 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
 
 function nameOf({ client, record }: Entry): RequestName {
   return { frameworkId: client.framework.id, role: client.role.name, id: record.id };
+}
+
+function quotaHolderOf(state: AllocatorState, cache: PlanCache, entry: Entry): RequestName | null {
+  for (const { identity, heldSinceMs } of state.plan.queues.holders) {
+    const holder = cache.queued.get(identity.serial);
+    if (holder === undefined || holder.id === entry.id || heldSinceMs === null) continue;
+    if (competesForQuota(cache, holder, entry) && fitsLimitBesideServices(state, cache, holder)) return nameOf(holder);
+  }
+  return null;
 }
 
 /** The request with a hold on the agent, or else with the first later start there. */

@@ -8,7 +8,9 @@ import { countOf, type PlannedStart, type Slot, startsById } from '../planner/se
 import { shareOfNode, shareOfUser } from '../planner/state/roles.js';
 import type { PlanCache, Entry, Hold, QueuedEntry, Subqueue } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
-import { competes, freeNow, roomOn, specialKinds } from './capacity.js';
+import {
+  competes, competesForQuota, fitsLimitBesideServices, freeNow, lackingQuota, roomOn, specialKinds,
+} from './capacity.js';
 import { isQueued, keepsPlace, tierOf } from './records.js';
 import { firstAbove, placesOf } from './subqueues.js';
 
@@ -68,15 +70,17 @@ export class Holds {
   }
 
   /** If the quota limit of its role is what the request waits for, it is held instead of agents. */
-  private holdQuota({ work: { quota, need, pools } }: QueuedEntry, tasks: number): boolean {
-    const { sums, line } = this.cache.space;
-    if (quota === undefined || pools !== undefined) return false;
-    const lacking = [...need.keys()].filter((k) => need[k]! * tasks > sums.belowLimit(quota, k));
-    for (const k of lacking) {
+  private holdQuota(entry: QueuedEntry, tasks: number): boolean {
+    const { state, cache } = this;
+    const { sums, line } = cache.space;
+    const { quota, need } = entry.work;
+    const lacking = lackingQuota(cache, entry);
+    if (quota === undefined || lacking.length === 0) return false;
+    for (const k of fitsLimitBesideServices(state, cache, entry) ? lacking : []) {
       sums.consume(quota, k, need[k]! * tasks, 0, line.count - 1);
       this.undo.push(() => sums.consume(quota, k, -need[k]! * tasks, 0, line.count - 1));
     }
-    return lacking.length > 0;
+    return true;
   }
 
   /** While a special resource is missing, only special ones are held: a task that waits for a GPU holds no cpus. */
@@ -190,12 +194,19 @@ export function withoutOvertakers(
 ): readonly PlannedStart<Entry>[] {
   const starting = new Set(due.map(({ request }) => request.id));
   const held = new Set<QueuedEntry>();
+  const fitting = new Map<QueuedEntry, boolean>();
+  const fitsLimit = (entry: QueuedEntry): boolean => {
+    if (!fitting.has(entry)) fitting.set(entry, fitsLimitBesideServices(state, cache, entry));
+    return fitting.get(entry)!;
+  };
   const overtakes = (request: Entry, { agent }: Slot, subqueue: Subqueue, isHigher: boolean): boolean => {
     for (const entry of subqueue.entries.slice(0, MAX_EXAMINED)) {
       if (entry.id === request.id) return false;
-      if (starting.has(entry.id) || !competes(state, cache, entry, request, agent)) continue;
+      if (starting.has(entry.id)) continue;
+      const isForQuota = competesForQuota(cache, entry, request);
+      if (isForQuota ? !fitsLimit(entry) : !competes(state, cache, entry, request, agent)) continue;
       const mayHold = isHigher || state.clockMs - entry.sinceMs >= OVERTAKE_MS;
-      if (mayHold && isUnprotected(cache, entry, agent)) held.add(entry);
+      if (mayHold && isUnprotected(cache, entry, isForQuota ? null : agent)) held.add(entry);
       return held.has(entry);
     }
     return false;

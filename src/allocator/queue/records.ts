@@ -24,6 +24,8 @@ export interface QueueFields {
   readonly endedOn: readonly string[];
   /** Not used if another agent could run a task. */
   readonly avoided: readonly string[];
+  /** Like `avoided`, oldest first. If no other agent could run a task, the older ones are used. */
+  readonly failedOn: readonly string[];
   readonly excluded: readonly string[];
 }
 

@@ -77,9 +77,10 @@ function outranksPlanned({ later }: PlanCache, { client, record }: QueuedEntry):
 }
 
 function hasSameWork({ record, basis, work, capabilities }: QueuedEntry): boolean {
-  const { avoided, excluded, maxPerAgent } = record.queued;
-  if (work.spread !== undefined || work.isGang || maxPerAgent !== null) return false;
-  const isSame = avoided.join() === basis.avoided.join() && excluded.join() === basis.excluded.join();
+  const { queued } = record;
+  if (work.spread !== undefined || work.isGang || queued.maxPerAgent !== null) return false;
+  const lists = ['avoided', 'failedOn', 'excluded'] as const;
+  const isSame = lists.every((key) => queued[key].join() === basis[key].join());
   return isSame && capabilities === record.client.framework.capabilities;
 }
 
@@ -97,7 +98,8 @@ export function queuedEntry(state: AllocatorState, cache: PlanCache, record: Que
   let entry = without({ ...plain, work }, queued.excluded);
   const failing = [...(state.plan.queues.byClient.get(client)?.failing.keys() ?? [])];
   // A service only prefers other agents: it must not lose its place to wait for one.
-  for (const agents of queued.isService ? [] : [failing, queued.avoided]) {
+  const unwanted = queued.isService ? [] : [failing, queued.avoided, ...queued.failedOn.map((id) => [id]).reverse()];
+  for (const agents of unwanted) {
     const narrower = without(entry, agents);
     if (narrower !== entry && hasRoom(cache, narrower, (at) => roomOn(state, cache, narrower, at))) entry = narrower;
   }

@@ -167,6 +167,7 @@ const checkQueue = objectOf({
       keptOn: checkAgentIds,
       endedOn: checkAgentIds,
       avoided: checkAgentIds,
+      failedOn: checkAgentIds,
       excluded: checkAgentIds,
     }),
   })),

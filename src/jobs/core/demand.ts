@@ -8,7 +8,7 @@ import type { AgentId } from '../../protocol/schema/schema.js';
 import { call } from '../../framework/driver/core/calls.js';
 import type { ControllerEffects } from './events.js';
 import { bySize } from './exclusive.js';
-import { FAILURES_TO_AVOID } from './failing-agents.js';
+import { FAILURES_TO_AVOID, recentlyFailedOn } from './failing-agents.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
 import { isService, volumeMbOf } from './policies.js';
@@ -67,9 +67,12 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
   const isLimited = hasMore && isStartable(job) && !isService(spec);
   const limit = isService(spec) ? FAILURES_TO_MOVE : FAILURES_TO_AVOID;
   const failing = [...placement.failures].filter(([, { inRow }]) => inRow >= limit).map(([agentId]) => agentId);
+  const recent = recentlyFailedOn(job);
   return [...ids].map((id) => {
     const waiting = waitingIds.has(id) ? placement.waiting.get(id) : undefined;
     const [first] = waiting ?? [];
+    const last = first?.failedOn ?? null;
+    const ofRetry = last === null ? [] : [...recent.filter((agentId) => agentId !== last), last];
     return {
       ...tasksIn(spec, id),
       role: roleOf(job),
@@ -83,7 +86,8 @@ function requestsOf(job: Job): QueuedRequestMessage[] {
       ...(maxPerAgent === undefined ? {} : { maxPerAgent }),
       runningOn: id === name || !isService(spec) ? runningOn : [],
       keptOn: waitingIds.has(id) ? (keptOn.get(id) ?? []) : [],
-      avoided: first === undefined || first.failedOn === null ? failing : [...failing, first.failedOn],
+      avoided: failing,
+      failedOn: spec.gang === true ? recent : ofRetry,
       excluded: [...placement.excluded.keys()],
     };
   });

@@ -25,6 +25,9 @@ const LONGEST_MS = 3_600_000;
 /** A retry waits so long for another agent, and a job avoids an agent for this time. */
 const AVOID_MS = 600_000;
 
+/** A retry avoids at most so many agents besides its own last one. */
+const RECENT_AGENTS = 16;
+
 /** A job gets no offer of an agent for this time after it could not use one. */
 const EXCLUDE_MS = 5_000;
 
@@ -43,9 +46,11 @@ export function noteEnd(
   const before = placement.failures.get(agentId);
   if (hasFailed) {
     if (!isService(job.stored.spec)) instance.failedOn = agentId;
-    placement.failures.set(agentId, { inRow: isAtOnce ? (before?.inRow ?? 0) + 1 : 0, untilMs: nowMs + AVOID_MS });
+    const inRow = isAtOnce ? (before?.inRow ?? 0) + 1 : 0;
+    placement.failures.delete(agentId);
+    placement.failures.set(agentId, { inRow, hasSucceededSince: false, untilMs: nowMs + AVOID_MS });
     awaitExpiry(job, nowMs + AVOID_MS, effects);
-  } else if (before !== undefined) placement.failures.set(agentId, { ...before, inRow: 0 });
+  } else if (before !== undefined) placement.failures.set(agentId, { ...before, inRow: 0, hasSucceededSince: true });
   if (isAtOnce) {
     const record = failing.agents.get(agentId) ?? { count: 0, jobs: new Set<string>(), reason: '', times: 0 };
     failing.agents.set(agentId, record);
@@ -58,6 +63,12 @@ export function noteEnd(
   failing.agents.delete(agentId);
   placement.succeededOn = agentId;
   for (const other of placement.failures.keys()) checkAgent(state, job, other, effects);
+}
+
+/** The agents on which the latest task of the job has failed, the most recent last. Its retries avoid them. */
+export function recentlyFailedOn({ placement }: Job): AgentId[] {
+  const failed = [...placement.failures].filter(([, { hasSucceededSince }]) => !hasSucceededSince);
+  return failed.slice(-RECENT_AGENTS).map(([agentId]) => agentId);
 }
 
 /** A job that fails everywhere says nothing about an agent. */

@@ -3,13 +3,21 @@ import type { OperationMessage } from '../../protocol/messages/offer.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
 
+interface JobFailures {
+  /** How many tasks have failed at once in a row. */
+  readonly inRow: number;
+  readonly hasSucceededSince: boolean;
+  /** When the failures are forgotten. */
+  readonly untilMs: number;
+}
+
 export interface Placement<Instance> {
   /** The instances that are `ready` or `storing`, by the id of their request. No set is empty. */
   readonly waiting: Map<string, Set<Instance>>;
   /** The requests that the master has. */
   stated: readonly { readonly role: string; readonly id: string }[];
-  /** Agents on which instances have failed: how many at once in a row, and when that is forgotten. */
-  readonly failures: Map<AgentId, { readonly inRow: number; readonly untilMs: number }>;
+  /** Agents on which instances have failed, in the order of their latest failures. */
+  readonly failures: Map<AgentId, JobFailures>;
   /** Agents whose offers the job could not use, and when it tries again. */
   readonly excluded: Map<AgentId, number>;
   /** The last port of each agent on which another program listened. The next tasks there get higher ones. */

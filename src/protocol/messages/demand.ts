@@ -49,6 +49,7 @@ const queuedRequest = object(
     runningOn: agents('The agent of each task that runs; for a service, or with `maxPerAgent`.'),
     keptOn: agents('For each entry, the resources of one task are held on that agent.'),
     avoided: agents('Not used if another agent could run a task.'),
+    failedOn: agents('Like `avoided`, oldest first. If no other agent could run a task, the older ones are used.'),
     excluded: agents('Not used.'),
   },
   'A request in a queue.',

@@ -19,7 +19,8 @@ export function findFault(node: Node, value: unknown, path: string): ErrorDetail
       return numberFault(value, node.infinite, path);
     case 'integer':
       if (Number.isSafeInteger(value)) return null;
-      return fault(path, value, 'it is not an integer', 'give an integer between -2^53 and 2^53');
+      if (Number.isInteger(value)) return fault(path, value, 'it is too large', 'give one between -2^53 and 2^53');
+      return fault(path, value, 'it is not an integer', 'give an integer');
     case 'flag':
       if (typeof value === 'boolean') return null;
       return fault(path, value, 'it is neither true nor false', 'give true or false');

@@ -251,3 +251,61 @@ test('mete why names the one agent that the constraints allow and that is full, 
   submit(on, 'second', 1, { constraints });
   assert.match(why(on, 'second').summary, /^Job second needs 1 cpus: none of .* 1 of 3 agents\.$/);
 });
+
+/** The agents of the attempts of an instance, until its job has failed. */
+function agentsTried(on: ControlledCluster, name: string, index: number): string[] {
+  const agentOfTask = new Map<string, string>();
+  for (let step = 0; step < 1000 && on.job(name).state !== 'FAILED'; step++) {
+    const { task_id: task, agent_id: agent } = on.view(name).instances.find((one) => one.index === index)!;
+    if (task !== null && agent !== null) agentOfTask.set(task, agent);
+    on.advance(200);
+  }
+  return [...agentOfTask.values()];
+}
+
+test('retries try every agent, and then begin with the oldest failure', () => {
+  const on = clusterOf(3);
+  submit(on, 'bad', 1, { restart: 'on-failure', retries: 4, labels: ends('fail', 1000) });
+  const tried = agentsTried(on, 'bad', 0);
+  assert.equal(new Set(tried.slice(0, 3)).size, 3);
+  assert.deepEqual(tried.slice(3), tried.slice(0, 2));
+});
+
+test('a gang avoids the agent on which any of its instances has failed', () => {
+  const on = clusterOf(3);
+  submit(on, 'gang', 8, { count: 2, gang: true, restart: 'on-failure', labels: ends('fail', 8000) });
+  const agents = (): (string | null)[] => on.view('gang').instances.map(({ agent_id: id }) => id);
+  on.advance(1000);
+  const [, bad] = agents();
+  const tasks = [...on.cluster.executors.values()].flatMap(({ process }) => [...(process?.state.tasks.values() ?? [])]);
+  Object.assign(tasks.find(({ info }) => info.name === 'gang.0')!.behavior, { end: 'finish' });
+  on.advance(12_000);
+  assert.equal(on.job('gang').running, 2);
+  assert.ok(!agents().includes(bad!));
+});
+
+test('a quota limit is held for a job that fits on the agents, unless services leave too little of it', () => {
+  const on = clusterOf(2);
+  on.cluster.operate({ type: 'UPDATE_QUOTA', configs: [{ role: 'lab', limits: { cpus: 2 } }], force: true });
+  on.advance(200);
+  submit(on, 'first', 1, { role: 'lab', labels: ends('finish', 5000) });
+  submit(on, 'large', 2, { role: 'lab', priority: 5, labels: ends('finish', 1000) });
+  submit(on, 'small', 1, { role: 'lab', labels: ends('finish', 1000) });
+  assert.equal(why(on, 'large').summary, 'Job large waits: the quota limit of role lab leaves too little for it.');
+  assert.match(why(on, 'small').summary, /the rest of the quota limit of role lab is held for job large/);
+  on.advance(10_000);
+  assert.deepEqual(on.started(), ['first', 'large', 'small']);
+  on.create({ role: 'lab' });
+  submit(on, 'never', 2, { role: 'lab', priority: 5 });
+  submit(on, 'other', 1, { role: 'lab' });
+  assert.equal(on.job('other').running, 1);
+});
+
+test('mete why names maxPerAgent for a gang that needs more agents, and no failures of other jobs', () => {
+  const on = clusterOf(2);
+  submit(on, 'bad', 1, { count: 3, labels: ends('fail', 50) });
+  submit(on, 'gang', 1, { count: 3, gang: true, maxPerAgent: 1 });
+  const { summary, reasons } = why(on, 'gang');
+  assert.match(summary, /with its maxPerAgent, the suitable agents are too few/);
+  assert.deepEqual(reasons.filter(({ reason }) => reason === 'failing'), []);
+});

@@ -1,5 +1,6 @@
 /** `mete sim … --policy plan`: how long jobs wait if their users state how long they take. */
 import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/planner/search/plan-model.js';
+import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../daemon/settings/setting.js';
 import { valueText } from '../../../sim/report/units.js';
@@ -45,7 +46,10 @@ export function isPlanned(flags: SimulationFlags & PlanFlags): boolean {
   const unused = UNUSED.find((name) => flags[name] !== undefined);
   if (unused === undefined) return true;
   const hint = `leave it out, or ${USE_DURATIONS}`;
-  throw invalid(flagOf(unused), flags[unused], 'it cannot be combined with --policy plan', hint);
+  const value = flags[unused];
+  // The numbers among these flags are durations.
+  const shown = typeof value === 'number' ? printDuration(value) : value;
+  throw invalid(flagOf(unused), shown, 'it cannot be combined with --policy plan', hint);
 }
 
 function ordersOf(text: string | undefined): PlanOrder[] {

@@ -1,9 +1,10 @@
 /** `mete why`: why a framework, task or role waits for resources, as the master explains it. */
+import { timeBetween } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
 import { parseIndices } from '../../../base/index-set.js';
 import { resourceText } from '../../columns/column.js';
 import { demandText } from '../../columns/frameworks.js';
-import type { ExplanationJson, PlanJson } from '../../../protocol/master-responses.js';
+import type { ExplanationJson, PlanJson, ReasonJson } from '../../../protocol/master-responses.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { jobLine } from '../jobs/managed/describe.js';
@@ -71,13 +72,22 @@ function printExplanation(explanation: ExplanationJson, { terminal }: CommandCon
 async function noticesOf(request: MasterClient, name: string): Promise<string[]> {
   const { instances, framework_id: framework } = await readJob(request, name, MAX_INSTANCES);
   const notices: string[] = [];
-  for (const { task_id: task } of instances) {
-    if (task === null || framework === null) continue;
+  for (const { task_id: task, state } of instances) {
+    if (task === null || framework === null || (state !== 'RUNNING' && state !== 'STOPPING')) continue;
     const query = new URLSearchParams({ framework, task });
     const found = (await request(`/why?${query.toString()}`).catch(() => null)) as ExplanationJson | null;
     if (found?.reasons.some(({ reason }) => reason === 'preemption') === true) notices.push(found.summary);
   }
   return notices;
+}
+
+/** Why a job waits that needs no resources now: an instance is in its backoff. Null if none is. */
+async function backoffOf(request: MasterClient, name: string): Promise<ReasonJson | null> {
+  const { instances } = await readJob(request, name, MAX_INSTANCES);
+  const [next] = instances.filter(({ retry }) => retry !== null).sort((a, b) => a.retry! - b.retry!);
+  if (next === undefined) return null;
+  const left = timeBetween(Date.now(), Math.max(Date.now(), next.retry! * 1000), Math.ceil);
+  return { reason: 'backoff', text: `instance ${next.index} is in its backoff for another ${left}` };
 }
 
 /** `sweep` for `sweep.7`, if that job has this index; else null. An index that waits or is in a range is no task. */
@@ -114,6 +124,11 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
     query.set('request', job.request_id);
     query.set('request_role', job.role);
   }
-  const explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
+  let explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
+  if (job !== null && explanation.reasons[0]?.reason === 'demand-met') {
+    const backoff = await backoffOf(request, job.name);
+    const summary = `Job ${job.name} waits: ${backoff?.text ?? ''}.`;
+    if (backoff !== null) explanation = { ...explanation, summary, reasons: [backoff] };
+  }
   context.out(flags.json === true ? JSON.stringify(explanation, null, 2) : printExplanation(explanation, context));
 }

@@ -49,9 +49,10 @@ export function changeQueue(
 
 function queuedFromMessage(message: QueuedRequestMessage, nowMs: number): QueuedRequest {
   const { role: _, id, user = '', sinceMs, running = 0, service = false, maxPerAgent = null, ...more } = message;
-  const { limited = false, runningOn = [], keptOn = [], avoided = [], excluded = [], ...request } = more;
+  const { limited = false, runningOn = [], keptOn = [], avoided = [], failedOn = [], excluded = [], ...request } = more;
   const since = Number.isFinite(sinceMs) ? sinceMs : nowMs;
   const counts = { running: Math.max(0, running), isLimited: limited, maxPerAgent, endedOn: [] };
-  const queued = { user, sinceMs: since, isService: service, ...counts, runningOn, keptOn, avoided, excluded };
+  const agents = { runningOn, keptOn, avoided, failedOn, excluded };
+  const queued = { user, sinceMs: since, isService: service, ...counts, ...agents };
   return { ...requestFromMessage(request), id, queued };
 }

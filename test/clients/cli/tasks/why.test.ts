@@ -15,6 +15,22 @@ const EXPLANATION = {
   agents: [{ id: 'M-S1', hostname: 'node1', free: { cpus: 2, mem: 1024 }, text: 'refused by a filter' }],
 };
 
+const SWEEP = {
+  name: 'sweep', state: 'RUNNING', message: '', count: 3, running: 1, waiting: 1, succeeded: 1, failed: 0, spec: {},
+  framework_id: 'M-0007', request_id: 'sweep', role: '*',
+  instances: [
+    { index: 0, state: 'RUNNING', task_id: 'sweep.0.a', retry: null },
+    { index: 1, state: 'BACKOFF', task_id: 'sweep.1.a', retry: Date.now() / 1000 + 3600 },
+    { index: 2, state: 'SUCCEEDED', task_id: 'sweep.2.a', retry: null },
+  ],
+};
+
+/** The explanations of that job and its tasks. */
+function ofSweep(url: string): object | null {
+  if (url.includes('task=sweep')) return { summary: `Notice of ${url}`, reasons: [{ reason: 'preemption' }] };
+  return url.includes('request=sweep') ? { summary: '', reasons: [{ reason: 'demand-met' }], agents: [] } : null;
+}
+
 let server: Server;
 let address = '';
 const asked: string[] = [];
@@ -25,12 +41,13 @@ before(async () => {
     '/overview': { frameworks: [framework], completed_frameworks: [] },
     '/roles': { roles: [{ name: 'eng' }] },
     '/why': EXPLANATION,
+    '/jobs/sweep': SWEEP,
   };
   server = createServer((request, response) => {
     const [path = ''] = request.url!.split('?');
     if (path === '/why') asked.push(request.url!);
     response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify(responses[path] ?? { total: 0, tasks: [] }));
+    response.end(JSON.stringify(ofSweep(request.url!) ?? responses[path] ?? { total: 0, tasks: [] }));
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -62,6 +79,12 @@ test('JSON is the response of the master; unknown objects are errors with a hint
   const { code, err } = await mete('why', 'nothing', '--master', address);
   assert.equal(code, 64);
   assert.match(err, /no id or name matches; see mete frameworks, mete tasks, mete roles/);
+});
+
+test('a job: its backoff is named, and only running instances have notices', async () => {
+  const { out } = await mete('why', 'sweep', '--master', address);
+  assert.deepEqual(out.match(/sweep\.\d\.a/g), ['sweep.0.a']);
+  assert.match(out, /Job sweep waits: instance 1 is in its backoff for another \d/);
 });
 
 test('lines break at spaces; long words stay whole', () => {

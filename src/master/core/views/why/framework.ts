@@ -34,6 +34,9 @@ const JUST_NOW_MS = 2_000;
 /** Maximum number of roles named in a sentence. */
 const MAX_NAMED = 3;
 
+/** The queue knows these better than the allocation cycle. */
+const QUEUE_OBSTACLES: ReadonlySet<string> = new Set(['next', 'planned', 'limit']);
+
 /** Explains the framework in these of its roles, in steps; the caller may pause after each. */
 export function* explainFramework(
   context: WhyContext,
@@ -82,11 +85,12 @@ export function* explainFramework(
   const summary = cause === null ? summaryOf(framework, causes, own, texts) : `waits: ${cause}`;
   const isContended = obstacles.some(({ reason }) => reason === 'used' || reason === 'offered');
   // The allocation cycle, which gives the obstacles, does not know the rules of the queue.
-  const shown = obstacles.filter(({ reason }) => cause === null || (reason !== 'next' && reason !== 'planned'));
+  const shown = obstacles.filter(({ reason }) => cause === null || !QUEUE_OBSTACLES.has(reason));
   const reasons = [...(queued?.reasons ?? []), ...shown.map((obstacle) => reasonJson(obstacle, texts))];
   if (isContended) reasons.push(...fairness(context, framework, waiting));
   reasons.push(...preemptionReasons(state, framework, waiting, nowMs, named));
-  const failing = failingText(framework);
+  // The tasks of the framework are those of all jobs.
+  const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());
   const plan = (stated?.impossible ?? null) === null ? yield* planOf(context, framework, waiting) : null;

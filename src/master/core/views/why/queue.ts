@@ -3,6 +3,7 @@ import type { QueueExplanation, RequestName } from '../../../../allocator/queue/
 import { counted } from '../../../../base/counted.js';
 import type { ReasonJson } from '../../../../protocol/master-responses.js';
 import type { AgentId, FrameworkId } from '../../../../protocol/schema/schema.js';
+import { topLevelRole } from '../../../../resources/role-name.js';
 import type { Framework, MasterState } from '../../state.js';
 import type { Visibility } from '../visibility.js';
 import { cutName, nameOf } from './text.js';
@@ -42,7 +43,13 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
   const { avoided, atMaximum, heldForOthers } = found;
   const causes: ReasonJson[] = [];
   const add = (reason: string, text: string): void => void causes.push({ reason, text });
-  if (found.exceedsLimit) add('limit', `it needs more than the quota limit of role ${cutName(role)}`);
+  const limit = `the quota limit of role ${cutName(topLevelRole(role))}`;
+  if (found.exceedsLimit) add('limit', `it needs more than ${limit}`);
+  else if (found.lacksQuota) add('limit', `${limit} leaves too little for it`);
+  else if (found.quotaHeldFor !== null) {
+    add('held', `the rest of ${limit} is held for ${holderText(context, found.quotaHeldFor)}`);
+  }
+  if (found.lacksAgents) add('max-per-agent', 'with its maxPerAgent, the suitable agents are too few for its gang');
   if (found.isBlockedByServices) add('services', 'services leave too little of each agent that could run it');
   const [held] = heldForOthers;
   if (held !== undefined) {

@@ -132,7 +132,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     refused: `refused by a filter${until}`,
     minimum: hasNeed ? 'less than it needs' : 'less than the minimum of an offer',
     gang: 'room for a part of its gang',
-    planned: 'held for a planned start',
+    planned: 'held for work that comes first',
     demand: 'too small for its tasks',
     met: 'its demand is met',
     limit: `quota limit of role ${cutName(role)}`,
