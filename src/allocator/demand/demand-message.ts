@@ -14,9 +14,9 @@ export function requestFromMessage(request: DemandRequestMessage, field = 'reque
   // Only the master's preemption uses the name.
   const { resources, count = 1, constraints, name: _name, ...more } = request;
   return {
-    ...more,
     resources: quantitiesFromRecord(resources, `${field}.resources`),
     count,
+    ...more,
     ...(constraints === undefined ? {} : { constraints: toV1Json(roleConstraints, constraints) }),
   };
 }
@@ -26,11 +26,15 @@ export function labelOf({ id, resources, constraints, priority = 0 }: DemandRequ
   return id ?? String(nameSalt(JSON.stringify([[...resources].sort(), constraints, priority])));
 }
 
-/** The requests by role. Throws MeteError for invalid amounts. */
-export function demandFromMessage(demand: DemandMessage): Map<string, DemandRequest[]> {
-  return new Map(Object.entries(demand).map(([role, requests]) => {
-    return [role, requests.map((request, i) => requestFromMessage(request, `demand.${role}[${i}]`))] as const;
-  }));
+export type DemandByRole = ReadonlyMap<string, readonly DemandRequest[]>;
+
+/** Throws MeteError for invalid amounts. */
+export function demandFromMessage(demand: DemandMessage): DemandByRole {
+  const byRole = new Map<string, DemandRequest[]>();
+  for (const role of Object.keys(demand)) {
+    byRole.set(role, demand[role]!.map((request, i) => requestFromMessage(request, `demand.${role}[${i}]`)));
+  }
+  return byRole;
 }
 
 /** The calls that state a demand; REQUEST only with the capability DEMAND. */
@@ -38,11 +42,16 @@ export type DemandCall = MessageOf<'SUBSCRIBE'> | MessageOf<'REVIVE'> | MessageO
 
 const REPAIR_ROLE = 'add it to them, or leave it out';
 
-/** Validates the demand that a framework with these roles states. Throws MeteError with the invalid field. */
-export function checkDemandCall(call: DemandCall, roles: ReadonlySet<string>, compile: CompileConstraints): void {
+/** Validates and converts the demand that a framework with these roles states. Throws MeteError with the field. */
+export function checkDemandCall(
+  call: DemandCall,
+  roles: ReadonlySet<string>,
+  compile: CompileConstraints,
+): DemandByRole {
   const demand = call.type === 'REQUEST' ? demandOfRequests(call.requests, roles) : (call.demand ?? {});
+  const byRole = demandFromMessage(demand);
   const revived = call.type === 'REVIVE' ? (call.roles ?? []) : [];
-  for (const [role, requests] of demandFromMessage(demand)) {
+  for (const [role, requests] of byRole) {
     const field = `demand.${role}`;
     if (revived.length > 0 && !revived.includes(role)) {
       throw invalid(field, role, 'it is not one of the revived roles', REPAIR_ROLE);
@@ -50,4 +59,5 @@ export function checkDemandCall(call: DemandCall, roles: ReadonlySet<string>, co
     if (!roles.has(role)) throw invalid(field, role, "it is not one of the framework's roles", REPAIR_ROLE);
     checkDemand(field, requests, compile);
   }
+  return byRole;
 }

@@ -19,11 +19,8 @@ export function createMaster(config: MasterConfig): MasterState {
   const allocator = new HierarchicalAllocator(settings.allocator);
   allocator.run(settings.startMs);
   const releases = new Releases(allocator);
-  const state: MasterState = {
+  const fields: Omit<MasterState, 'allocator'> = {
     settings,
-    get allocator() {
-      return releases.released();
-    },
     releases,
     authorizer: settings.acls === undefined ? null : createAuthorizer(settings.acls),
     nowMs: settings.startMs,
@@ -76,6 +73,9 @@ export function createMaster(config: MasterConfig): MasterState {
     offersAtMs: Infinity,
     plan: { gapsEndMs: Infinity, expectEndsAtMs: -Infinity },
   };
+  // A getter in the literal would make V8 keep all fields of the state in a hash table.
+  const allocatorField = { get: () => releases.released(), enumerable: true };
+  const state = Object.defineProperty(fields, 'allocator', allocatorField) as MasterState;
   if (!settings.awaitsRegistry) loadRegistry(state, emptyRegistry());
   return state;
 }

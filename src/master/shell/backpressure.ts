@@ -4,7 +4,7 @@
  * (src/platform/transport/pipelines.ts). Most messages of agents result from new tasks, so they become fewer when calls
  * are held back. They are throttled only at a much longer queue, and are served before frameworks then.
  */
-import { countRows } from '../../protocol/codec/columns.js';
+import type { WithColumns } from '../../protocol/codec/columns.js';
 import type { AgentCall, SchedulerCall } from '../../protocol/messages/messages.js';
 import type { CoreLinks, Pressure } from '../../platform/runner/core-links.js';
 import type { Runner } from '../../platform/runner/runner.js';
@@ -22,8 +22,8 @@ const FULL_BACKPRESSURE_EVENTS = 32_768;
 /** A message for many tasks is as much load as a quarter of as many messages. */
 export function weightOf(event: MasterEvent): number {
   if (event.type !== 'MessageReceived') return 1;
-  const { message } = event;
-  let tasks = countRows([message]);
+  const message: WithColumns<SchedulerCall | AgentCall> = event.message;
+  let tasks = 1 + (message.more?.taskIds.length ?? 0);
   if (message.type === 'ACCEPT') for (const operation of message.operations ?? []) tasks += tasksOf(operation).length;
   return Math.ceil(tasks / 4);
 }

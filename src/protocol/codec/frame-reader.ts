@@ -72,9 +72,11 @@ export class FrameReader {
   private bytes: Uint8Array = new Uint8Array(0);
   private at = 0;
   /** For each record id of this frame the schema (-1: none), the mask of optional fields, and the decoder. */
-  private readonly schemas = new Int32Array(IDS);
+  private readonly schemas = new Int32Array(IDS).fill(-1);
   readonly masks = new Int32Array(IDS);
   private readonly reads: Read[] = new Array<Read>(IDS);
+  /** The record ids in use are below it. */
+  private slots = 0;
   private readonly kinds: (Kind[] | undefined)[] = [];
   private readonly double = new DataView(new ArrayBuffer(8));
   private readonly texts = new Array<string>(SLOTS).fill('');
@@ -94,15 +96,23 @@ export class FrameReader {
     this.at = 0;
     this.repeatedBytes = 0;
     this.lastBytes = NOTHING;
-    this.schemas.fill(-1);
-    this.lasts.fill(NO_FIELDS);
+    this.forgetRecords();
+  }
+
+  /** Most frames have few kinds of records, and `fill` is a slow call. */
+  private forgetRecords(): void {
+    for (let slot = 0; slot < this.slots; slot++) {
+      this.schemas[slot] = -1;
+      this.lasts[slot] = NO_FIELDS;
+    }
+    this.slots = 0;
   }
 
   /** Checks that the whole frame was read. */
   end(): void {
     const { length } = this.bytes;
     this.bytes = NOTHING;
-    this.lasts.fill(NO_FIELDS);
+    this.forgetRecords();
     if (this.at !== length) throw NOT_CANONICAL;
   }
 
@@ -123,6 +133,7 @@ export class FrameReader {
     if (this.schemas[slot] !== -1) throw NOT_CANONICAL;
     this.at = at + 3;
     const { mask, read } = this.definition(schema);
+    if (slot >= this.slots) this.slots = slot + 1;
     this.schemas[slot] = schema;
     this.masks[slot] = mask;
     this.reads[slot] = read;

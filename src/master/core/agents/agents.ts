@@ -2,6 +2,7 @@
  * Adding and connecting agents. An agent that loses its connection is disconnected, not unreachable: it gets no offers,
  * keeps the tasks of frameworks with checkpointing, and may reregister within a timeout.
  */
+import { withFields } from '../../../base/with-fields.js';
 import type { AgentUpdate } from '../../../allocator/model.js';
 import type { LinkId } from '../../../base/core.js';
 import { MeteError } from '../../../base/errors.js';
@@ -67,7 +68,7 @@ export function newAgent(
   const checkpointed = resourcesFromMessages(call.checkpointedResources);
   return {
     id,
-    info: { ...call.agentInfo, id },
+    info: withFields(call.agentInfo, { id }),
     link: link?.id ?? null,
     ip: link === null ? (call.advertisedIp ?? '') : ipOfAgent(call, link),
     version: call.version,

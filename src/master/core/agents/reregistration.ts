@@ -3,6 +3,7 @@
  * reconciles both sides: it requests the status of unreported tasks and adds unknown ones. If the agent was unreachable
  * or unknown, its report is the source of truth.
  */
+import { withFields } from '../../../base/with-fields.js';
 import { MeteError } from '../../../base/errors.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -177,7 +178,7 @@ function recoverFrameworks(state: MasterState, call: Call, effects: MasterEffect
   for (const frameworkInfo of call.frameworks ?? []) {
     const { id } = frameworkInfo;
     if (id === undefined || state.frameworks.has(id) || isRemovedFramework(state, id)) continue;
-    startFailoverTimeout(state, addFramework(state, { ...frameworkInfo, id }, NO_OPTIONS, null), effects);
+    startFailoverTimeout(state, addFramework(state, withFields(frameworkInfo, { id }), NO_OPTIONS, null), effects);
   }
 }
 
@@ -251,7 +252,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
 
 function updateDescription(state: MasterState, agent: Agent, call: Call): void {
   removeAddress(state, agent);
-  agent.info = { ...call.agentInfo, id: agent.id };
+  agent.info = withFields(call.agentInfo, { id: agent.id });
   indexAddress(state, agent);
   agent.version = call.version;
   agent.release = call.release;

@@ -7,7 +7,7 @@ import type { MasterEffect } from '../events.js';
 import { auditFrameworkDenial, drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
 import { changeQueue } from './queue.js';
-import { NO_DEMAND, stateDemand, validateDemand, validateRequest } from './stated-demand.js';
+import { NO_DEMAND, readDemand, stateDemand, validateRequest } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
 
 /** Whether all roles are roles of the framework; otherwise the whole call is dropped. */
@@ -51,13 +51,13 @@ export function revive(
   const { demand = NO_DEMAND, roles: given = [] } = call;
   // Without roles those of the demand are revived, and without a demand all.
   const roles = given.length > 0 ? [...new Set(given)] : Object.keys(demand);
-  const refusal = validateDemand(state, framework.info, framework.roles, call);
-  if (refusal !== null) {
-    reject(framework, call.type, refusal, effects);
+  const requests = readDemand(state, framework.info, framework.roles, call);
+  if (typeof requests === 'string') {
+    reject(framework, call.type, requests, effects);
     return;
   }
   if (call.demand !== undefined || framework.demandRoles.size > 0) {
-    stateDemand(state, framework, roles.length > 0 ? roles : framework.roles, demand);
+    stateDemand(state, framework, roles.length > 0 ? roles : framework.roles, demand, requests);
   }
   resume(state, framework, roles);
   if (call.demand !== undefined) checkDemandSoon(state, framework, effects);
@@ -72,6 +72,7 @@ function reject(framework: Framework, call: 'REVIVE' | 'REQUEST', refusal: strin
 /** Removes filters and resumes offers in these roles; all if none is named. */
 function resume({ allocator }: MasterState, framework: Framework, roles: readonly string[]): void {
   allocator.reviveOffers(framework.id, roles);
+  if (framework.suppressedRoles.size === 0) return;
   const revived = new Set(roles);
   const left = [...framework.suppressedRoles].filter((role) => roles.length > 0 && !revived.has(role));
   framework.suppressedRoles = new Set(left);

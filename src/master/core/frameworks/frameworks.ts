@@ -1,4 +1,5 @@
 /** Adding and removing frameworks, their connection, activation, failover timeout and heartbeats. */
+import { withFields } from '../../../base/with-fields.js';
 import type { FrameworkUpdate } from '../../../allocator/model.js';
 import type { LinkId } from '../../../base/core.js';
 import {
@@ -126,7 +127,7 @@ export function updateFramework(
   state.allocator.updateFramework(framework.id, allocatorUpdate(frameworkInfo, options));
   const roles = new Set(frameworkRoles(frameworkInfo));
   for (const offer of [...framework.offers]) if (!roles.has(offer.role)) rescindOffer(state, offer, effects);
-  framework.info = { ...frameworkInfo, id: framework.id };
+  framework.info = withFields(frameworkInfo, { id: framework.id });
   framework.roles = roles;
   for (const role of framework.demandRoles) if (!roles.has(role)) framework.demandRoles.delete(role);
   framework.capabilities = new Set((frameworkInfo.capabilities ?? []).map((capability) => capability.type));

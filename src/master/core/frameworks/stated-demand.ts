@@ -1,11 +1,12 @@
 /** Stated demand: what frameworks wait for in their roles. The allocator has the records. */
-import { checkDemandCall, type DemandCall, demandFromMessage } from '../../../allocator/demand/demand-message.js';
+import {
+  checkDemandCall, type DemandByRole, type DemandCall, demandFromMessage,
+} from '../../../allocator/demand/demand-message.js';
 import { constraintCompiler } from '../../../allocator/filters/offer-constraints.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
-import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
 import { priorityRefusal } from '../authorization.js';
 import { noteNames } from '../preemption/text.js';
 import type { Framework, MasterState } from '../state.js';
@@ -13,23 +14,33 @@ import { type Refusal, refusalOf } from '../validation/index.js';
 
 export const NO_DEMAND: DemandMessage = {};
 
-/** Validates the demand that a framework with these roles states. */
-export function validateDemand(
+/** The demand that a framework with these roles states, in the allocator's format; or why it is refused. */
+export function readDemand(
   state: MasterState,
   { principal }: FrameworkInfo,
   roles: ReadonlySet<string>,
   call: DemandCall,
-): Refusal {
+): DemandByRole | string {
   const compile = constraintCompiler(state.settings.allocator.offerConstraintLimits);
-  const check = (): void => checkDemandCall(call, roles, compile);
+  let byRole!: DemandByRole;
+  const check = (): void => void (byRole = checkDemandCall(call, roles, compile));
   const invalid = refusalOf(check, (error) => `Stated demand is not valid: ${faultText(error)}`);
-  if (invalid !== null || state.authorizer === null) return invalid;
-  const demand = call.type === 'REQUEST' ? demandOfRequests(call.requests, roles) : (call.demand ?? NO_DEMAND);
-  for (const { priority = 0 } of Object.values(demand).flat()) {
+  if (invalid !== null || state.authorizer === null) return invalid ?? byRole;
+  for (const { priority = 0 } of [...byRole.values()].flat()) {
     const refusal = priorityRefusal(state, principal ?? null, priority);
     if (refusal !== null) return refusal;
   }
-  return null;
+  return byRole;
+}
+
+export function validateDemand(
+  state: MasterState,
+  info: FrameworkInfo,
+  roles: ReadonlySet<string>,
+  call: DemandCall,
+): Refusal {
+  const demand = readDemand(state, info, roles, call);
+  return typeof demand === 'string' ? demand : null;
 }
 
 /** Validates a REQUEST, if it states a demand. */
@@ -49,8 +60,8 @@ export function stateDemand(
   framework: Framework,
   roles: Iterable<string>,
   demand: DemandMessage,
+  requests = demandFromMessage(demand),
 ): void {
-  const requests = demandFromMessage(demand);
   const offers = [...framework.offers];
   for (const role of roles) {
     const ofRole = requests.get(role) ?? null;

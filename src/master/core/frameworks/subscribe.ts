@@ -2,6 +2,7 @@
  * SUBSCRIBE and UPDATE_FRAMEWORK: validation, authorization and failover. A framework that resubscribes with its id on
  * another connection takes over; the previous connection gets the error "Framework failed over".
  */
+import { withFields } from '../../../base/with-fields.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
@@ -122,7 +123,7 @@ function subscribeNew(
     return;
   }
   const id = newFrameworkId(state);
-  const framework = addFramework(state, { ...call.frameworkInfo, id }, optionsOf(call), link.id);
+  const framework = addFramework(state, withFields(call.frameworkInfo, { id }), optionsOf(call), link.id);
   framework.counters.calls.SUBSCRIBE++;
   startDemand(state, framework, call, effects);
   link.owner = { type: 'framework', framework };
@@ -153,7 +154,7 @@ function resubscribe(
     sendError(link, call, `Framework ${link.owner.framework.id} is already subscribed on this connection`, effects);
     return;
   }
-  const known = state.frameworks.get(id) ?? addFramework(state, { ...call.frameworkInfo, id }, NO_OPTIONS, null);
+  const known = state.frameworks.get(id) ?? addFramework(state, withFields(call.frameworkInfo, { id }), NO_OPTIONS, null);
   if (known.link !== null && link.id < known.link) {
     // The call was sent before the current connection was opened. The framework can reconnect if needed.
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });

@@ -9,7 +9,7 @@ import { accept, mergeOffers, recoverRemaining, refuseAll, tasksOf } from './acc
 import type { MasterEffect } from '../events.js';
 import { rescindOffer } from './offers.js';
 import { withLimits } from './time-limits.js';
-import type { Framework, MasterState, Offer } from '../state.js';
+import type { Framework, Gang, MasterState, Offer } from '../state.js';
 import { launch, launchRefusalOf } from '../tasks/launch.js';
 import { refuseTask } from '../tasks/master-statuses.js';
 import { type Refusal, upgradeOperation } from '../validation/index.js';
@@ -22,9 +22,17 @@ export function acceptOffers(
   effects: MasterEffect[],
 ): void {
   const call = { ...received, operations: (received.operations ?? []).map(upgradeOperation) };
-  const [gang] = call.offerIds.flatMap((id) => state.offers.get(id)?.gang ?? []);
-  if (gang === undefined) accept(state, framework, call, effects);
+  const gang = gangOf(state, call.offerIds);
+  if (gang === null) accept(state, framework, call, effects);
   else acceptGang(state, framework, call, [...gang.offers], effects);
+}
+
+function gangOf({ offers }: MasterState, ids: readonly OfferId[]): Gang | null {
+  for (const id of ids) {
+    const gang = offers.get(id)?.gang ?? null;
+    if (gang !== null) return gang;
+  }
+  return null;
 }
 
 function acceptGang(

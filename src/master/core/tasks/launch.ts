@@ -2,6 +2,7 @@
  * LAUNCH and LAUNCH_GROUP. This is the hot path: frameworks launch thousands of tasks that differ only in their ids.
  * Resources and executors equal to previous ones are therefore replaced by those, whose messages are cached.
  */
+import { withFields } from '../../../base/with-fields.js';
 import type { ContainerInfo } from '../../../protocol/messages/container.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -119,7 +120,7 @@ function withDefaultUser<M extends MessageOf<'RUN_TASK'> | MessageOf<'RUN_TASK_G
   container?: ContainerInfo,
 ): M {
   const defaultUser = defaultUserOf(state, framework, agent, container);
-  return defaultUser === undefined ? message : { ...message, defaultUser };
+  return defaultUser === undefined ? message : (withFields(message, { defaultUser }) as M);
 }
 
 function runTask(
@@ -136,7 +137,7 @@ function runTask(
       ? { ...task, resources: allocated }
       : { ...task, resources: allocated, executor: allocatedExecutor(executor) };
   const message = { type: 'RUN_TASK', frameworkInfo: framework.info, task: whole, launchExecutor } as const;
-  return resourceVersion === undefined ? message : { ...message, resourceVersion };
+  return resourceVersion === undefined ? message : withFields(message, { resourceVersion });
 }
 
 /** LAUNCH_GROUP: all tasks or none. */
