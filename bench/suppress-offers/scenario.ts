@@ -26,7 +26,8 @@ export default problem<{ agents: number; frameworks: number }>({
   scales: {
     tiny: [{ name: 'large', size: { agents: 10, frameworks: 10 } }],
     quick: [
-      { name: 'small', size: { agents: 300, frameworks: 50 }, repeats: 3, contenders: ENGINES },
+      // As many offers as in the large case; with fewer, V8 compiles the code of that one only.
+      { name: 'small', size: { agents: 300, frameworks: 50 }, repeats: 30, contenders: ENGINES },
       { name: 'large', size: { agents: 3000, frameworks: 50 }, repeats: 3, contenders: ENGINES },
     ],
     default: [

@@ -47,6 +47,8 @@ export interface Framework {
   offerConstraints: OfferConstraintsMessage | null;
   /** Roles in which it has stated what it waits for. */
   readonly demandRoles: Set<string>;
+  /** Whether it has ever sent changes of a queue. */
+  usesQueue: boolean;
   /** Null: it is disconnected, so it is not active and has no offers. */
   link: LinkId | null;
   /** Whether it has a link and is not being removed. Only frameworks/frameworks.ts changes this. */

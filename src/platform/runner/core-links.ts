@@ -106,7 +106,7 @@ export class CoreLinks<M extends Message> {
   private readonly urgent = new ReceiveQueue(URGENT_LIMITS);
   private readonly slow = new ReceiveQueue(URGENT_LIMITS);
   private slowTaken = 0;
-  private readonly sendBuffers = new SendBuffers();
+  private readonly sendBuffers = new SendBuffers((id) => this.options.sendBufferBytes?.(id) ?? 0);
   private nextId: LinkId = 1;
 
   constructor(private readonly options: CoreLinksOptions<M>) {}
@@ -161,7 +161,6 @@ export class CoreLinks<M extends Message> {
     }
     const { counters, options } = this;
     counters.messagesOut += countRows(messages);
-    const mostWaiting = options.sendBufferBytes?.(id) ?? 0;
     const peer: Peer = {
       protocolVersion: link.protocolVersion,
       onLong: (fault) => (options.onLong === undefined ? fault.message : options.onLong(id, fault)),
@@ -170,7 +169,7 @@ export class CoreLinks<M extends Message> {
     for (const frame of encodeFrames(messages, peer)) {
       counters.framesOut++;
       counters.bytesOut += frame.length;
-      if (!this.sendBuffers.send(id, link, frame, mostWaiting)) {
+      if (!this.sendBuffers.send(id, link, frame)) {
         link.close('send buffer full: the receiver is too slow');
         return;
       }

@@ -15,26 +15,26 @@ interface SendBuffer {
 export class SendBuffers {
   private readonly sendBuffers = new Map<LinkId, SendBuffer>();
 
+  /** `mostBytesOf` gives the limit of a connection; 0: it has no buffer. */
+  constructor(private readonly mostBytesOf: (id: LinkId) => number) {}
+
   /** Buffered bytes of a connection. */
   bytesOf(id: LinkId): number {
     return this.sendBuffers.get(id)?.bytes ?? 0;
   }
 
-  /**
-   * Sends a frame, or appends it to the buffer. Returns false if that would exceed `mostBytes`, or if the connection is
-   * closed.
-   */
-  send(id: LinkId, link: Link, frame: Uint8Array, mostBytes: number): boolean {
+  /** Sends a frame, or appends it to the buffer. Returns false if that is full, or if the connection is closed. */
+  send(id: LinkId, link: Link, frame: Uint8Array): boolean {
     const buffer = this.sendBuffers.get(id);
     if (buffer !== undefined) {
-      if (buffer.bytes + frame.length > mostBytes) return false;
+      if (buffer.bytes + frame.length > this.mostBytesOf(id)) return false;
       buffer.frames.push(frame);
       buffer.bytes += frame.length;
       return true;
     }
     const result = link.send(frame);
     // Later frames are buffered until the connection has drained.
-    if (result === 'buffered' && mostBytes > 0) this.sendBuffers.set(id, { frames: [], head: 0, bytes: 0 });
+    if (result === 'buffered' && this.mostBytesOf(id) > 0) this.sendBuffers.set(id, { frames: [], head: 0, bytes: 0 });
     return result !== 'dropped';
   }
 

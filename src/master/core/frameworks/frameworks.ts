@@ -75,6 +75,7 @@ export function newFramework(
     suppressedRoles: new Set(options.suppressedRoles),
     offerConstraints: options.offerConstraints,
     demandRoles: new Set(),
+    usesQueue: false,
     link,
     active: link !== null,
     recovered: link === null,

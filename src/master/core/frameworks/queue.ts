@@ -20,6 +20,7 @@ export function changeQueue(
 ): void {
   const { queue } = state.allocator;
   const frameworkId = framework.id;
+  framework.usesQueue = true;
   const added = [...framework.roles].filter((role) => !queue.has({ frameworkId, role }));
   if (added.length > 0) stateDemand(state, framework, added, Object.fromEntries(added.map((role) => [role, []])));
   const reasons = new Map(failing?.map(({ agentId, reason }) => [agentId, reason]));

@@ -82,9 +82,7 @@ export function recoverEnds(state: MasterState, agent: Agent, reported: readonly
 /** Before the resources of a task are released. */
 export function forgetEnd(state: MasterState, task: Task): void {
   const { framework, name, role } = task;
-  if (framework.demandRoles.size > 0) {
-    state.allocator.queue.taskEnded({ frameworkId: framework.id, role }, name, task.agentId);
-  }
+  if (framework.usesQueue) state.allocator.queue.taskEnded({ frameworkId: framework.id, role }, name, task.agentId);
   if (task.latestEndMs === undefined) return;
   state.allocator.moveEnd(heldBy(task), task.latestEndMs, Infinity);
   task.latestEndMs = undefined;

@@ -177,19 +177,20 @@ export function acknowledge(
   const taskIds = more?.taskIds ?? NO_TASKS;
   framework.counters.calls.ACKNOWLEDGE += taskIds.length;
   plain.messages_status_update_acknowledgement += 1 + taskIds.length;
-  const agent = state.agents.get(agentId);
+  const task = framework.tasks.get(taskId);
+  const first = task?.agent?.id === agentId ? task : undefined;
+  const agent = first?.agent ?? state.agents.get(agentId);
   if (agent === undefined || agent.link === null || uuid.length !== UUID_BYTES) {
     plain.invalid_status_update_acknowledgements += 1 + taskIds.length;
     return;
   }
-  const first = findTask(agent, framework, taskId);
   let expected = first?.nextOnAgent ?? null;
   /** The rows that are not forwarded; the call itself is row 0. */
   let ignored = takeAcknowledgement(state, first, uuid, 0, effects) ? null : new Set([0]);
   for (let i = 0; i < taskIds.length; i++) {
-    const task = findRow(agent, framework, taskIds[i]!, expected);
-    expected = task?.nextOnAgent ?? null;
-    if (!takeAcknowledgement(state, task, more!.uuids!, i * UUID_BYTES, effects)) (ignored ??= new Set()).add(i + 1);
+    const row = findRow(agent, framework, taskIds[i]!, expected);
+    expected = row?.nextOnAgent ?? null;
+    if (!takeAcknowledgement(state, row, more!.uuids!, i * UUID_BYTES, effects)) (ignored ??= new Set()).add(i + 1);
   }
   const message = addColumns({ type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId, uuid }, more);
   if (ignored === null) return toAgent(agent, message, effects);
