@@ -154,7 +154,8 @@ function resubscribe(
     sendError(link, call, `Framework ${link.owner.framework.id} is already subscribed on this connection`, effects);
     return;
   }
-  const known = state.frameworks.get(id) ?? addFramework(state, withFields(call.frameworkInfo, { id }), NO_OPTIONS, null);
+  const known =
+    state.frameworks.get(id) ?? addFramework(state, withFields(call.frameworkInfo, { id }), NO_OPTIONS, null);
   if (known.link !== null && link.id < known.link) {
     // The call was sent before the current connection was opened. The framework can reconnect if needed.
     effects.push({ type: 'CloseLink', link: link.id, reason: 'the framework is subscribed on a newer connection' });
