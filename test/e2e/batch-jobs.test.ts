@@ -13,13 +13,15 @@ import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { endOf, type Ground, openGround, waitFor } from './ground.js';
 import { forEachSetup, sharedDirectory } from './setups.js';
 
+const PREEMPTING = ['--preemption', '--preemption-wait', '1s', '--preemption-max-loss', '1000000'];
+
 forEachSetup((setup) => {
   let ground: Ground;
   let cluster: Cluster;
 
   before(async () => {
     ground = await openGround();
-    const masterFlags = ['--work-dir', mkdtempSync(join(ground.directory, 'master-'))];
+    const masterFlags = ['--work-dir', mkdtempSync(join(ground.directory, 'master-')), ...PREEMPTING];
     cluster = await startCluster(ground, PORTABLE, { setup, agents: 1, masterFlags });
   });
   after(() => ground.close());
@@ -151,10 +153,25 @@ forEachSetup((setup) => {
     assert.equal(await submit({ command: 'true' }), number + 1);
   });
 
-  test('a gang with firstOnly ends with its first instance', async () => {
+  test('a preempted job is warned before SIGTERM, and goes on later', async () => {
     const out = join(sharedDirectory(ground), 'out');
-    const spec = { gang: true, firstOnly: true, count: 3, command: 'echo $METE_INDEX', stdout: out, append: true };
-    const { state, instances } = await ended(await submit(spec));
-    assert.deepEqual([state, instances.length, textOf(out)], ['SUCCEEDED', 3, '0\n']);
+    const script = 'trap "echo saved; exit 1" USR2; echo start; [ $METE_RESTARTS = 1 ] && exit; sleep 600 & wait';
+    const whole = { exclusive: true, stdout: out, append: true };
+    const number = await submit({ ...whole, script, warning: { signal: 'USR2' } });
+    await written(out, 'start');
+    await submit({ ...whole, command: 'echo urgent', priority: 10 });
+    assert.deepEqual([(await ended(number)).state, textOf(out)], ['SUCCEEDED', 'start\nsaved\nurgent\nstart\n']);
+  });
+
+  test('a gang with firstOnly ends with its first instance, and the steps of the others get SIGTERM', async () => {
+    const out = join(sharedDirectory(ground), 'out');
+    const command = `echo $METE_INDEX; until grep -q step ${out}; do sleep 0.1; done`;
+    const spec = { gang: true, firstOnly: true, count: 2, command, stdout: out, append: true, killTimeout: '1mins' };
+    const number = await submit(spec);
+    await written(out, '0');
+    await waitFor('its holder', async () => (await records(`number=${number}`))[0]!.instances[1]?.state === 'RUNNING');
+    const step = `exec >>${out}; trap 'sleep 0.5; echo done; exit' TERM; echo step; sleep 600 & wait`;
+    await mete('exec', [`${number}.1`, '--', 'env', 'METE_STEP=0', 'sh', '-c', step]).catch(() => undefined);
+    assert.deepEqual([(await ended(number)).state, textOf(out)], ['SUCCEEDED', '0\nstep\ndone\n']);
   });
 });

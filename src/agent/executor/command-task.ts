@@ -3,6 +3,7 @@
  * one with its own process (sandbox-commands.ts), or one in the command host (hosted-command.ts).
  * Facts: Mesos' command executor.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startTimer } from '../../base/long-timer.js';
 import { atMost } from '../../base/wait.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
@@ -13,7 +14,8 @@ import { describeWaitStatus, isSuccess, UNKNOWN_STATUS } from '../../containers/
 import type { Launch, LaunchedProcess, Launcher } from '../../containers/launch/launcher.js';
 import { readProcessTable } from '../../containers/processes/proc.js';
 import { exclusivePortsOf, takenPortText } from '../../protocol/messages/ports-label.js';
-import { STEP_VARIABLE, type TaskSignal } from '../../protocol/messages/task-signals.js';
+import { labelValue } from '../../protocol/messages/preemption-labels.js';
+import { HOLDER_LABEL, STEP_VARIABLE, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { setupFailureOf } from './setup-failure.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
@@ -72,16 +74,19 @@ function checkPortsAreFree(info: TaskInfo): void {
 }
 
 /** Steps may have been started beside the command, by `mete exec`. They inherit the variable of its task. */
-function signalSteps({ environment }: Launch, name: NodeJS.Signals): void {
+function stepsOf({ environment }: Launch): number[] {
   const { processes, wasStartedWith, variableOf } = readProcessTable();
   const mark = `${TASK_VARIABLE}=${environment[TASK_VARIABLE]}`;
-  for (const { pid } of processes) {
-    if (wasStartedWith(pid, mark) && variableOf(pid, STEP_VARIABLE) !== null) signalProcess(pid, name);
-  }
+  const isStep = (pid: number): boolean => wasStartedWith(pid, mark) && variableOf(pid, STEP_VARIABLE) !== null;
+  return processes.map(({ pid }) => pid).filter(isStep);
 }
+
+/** Steps are not children of the launcher, so their end is polled. */
+const STEP_POLL_MS = 200;
 
 class CommandTask implements TaskHandle {
   private launch: Launch | null = null;
+  private isHolder = false;
   private process: LaunchedProcess | null = null;
   private killAtMs: number | null = null;
   private timer: NodeJS.Timeout | null = null;
@@ -102,6 +107,7 @@ class CommandTask implements TaskHandle {
       throw error;
     });
     this.launch = launch;
+    this.isHolder = labelValue(info.labels, HOLDER_LABEL) !== undefined;
     context.started(process);
     const { networkInfos = [], healthCheck } = process;
     const { launcher, containerId } = context;
@@ -111,26 +117,26 @@ class CommandTask implements TaskHandle {
   }
 
   /** Follows the command until no process of it is left. */
-  private async follow(process: LaunchedProcess, { directory }: Launch): Promise<void> {
+  private async follow(process: LaunchedProcess, launch: Launch): Promise<void> {
     this.process = process;
     if (this.killAtMs !== null) {
       process.signal('SIGTERM');
       this.armKill();
     }
     const status = await process.ended;
-    await this.leaveTime(process);
+    await this.leaveTime(process, launch);
     await process.destroy();
     this.process = null;
     if (this.timer !== null) clearTimeout(this.timer);
     this.context.ended(process);
     const report = reportOf(status, await process.exceeded?.(), process.missingOutput?.());
-    this.events.ended(setupFailureOf(status, directory) ?? report);
+    this.events.ended(setupFailureOf(status, launch.directory) ?? report);
   }
 
   signal({ signal, target }: TaskSignal): void {
     const { process, launch } = this;
     if (process === null || launch === null) return;
-    if (target === 'steps') signalSteps(launch, `SIG${signal}`);
+    if (target === 'steps') for (const pid of stepsOf(launch)) signalProcess(pid, `SIG${signal}`);
     else process.signal(`SIG${signal}`, target === 'all' ? 'members' : 'process');
   }
 
@@ -141,14 +147,16 @@ class CommandTask implements TaskHandle {
     this.killAtMs = atMs;
     this.giveUp.abort();
     if (this.process === null) return;
+    if (isFirst && graceMs > 0 && this.isHolder) this.signal({ signal: 'TERM', target: 'steps' });
     if (isFirst && graceMs > 0) this.process.signal('SIGTERM');
     this.armKill();
   }
 
-  /** The process has exited. During a kill its descendants get the rest of the grace period. */
-  private async leaveTime(process: LaunchedProcess): Promise<void> {
-    const leftMs = (this.killAtMs ?? 0) - performance.now();
-    if (leftMs > 0) await atMost(leftMs, process.gone);
+  /** The process has exited. During a kill its descendants and steps get the rest of the grace period. */
+  private async leaveTime(process: LaunchedProcess, launch: Launch): Promise<void> {
+    const leftMs = (): number => (this.killAtMs ?? 0) - performance.now();
+    if (leftMs() > 0) await atMost(leftMs(), process.gone);
+    while (this.isHolder && leftMs() > 0 && stepsOf(launch).length > 0) await sleep(Math.min(leftMs(), STEP_POLL_MS));
   }
 
   private armKill(): void {

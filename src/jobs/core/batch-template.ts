@@ -2,7 +2,7 @@
 import { quoted, redirection } from '../../framework/task/core/prelude.js';
 import { msOf, type TaskTemplate } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
-import { type TaskSignal, WARNING_LABEL, warningText } from '../../protocol/messages/task-signals.js';
+import { HOLDER_LABEL, type TaskSignal, WARNING_LABEL, warningText } from '../../protocol/messages/task-signals.js';
 import { wordOf } from './patterns.js';
 
 const SCRIPT_FILE = '.mete-script';
@@ -57,5 +57,6 @@ export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
 /** The template of the instances that only hold resources, from that of the first. */
 export function holderOf(spec: JobSpec, first: TaskTemplate): TaskTemplate {
   const { command: _command, stdin: _stdin, chdir: _chdir, health: _health, ...kept } = first;
-  return { ...kept, args: HOLDING, setup: exportsOf(spec), labels: { ...first.labels, ...warningLabels(spec, true) } };
+  const labels = { ...first.labels, ...warningLabels(spec, true), [HOLDER_LABEL]: '' };
+  return { ...kept, args: HOLDING, setup: exportsOf(spec), labels };
 }

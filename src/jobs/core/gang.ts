@@ -8,6 +8,7 @@
  * instances wait for an offer again, or all have ended.
  */
 import { hostPort } from '../../base/host-port.js';
+import { compareUtf8 } from '../../base/utf8.js';
 import { call } from '../../framework/driver/core/calls.js';
 import { mayRunOn, type Share } from '../../framework/task/core/template.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
@@ -87,13 +88,19 @@ interface Placing {
   readonly unusable: (agentId: AgentId) => void;
 }
 
+/** Ranks follow the names of their hosts, with `n2` before `n10`, since programs sort lists of hosts so. */
+function byHostname(offers: readonly OfferMessage[]): OfferMessage[] {
+  const keyOf = ({ hostname }: OfferMessage): string => hostname.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
+  return offers.toSorted((a, b) => compareUtf8(keyOf(a), keyOf(b)));
+}
+
 /** Places all instances on the offers of a gang, neighbours on the same agent. Null if they do not all wait, or fit. */
 export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, unusable }: Placing): Rank[] | null {
   const { spec } = job.stored;
   const waiting = [...job.ready].sort((a, b) => a.index - b.index);
   if (waiting.length !== countOf(spec) || waiting.length !== job.instances.size) return null;
   const ranks: Rank[] = [];
-  for (const offer of offers) {
+  for (const offer of byHostname(offers)) {
     let left = resourcesFromMessages(offer.resources);
     const room = mayRunOn(templateOf(spec), offer) ? (spec.maxPerAgent ?? Infinity) : 0;
     const before = ranks.length;

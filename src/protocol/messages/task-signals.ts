@@ -14,6 +14,8 @@ export const SIGNAL_TARGETS = ['command', 'steps', 'all'] as const;
 
 export const STEP_VARIABLE = 'METE_STEP';
 export const WARNING_LABEL = 'mete.warning';
+/** With any value: the command only holds resources for steps, so they get the SIGTERM and grace period of a kill. */
+export const HOLDER_LABEL = 'mete.holder';
 
 export interface TaskSignal {
   readonly signal: (typeof SIGNALS)[number];

@@ -171,10 +171,12 @@ test('an exclusive instance gets an agent of any size, except for what services 
 
 test('in a gang with firstOnly, the other instances hold their agents and run no command', () => {
   const on = new ControlledCluster(3);
-  const gang = { gang: true, firstOnly: true, count: 2, exclusive: true, noneOf: { hostname: 'a2,a9' } };
+  on.cluster.addAgent('a10', 'cpus:8;mem:4096;ports:[31000-31009]', '');
+  on.advance(2000);
+  const gang = { gang: true, firstOnly: true, count: 2, exclusive: true, noneOf: { hostname: 'a1,a2' } };
   const name = submit(on, gang);
   on.advance(3000);
-  assert.deepEqual(record(on, name).instances.map(({ host }) => host).sort(), ['a1', 'a3']);
+  assert.deepEqual(record(on, name).instances.map(({ host }) => host), ['a3', 'a10']);
   const first = on.infos().find((task) => task.name === '1.0')!;
   assert.deepEqual(on.infos().filter(({ command }) => command?.value === 'x'), [first]);
 });
