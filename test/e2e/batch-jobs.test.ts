@@ -13,7 +13,7 @@ import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { endOf, type Ground, openGround, waitFor } from './ground.js';
 import { forEachSetup, sharedDirectory } from './setups.js';
 
-const PREEMPTING = ['--preemption', '--preemption-wait', '1s', '--preemption-max-loss', '1000000'];
+const PREEMPTING = ['--preemption', '--preemption-wait', '1s', '--preemption-notice', '0s'];
 
 forEachSetup((setup) => {
   let ground: Ground;

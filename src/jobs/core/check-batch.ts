@@ -1,14 +1,14 @@
 /** Validates the fields for batch jobs. Each check returns the first wrong field, or null. */
 import type { ErrorDetail } from '../../base/errors.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
+import { parseIsoTime } from '../../base/iso-time.js';
 import { durationFault, fault } from '../../framework/task/core/check-task.js';
 import { SHELL_NAME } from '../../framework/task/core/prelude.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { PATTERN_HINT, unknownSpecifier } from './patterns.js';
-import { beginMsOf, isService } from './policies.js';
+import { isService } from './policies.js';
 
 const MAX_DISPLAY_NAME = 1024;
-const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(?:Z|[+-]\d\d:\d\d)$/;
 
 type Field = keyof JobSpec;
 
@@ -51,13 +51,9 @@ function checkTexts({ displayName, indices, script, warning }: JobSpec): ErrorDe
   return durationFault([['warning.before', warning?.before, 0]]);
 }
 
-function checkBegin(spec: JobSpec): ErrorDetail | null {
-  const { notBefore } = spec;
-  if (notBefore === undefined) return null;
-  const [, day = ''] = TIME.exec(notBefore) ?? [];
-  // February 30 would be read as a day in March.
-  const isTime = day !== '' && beginMsOf(spec) >= 0 && new Date(day).toISOString().startsWith(day);
-  return isTime ? null : fault('notBefore', notBefore, 'it is not a time with a zone', 'write 2030-01-31T22:00:00Z');
+function checkBegin({ notBefore }: JobSpec): ErrorDetail | null {
+  if (notBefore === undefined || parseIsoTime(notBefore) !== null) return null;
+  return fault('notBefore', notBefore, 'it is not a time with a zone', 'write 2030-01-31T22:00:00Z');
 }
 
 function checkPatterns(spec: JobSpec): ErrorDetail | null {

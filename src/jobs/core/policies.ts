@@ -1,5 +1,6 @@
 /** What the description of a job means, with the defaults of its fields. REQUIRES: `checkJob` has accepted it. */
 import { parseIndices } from '../../base/index-set.js';
+import { parseIsoTime } from '../../base/iso-time.js';
 import { MIB, parseSize } from '../../base/size.js';
 import { cached, msOf } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -32,8 +33,8 @@ export function numberOffsetOf(spec: JobSpec, index: number): number {
 }
 
 /** -Infinity without `notBefore`. */
-export function beginMsOf({ notBefore }: JobSpec): number {
-  return notBefore === undefined ? -Infinity : Date.parse(notBefore);
+export function beginMsOf({ notBefore = '' }: JobSpec): number {
+  return parseIsoTime(notBefore) ?? -Infinity;
 }
 
 /** A job that runs to its end, and not by a schedule. */

@@ -34,6 +34,8 @@ export function isCompatible(spec: JobSpec, other: JobSpec): boolean {
   const isSameKind = isService(spec) === isService(other) && (spec.everyAgent ?? false) === (other.everyAgent ?? false);
   const { volume } = spec;
   const keepsVolume = volume === undefined || (volume.size === other.volume?.size && spec.role === other.role);
+  // Other indices need other numbers.
+  if (spec.indices !== other.indices) return false;
   return isSameKind && keepsVolume && (spec.schedule === undefined) === (other.schedule === undefined);
 }
 

@@ -11,7 +11,7 @@ import {
 } from '../core/events.js';
 import type { Numbering } from '../core/numbers.js';
 import { reduceController } from '../core/reduce.js';
-import type { ControllerState, Job } from '../core/state.js';
+import type { ControllerState } from '../core/state.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
@@ -24,6 +24,7 @@ import type { MasterState } from '../../master/core/state.js';
 import type { MasterDriver, MasterRegistrar } from '../../master/shell/drive-master.js';
 import { summarizeJob } from '../core/view.js';
 import type { JobArchive } from './archive.js';
+import type { FoundJob } from './found-job.js';
 import { factsOf, recordOf } from './job-record.js';
 import { caseConflict, hasAddresses, nameConflict } from './names.js';
 import type { JobPolicy, Submitter } from './policy.js';
@@ -48,12 +49,6 @@ export interface JobControllersOptions {
   readonly archive?: JobArchive | undefined;
   /** Checked before effects are performed; if false, they are dropped. */
   readonly mayAct: () => boolean;
-}
-
-/** A job and the state of its controller. */
-export interface FoundJob {
-  readonly state: ControllerState;
-  readonly job: Job;
 }
 
 export interface JobControllers {

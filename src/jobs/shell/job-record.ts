@@ -12,7 +12,7 @@ import { indicesOf, numberOffsetOf, numbersOf } from '../core/policies.js';
 import { listedTaskId } from '../core/ranges.js';
 import { type ControllerState, type Instance, isOver, type Job, mayRun, type Phase, roleOf } from '../core/state.js';
 import { endOf } from '../core/view.js';
-import type { FoundJob } from './job-controllers.js';
+import type { FoundJob } from './found-job.js';
 import type { JobFacts } from './job-filter.js';
 
 const STATES: Readonly<Record<Phase, InstanceRecord['state']>> = {

@@ -11,7 +11,7 @@ import { topLevelRole } from '../../resources/role-name.js';
 import { requestOf } from '../core/needs.js';
 import { isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
-import type { FoundJob } from './job-controllers.js';
+import type { FoundJob } from './found-job.js';
 
 function hasPort({ lots }: Resources, port: number): boolean {
   return lots.some(({ descriptor, ranges }) =>

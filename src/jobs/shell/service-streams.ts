@@ -4,7 +4,7 @@
  */
 import type { Exchange, ExchangeStream } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
-import type { FoundJob } from './job-controllers.js';
+import type { FoundJob } from './found-job.js';
 
 /** Changes within this time become one line; in large clusters, within a multiple of the time that a line takes. */
 const GATHER_MS = 50;

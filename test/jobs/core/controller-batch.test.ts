@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseIndices, printIndices } from '../../../src/base/index-set.js';
+import { parseIsoTime } from '../../../src/base/iso-time.js';
 import { checkJob } from '../../../src/jobs/core/check-job.js';
 import { UNNAMED } from '../../../src/jobs/core/events.js';
 import { recordOf } from '../../../src/jobs/shell/job-record.js';
@@ -39,6 +40,14 @@ test('a set of indices is printed as it is read, and other texts are refused', (
   assert.deepEqual(parseIndices('10-20:5,3,10'), [3, 10, 15, 20]);
   const wrong = ['', '1,', '-1', '3-1', '1-5:0', '1:2', '1 ,2', '0-100000', '0-999999999', '1.5'];
   assert.deepEqual(wrong.filter((text) => parseIndices(text) !== null), []);
+});
+
+test('a time with a zone is read as by Date', () => {
+  const zones = fc.constantFrom('Z', '+05:30', '-00:45', '-11:00');
+  fc.assert(fc.property(fc.integer({ min: 0, max: 1e14 }), zones, (ms, zone) => {
+    const text = new Date(ms).toISOString().replace('Z', zone);
+    assert.equal(parseIsoTime(text), Date.parse(text));
+  }));
 });
 
 test('numbers are not repeated by a new leader, even if their jobs are gone, and a repeated call adds no job', () => {
