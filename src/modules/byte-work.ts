@@ -2,7 +2,7 @@
  * Splits files for modules. The inputs are concatenated into one range of bytes, and a piece is a list of byte ranges.
  * The module decides what belongs to a range (word count: a word belongs to the range in which it starts).
  */
-import { invalid, MeteError } from '../base/errors.js';
+import { invalid, type MeteError } from '../base/errors.js';
 import type { InputFile, Work } from './definition.js';
 
 type Encoding = NonNullable<InputFile['encoding']>;

@@ -2,7 +2,7 @@
  * Validates the exports of a module and its command-line options. User errors are found here, in the framework
  * process, before anything is launched.
  */
-import { invalid, MeteError } from '../base/errors.js';
+import { invalid, type MeteError } from '../base/errors.js';
 import type { Fields } from '../base/fields.js';
 import type { AnyModule, OptionSpec, OptionTable, OptionValue } from './definition.js';
 

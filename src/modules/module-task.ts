@@ -3,7 +3,7 @@
  * TASK_FINISHED, `TaskProgress` in executor messages. All three are encoded as msgpack. This file has their types and
  * validation.
  */
-import { invalid, MeteError } from '../base/errors.js';
+import { invalid, type MeteError } from '../base/errors.js';
 import { type Fields, isObject } from '../base/fields.js';
 import type { InputFile, OptionValue } from './definition.js';
 

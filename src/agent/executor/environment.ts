@@ -1,6 +1,6 @@
 /** Parses the environment of an executor: the MESOS_* variables set by the agent. */
 import { parseDuration } from '../../base/duration.js';
-import { invalid, MeteError } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 import type { ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
 
 export interface ExecutorEnvironment {

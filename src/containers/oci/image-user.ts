@@ -3,7 +3,7 @@
  * only to files of the image.
  */
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { invalid, MeteError } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 import { ImageFiles } from '../images/layers/image-files.js';
 import type { User } from '../launch/users.js';
 

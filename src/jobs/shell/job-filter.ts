@@ -57,7 +57,7 @@ export function filterIn(query: string): JobFilter {
 
 /** Whether the filter allows one of the numbers from `first` to `last`. */
 export function allowsNumbers({ numbers }: JobFilter, first: number, last: number): boolean {
-  const next = numbers[insertionPoint(numbers, (number) => number < first)] ?? Infinity;
+  const next = numbers[insertionPoint(numbers, (one) => one < first)] ?? Infinity;
   return numbers.length === 0 || next <= last;
 }
 

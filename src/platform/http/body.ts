@@ -139,7 +139,7 @@ export interface ReceiveOptions {
 export async function receiveFile(exchange: Exchange, path: string, options: ReceiveOptions): Promise<Received> {
   checkLength(exchange, options.maxBytes);
   exchange.pauseBody();
-  return await writeVerified(path, options.sha256, (write) => writeBody(exchange, options.maxBytes, write));
+  return writeVerified(path, options.sha256, (write) => writeBody(exchange, options.maxBytes, write));
 }
 
 /** Lets `fill` write a temporary file, which becomes `path` if its checksum is the expected one. */

@@ -4,7 +4,7 @@
  * rejected with its path. Class instances are sent as plain objects of their fields; they are rejected if that would
  * lose data, such as private fields or accessors.
  */
-import { invalid, MeteError } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 
 /** An object with a key that msgpackr renames to protect prototypes: it is sent as its entries (pack.ts). */
 export class EntriesOf {

@@ -4,7 +4,7 @@
  * workload, settings and seed.
  */
 import type { AllocatorOptions } from '../../allocator/state.js';
-import { invalid, MeteError } from '../../base/errors.js';
+import { invalid, type MeteError } from '../../base/errors.js';
 import type { MasterConfig } from '../../master/core/config.js';
 import type { AgentEvent, SchedulerEvent } from '../../protocol/messages/messages.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';

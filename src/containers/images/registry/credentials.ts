@@ -2,7 +2,7 @@
  * Credentials for registries, from the `auths` of a Docker `config.json`. Errors and logs never contain them.
  * Credential helpers are programs on the machine of a user; they are not run.
  */
-import { invalid, MeteError } from '../../../base/errors.js';
+import { invalid, type MeteError } from '../../../base/errors.js';
 import { type Fields, isObject } from '../../../base/fields.js';
 import { registryHost } from '../reference.js';
 

@@ -1,6 +1,6 @@
 /** The registry of names without host: a server, or a folder with files of `docker save`, as in Mesos. */
 import { join } from 'node:path';
-import { invalid, MeteError } from '../../../base/errors.js';
+import { invalid, type MeteError } from '../../../base/errors.js';
 import { type ImageReference, parseReference, registryHost } from '../reference.js';
 
 export interface DefaultRegistry {

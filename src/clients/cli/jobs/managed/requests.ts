@@ -30,7 +30,7 @@ export async function readJob(request: MasterClient, name: string, limit = 0): P
 
 /** Null if there is no job of this name. */
 export async function findJob(request: MasterClient, name: string): Promise<JobView | null> {
-  return await unlessNotFound(readJob(request, name));
+  return unlessNotFound(readJob(request, name));
 }
 
 /** The name of the job that a user means; the text itself if there is none. `isTarget`: as of `jobCalled`. */
