@@ -208,6 +208,7 @@ export class QueueLaws {
     const before = progress.runs.get(task.index) ?? [];
     progress.runs.set(task.index, [...before, task.host]);
     progress.promise = null;
+    this.misexplainedSince.delete(job);
     this.seen.starts++;
     if (before.length > 0) this.seen[job.isService ? 'restarts' : 'retries']++;
     const hasServices = [...this.byName.values()].some(({ isService }) => isService);
