@@ -90,6 +90,7 @@ test('exits are wait statuses with the texts of Mesos', async () => {
   assert.equal(exitCodeIn('Memory limit exceeded: Requested: 128MB'), undefined);
   assert.equal(exitCodeIn('command "x": it cannot be started: not found in PATH (ENOENT); install it'), 127);
   assert.equal(exitCodeIn('command "/etc": it cannot be started: it is no file (EACCES)'), 126);
+  for (let signal = 1; signal <= 64; signal++) assert.equal(exitCodeIn(describeWaitStatus(signal)), 128 + signal);
   const cases: [string, number, string][] = [
     ['exit 0', 0, 'exited with status 0'],
     ['exit 3', 3 << 8, 'exited with status 3'],

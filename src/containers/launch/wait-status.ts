@@ -55,6 +55,8 @@ export function exitCodeIn(text: string): number | undefined {
   if (exited !== undefined) return Number(exited);
   const signal = /\bterminated with signal ([^,]+)/.exec(text)?.[1];
   if (signal === undefined) return undefined;
+  const unnamed = /^Unknown signal (\d+)/.exec(signal)?.[1];
+  if (unnamed !== undefined) return 128 + Number(unnamed);
   const numbers = Object.entries(constants.signals);
   const found = numbers.find(([name]) => name === signal || SIGNAL_TEXTS[name] === signal);
   return found === undefined ? undefined : 128 + found[1];

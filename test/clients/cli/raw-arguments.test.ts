@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { rawArguments } from '../../../src/clients/cli/raw-arguments.js';
+import { checkUtf8, rawArguments } from '../../../src/clients/cli/raw-arguments.js';
 
 test('bytes of arguments that are not UTF-8 are kept', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-arguments-'));
@@ -16,4 +16,9 @@ test('bytes of arguments that are not UTF-8 are kept', (t) => {
   assert.equal(rawArguments(given, join(directory, 'none')), given);
   const usual = ['--input', 'café.txt'];
   assert.equal(rawArguments(usual, path), usual);
+});
+
+test('a command with bytes that are not UTF-8 is rejected, not changed', () => {
+  checkUtf8('command', ['', 'grün', '\u{1f480}', '\ufffd']);
+  assert.throws(() => checkUtf8('command', ['cat', 'caf\udce9']), /caf.*it is not UTF-8/);
 });

@@ -11,6 +11,7 @@ import type { NetworkInfos } from '../../../protocol/messages/container.js';
 import { parseResources } from '../../../resources/parse-text.js';
 import type { CommandContext } from '../context.js';
 import { inContext } from '../contexts/choose-cluster.js';
+import { checkUtf8 } from '../raw-arguments.js';
 import { configOf } from '../settings-flags.js';
 import { splitFlags, taskOfSettings } from './command-flags.js';
 import type { Task } from './run-task.js';
@@ -28,6 +29,8 @@ export async function runExecute(flags: Flags, context: CommandContext): Promise
     const hint = "add --command 'sleep 1', or an --image with a command";
     throw invalid('--command', undefined, 'it is missing', hint);
   }
+  checkUtf8('--command', [command ?? '']);
+  checkUtf8('--env', Object.entries(split.task.env ?? {}).flat());
   const { networks = [], publish = [], resources } = config;
   if (image === undefined && networks.length + publish.length > 0) {
     const [name, value] = networks.length > 0 ? ['--networks', networks] : ['--publish', publish];
@@ -69,6 +72,8 @@ export async function runAsCommand(words: readonly string[], flags: Flags, conte
     throw invalid(`--${name}`, value, 'it applies to jobs, not to commands', 'remove it, or run a job');
   }
   if (words.length === 0) throw invalid('command', undefined, 'it is missing', 'write mete run -- COMMAND');
+  checkUtf8('command', words);
+  checkUtf8('--env', Object.entries(split.task.env ?? {}).flat());
   const config = inContext(configOf(RUN_SETTINGS, settings, context), flags, context.environment);
   const { name, cpus = DEFAULT_RESOURCES.cpus, memBytes = DEFAULT_RESOURCES.mem * MIB } = config;
   const { taskTimeoutMs, taskDurationMs } = config;

@@ -8,6 +8,7 @@ import type { CommandContext } from '../context.js';
 import { findTarget } from '../lookup/find-object.js';
 import { taskTextOf } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
+import { checkUtf8 } from '../raw-arguments.js';
 import { printError } from '../report-error.js';
 import { openSession, type Session, type SessionCommand, type WindowSize } from './agent-session.js';
 
@@ -120,6 +121,7 @@ export async function runInTask(
   flags: ExecFlags,
   context: CommandContext,
 ): Promise<number> {
+  checkUtf8('command', words);
   if (flags.tty === true && flags.interactive === true && !process.stdin.isTTY) {
     const reason = 'standard input is not a terminal';
     const hint = 'use -i alone to pass input from a pipe or file';
