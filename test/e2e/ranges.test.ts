@@ -45,6 +45,7 @@ test('each index has its status, output, files, kill, retry and history', native
   const index = inRange?.index ?? assert.fail('no index ran in a range');
   assert.equal(await mete('logs', `each.${index}`), `out ${index}\n`);
   assert.equal(await mete('files', `each.${index}`, 'result'), `${index}\n`);
+  assert.match(await mete('why', `each.${index}`, '--json'), new RegExp(`Task each.${index}@.*TASK_FINISHED`));
   assert.equal(instances.find((one) => one.index === 150)?.message, 'Command exited with status 3');
   await until('each', 'the long index', ({ running }) => running === 1);
   assert.equal(await mete('logs', 'each.170'), 'out 170\n');

@@ -2,6 +2,7 @@
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
+import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
@@ -124,9 +125,11 @@ function haveEqualScalars({ lots: a }: Resources, { lots: b }: Resources): boole
  * When a task ended. The end of a command may reach the master late, as after a restart of the agent, so the time of
  * its status counts. Other executors are programs of users, and could state any time.
  */
-function endOf({ startedMs, endedMs, executorId, statuses }: Task, last: RecordedStatus | undefined): number {
+function endOf(task: Task, last: RecordedStatus | undefined): number {
+  const { startedMs, endedMs, executorId, statuses, id, framework } = task;
+  const isCommand = executorId === null || (framework.info.name === JOBS_FRAMEWORK && rangeTaskOf(id) !== null);
   const first = statuses[0];
-  const isStated = executorId === null && last?.source === 'SOURCE_EXECUTOR' && first !== last;
+  const isStated = isCommand && last?.source === 'SOURCE_EXECUTOR' && first !== last;
   if (!isStated || last.timestamp === undefined || first?.timestamp === undefined) return endedMs;
   // The clock of the agent is behind by at least this.
   const behindMs = Math.max(0, startedMs - first.timestamp * 1000);

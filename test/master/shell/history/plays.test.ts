@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskStatus } from '../../../../src/protocol/messages/task.js';
+import { JOBS_FRAMEWORK } from '../../../../src/protocol/messages/job.js';
+import type { ExecutorId, TaskId } from '../../../../src/protocol/schema/schema.js';
 import fc from '../../../property.js';
 import { TaskHistory } from '../../../../src/master/shell/history/history.js';
 import { copyOf, type HistoryRecord, NOWHERE, recordOf } from '../../../../src/master/shell/history/record.js';
@@ -166,7 +168,7 @@ test('every task and every second counts once, through crashes and partitions', 
 });
 
 test('a command ends when its executor says so, on any clock; a kill by its health check is a failure', () => {
-  const recordAfter = (skewMs: number, end: Partial<TaskStatus>): HistoryRecord => {
+  const recordAfter = (skewMs: number, end: Partial<TaskStatus>, asIndex = false): HistoryRecord => {
     const world = new World(CONFIG);
     const agent = world.agent(TOTAL);
     const id = asFramework('F');
@@ -176,8 +178,13 @@ test('a command ends when its executor says so, on any clock; a kill by its heal
     const last = agent.status('t', 'TASK_FINISHED', { ...after(2000), ...end });
     world.advance(10_000);
     agent.update(id, last);
-    return recordOf([...world.state.frameworks.get(id)!.tasks.values()][0]!, NOWHERE, world.nowMs);
+    const task = [...world.state.frameworks.get(id)!.tasks.values()][0]!;
+    const framework = { ...task.framework, info: { ...task.framework.info, name: JOBS_FRAMEWORK } };
+    const index = { ...task, framework, id: 'a.7@5.x' as TaskId, executorId: 'a.5.x' as ExecutorId };
+    return recordOf(asIndex ? index : task, NOWHERE, world.nowMs);
   };
+  const ofIndex = recordAfter(0, {}, true);
+  assert.equal(ofIndex.endMs - ofIndex.startMs, 2000);
   const lengths = [0, -3_600_000, 3_600_000].map((skewMs) => recordAfter(skewMs, {}));
   assert.deepEqual(lengths.map(({ startMs, endMs }) => endMs - startMs), [2000, 2000, 10_000]);
   assert.equal(recordAfter(0, { state: 'TASK_KILLED', healthy: false }).state, 'TASK_FAILED');

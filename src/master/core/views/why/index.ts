@@ -4,10 +4,12 @@
  */
 import { invalid, MeteError } from '../../../../base/errors.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
+import { rangeTaskOf } from '../../../../protocol/messages/ranges.js';
 import type { TaskId } from '../../../../protocol/schema/schema.js';
 import { quantitiesToRecord } from '../../../../resources/quantities.js';
 import { knownRoles } from '../../frameworks/roles.js';
 import type { Framework, Task } from '../../state.js';
+import { indicesOf } from '../../tasks/ranges.js';
 import { seconds } from '../json.js';
 import { explainFramework, type WhyContext } from './framework.js';
 import { explainTask } from './task.js';
@@ -79,17 +81,19 @@ function* explainTaskOf(context: WhyContext, text: string, framework: string | n
   const owners = framework === null ? visibleFrameworks(context) : [frameworkNamed(context, framework)];
   const { visibility } = context;
   const isVisible = (task: Task): boolean => visibility === null || visibility.task(task);
-  const id = text as TaskId;
+  const range = rangeTaskOf(text);
+  const id = range ?? (text as TaskId);
   let found = owners.flatMap(({ tasks, unreachableTasks }) => tasks.get(id) ?? unreachableTasks.get(id) ?? []);
   let seen = 0;
   for (const owner of found.length > 0 ? [] : owners) {
     const lists = [owner.tasks.values(), owner.unreachableTasks.values(), owner.completedTasks.toArray().reverse()];
     for (const task of lists.flatMap((list) => [...list])) {
-      if (task.id.includes(text)) found.push(task);
+      if (task.id.includes(id)) found.push(task);
       if (++seen % 10_000 === 0) yield '';
     }
   }
   found = found.filter(isVisible);
+  if (range !== null) found = found.flatMap(indicesOf).filter((index) => index.id === text);
   const task = findOne('task', text, found, (one) => [one.id, one.name]);
   return yield* explainTask(context, task.framework, task);
 }
