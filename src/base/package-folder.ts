@@ -70,6 +70,6 @@ export function requireInPackage(name: string, otherwise?: string): unknown {
 
 /** The version in package.json. */
 export function packageVersion(): string {
-  const manifest = requireInPackage('./package.json') as { version: string };
+  const manifest = JSON.parse(readFileSync(join(packageFolder(), 'package.json'), 'utf8')) as { version: string };
   return manifest.version;
 }

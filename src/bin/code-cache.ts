@@ -9,12 +9,15 @@ import {
   statSync, writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { replaceFile } from '../base/replace-file.js';
 
 /** Older files are removed; each has some hundred kilobytes. */
 export const MAX_CACHE_FILES = 48;
 const SUFFIX = '.v8';
 const CHECKSUM_BYTES = 4;
+/** For the headers of gzip, so that its output is one chunk. */
+const GZIP_ROOM_BYTES = 4096;
 const WRITABLE_BY_OTHERS = 0o022;
 
 /** The directory of the cache; null if there is none, as on Windows, whose permissions are not checked here. */
@@ -34,13 +37,10 @@ function isPrivateDirectory(path: string): boolean {
   return found.isDirectory() && isPrivate(found);
 }
 
-/** FNV-1a over 32-bit words. It detects corruption; loading node:crypto would take longer than the cache saves. */
+/** The CRC-32, which gzip writes before the length at its end. `zlib.crc32` needs Node 20.15. */
 function checksumOf(data: Buffer): number {
-  const words = new Int32Array(Math.ceil(data.length / 4));
-  new Uint8Array(words.buffer).set(data);
-  let sum = data.length;
-  for (let i = 0; i < words.length; i++) sum = Math.imul(sum ^ words[i]!, 0x01000193);
-  return sum;
+  const stored = gzipSync(data, { level: 0, chunkSize: data.length + GZIP_ROOM_BYTES });
+  return stored.readInt32LE(stored.length - 8);
 }
 
 /** The cached data; undefined if it is missing, corrupted, or writable by another user. */

@@ -58,10 +58,13 @@ function flagsBeforeJob(run: Command, words: readonly string[]): Option[] | null
  * `run -- COMMAND [ARGUMENT…]` runs a command instead of a job if only flags precede `--`. Jobs have options of their
  * own, after their name; before it, and before a command, an unknown option is an error.
  */
-function markCommand(program: Command, scratch: Command, args: readonly string[]): readonly string[] {
+function markCommand(program: Command, scratch: () => Command, args: readonly string[]): readonly string[] {
   const runOf = ({ commands }: Command): Command | undefined => commands.find((command) => command.name() === 'run');
-  const run = runOf(scratch);
-  if (args[0] !== 'run' || run === undefined) return args;
+  if (args[0] !== 'run') return args;
+  // Without flags there are none to parse or to declare.
+  if (args[1] === '--') return ['run', AS_COMMAND, ...args.slice(1)];
+  const run = runOf(scratch());
+  if (run === undefined) return args;
   const end = args.indexOf('--');
   const words = args.slice(1, end < 0 ? args.length : end);
   const { operands, unknown } = run.parseOptions(words);
@@ -77,7 +80,7 @@ function markCommand(program: Command, scratch: Command, args: readonly string[]
   return end < 0 ? args : [...args.slice(0, end), AS_COMMAND, ...args.slice(end)];
 }
 
-/** `scratch`: a second program, since commander stores the flags that it parses. Throws CommanderError. */
-export function commandLine(program: Command, scratch: Command, args: readonly string[]): readonly string[] {
+/** `scratch` builds a second program, since commander stores the flags that it parses. Throws CommanderError. */
+export function commandLine(program: Command, scratch: () => Command, args: readonly string[]): readonly string[] {
   return markCommand(program, scratch, plainFlags(program, kebabArguments(separateCommand(program, args))));
 }

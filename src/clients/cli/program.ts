@@ -29,10 +29,12 @@ const ANSWER = '__complete';
 
 /** The commands in the order of `--help`. Only the group of the running command is loaded, for a fast start. */
 export const GROUPS: readonly Group[] = [
+  { heading: JOBS, commands: ['start'], load: async () => (await import('./jobs/commands.js')).addStartCommand },
+  { heading: JOBS, commands: ['run'], load: async () => (await import('./jobs/commands.js')).addRunCommand },
   {
     heading: JOBS,
-    commands: ['start', 'run', 'execute', 'driver'],
-    load: async () => (await import('./jobs/commands.js')).addJobCommands,
+    commands: ['execute', 'driver'],
+    load: async () => (await import('./jobs/commands.js')).addExecuteCommands,
   },
   {
     heading: JOBS,
@@ -181,7 +183,7 @@ export async function runCli(args: readonly string[], outer: CommandContext): Pr
     return ExitCode.OK;
   }
   try {
-    const scratch = buildProgram(groups, context, () => undefined);
+    const scratch = (): Command => buildProgram(groups, context, () => undefined);
     await program.parseAsync(commandLine(program, scratch, args), { from: 'user' });
   } catch (error) {
     return reportError(error, context, commandNamed(program, args));

@@ -7,8 +7,7 @@
 // By name, so that bundles leave out the rest of the package, which is most of it.
 import {
   Array as makeArray, Boolean as makeBoolean, Enum as makeEnum, Integer as makeInteger, Number as makeNumber,
-  Object as makeObject, Optional as makeOptional, Record as makeRecord, String as makeString, type Type,
-  Unsafe as makeUnsafe,
+  Object as makeObject, Record as makeRecord, String as makeString, type Type,
 } from 'typebox';
 
 /** Format of a value in Mesos v1 JSON. */
@@ -59,12 +58,17 @@ export const LIMITS = {
   byteLength: 134_217_728,
 } as const;
 
+/** Gives a schema another static type. TypeBox' `Unsafe` also copies it, which slows the start of every command. */
+function typedAs<T>(schema: Type.TSchema): Type.TUnsafe<T> {
+  return schema as Type.TUnsafe<T>;
+}
+
 /**
  * An id: a nominal text type, `{"value": id}` in JSON. The receiver validates its characters, with the error messages
  * of Mesos.
  */
 export function id<T extends string>(description: string): Type.TUnsafe<T> {
-  return makeUnsafe<T>(makeString({ maxLength: LIMITS.textLength, description, v1: { wrap: 'value' } }));
+  return typedAs<T>(makeString({ maxLength: LIMITS.textLength, description, v1: { wrap: 'value' } }));
 }
 
 export const frameworkId = id<FrameworkId>('Id of a framework.');
@@ -104,7 +108,7 @@ export function timeMs(description: string, name: string): Type.TNumber {
 
 /** Opaque bytes. */
 export function bytes(description: string, v1: V1 = {}): Type.TUnsafe<Uint8Array> {
-  return makeUnsafe<Uint8Array>({ description, bytes: true, v1: { ...v1, base64: true } satisfies V1 });
+  return typedAs<Uint8Array>({ description, bytes: true, v1: { ...v1, base64: true } satisfies V1 });
 }
 
 /** Present or not: true here, `{}` in JSON. */
@@ -126,7 +130,7 @@ export function oneOf<const T extends readonly string[]>(
   newer?: NewerWords,
 ): Type.TUnsafe<T[number]> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }), ...(newer === undefined ? {} : { newer }) };
-  return makeUnsafe<T[number]>(makeEnum<string[]>([...words], options));
+  return typedAs<T[number]>(makeEnum<string[]>([...words], options));
 }
 
 export function list<T extends Type.TSchema>(item: T, description: string, v1?: V1): Type.TArray<T> {
@@ -157,7 +161,10 @@ export function object<T extends Type.TProperties>(fields: T, description: strin
   });
 }
 
-export const optional = makeOptional;
+/** TypeBox' `Optional`, without its slow copy of each property descriptor. */
+export function optional<T extends Type.TSchema>(schema: T): Type.TOptional<T> {
+  return Object.defineProperty({ ...schema }, '~optional', { value: true }) as Type.TOptional<T>;
+}
 
 /**
  * Marks a field or message that older versions of the protocol lack (versions.ts); it is not sent to older peers.

@@ -23,7 +23,7 @@ function commandAt(program: Command, path: readonly string[]): Command {
 /** The value that a flag has received, before it is validated, and the words that were left over. */
 function parsed(add: AddCommands, path: readonly string[], words: readonly string[]): unknown[] {
   const program = programOf(add);
-  const args = commandLine(program, programOf(add), [...path, ...words]);
+  const args = commandLine(program, () => programOf(add), [...path, ...words]);
   const command = commandAt(program, path);
   const event = `option:${command.options.find(({ long }) => long === words[0])!.name()}`;
   let received: unknown;

@@ -115,7 +115,7 @@ test('options before a command are those of mete, and words after it belong to i
     const program = build();
     const command = program.commands.find((one) => one.name() === args[0])!;
     command.action(() => undefined);
-    await program.parseAsync(commandLine(program, build(), args), { from: 'user' });
+    await program.parseAsync(commandLine(program, build, args), { from: 'user' });
     const { user, interactive, tty, env } = command.opts<Record<string, unknown>>();
     return [command.args.join(' '), JSON.stringify({ user, interactive, tty, env })];
   };

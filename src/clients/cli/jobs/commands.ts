@@ -17,7 +17,7 @@ function withDetach(command: Command): Command {
     .option('--driver-resources <resources>', 'with --detach: resources of the driver', 'cpus:0.1;mem:128');
 }
 
-export function addJobCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
+export function addStartCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
   withSettings(program.command('start'), UP_SETTINGS)
     .summary('start a local cluster and run example modules')
     .description('start a cluster on this machine and run two example modules; the cluster runs until Ctrl-C')
@@ -26,6 +26,9 @@ export function addJobCommands(program: Command, context: CommandContext, done: 
       const { startDemonstration } = await import('./start.js');
       done(await startDemonstration(flags, context));
     });
+}
+
+export function addRunCommand(program: Command, context: CommandContext, done: (code: number) => void): void {
   withDetach(withSettings(program.command('run'), RUN_SETTINGS))
     .usage('[options] <module> [module options...]\n       mete run [options] -- <command> [arguments...]')
     .summary('run a module or a command on a cluster')
@@ -50,6 +53,9 @@ export function addJobCommands(program: Command, context: CommandContext, done: 
       const { runCommand } = await import('./run.js');
       done(await runCommand(module, rest, flags, context));
     });
+}
+
+export function addExecuteCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   const execute = withDetach(withSettings(program.command('execute'), EXECUTE_SETTINGS))
     .summary('run a shell command and print its task states')
     .description('run a shell command as a task; print its output and task states, exit with its status')
