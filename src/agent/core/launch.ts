@@ -2,6 +2,7 @@
  * Launches an executor: container, sandbox, user and environment. Facts: `addExecutor`, `executorEnvironment` of Mesos'
  * agent.
  */
+import { merged } from '../../base/merged.js';
 import { isJobsFramework } from '../../protocol/job-identity.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
@@ -148,8 +149,7 @@ function executorEnvironment(
   const { config } = state;
   const { info, directory } = executor;
   const checkpoint = frameworkInfo.checkpoint === true;
-  const environment: Record<string, string> = {
-    ...config.executorEnvironment,
+  const environment: Record<string, string> = merged(config.executorEnvironment, {
     LIBPROCESS_PORT: '0',
     MESOS_FRAMEWORK_ID: executor.framework.id,
     MESOS_EXECUTOR_ID: executor.id,
@@ -162,7 +162,7 @@ function executorEnvironment(
     MESOS_CHECKPOINT: checkpoint ? '1' : '0',
     MESOS_HTTP_COMMAND_EXECUTOR: config.httpCommandExecutor ? '1' : '0',
     MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: durationText(graceMsOf(state, executor)),
-  };
+  });
   if (checkpoint) {
     environment['MESOS_RECOVERY_TIMEOUT'] = durationText(config.recoveryTimeoutMs);
     environment['MESOS_SUBSCRIPTION_BACKOFF_MAX'] = durationText(config.executorReregistrationTimeoutMs);

@@ -3,6 +3,7 @@
  * the executor, and forwards them to the master. Facts: `statusUpdate`, `_statusUpdate`, `forward`,
  * `statusUpdateAcknowledgement` of Mesos' agent.
  */
+import { merged } from '../../base/merged.js';
 import type { LinkId } from '../../base/core.js';
 import { equalItems } from '../../base/equal-items.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -87,8 +88,7 @@ export function executorUpdate(
   const agentId = agentIdOf(state);
   const timestamp = received.timestamp ?? state.nowMs / 1000;
   const uuid = received.uuid ?? makeUuid(state.random);
-  const status = withTermination(executor, {
-    ...received,
+  const status = withTermination(executor, merged(received, {
     source: 'SOURCE_EXECUTOR',
     agentId,
     executorId: executor.id,
@@ -96,7 +96,7 @@ export function executorUpdate(
     uuid,
     containerStatus: containerStatus(executor, received),
     ...(received.message === undefined ? {} : { message: shortMessage(received.message) }),
-  });
+  }));
   const update = { frameworkId: framework.id, executorId: executor.id, agentId, status, timestamp, uuid };
   handleUpdate(state, framework, update, link, effects);
 }
@@ -110,7 +110,7 @@ function withTermination({ pendingTermination }: Executor, status: TaskStatus): 
 
 function containerStatus(executor: Executor, received: TaskStatus): NonNullable<TaskStatus['containerStatus']> {
   const reported = received.containerStatus;
-  return reported === undefined ? executor.containerStatus : { ...executor.containerStatus, ...reported };
+  return reported === undefined ? executor.containerStatus : merged(executor.containerStatus, reported);
 }
 
 function invalidUpdate(state: AgentState, effects: Effects, why: string, status: TaskStatus): void {

@@ -4,6 +4,7 @@
  */
 import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { merged } from '../../base/merged.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { HostedContainer, HostedProcess } from '../executor/protocol/messages.js';
 import type { ContainerGroup } from '../../containers/cgroups/cgroups.js';
@@ -128,9 +129,10 @@ export class HostedExecutors {
       if ((executorInfo.command?.uris ?? []).length > 0) await fetch(effect, user, signal);
       const { command = {}, resources = [] } = effect.task ?? {};
       const resolveSecret = secrets.resolverOf(effect.frameworkInfo);
-      const about = { containerId, container, command, resources, devices: effect.devices };
-      const request = { ...about, group, directory, user, signal, resolveSecret, secretFiles };
-      const setup = await containerizer.prepare(request);
+      const { devices } = effect;
+      const setup = await containerizer.prepare({
+        containerId, container, command, resources, devices, group, directory, user, signal, resolveSecret, secretFiles,
+      });
       if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
       const executor = new HostedExecutor(hosts, containerId, directory, group);
       await hosts.start(this.containerOf(effect, user, group, setup), this.eventsOf(executor));
@@ -228,7 +230,7 @@ export class HostedExecutors {
     return {
       containerId,
       directory,
-      environment: { ...environment, PATH, [CONTAINER_VARIABLE]: containerId },
+      environment: merged(environment, { PATH, [CONTAINER_VARIABLE]: containerId }),
       user,
       openFiles,
       program: workDir.program,

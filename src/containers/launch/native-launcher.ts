@@ -19,19 +19,19 @@ export interface NativeLauncherOptions extends LauncherOptions {
 
 /** The fields of START; native/launcher/launch.h describes them. */
 function fieldsOf(launch: Launch): Field[] {
-  const { id, command, directory, user, stdout, stderr } = launch;
+  const { id, command, directory, user, stdout, stderr, environment } = launch;
   const { program, argv } = programOf(command);
-  const mark = launch.environment[TASK_VARIABLE] ?? id;
-  const environment = { ...launch.environment, [TASK_VARIABLE]: mark };
+  const mark = environment[TASK_VARIABLE] ?? id;
   const fields: Field[] = [
     [Tag.ID, id],
     [Tag.MARK, `${TASK_VARIABLE}=${mark}`],
     [Tag.PROGRAM, program],
     [Tag.DIRECTORY, directory],
     ...argv.map((text): Field => [Tag.ARGUMENT, text]),
-    ...Object.entries(environment).map(([name, value]): Field => [Tag.VARIABLE, `${name}=${value}`]),
     ...(launch.entrances ?? []).map((path): Field => [Tag.CONTROL_GROUP, path]),
   ];
+  for (const name in environment) fields.push([Tag.VARIABLE, `${name}=${environment[name]}`]);
+  if (environment[TASK_VARIABLE] === undefined) fields.push([Tag.VARIABLE, `${TASK_VARIABLE}=${mark}`]);
   if (launch.stdin !== undefined) fields.push([Tag.STDIN, launch.stdin]);
   if (stdout !== undefined) fields.push([Tag.STDOUT, stdout]);
   if (stderr !== undefined) fields.push([Tag.STDERR, stderr]);

@@ -31,9 +31,9 @@ export function launchOf(info: TaskInfo, container: HostedContainer, openFiles: 
   const { containerId, directory, environment, user, entrances } = container;
   const setup = container.setup && isOciSetup(container.setup) ? container.setup : null;
   const usual = container.setup ? {} : loginVariables(user);
-  const inherited = setup === null ? { ...usual, ...environment } : environmentIn(setup, environment);
-  const { [INPUT_VARIABLE]: _input, ...variables } =
-    environmentOfTask(info, inherited, containerId, setup?.sandbox ?? directory);
+  const inherited = setup === null ? Object.assign(usual, environment) : environmentIn(setup, environment);
+  const variables = environmentOfTask(info, inherited, containerId, setup?.sandbox ?? directory);
+  delete variables[INPUT_VARIABLE];
   const { program } = container;
   // Those of Docker containers have limits from the engine.
   const limited = container.setup ? undefined : info.container;
