@@ -61,6 +61,9 @@ const lazyModules = {
   },
 };
 
+/** Replaces `performance`, which loads ten modules of Node. */
+const CLOCK = 'const meteNow = () => process.uptime() * 1000, meteTimeOrigin = Date.now() - meteNow();';
+
 /** The bundle as a function expression in ASCII. A script from a code cache cannot use `import()`, so it receives a
  * function for that. @param {string} code */
 function asFunction(code) {
@@ -70,7 +73,7 @@ function asFunction(code) {
     .replace(/\bimport\((?="(?:\.\.\/|node:))/g, 'meteImport(')
     // esbuild escapes such characters except in regular expressions.
     .replace(/[\u0080-\uffff]/g, escaped);
-  return `(function (require, __filename, __dirname, meteImport, meteUrl) {'use strict';${body}\n})`;
+  return `(function (require, __filename, __dirname, meteImport, meteUrl) {'use strict';${CLOCK}${body}\n})`;
 }
 
 /** @param {string} hash of main.cjs */
@@ -91,6 +94,8 @@ export async function buildClientFile(outdir) {
     define: {
       // Its native part takes longer to load than it can save here.
       'process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED': '"true"',
+      'performance.now': 'meteNow',
+      'performance.timeOrigin': 'meteTimeOrigin',
       'import.meta.url': 'meteUrl',
     },
     external: OPTIONAL_NATIVE,

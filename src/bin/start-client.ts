@@ -27,5 +27,7 @@ export function startClient({ path, hash, parameters }: ClientBundle): void {
       if (code === 0) writeCache(directory, name, () => script.createCachedData());
     });
   }
+  // Nothing is left to do then, and this spares Node the time to free its heap.
+  process.once('beforeExit', () => process.exit());
   (script.runInThisContext() as (...given: readonly unknown[]) => void)(...parameters);
 }
