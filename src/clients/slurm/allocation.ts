@@ -12,6 +12,9 @@ import { countOf, sizeOf } from './values.js';
 
 export const MEMORY_OPTIONS = ['mem', 'mem-per-cpu', 'mem-per-gpu'] as const;
 
+/** Of a node's memory, for a job that takes the whole node. The rest is for services, which may run there. */
+const EXCLUSIVE_SHARE = 0.9;
+
 type Placement = Pick<JobSpec, 'anyOf' | 'noneOf'>;
 
 export interface Allocation {
@@ -141,9 +144,9 @@ function nodeCountOf(options: Options, suitable: readonly Node[]): number {
 function impliedMemory(options: Options, suitable: readonly Node[], cpus: number): number | undefined {
   const known = suitable.filter(({ total }) => (total?.['cpus'] ?? 0) > 0);
   const large = known.filter((node) => amountOn(node, 'cpus') >= cpus);
-  const isAll = options.has('exclusive') || options.lastOf(...MEMORY_OPTIONS) === 'mem';
+  const fixed = options.lastOf(...MEMORY_OPTIONS) === 'mem' ? 1 : options.has('exclusive') ? EXCLUSIVE_SHARE : null;
   const shares = (large.length > 0 ? large : known).map((node) =>
-    Math.floor(amountOn(node, 'mem') * (isAll ? 1 : Math.min(1, cpus / amountOn(node, 'cpus')))));
+    Math.floor(amountOn(node, 'mem') * (fixed ?? Math.min(1, cpus / amountOn(node, 'cpus')))));
   return shares.length === 0 ? undefined : shares.reduce((least, share) => Math.min(least, share));
 }
 

@@ -14,6 +14,7 @@ import type { Options } from './options.js';
 import { layoutOf, type Part, StepMarks, takeAny } from './step-layout.js';
 import { runStep, type Step } from './step.js';
 import { jobOf, submit } from './submit.js';
+import { readTimeLimit } from './values.js';
 
 /** When the user is told that the job waits. */
 const NOTICE_AFTER_MS = 2_000;
@@ -55,6 +56,7 @@ async function runInJob(options: Options, command: readonly string[], context: C
   const { METE_HOSTS: all, METE_HOST: host = '', METE_INDEX: index, MESOS_SANDBOX: sandbox = '' } = job;
   const hosts = (all ?? host).split(',');
   const place = layoutOf(options, hosts, job);
+  const limit = readTimeLimit(options.get('time') ?? '0');
   const marks = new StepMarks(sandbox);
   // A task of a step that starts another one shares its resources with it.
   const isSharing = options.has('overlap') || job['SLURM_STEP_ID'] !== undefined;
@@ -73,7 +75,7 @@ async function runInJob(options: Options, command: readonly string[], context: C
       const started = await awaitStart(request, Number(job['SLURM_JOB_ID']), () => null);
       containers = await containersOf(request, started, remote);
     }
-    return await runStep({ options, command, id: marks.nextStep(), hosts, parts, job, containers }, context);
+    return await runStep({ options, command, id: marks.nextStep(), limit, hosts, parts, job, containers }, context);
   } finally {
     marks.release();
   }

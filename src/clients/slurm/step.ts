@@ -5,6 +5,7 @@ import { appendFileSync, existsSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { startTimer } from '../../base/long-timer.js';
 import { STEP_VARIABLE } from '../../protocol/messages/task-signals.js';
 import type { CommandContext } from '../cli/context.js';
 import { callerEnvironment } from '../cli/jobs/caller-environment.js';
@@ -15,6 +16,7 @@ import { compressHosts } from './hostlist.js';
 import type { Options } from './options.js';
 import { isAppending, NO_INDEX } from './sbatch.js';
 import type { Part } from './step-layout.js';
+import { KILL_WAIT_SECONDS } from './submit.js';
 import { fillPattern, printCounts } from './values.js';
 
 /** Unlike dash, bash passes exported functions on, such as `module`; with -p it reads no startup file. */
@@ -42,6 +44,8 @@ export interface Step {
   readonly options: Options;
   readonly command: readonly string[];
   readonly id: number;
+  /** In seconds, if the step has a time limit of its own. */
+  readonly limit?: number | null;
   readonly hosts: readonly string[];
   readonly parts: readonly Part[];
   /** The job's variables. */
@@ -122,7 +126,7 @@ async function endOf(child: ChildProcess): Promise<number> {
 
 /** Returns the highest exit status of the tasks. Only task 0 gets standard input. Throws SlurmError or MeteError. */
 export async function runStep(step: Step, context: CommandContext): Promise<number> {
-  const { options, command, hosts, containers } = step;
+  const { options, command, hosts, containers, limit = null } = step;
   const tasks = tasksOf(step);
   const exported = exportedBy(options.get('export'), context.environment);
   // Variables of this machine, such as its GPUs, reach only its own tasks.
@@ -170,6 +174,10 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     if ((options.get('kill-on-bad-exit') ?? '0') !== '0') signalAll('SIGTERM');
     return status;
   };
+  if (limit !== null) {
+    startTimer(() => signalAll('SIGTERM'), limit * 1000).unref();
+    startTimer(() => signalAll('SIGKILL'), (limit + KILL_WAIT_SECONDS) * 1000).unref();
+  }
   for (const signal of FORWARDED) process.on(signal, signalAll);
   process.once('exit', () => children.forEach((child) => child.kill('SIGKILL')));
   const statuses = await Promise.all(tasks.map((task) => runTask(task).catch((error: unknown) => {

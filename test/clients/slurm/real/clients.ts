@@ -129,7 +129,9 @@ const RANKS = '127.0.0.1 6\n127.0.0.1 6\n127.0.0.2 6\n127.0.0.2 6';
 
 const PARALLEL = client('torchrun and mpirun', 'of Debian', {
   async 'torchrun on two nodes, as in the docs'(place) {
-    const line = `sed -i 's/train.py/others.py torch/' train.sh; ${submitted('train.sh')}`;
+    // With Python 3.11, Debian's torchrun fails on the default of these two options.
+    const prepare = "export PET_REDIRECTS=2 PET_TEE=2; sed -i 's/train.py/others.py torch/' train.sh";
+    const line = `${prepare}; ${submitted('train.sh')}`;
     assert.equal(await place.runExample('train.sh', line), RANKS);
   },
   async 'mpirun on two nodes'(place) {

@@ -60,7 +60,9 @@ export class Workplace {
   }
 
   run(line: string): Promise<Ended> {
-    const env = { ...this.cluster.env, ...OFFLINE, PATH: `${this.programs}:${this.cluster.env['PATH']}` };
+    const PATH = `${this.programs}:${this.cluster.env['PATH']}`;
+    // Without cached bytecode, each start of a client takes many seconds.
+    const env = { ...this.cluster.env, ...OFFLINE, PATH, PYTHONDONTWRITEBYTECODE: '' };
     return runTool('bash', ['-ec', line], { cwd: this.cwd, env, limitMs: LIMIT_MS });
   }
 
