@@ -84,7 +84,10 @@ export function jobEnvironment(
     SLURM_GPUS_ON_NODE: resources['gpus'],
     SLURM_MEM_PER_CPU: isPerCpu ? sizeOf(options, 'mem-per-cpu') : undefined,
     SLURM_MEM_PER_NODE: isPerCpu ? undefined : resources['mem'],
-    ...{ SLURM_PROCID: 0, SLURM_LOCALID: 0, SLURM_NODEID: 0, SLURM_GTIDS: 0 },
+    SLURM_PROCID: 0,
+    SLURM_LOCALID: 0,
+    SLURM_NODEID: 0,
+    SLURM_GTIDS: 0,
   };
   const envPatterns = asText({
     ...(indices === null ? {} : arrayVariables(indices)),

@@ -67,7 +67,7 @@ export const takeAny: Take = (_kind, wanted) => Array.from({ length: wanted }, (
 
 /** The marks of this process in the sandbox of a job. */
 export class StepMarks {
-  private held: string[] = [];
+  private readonly held: string[] = [];
 
   constructor(private readonly sandbox: string) {}
 

@@ -56,7 +56,7 @@ def with_dask():
     await_go()
     seen = {"succeed": clients["succeed"].submit(pow, 2, 10).result()}
     # A worker that is told to close exits by itself.
-    clients["succeed"].retire_workers(close_workers=True)
+    clients["succeed"].retire_workers(list(clients["succeed"].nthreads()), close_workers=True)
     clients["cancel"].cluster.close()
     until(lambda: not clients["timeout"].nthreads())
     until(lambda: not subprocess.check_output(["squeue", "--noheader"]))
