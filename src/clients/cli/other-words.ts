@@ -9,7 +9,7 @@ const RUNS_INSIDE = 'mete exec TASK runs a command in the container of a task';
 const COMMANDS: ReadonlyMap<string, string> = new Map(
   ([
     [['ps', 'ls', 'list', 'queue', 'qstat', 'pods', 'containers', 'task'], LISTS_TASKS],
-    [['sbatch', 'srun', 'squeue', 'sacct', 'scancel', 'sinfo', 'scontrol'], 'mete slurm --help lists the commands of Slurm'],
+    [['sbatch', 'srun', 'squeue', 'sacct', 'scancel', 'sinfo', 'scontrol'], 'mete slurm has these commands'],
     [['apps', 'deployments', 'cronjobs'], 'mete jobs lists services and other jobs'],
     [['sreport', 'qacct', 'usage', 'accounting', 'cost'], 'mete history shows what ran and who used what'],
     [['framework', 'schedulers'], 'mete frameworks lists frameworks'],
