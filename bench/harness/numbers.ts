@@ -17,6 +17,13 @@ export function duration(timeMs: number, unit: Unit): string {
   return duration(timeMs, unit === 'ns' ? 'us' : 'ms');
 }
 
+/** Formats milliseconds in the largest unit in which they are at least 1. */
+export function shortDuration(timeMs: number): string {
+  if (timeMs >= 1000) return `${digits(timeMs / 1000)} s`;
+  if (timeMs >= 1) return duration(timeMs, 'ms');
+  return duration(timeMs, timeMs >= 1e-3 ? 'us' : 'ns');
+}
+
 /** `3.2x`; two significant digits below ten. */
 export function times(ratio: number): string {
   if (!Number.isFinite(ratio)) return '–';

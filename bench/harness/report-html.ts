@@ -4,8 +4,8 @@ import type { Cell, Figure, Part, Section, Table } from '../../src/sim/report/re
 import { type Bar, barFigure, type BarGroup } from './bar-chart.js';
 import { CONTENDERS } from './contenders.js';
 import { MESOS_SOURCE, mesosPeakRssMb } from './mesos.js';
-import { digits, duration, times } from './numbers.js';
-import { type ContenderName, type Problem, sizeText } from './problem.js';
+import { digits, shortDuration, times } from './numbers.js';
+import { type ContenderName, type Problem, sizeText, type Unit } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
 import { PHASES, phaseMs } from './report-overview.js';
 import { verdictText } from './report-text.js';
@@ -37,38 +37,46 @@ const COLORS: Readonly<Record<ContenderName | 'mesos', string>> = {
   mesos: '#9a9a9a',
 };
 
-function chartOf(runs: readonly RunRecord[], rows: readonly Row[]): Figure {
+function valueText(value: number, unit: Unit): string {
+  return unit === 'MB' ? `${digits(value)} MB` : shortDuration(value);
+}
+
+function keyOf(runs: readonly RunRecord[]): { text: string; color: string }[] {
+  return [...new Set(runs.map((run) => run.contender))].map((contender) => {
+    return { text: `${contender}: ${CONTENDERS[contender].title}`, color: COLORS[contender] };
+  });
+}
+
+function chartOf(title: string, runs: readonly RunRecord[], rows: readonly Row[]): Figure {
   const groups = rows.map((row): BarGroup => {
     const { unit } = row.metric;
     const bars = row.cells.flatMap((cell, i): Bar[] => {
       if (cell === null) return [];
       const { contender } = runs[i]!;
-      const text = duration(cell.medianMs, unit);
+      const text = valueText(cell.medianMs, unit);
       return [{ label: contender, value: cell.medianMs, text, color: COLORS[contender] }];
     });
     const { mesos } = row;
     if (mesos !== null) {
-      bars.push({ label: 'Mesos', value: mesos.ms, text: duration(mesos.ms, unit), color: COLORS.mesos });
+      bars.push({ label: 'Mesos', value: mesos.ms, text: valueText(mesos.ms, unit), color: COLORS.mesos });
     }
     return { label: row.name, bars };
   });
-  const key = runs.map(({ contender }) => {
-    return { text: `${contender}: ${CONTENDERS[contender].title}`, color: COLORS[contender] };
-  });
+  const key = keyOf(runs);
   if (rows.some((row) => row.mesos !== null)) key.push({ text: 'Mesos, from another run', color: COLORS.mesos });
-  return barFigure({ title: `Medians of ${sizeText(runs[0]!.size)}`, unit: 'ms', groups, key });
+  return barFigure({ title, unit: 'ms', groups, key });
 }
 
 function rowOf(row: Row): Cell[] {
   const { mesos, metric } = row;
   const cells = row.cells.map((cell): Cell => {
     if (cell === null) return null;
-    const hint = `${cell.count} samples by ${cell.by}; p99 ${duration(cell.p99Ms, metric.unit)}`;
-    const value = `${duration(cell.medianMs, metric.unit)} (${times(cell.ratio)})`;
+    const hint = `${cell.count} samples by ${cell.by}; p99 ${valueText(cell.p99Ms, metric.unit)}`;
+    const value = `${valueText(cell.medianMs, metric.unit)} (${times(cell.ratio)})`;
     return { value, hint, ...(cell.ratio === 1 ? { tone: 'best' } : {}) };
   });
   const theirs = mesos === null ? [null, null] : [
-    { value: duration(mesos.ms, metric.unit), hint: mesos.note },
+    { value: valueText(mesos.ms, metric.unit), hint: mesos.note },
     times(mesos.ms / row.bestMs),
   ];
   return [{ value: row.name, hint: metric.title }, ...cells, ...theirs];
@@ -85,14 +93,20 @@ function tableOf(problem: Problem, runs: readonly RunRecord[], rows: readonly Ro
   };
 }
 
-/** The overview: a chart of the first samples, and one of the later ones. */
-function phaseCharts(problem: Problem, runs: readonly RunRecord[]): Figure[] {
-  return PHASES.map((phase) => {
-    const rows = rowsOf(problem, runs).map((row) => {
-      const cells = row.cells.map((cell, i) => cell && { ...cell, medianMs: phaseMs(runs[i], row.name, phase) ?? NaN });
-      return { ...row, cells };
+/** The chart and the table of one case. */
+function caseParts(title: string, problem: Problem, runs: readonly RunRecord[]): Part[] {
+  const rows = rowsOf(problem, runs);
+  return [chartOf(title, runs, rows), tableOf(problem, runs, rows)];
+}
+
+/** The overview: the first samples and the later ones apart, as in the terminal. */
+function phaseParts(problem: Problem, runs: readonly RunRecord[]): Part[] {
+  return PHASES.flatMap((phase) => {
+    const ofPhase = runs.map((run) => {
+      const measurements = run.measurements.map((one) => ({ ...one, median: phaseMs(run, one.metric, phase) ?? NaN }));
+      return { ...run, measurements };
     });
-    return { ...chartOf(runs, rows), title: `${sizeText(runs[0]!.size)}, ${phase}` };
+    return caseParts(`${sizeText(runs[0]!.size)}, ${phase}`, problem, ofPhase);
   });
 }
 
@@ -103,36 +117,54 @@ function growthCharts(problem: Problem, runs: readonly RunRecord[]): Figure[] {
       const own = runs.filter((run) => run.case === name);
       const bars = own.map((run): Bar => {
         const value = valueOf(run) ?? NaN;
-        return { label: run.contender, value, text: duration(value, unit), color: COLORS[run.contender] };
+        return { label: run.contender, value, text: valueText(value, unit), color: COLORS[run.contender] };
       });
       return { label: sizeText({ agents: own[0]!.size['agents']! }), bars };
     });
-    return barFigure({ title, unit, groups });
+    return barFigure({ title, unit, groups, key: keyOf(runs) });
   };
-  const steps = Object.keys(problem.metrics).map((name) => {
-    return chart(name, 'ms', (run) => run.measurements.find(({ metric }) => metric === name)?.median);
-  });
+  const steps = Object.keys(problem.metrics).map((name) => chart(name, 'ms', (run) => medianOf(run, name)));
   return [...steps, chart('peak memory', 'MB', (run) => run.peakRssMb)];
 }
 
-function sectionOf(problem: Problem, record: BenchRecord): Section {
-  const mine = record.runs.filter((run) => run.problem === problem.name);
-  const failed = record.failures.filter((failure) => failure.problem === problem.name);
-  const cases = [...new Set(mine.map((run) => run.case))].flatMap((name): Part[] => {
-    const runs = mine.filter((run) => run.case === name);
-    const rows = rowsOf(problem, runs);
-    const warnings = runs.flatMap((run) => run.warnings.map((warning) => `Warning, ${run.contender}: ${warning}`));
-    return [
-      ...(problem.name === 'overview' ? phaseCharts(problem, runs) : [chartOf(runs, rows)]),
-      tableOf(problem, runs, rows),
-      ...warnings.map((text): Part => ({ kind: 'text', text, tone: 'note' })),
-    ];
+/** The growth: how many times as long the TypeScript engine takes. */
+function growthTable(problem: Problem, runs: readonly RunRecord[]): Table {
+  const steps = Object.keys(problem.metrics);
+  const rows = [...new Set(runs.map((run) => run.case))].map((name): Cell[] => {
+    const own = runs.filter((run) => run.case === name);
+    const of = (contender: ContenderName, step: string): number => {
+      return medianOf(own.find((run) => run.contender === contender), step) ?? NaN;
+    };
+    return [sizeText(own[0]!.size), ...steps.map((step) => times(of('typescript', step) / of('native', step)))];
   });
+  return { kind: 'table', columns: ['TypeScript / native', ...steps].map((title) => ({ title })), rows };
+}
+
+function medianOf(run: RunRecord | undefined, step: string): number | undefined {
+  return run?.measurements.find(({ metric }) => metric === step)?.median;
+}
+
+/** REQUIRES: there are runs. */
+function figuresOf(problem: Problem, runs: readonly RunRecord[]): Part[] {
+  if (problem.name === 'growth') return [...growthCharts(problem, runs), growthTable(problem, runs)];
+  if (problem.name === 'overview') return phaseParts(problem, runs);
+  return [...new Set(runs.map((run) => run.case))].flatMap((name) => {
+    const own = runs.filter((run) => run.case === name);
+    return caseParts(`Medians of ${sizeText(own[0]!.size)}`, problem, own);
+  });
+}
+
+function sectionOf(problem: Problem, record: BenchRecord): Section {
+  const runs = record.runs.filter((run) => run.problem === problem.name);
+  const failed = record.failures.filter((failure) => failure.problem === problem.name);
   const faults = failed.map(({ reason }): Part => {
     return { kind: 'text', text: `Figures are invalid: ${reason}`, tone: 'bad' };
   });
-  const growth = problem.name === 'growth' && mine.length > 0 ? growthCharts(problem, mine) : [];
-  return { id: problem.name, title: problem.title, about: problem.shape, parts: [...faults, ...growth, ...cases] };
+  const warnings = runs.flatMap((run) => run.warnings.map((warning): Part => {
+    return { kind: 'text', text: `Warning, ${run.contender}, ${run.case}: ${warning}`, tone: 'note' };
+  }));
+  const parts = [...faults, ...(runs.length === 0 ? [] : figuresOf(problem, runs)), ...warnings];
+  return { id: problem.name, title: problem.title, about: problem.shape, parts };
 }
 
 /** Measurement conditions and their reliability. */

@@ -1,6 +1,6 @@
 /** The table of `mete bench` without arguments, in 80 columns: both engines and their ratio, cold and warm. */
 import { mesosFigure } from './mesos.js';
-import { digits, duration, times } from './numbers.js';
+import { digits, shortDuration, times } from './numbers.js';
 import { type Problem, sizeText } from './problem.js';
 import type { BenchRecord, RunRecord } from './record.js';
 import { summarize } from './statistics.js';
@@ -14,12 +14,8 @@ export function phaseMs(run: RunRecord | undefined, metric: string, phase: (type
   return phase === 'cold' ? samples[0]! : summarize(samples.slice(samples.length >> 1)).median;
 }
 
-/** A duration in the largest unit in which it is at least 1, so that it fits into a column. */
 function shown(timeMs: number | null): string {
-  if (timeMs === null) return '–';
-  if (timeMs >= 1000) return `${digits(timeMs / 1000)} s`;
-  if (timeMs >= 1) return duration(timeMs, 'ms');
-  return duration(timeMs, timeMs >= 1e-3 ? 'us' : 'ns');
+  return timeMs === null ? '–' : shortDuration(timeMs);
 }
 
 const WIDTHS = [9, 9, 6, 9, 9, 6, 10];

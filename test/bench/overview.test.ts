@@ -63,4 +63,7 @@ test('the report draws the cold and the warm steps, and the growth to a million 
   const runs = [...runsOf(overview, 'native', [8, 4]), ...runsOf(growth, 'native', [5])];
   const html = reportHtml(recordOf(runs), [overview, growth]);
   for (const part of [', cold', ', warm', '>1,000,000 agents<']) assert.ok(html.includes(part), part);
+  // The tables have the figures of the charts, not medians of both phases.
+  const tables = html.split('<section id="growth">')[0]!.match(/<table>.*?<\/table>/gs) ?? [];
+  assert.deepEqual(tables.map((table) => /(\d+) ms \(1x\)/.exec(table)?.[1]), ['8', '4']);
 });
