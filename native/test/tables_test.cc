@@ -100,11 +100,28 @@ TEST(AgentTable, HeadroomCountsResourcesUnderQuota) {
   EXPECT_EQ(agents.headroom, (std::vector<double>{15, 21}));
   EXPECT_TRUE(agents.agents[3].indivisible);
   EXPECT_FALSE(agents.agents[3].uniform);
-  EXPECT_TRUE(lots.empty());
+  EXPECT_EQ(agents.lots(3).size(), 3U);
   agents.removeAgent(3);
   EXPECT_EQ(agents.headroom, (std::vector<double>{0, 0}));
   EXPECT_FALSE(agents.exists(3));
   EXPECT_FALSE(agents.hasAnything(3));
+}
+
+TEST(AgentTable, CopiesShareLotsUntilOneChanges) {
+  AgentTable agents(2);
+  const double plain[] = {10, 20};
+  for (int agent = 0; agent < 3; agent++) agents.setAgent(agent, agent, true, 0);
+  agents.setAvailable(0, plain, {lotOf(0, 0, 5)});
+  agents.copyAvailable(0, 1);
+  agents.copyAvailable(0, 2);
+  EXPECT_EQ(&agents.lots(1), &agents.lots(0));
+  EXPECT_EQ(agents.headroom, (std::vector<double>{45, 60}));
+  agents.take(1, {1, 0}, {2});
+  agents.setAvailable(2, plain, {lotOf(0, 0, 9)});
+  EXPECT_EQ(agents.lots(0)[0].amount, 5);
+  EXPECT_EQ(agents.lots(1)[0].amount, 3);
+  EXPECT_EQ(agents.lots(2)[0].amount, 9);
+  EXPECT_EQ(agents.free(0, 1), 12);
 }
 
 TEST(AgentTable, RemembersWhatWasTakenAsAWhole) {

@@ -73,7 +73,7 @@ function checkUseColumn(column: readonly unknown[]): void {
     if (Array.isArray(list) && list.length === 0) continue;
     const only = Array.isArray(list) && list.length === 1 ? (list[0] as Used | undefined) : undefined;
     const isLikeLast = last !== undefined && only?.role === last.role && only.resources === last.resources;
-    if (!isLikeLast || !isId(only!.frameworkId)) checkUseList(`used[${row}]`, list);
+    if (!isLikeLast || !isId(only.frameworkId)) checkUseList(`used[${row}]`, list);
     last = only;
   }
 }
