@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MeteError } from '../base/errors.js';
+import { FOUND_RESOURCES } from '../containers/devices/find-devices.js';
 import { checkAgentPlatform } from '../platform/system/system.js';
 import type { Host } from './host.js';
 import { withoutTls } from './settings/tls-settings.js';
@@ -51,9 +52,11 @@ export function ownEnvironment(environment: Environment): Record<string, string 
   return Object.fromEntries(Object.entries(withoutTls(environment)).filter(([name]) => !foreign.test(name)));
 }
 
-/** The first agent has the GPUs of the machine, so that no two agents assign the same one. */
-function withGpusOnce(resources: string, n: number): string {
-  return n === 1 || /(^|;)\s*gpus[:(]/.test(resources) ? resources : `${resources};gpus:0`;
+/** The first agent has the devices of the machine, so that no two agents assign the same one. */
+function withDevicesOnce(resources: string, n: number): string {
+  if (n === 1) return resources;
+  const unstated = FOUND_RESOURCES.filter((name) => !new RegExp(`(^|;)\\s*${name}[:(]`).test(resources));
+  return [resources, ...unstated.map((name) => `${name}:0`)].join(';');
 }
 
 /** Starts the master, then the agents. If one fails, or the signal is aborted, all are stopped. */
@@ -89,7 +92,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
       const where = ['--ip', ip, '--port', '0', '--master', address, '--work-dir', join(workDir, `agent-${n}`)];
       // A few agents on the same machine need no registration backoff.
       const prompt = ['--registration-backoff-factor', '20ms'];
-      const resources = ['--resources', withGpusOnce(options.resourcesOf(n - 1), n), ...logFlags(`agent-${n}`)];
+      const resources = ['--resources', withDevicesOnce(options.resourcesOf(n - 1), n), ...logFlags(`agent-${n}`)];
       const args = ['agent', '--end-tasks', ...where, ...prompt, ...resources, ...options.agentFlags];
       children.push(startChild(`agent-${n}`, args, workDir, self, environment));
     }

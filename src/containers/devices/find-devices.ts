@@ -26,6 +26,9 @@ const KINDS: readonly DeviceKind[] = [
   { resource: 'gpus', cdiKind: 'amd.com/gpu', find: findAmdGpus },
 ];
 
+/** The resources whose devices an agent finds by itself. */
+export const FOUND_RESOURCES: readonly string[] = [...new Set(KINDS.map(({ resource }) => resource))];
+
 export interface DeviceSettings {
   /** `auto`, `none`, or the path of a file. */
   readonly devices: string;
