@@ -101,7 +101,7 @@ export function sendSignal(
   const refusal = indexRefusal(job, indices);
   if (refusal !== null) return refusal;
   const running = chosen(job, indices).filter(({ phase }) => phase === 'running');
-  if (running.length === 0) return conflict(`no such instance of job ${job.stored.spec.name} runs`);
+  if (running.length === 0) return conflict(`job ${job.stored.spec.name} has no running instance to signal`);
   for (const instance of running) {
     const { taskId, agentId } = instance;
     if (taskId === null || agentId === null) continue;
