@@ -5,6 +5,7 @@ import { Network } from '../../src/sim/cluster/network.js';
 import { RegistryDisk } from '../../src/sim/cluster/registry-disk.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 import { type Benchmark, problem, us } from '../harness/problem.js';
+import { comparePeers } from '../slurm/compare.js';
 import { JobCluster } from './job-cluster.js';
 
 type Size = { waiting: number };
@@ -97,4 +98,5 @@ export default problem<Size>({
     default: [{ name: 'short', size: { waiting: 1000 } }, { name: 'long', size: { waiting: 50_000 } }],
   },
   contenders: { native: runWith('native'), typescript: runWith('typescript') },
+  comparePeers,
 });

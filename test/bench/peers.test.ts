@@ -7,7 +7,8 @@ import { PROBLEMS } from '../../bench/problems.js';
 
 test('--peers selects the problems that have peers', () => {
   const request = readOptions(['--peers'], PROBLEMS);
-  assert.deepEqual('peersOf' in request && request.peersOf.map(({ name }) => name).sort(), ['calls', 'command-tasks']);
+  const names = 'peersOf' in request && request.peersOf.map(({ name }) => name).sort();
+  assert.deepEqual(names, ['calls', 'command-tasks', 'submissions']);
   const wrong = '--peers: only calls and command-tasks have peers';
   assert.deepEqual(readOptions(['codec', '--peers'], PROBLEMS), { wrong });
 });

@@ -2,7 +2,7 @@
 import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
 import { insertionPoint } from '../../base/insertion-point.js';
-import { integer, number as decimal } from '../../daemon/settings/value-types.js';
+import { integer, number } from '../../daemon/settings/value-types.js';
 
 /** What filters and permissions need to know of a job. Times are in seconds since 1970. */
 export interface JobFacts {
@@ -30,7 +30,7 @@ export interface JobFilter {
 
 const PARAMETERS = ['number', 'name', 'user', 'role', 'since', 'until', 'active'];
 const NUMBER = integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
-const SECONDS = decimal({ min: 0, max: 1e11 });
+const SECONDS = number({ min: 0, max: 1e11 });
 
 /** Throws MeteError (INVALID_ARGUMENT), also for an unknown parameter: a filter is never ignored. */
 export function filterIn(query: string): JobFilter {

@@ -1,0 +1,41 @@
+/** A program that measures Slurm or mete on equal nodes. It runs in namespaces of its own, which end its daemons. */
+import { join } from 'node:path';
+import { packageFolder } from '../../src/base/package-folder.js';
+import { startServiceOf, untilConnected } from '../agent-restart/processes.js';
+import { outputOf } from '../command-tasks/peers/programs.js';
+import { startSlurm } from './real-slurm.js';
+import { measureAll } from './workloads.js';
+
+const NODES = ['n1', 'n2'];
+const CPUS = 4;
+const MEMORY_MB = 8000;
+
+async function startMete(directory: string): Promise<NodeJS.ProcessEnv> {
+  const program = join(packageFolder(), 'dist/bin/mete.js');
+  const quiet = ['--ip', '127.0.0.1', '--port', '0', '--log-level', 'error'];
+  const { address } = await startServiceOf(program, ['master', ...quiet, '--work-dir', join(directory, 'master')]);
+  const joining = ['--master', address, '--resources', `cpus:${CPUS};mem:${MEMORY_MB};disk:1000;ports:[]`];
+  for (const node of NODES) {
+    await startServiceOf(program, ['agent', ...quiet, ...joining, '--work-dir', join(directory, node)]);
+  }
+  await untilConnected(address, NODES.length);
+  const bin = join(directory, 'bin');
+  outputOf(process.execPath, [program, 'slurm', 'link', bin]);
+  return { ...process.env, METE_MASTER: address, PATH: `${bin}:${process.env['PATH']}` };
+}
+
+function start(name: string, installed: string, directory: string): Promise<NodeJS.ProcessEnv> {
+  if (name === 'mete') return startMete(directory);
+  const nodes = Object.fromEntries(NODES.map((node) => [node, `CPUs=${CPUS} RealMemory=${MEMORY_MB}`]));
+  return startSlurm(installed, directory, { nodes, accounting: true, settings: { MaxArraySize: '10000' } });
+}
+
+const [name = '', installed = '', directory = ''] = process.argv.slice(2);
+// With this variable, each start of Node reads a file of certificates.
+delete process.env.NODE_EXTRA_CA_CERTS;
+delete process.env.XDG_CACHE_HOME;
+process.env.HOME = directory;
+process.env.TMPDIR = directory;
+const started = start(name, installed, directory);
+const answer = await started.then((env) => measureAll(installed, directory, env)).catch(String);
+process.send!(answer, () => process.exit(0));
