@@ -1,5 +1,6 @@
 /** The batch interface: it has the effect of the single calls, as the oracle makes them, or no effect. */
 import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
 import { HierarchicalAllocator } from '../../src/allocator/hierarchical-allocator.js';
 import type { Filters, OfferRows } from '../../src/allocator/model.js';
 import { uniform } from '../../src/base/mix32.js';
@@ -169,4 +170,17 @@ scenario('a fork recovers the rows of its original, which keeps them', (make) =>
   const fork = c.allocator.fork();
   fork.recoverRows(offers);
   assert.deepEqual([fork.allocateRows(1).count, c.allocator.allocateRows(1).count], [1, 0]);
+});
+
+scenario('a table checks the row in every reader, and is printed as its offers', (make) => {
+  const c = make();
+  c.framework('f', 'a');
+  c.allocator.addAgents({ ids: ['a'], total: TASK });
+  const offers = c.allocator.runRows(0);
+  for (const reader of ['frameworkId', 'role', 'agentId', 'resources', 'gang', 'planned', 'offer'] as const) {
+    assert.throws(() => offers[reader](1), { code: 'INVALID_ARGUMENT' }, reader);
+  }
+  const objects = { offers: [offers.offer(0)], inverseOffers: [] };
+  assert.equal(JSON.stringify(offers), JSON.stringify(objects));
+  assert.equal(inspect(offers), inspect(objects));
 });

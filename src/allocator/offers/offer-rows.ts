@@ -87,11 +87,13 @@ export class OfferColumns implements OfferRows {
   }
 
   gang(row: number): number | undefined {
-    return this.detailed?.get(checkRow('row', row, this.count))?.gang;
+    checkRow('row', row, this.count);
+    return this.detailed?.get(row)?.gang;
   }
 
   planned(row: number): AllocatorOffer['planned'] {
-    return this.detailed?.get(checkRow('row', row, this.count))?.planned;
+    checkRow('row', row, this.count);
+    return this.detailed?.get(row)?.planned;
   }
 
   offer(row: number): AllocatorOffer {
@@ -107,5 +109,14 @@ export class OfferColumns implements OfferRows {
     const offers = new Array<AllocatorOffer>(this.count);
     for (let row = 0; row < this.count; row++) offers[row] = this.offer(row);
     return { offers, inverseOffers: this.inverseOffers };
+  }
+
+  /** The columns refer to the allocator's state, which is circular and large. */
+  toJSON(): Allocation {
+    return this.toAllocation();
+  }
+
+  [Symbol.for('nodejs.util.inspect.custom')](): Allocation {
+    return this.toAllocation();
   }
 }
