@@ -2,6 +2,8 @@
  * The child process: runs one case with one contender and returns its measurements. All repetitions must have the same
  * results; otherwise the contender is not deterministic, which is an error.
  */
+import { existsSync, readFileSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import type { EngineCounters } from '../../src/allocator/engine/engine.js';
 import type { ContenderName, Problem, Scale, Size } from './problem.js';
 import { type RepeatLimits, type Result, Run } from './run.js';
@@ -54,6 +56,7 @@ export async function measureCase(
   const run = new Run(REPEAT_LIMITS[scale]);
   let first: Result[] | null = null;
   for (let i = 0; i < repeats; i++) {
+    await setImmediate(); // lets the process notice that its parent is gone
     run.results = [];
     await benchmark(run, size);
     first ??= run.results;
@@ -71,8 +74,14 @@ export async function measureCase(
     counters: run.counters,
     warnings: run.warnings,
     startRssMb,
-    peakRssMb: process.resourceUsage().maxRSS / 1024,
+    peakRssMb: peakRssMb(),
   };
+}
+
+/** On Linux, `maxRSS` is at least the size that the parent had when it started this process; `VmHWM` is not. */
+function peakRssMb(): number {
+  const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : '';
+  return Number(/^VmHWM:\s*(\d+) kB/m.exec(status)?.[1] ?? process.resourceUsage().maxRSS) / 1024;
 }
 
 /** The first difference between two lists of results; null if they are equal. */

@@ -32,12 +32,15 @@ export type Request =
 
 const ENGINES = ['both', 'native', 'typescript'];
 
-export const USAGE = `usage: npm run bench -- [PROBLEM …] [options]        (or: mete bench [PROBLEM …] [options])
+export const USAGE_LINE = 'usage: npm run bench -- [PROBLEM …] [options] (or: mete bench …)';
+
+const USAGE = `${USAGE_LINE}
 
 Without arguments, compares the native engine with the TypeScript engine in one table, in less than a minute. With
 --html, it also measures the growth from 1,000 to 1,000,000 agents. Other options apply to all problems if none is
 named. Each contender runs in its own process, and their offers are compared before any time is shown. Exit code 1 if
-they differ, a run fails or a budget is exceeded; 64 for an invalid command line.
+they differ, a run fails or a budget is exceeded; 64 for an invalid command line. After Ctrl-C, the finished cases are
+reported and written.
 
   --all               run all problems; this takes long
   --list              list the problems with their steps, parameters and sizes
@@ -72,6 +75,7 @@ const FLAGS = {
   repeats: { type: 'string' },
   budgets: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
+  against: { type: 'string' },
   json: { type: 'string' },
   html: { type: 'string' },
   help: { type: 'boolean', default: false },
@@ -87,6 +91,7 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   }
   const { values, positionals, tokens } = parsed;
   if (values.help) return { text: USAGE };
+  if (values.against !== undefined) return { wrong: '--against: it needs a clone of mete; use npm run bench there' };
   const unknown = positionals.find((name) => !all.some((problem) => problem.name === name));
   if (unknown !== undefined) return { wrong: `unknown problem ${unknown}; --list shows all` };
   const isChosen = positionals.length + values.contender.length + values.size.length > 0 || values.engine !== undefined;
@@ -104,6 +109,13 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   if (values.list) return { text: problems.map(describeProblem).join('\n\n') };
   const contenders = contendersOf(values.engine, values.contender);
   if (typeof contenders === 'string') return { wrong: contenders };
+  if (!problems.some((problem) => contenders.some((name) => name in problem.contenders))) {
+    const possible = new Set(problems.flatMap((problem) => Object.keys(problem.contenders)));
+    return { wrong: `--engine and --contender leave nothing to run; choose among ${[...possible].join(', ')}` };
+  }
+  if (values.size.length > 0 && positionals.length === 0 && problems.length > 1) {
+    return { wrong: `--size ${values.size[0]}: name the problem, such as overview; --list shows all` };
+  }
   const sizes = valuesOf(values.size, problems);
   if (typeof sizes === 'string') return { wrong: sizes };
   const repeats = values.repeats === undefined ? null : Number(values.repeats);
@@ -153,7 +165,7 @@ function valuesOf(given: readonly string[], problems: readonly Problem[]): Reado
     if (unknown !== undefined) {
       return `--size ${text}: ${unknown.name} has the parameters ${Object.keys(unknown.parameters).join(', ')}`;
     }
-    values.set(name, list.split(','));
+    values.set(name, [...(values.get(name) ?? []), ...list.split(',')]);
   }
   for (const [name, list] of values) {
     for (const problem of problems) {

@@ -30,18 +30,26 @@ export const JOB_FLAG = '--play';
 /** Runs one job, usually in another process. */
 export type Runner = (job: Job) => Promise<JobResult>;
 
-/** Runs jobs in child processes of the program at `script`, with the flags of this process and `gc` exposed. */
-export function forkingRunner(script: string): Runner {
+/**
+ * Runs jobs in child processes of the program at `script`, with the flags of this process and `gc` exposed. Each has
+ * its own process group, with the servers that it starts. The reason of `stop` is the signal that ends the group.
+ */
+export function forkingRunner(script: string, stop: AbortSignal): Runner {
   const execArgv = [...process.execArgv.filter((arg) => arg !== '--expose-gc'), '--expose-gc'];
   return (job) =>
     new Promise((done) => {
-      const child = fork(script, [JOB_FLAG, JSON.stringify(job)], { execArgv });
+      const child = fork(script, [JOB_FLAG, JSON.stringify(job)], { execArgv, detached: true });
+      const end = (): void => {
+        if (child.pid !== undefined) process.kill(-child.pid, stop.reason as NodeJS.Signals);
+      };
+      stop.addEventListener('abort', end);
       let answer: JobResult = { error: 'the process exited without a result' };
       child.once('message', (message) => {
         answer = message as JobResult;
       });
       child.once('error', (error) => done({ error: error.message }));
       child.once('exit', (code, signal) => {
+        stop.removeEventListener('abort', end);
         if ('outcome' in answer && code !== 0) answer = { error: `the process exited: ${signal ?? `code ${code}`}` };
         done(answer);
       });
@@ -90,6 +98,7 @@ async function runCase(
   options: BenchOptions,
   runner: Runner,
   found: Findings,
+  stop?: AbortSignal,
 ): Promise<void> {
   const { scale } = options;
   const runs: RunRecord[] = [];
@@ -98,6 +107,7 @@ async function runCase(
     const repeats = options.repeats ?? one.repeats ?? 1;
     const { warmUps } = options;
     const answer = await runner({ problem: problem.name, size: one.size, contender, scale, repeats, warmUps });
+    if (stop?.aborted) return;
     if ('error' in answer) {
       found.failures.push({ problem: problem.name, case: one.name, reason: `${contender}: ${answer.error}` });
       return;
@@ -116,18 +126,27 @@ async function runCase(
   found.runs.push(...runs);
 }
 
-/** Runs all problems; `show` is called after each case with its runs (none if it failed). */
+/**
+ * Runs all problems; `show` is called after each case with its runs (none if it failed). After `stop`, the current case
+ * counts as failed, and no other starts.
+ */
 export async function runSession(
   options: BenchOptions,
   runner: Runner,
   show: (problem: Problem, one: Case, runs: readonly RunRecord[]) => void,
+  stop?: AbortSignal,
 ): Promise<Findings> {
-  const found: Findings = { runs: [], absent: await findAbsent(options.contenders), failures: [] };
+  const needed = options.contenders.filter((name) => options.problems.some(({ contenders }) => name in contenders));
+  const found: Findings = { runs: [], absent: await findAbsent(needed), failures: [] };
   for (const problem of options.problems) {
     for (const one of casesOf(problem, options)) {
-      if (options.budgetsOnly && contendersOf(problem, one, options, []).length === 0) continue;
+      if (contendersOf(problem, one, options, []).length === 0) continue;
       const before = found.runs.length;
-      await runCase(problem, one, options, runner, found);
+      if (!stop?.aborted) await runCase(problem, one, options, runner, found, stop);
+      if (stop?.aborted) {
+        found.failures.push({ problem: problem.name, case: one.name, reason: `interrupted by ${String(stop.reason)}` });
+        return found;
+      }
       show(problem, one, found.runs.slice(before));
     }
   }

@@ -186,7 +186,7 @@ test('the command line accepts problems, engines and a grid of sizes, and report
   };
   assert.deepEqual(optionsOf('--quick --engine typescript').contenders, ['typescript', 'typescript-naive']);
   assert.equal(optionsOf('--all').contenders.length, 22);
-  assert.equal(optionsOf('--engine native').requiresAll, true);
+  assert.equal(optionsOf('--engine typescript').requiresAll, true);
   assert.equal(optionsOf('--quick').requiresAll, false);
   assert.deepEqual(
     casesOf(toy, optionsOf('toy --size things=3,4')).map(({ name, size }) => [name, size['things']]),
@@ -196,6 +196,10 @@ test('the command line accepts problems, engines and a grid of sizes, and report
     { a: 2, b: 'y' },
     { a: 3, b: 'y' },
   ]);
+  assert.deepEqual(optionsOf('toy --size things=3 --size things=4').values.get('things'), ['3', '4']);
+  assert.match(wrong('--contender', 'lmdb'), /nothing to run/);
+  assert.match(wrong('--engine', 'native', '--contender', 'typescript'), /nothing to run/);
+  assert.match(wrong('--against', 'HEAD'), /needs a clone/);
   assert.match(wrong('tou'), /unknown problem tou/);
   assert.match(wrong('--engine', 'wasm'), /--engine wasm/);
   assert.match(wrong('--contender', 'rust'), /--contender rust/);

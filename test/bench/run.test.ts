@@ -1,6 +1,7 @@
 /** The benchmarks as a program: child processes, stored record, exit codes. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,6 +35,25 @@ test('one problem runs in child processes, and gives a table, a record and a rep
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+test('after Ctrl-C the record has the finished cases, with the memory of the child alone', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'mete-bench-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const json = join(folder, 'record.json');
+  const sizes = ['--size', 'agents=4', '--size', 'frameworks=2', '--size', 'rounds=2,1000000000'];
+  const args = ['decline-offers', ...sizes, '--repeats', '1', '--contender', 'typescript', '--json', json];
+  const ballastMb = 400;
+  const ballast = `if (!process.send) globalThis.ballast = Buffer.alloc(${ballastMb} * 2 ** 20, 1)`;
+  const child = spawn(process.execPath, ['--import', `data:text/javascript,${ballast}`, ...PROGRAM, ...args]);
+  child.stdout.once('data', () => child.kill('SIGINT'));
+  // The pipes close only when the measuring process has ended too.
+  assert.deepEqual(await once(child, 'close'), [130, null]);
+  const record = JSON.parse(readFileSync(json, 'utf8')) as BenchRecord;
+  assert.deepEqual(recordFaults(record), []);
+  assert.deepEqual(record.runs.map((run) => run.case), ['custom-1']);
+  assert.deepEqual(record.failures, [{ problem: 'decline-offers', case: 'custom-2', reason: 'interrupted by SIGINT' }]);
+  assert.ok(record.runs[0]!.peakRssMb < ballastMb);
 });
 
 test('an invalid command line exits with 64 and the usage', () => {
