@@ -16,7 +16,7 @@ export async function openDevices(
   const found = await findDevices(machine, config, (text) => log('warn', text));
   const { resources } = config;
   const stated = new Map([...(resources?.names ?? [])].map((name) => [name, (resources?.value.get(name) ?? 0) / 1000]));
-  const all = fitDevices(found, stated, config);
+  const all = fitDevices(found, stated, config, environment);
   const offered = all.filter(({ isWithheld }) => isWithheld !== true);
   for (const { resource, id, model, isLost = false } of offered) {
     log(isLost ? 'warn' : 'info', isLost ? 'a device is lost' : 'offering a device', { resource, id, model });

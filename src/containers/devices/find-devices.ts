@@ -74,10 +74,17 @@ async function findOnMachine(
   return devices;
 }
 
+/** The numbers and UUIDs in a variable, if it is set. As in CUDA, the list ends at any other word, such as -1. */
+function namesIn(environment: Environment, variable: string): string[] | undefined {
+  const names = environment[variable]?.split(',').map((name) => name.trim());
+  const end = names?.findIndex((name) => !/^(\d+$|(GPU|MIG)-.)/.test(name)) ?? -1;
+  return end < 0 ? names : names?.slice(0, end);
+}
+
 /** An agent that is itself told its devices, as in a job of Slurm, offers only these. */
 function isNamedIn(environment: Environment, { variable = '', index, uuid }: Device): boolean {
-  const names = environment[variable]?.split(',').map((name) => name.trim());
-  return names?.some((name) => name === String(index) || (/^(GPU|MIG)-./.test(name) && uuid?.startsWith(name))) ?? true;
+  const names = namesIn(environment, variable);
+  return names?.some((name) => (/^\d/.test(name) ? Number(name) === index : uuid?.startsWith(name))) ?? true;
 }
 
 /** The devices of the machine. Rejects with MeteError INVALID_ARGUMENT for an invalid file of the operator. */
@@ -99,7 +106,11 @@ export async function findDevices(
     const device = { ...withCdiName(one, ofGpus), isWithheld: !isNamedIn(machine.environment, one) };
     if (device.resource !== 'gpus') return device;
     const index = gpuUuids && device.uuid !== undefined ? undefined : device.index;
-    return { ...device, index, variable: gpuVariable ?? device.variable };
+    const variable = gpuVariable ?? device.variable;
+    // Beside the vendor's variable, the numbers in another one would be positions in its list.
+    const hasVendorList = namesIn(machine.environment, one.variable ?? '') !== undefined;
+    const isWithheld = hasVendorList ? device.isWithheld : !isNamedIn(machine.environment, { ...one, variable });
+    return { ...device, index, variable, isWithheld };
   });
 }
 
@@ -117,27 +128,38 @@ export function recheckDevices(atStart: readonly Device[], now: readonly Device[
   });
 }
 
+/** GPUs that are stated but not found: numbered from 0, or those that the agent's own variable names. */
+function assumedGpus(count: number, variable: string, environment: Environment): Device[] {
+  const numbers = Array.from({ length: count }, (_, index) => String(index));
+  const named = namesIn(environment, variable) ?? namesIn(environment, CUDA_VARIABLE) ?? numbers;
+  const own = named.map((name) => (/^\d/.test(name) ? String(Number(name)) : name));
+  return [...new Set([...own, ...numbers])].map((name) => {
+    const identity = /^\d/.test(name) ? { id: `gpus-${name}`, index: Number(name) } : { id: name, uuid: name };
+    return { resource: 'gpus', ...identity, model: '', variable, nodes: [], isWithheld: !own.includes(name) };
+  });
+}
+
 /**
  * Fits devices to the amounts that the operator states: of more devices the first working ones are offered. GPUs that
- * are stated but not found at all are taken for those of CUDA, numbered from 0.
+ * are stated but not found at all are taken for those of CUDA.
  */
 export function fitDevices(
   found: readonly Device[],
   stated: ReadonlyMap<string, number>,
   { devices: source, gpuVariable = CUDA_VARIABLE }: Pick<DeviceSettings, 'devices' | 'gpuVariable'>,
+  environment: Environment,
 ): Device[] {
   const gpus = Math.floor(stated.get('gpus') ?? 0);
   // More are not the devices of one machine, but a count.
   const isAssumed = source === 'auto' && gpus <= MAX_DEVICES && !found.some(({ resource }) => resource === 'gpus');
-  const assumed = Array.from({ length: isAssumed ? gpus : 0 }, (_, index): Device =>
-    ({ resource: 'gpus', id: `gpus-${index}`, model: '', index, variable: gpuVariable, nodes: [] }));
+  const all = isAssumed && gpus > 0 ? [...found, ...assumedGpus(gpus, gpuVariable, environment)] : found;
   const left = new Map(stated);
   const offered = new Set<Device>();
-  for (const device of found.toSorted((a, b) => Number(a.isLost ?? false) - Number(b.isLost ?? false))) {
+  for (const device of all.toSorted((a, b) => Number(a.isLost ?? false) - Number(b.isLost ?? false))) {
     const amount = left.get(device.resource) ?? Infinity;
     if (device.isWithheld === true || amount < 1) continue;
     left.set(device.resource, amount - 1);
     offered.add(device);
   }
-  return [...found.map((device) => ({ ...device, isWithheld: !offered.has(device) })), ...assumed];
+  return all.map((device) => ({ ...device, isWithheld: !offered.has(device) }));
 }

@@ -148,8 +148,8 @@ test('a file states devices of any kind; its mistakes are errors', async (t) => 
 
 test('[C19] an agent offers the GPUs that it finds, as far as its resources and its variable allow', async (t) => {
   const files = { ...procFile('01', 0), ...procFile('02', 1), ...procFile('03', 2) };
-  const offered = (found: readonly Device[], text: string, gpus?: number): string => {
-    const all = fitDevices(found, new Map(gpus === undefined ? [] : [['gpus', gpus]]), AUTO);
+  const offered = (found: readonly Device[], text: string, gpus?: number, environment = {}): string => {
+    const all = fitDevices(found, new Map(gpus === undefined ? [] : [['gpus', gpus]]), AUTO, environment);
     const ids = all.filter(({ isWithheld }) => isWithheld !== true).map(({ id }) => id);
     return `${withDevices(parseResources(text), all).amount('gpus')} ${ids.join()}`;
   };
@@ -161,4 +161,12 @@ test('[C19] an agent offers the GPUs that it finds, as far as its resources and 
   assert.equal(offered([], 'gpus:2', 2), '2 gpus-0,gpus-1');
   const inJob = await find(madeUpMachine(t, files, { CUDA_VISIBLE_DEVICES: '2,GPU-02' }));
   assert.equal(offered(inJob, 'cpus:1'), '2 GPU-02,GPU-03');
+  const ended = await find(madeUpMachine(t, files, { CUDA_VISIBLE_DEVICES: '2,-1,0' }));
+  assert.equal(offered(ended, 'cpus:1'), '1 GPU-03');
+  const renamed = madeUpMachine(t, files, { HIP_VISIBLE_DEVICES: '1' });
+  assert.equal(offered(await find(renamed, { gpuVariable: 'HIP_VISIBLE_DEVICES' }), 'cpus:1'), '1 GPU-02');
+  const both = madeUpMachine(t, files, { CUDA_VISIBLE_DEVICES: '2', HIP_VISIBLE_DEVICES: '0' });
+  assert.equal(offered(await find(both, { gpuVariable: 'HIP_VISIBLE_DEVICES' }), 'cpus:1'), '1 GPU-03');
+  const assumed = (list: string): string => offered([], 'gpus:2', 2, { CUDA_VISIBLE_DEVICES: list });
+  assert.deepEqual(['4,5,6', 'GPU-a', '1,1', ''].map(assumed), ['2 gpus-4,gpus-5', '1 GPU-a', '1 gpus-1', '0 ']);
 });
