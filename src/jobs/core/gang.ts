@@ -67,7 +67,7 @@ function change(state: ControllerState, instance: Instance, phase: Phase): void 
   state.changedInstances.add(instance);
 }
 
-const ENDED_WITH = 'it was stopped with its gang, since instance';
+export const ENDED_WITH = 'it was stopped with its gang, since instance';
 
 function failWith(state: ControllerState, instance: Instance, { index, message, ended }: Instance): void {
   if (instance.phase === 'failed' || instance.phase === 'succeeded') return;

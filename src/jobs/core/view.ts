@@ -9,6 +9,7 @@ import { toV1Json } from '../../protocol/v1/json.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
 import { sizeObstacle } from './exclusive.js';
+import { ENDED_WITH } from './gang.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId } from './ranges.js';
@@ -52,10 +53,13 @@ function stateOf({ updating }: ControllerState, job: Job): JobState {
 /** How an instance failed that does not run, for jobs that are not as they should be. */
 export function failureIn({ counts, instances }: Job): string {
   if (counts.failed + counts.delayed === 0) return '';
+  let consequence = '';
   for (const { phase, index, message } of instances.values()) {
-    if ((phase === 'failed' || phase === 'delayed') && message !== '') return `instance ${index}: ${message}`;
+    if ((phase !== 'failed' && phase !== 'delayed') || message === '') continue;
+    if (!message.startsWith(ENDED_WITH)) return `instance ${index}: ${message}`;
+    consequence ||= `instance ${index}: ${message}`;
   }
-  return '';
+  return consequence;
 }
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */

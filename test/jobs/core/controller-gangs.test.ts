@@ -91,6 +91,7 @@ test('a cancelled rank ends its gang, also across a failover', () => {
   on.advance(30_000);
   assert.deepEqual([names(on), on.job().state], ['', 'FAILED']);
   assert.match(on.view().instances[0]!.message, /stopped with its gang, since instance 1 failed/);
+  assert.match(on.job().message, /^instance 1: /);
 });
 
 test('retries count the attempts of the whole gang', () => {
