@@ -16,6 +16,7 @@ import { ROOT } from './process.mjs';
 export const CLIENT_COMMANDS = [
   ...['execute', 'status', 'why', 'logs', 'exec', 'files', 'kill', 'history', 'slurm'],
   ...['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services'],
+  ...['hold', 'release', 'requeue', 'signal'],
   ...['state', 'agents', 'frameworks', 'tasks', 'offers', 'roles'],
   ...['quota', 'weight', 'maintenance', 'reserve', 'volume', 'context', 'completion', '__complete'],
 ];

@@ -38,7 +38,10 @@ export const GROUPS: readonly Group[] = [
   },
   {
     heading: JOBS,
-    commands: ['jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services'],
+    commands: [
+      'jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'hold', 'release', 'requeue', 'signal',
+      'rollback', 'delete', 'services',
+    ],
     load: async () => (await import('./jobs/managed/commands.js')).addManagedJobCommands,
   },
   {

@@ -25,7 +25,7 @@ const FOR_RUNNING: ReadonlySet<string> = new Set(['kill', 'why']);
 
 /** Commands whose argument is a job of the master. */
 const FOR_JOBS: ReadonlySet<string> = new Set([
-  'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'rollback', 'delete', 'services',
+  'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'hold', 'release', 'requeue', 'rollback', 'delete', 'services',
 ]);
 
 /** The built-in modules; others are files. */
