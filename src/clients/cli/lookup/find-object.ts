@@ -64,6 +64,8 @@ function rankOf(object: ClusterObject, { text, isTarget }: Search): number {
   if (isTarget) return isShortIdOf(object, text) ? 2 : Infinity;
   // The last part of an id: S1 is the agent …-S1, not …-S10.
   if (id.endsWith(`-${text}`)) return 2;
+  // sweep.14 is another index than sweep.140.
+  if (/\.\d+$/.test(text) && /\.\d+$/.test(name)) return Infinity;
   // A short text would match the generated end of an instance's id by chance.
   const searched = text.length < MIN_GENERATED && id.startsWith(`${name}.`) ? name : id;
   return searched.includes(text) ? 3 : Infinity;

@@ -85,7 +85,7 @@ export async function printLogs(
   context: CommandContext,
 ): Promise<number> {
   const request = clientOf(flags, context);
-  const lookup = { request, context, isPrevious: flags.previous, maxIndices: MAX_INSTANCES };
+  const lookup = { request, context, isPrevious: flags.previous, waits: flags.follow, maxIndices: MAX_INSTANCES };
   const tasks: NamedTask[] = [];
   const jobs: JobView[] = [];
   for (const text of texts) {

@@ -5,6 +5,8 @@ import { resourceText } from '../../columns/column.js';
 import { frameworkState } from '../../columns/frameworks.js';
 import { reasonOf } from '../../columns/tasks.js';
 import type { AgentJson, FrameworkJson, TaskJson } from '../../../protocol/master-responses.js';
+import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
+import { isTerminal } from '../../../protocol/messages/task.js';
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { showJob } from '../jobs/managed/show.js';
@@ -17,7 +19,7 @@ import { ageText, clockText, factLines, timeText } from '../object-text.js';
 import { printTable } from '../table.js';
 import { showCluster } from './cluster-status.js';
 import { findRun } from './find-run.js';
-import { runsCalled } from './task-runs.js';
+import { presentRun, runsCalled } from './task-runs.js';
 import { FAILED, searchTasks, taskTable } from './task-table.js';
 
 export interface StatusFlags extends ClientFlags {
@@ -31,11 +33,18 @@ type Shown = ClusterObject<(typeof KINDS)[number]>;
 async function findShown(client: MasterClient, text: string, context: CommandContext): Promise<Shown> {
   const request = readingOnce(client);
   const { objects } = await listObjects(request, KINDS, text);
-  const isKnown = text === '' || objects.some(({ id, name }) => id === text || name === text);
-  const [task] = isKnown ? [] : await runsCalled({ request, context, maxIndices: 1 }, text);
-  if (task === undefined || ![task.id, task.name].includes(text)) return findRun(request, KINDS, text, context);
+  const exact = objects.filter(({ id, name }) => id === text || name === text);
+  const isInstance = (one: ClusterObject): boolean =>
+    one.kind === 'task' && one.record.framework_name === JOBS_FRAMEWORK;
+  if (text === '' || !exact.every(isInstance)) return findRun(request, KINDS, text, context);
+  const lookup = { request, context, maxIndices: 1 };
+  const task = await presentRun(lookup, text, (await runsCalled(lookup, text))[0]);
+  if (task === undefined || ![task.id, task.name].includes(text) || exact.some(({ id }) => id === task.id)) {
+    return findRun(request, KINDS, text, context);
+  }
+  const isActive = !isTerminal(task.state);
   // The history has no changes of state.
-  return { kind: 'task', id: task.id, name: task.name, isActive: false, record: { ...task, statuses: [] } };
+  return { kind: 'task', id: task.id, name: task.name, isActive, record: { ...task, statuses: [] } };
 }
 
 function imageOf({ container }: TaskJson): string | undefined {

@@ -2,6 +2,7 @@
  * Finds the tasks whose output and files a user means. The master's memory has only the latest ended tasks, but their
  * sandboxes stay for days. So the history and the instances of a job are asked, too.
  */
+import { nextBackoffMs } from '../../../base/backoff.js';
 import { MeteError } from '../../../base/errors.js';
 import { groupBy } from '../../../base/group-by.js';
 import { parseIndices } from '../../../base/index-set.js';
@@ -11,21 +12,26 @@ import type { TaskJson } from '../../../protocol/master-responses.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import { indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
+import { hasEnded, indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
 import type { CommandContext } from '../context.js';
-import { jobInsteadOfTask, noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
+import { noTaskError, tasksOfJob } from '../lookup/job-tasks.js';
 import { listObjects } from '../lookup/list-objects.js';
 import type { MasterClient } from '../master-client.js';
 import { printableCell } from '../table.js';
 import { findRun } from './find-run.js';
 
 const PAGE_TASKS = 10_000;
+/** Pauses while an index waits. Each look lists all instances of its job. */
+const MIN_PAUSE_MS = 250;
+const MAX_PAUSE_MS = 4000;
 
 export interface Lookup {
   readonly request: MasterClient;
   readonly context: CommandContext;
   /** The run before the latest one. */
   readonly isPrevious?: boolean | undefined;
+  /** Waits for the start of `JOB.INDEX`. */
+  readonly waits?: boolean | undefined;
   /** Of a job, the indices below this. */
   readonly maxIndices: number;
 }
@@ -82,14 +88,16 @@ const TASK_STATES: Readonly<Record<string, TaskJson['state']>> = {
  * The registry has the last task of each instance, also where the history is on another master, and where its agent has
  * not returned to a new leader.
  */
-async function tasksOfInstances(request: MasterClient, { name, count, framework_id }: JobView): Promise<TaskJson[]> {
-  const { instances = [] } = (await request(`/jobs/${name}?limit=${count}`)) as Partial<JobView>;
-  return instances.flatMap(({ index, state, task_id: id, agent_id, message }: InstanceView) => {
-    const taskState = TASK_STATES[state];
-    if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
-    const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK, slave_id: agent_id };
-    return [taskOf({ ...known, state: taskState, message })];
-  });
+async function instancesOf(request: MasterClient, { name, count }: JobView): Promise<readonly InstanceView[]> {
+  return ((await request(`/jobs/${name}?limit=${count}`)) as Partial<JobView>).instances ?? [];
+}
+
+function taskOfInstance({ name, framework_id }: JobView, instance: InstanceView): TaskJson[] {
+  const { index, state, task_id: id, agent_id, message } = instance;
+  const taskState = TASK_STATES[state];
+  if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
+  const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK, slave_id: agent_id };
+  return [taskOf({ ...known, state: taskState, message })];
 }
 
 /** The latest or previous task of each index, by index. `job` is null if the master has forgotten it. */
@@ -112,7 +120,8 @@ export async function instanceRuns(lookup: Lookup, name: string, job: JobView | 
   const found = select([...past.reverse(), ...live]);
   // A task that was found may be outdated, but all instances of a large job are too many to ask for without need.
   if (job === null || job.count === 0 || (found.length >= indices && job.count > indices)) return found;
-  return select([...(await tasksOfInstances(request, job)), ...past, ...live]);
+  const stored = (await instancesOf(request, job)).flatMap((instance) => taskOfInstance(job, instance));
+  return select([...stored, ...past, ...live]);
 }
 
 function startOf({ statuses }: TaskJson): number {
@@ -147,10 +156,37 @@ function noPreviousRun(text: string): MeteError {
   return new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
 }
 
-/** `JOB.INDEX`, from the registry. */
-async function storedInstance({ request }: Lookup, text: string): Promise<TaskJson | undefined> {
-  const job = /\.\d+$/.test(text) ? await jobInsteadOfTask(request, text.replace(/\.\d+$/, '')) : null;
-  return job === null ? undefined : (await tasksOfInstances(request, job)).find(({ name }) => name === text);
+/** The job of `JOB.INDEX`; null for other texts, and if jobs cannot be read. */
+async function jobOfInstance(request: MasterClient, text: string): Promise<JobView | null> {
+  const name = /^([\w-]+)\.\d+$/.exec(text)?.[1];
+  if (name === undefined) return null;
+  const job = (await request(`/jobs/${name}?limit=0`).catch(() => null)) as JobView | null;
+  return job?.name === name ? job : null;
+}
+
+/**
+ * The task that a text means, given the `latest` one of this name. `JOB.INDEX` means a run of the present job, never
+ * one of an earlier job with its name. Throws MeteError if that index has no run.
+ */
+export async function presentRun(lookup: Lookup, text: string, latest?: TaskJson): Promise<TaskJson | undefined> {
+  const { request, waits = false } = lookup;
+  if (latest !== undefined && (latest.framework_name !== JOBS_FRAMEWORK || !isTerminal(latest.state))) return latest;
+  for (let pauseMs = MIN_PAUSE_MS; ; pauseMs = nextBackoffMs(pauseMs, MAX_PAUSE_MS)) {
+    const job = await jobOfInstance(request, text);
+    if (job === null || (latest !== undefined && instanceTasks(job, [latest]).length > 0)) return latest;
+    const instance = (await instancesOf(request, job)).find(({ index }) => `${job.name}.${index}` === text);
+    const [task] = instance === undefined ? [] : taskOfInstance(job, instance);
+    if (task !== undefined) return task;
+    const isWaiting = ['WAITING', 'BACKOFF'].includes(instance?.state ?? '') && !hasEnded(job);
+    if (!isWaiting || !waits) {
+      const reason = instance === undefined
+        ? `job ${job.name} has no such instance`
+        : `it is ${instance.state}, and has no task`;
+      const hint = isWaiting ? `mete why ${job.name} says why` : `mete history ${text} lists earlier runs`;
+      throw new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
+    }
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
 }
 
 async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
@@ -161,11 +197,12 @@ async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
     return { tasks, count: tasks.length };
   }
   if (isPrevious) return { tasks: before === undefined ? [] : [before], count: null };
-  if (latest !== undefined && before !== undefined && isTerminal(latest.state) === isTerminal(before.state)) {
+  const exact = await presentRun(lookup, text, latest);
+  const isLatest = latest !== undefined && exact === latest;
+  if (isLatest && before !== undefined && isTerminal(latest.state) === isTerminal(before.state)) {
     const newest = `task ${latest.framework_id}/${latest.id} (${latest.state})`;
     context.err(printableCell(`mete: ${text} has several runs; this is the newest: ${newest}`));
   }
-  const exact = latest ?? (await storedInstance(lookup, text));
   if (exact !== undefined) return { tasks: [exact], count: null };
   const { record } = await findRun(request, ['task'], text, context);
   if (!/[/-]/.test(text)) {
