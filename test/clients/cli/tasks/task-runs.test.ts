@@ -7,7 +7,7 @@ import { findRuns, instanceRuns, type Lookup } from '../../../../src/clients/cli
 import type { JobView } from '../../../../src/protocol/job-responses.js';
 
 test('an instance whose agent has not returned to a new leader is found, and not its former run', async () => {
-  const job = { name: 'db', count: 2, created: 0, framework_id: 'F' } as JobView;
+  const job = { name: 'db', count: 2, created: 0, framework_id: 'F', spec: {} } as JobView;
   const common = { framework_id: 'F', framework_name: 'mete jobs' };
   const known = { ...common, id: 'db.0.b', name: 'db.0', slave_id: 'S0', state: 'TASK_RUNNING', statuses: [] };
   const former = { ...common, id: 'db.1.a', name: 'db.1', agent_id: 'S1', agent: '', state: 'TASK_KILLED', start: 1 };
