@@ -100,7 +100,7 @@ export function jobEnvironment(
     SLURM_CPUS_ON_NODE: '%c',
     SLURM_JOB_CPUS_PER_NODE: cpus,
     SLURM_TASKS_PER_NODE: hasTaskPerCpu ? cpus : printCounts(spread(tasks ?? nodes, nodes)),
-    SLURM_RESTART_COUNT: '%r',
+    SLURM_RESTART_COUNT: '%R',
   });
   const exported = exportedBy(options.get('export'), Object.fromEntries(inherited));
   return { env: { ...exported, ...asText(constant) }, envPatterns };

@@ -27,7 +27,11 @@ const isKilled = ({ state }: JobRow): boolean => ['CANCELLED', 'TIMEOUT', 'PREEM
 const waited = ({ started, job }: JobRow): number => (started ?? Date.now() / 1000) - job.created;
 
 /** The master does not measure what a job uses; like Slurm without a plugin for that, these have no values. */
-const UNMEASURED = ['MaxRSS', 'AveRSS', 'MaxVMSize', 'AveVMSize', 'AveCPU', 'TotalCPU', 'UserCPU', 'SystemCPU'];
+const UNMEASURED = [
+  'MaxRSS', 'AveRSS', 'MaxVMSize', 'AveVMSize', 'AveCPU', 'TotalCPU', 'UserCPU', 'SystemCPU', 'MaxRSSNode',
+  'MaxRSSTask', 'MaxDiskRead', 'MaxDiskWrite', 'AveDiskRead', 'AveDiskWrite', 'MaxPages', 'AvePages', 'MinCPU',
+  'ConsumedEnergy',
+];
 
 /** A name may be abbreviated; it then means the first that fits. */
 const FIELDS: readonly Field[] = [
@@ -45,6 +49,7 @@ const FIELDS: readonly Field[] = [
   ['End', 19, ({ ended }) => printMoment(ended, 'Unknown')],
   ['ExitCode', 8, exitCode, (row) => (isKilled(row) ? '0:15' : exitCode(row))],
   ['GID', 6, label('gid'), empty],
+  ['Group', 9, label('gid'), empty],
   ['JobID', -12, ({ id }) => id, ({ id }) => `${id}.batch`],
   ['JobIDRaw', -12, ({ number }) => number, ({ number }) => `${number}.batch`],
   ['JobName', 10, ({ job }) => job.display_name, () => 'batch'],

@@ -66,6 +66,7 @@ const FIELDS: readonly Field<Row>[] = [
   ['h', 'oversubscribe', 'OVERSUBSCRIBE', () => 'NO'],
   ['g', 'groups', 'GROUPS', () => 'all'],
   ['p', 'prioritytier', 'PRIO_TIER', () => 1],
+  ['O', 'cpusload', 'CPU_LOAD', () => 'N/A'],
   ['w', 'weight', 'WEIGHT', () => 1],
   ['t', 'statecompact', 'STATE', ofNode(({ state }) => SHORT_STATES[state])],
   ['T', 'statelong', 'STATE', ofNode(({ state }) => state)],

@@ -1,6 +1,7 @@
 /** srun: starts tasks on the nodes of the job that it runs in. Outside of a job it first submits one for them. */
 import { basename } from 'node:path';
 import type { JobRecord } from '../../protocol/job-records.js';
+import { HOLDER_LABEL } from '../../protocol/messages/task-signals.js';
 import type { CommandContext } from '../cli/context.js';
 import { cancellable } from '../cli/interrupts.js';
 import type { MasterClient } from '../cli/master-client.js';
@@ -28,9 +29,11 @@ cd "$MESOS_SANDBOX" && mkfifo .status || exit
 trap '' TERM
 (trap - TERM; sleep 60; [ -e .connected ] || echo > .status) &
 read -r status < .status
+[ ! -s .connected ] || kill -s KILL "$(cat .connected)"
 exit "\${status:-1}"`;
-const CONNECT = `trap '' TERM; cd "$MESOS_SANDBOX"; until [ -p .status ]; do sleep 0.1; done; : > .connected
-exec 3> .status; while sleep 60; do :; done`;
+/** Keeps the pipe open. The script kills it, or a cancelled job would wait for it until its kill timeout. */
+const CONNECT = `trap '' TERM; cd "$MESOS_SANDBOX"; until [ -p .status ]; do sleep 0.1; done; echo $$ > .connected
+exec sleep 2147483647 3> .status`;
 const REPORT = 'echo "$0" > "$MESOS_SANDBOX/.status"';
 
 /** Waits until the job runs on all its nodes. Throws SlurmError if it has ended. */
@@ -84,7 +87,8 @@ async function runInJob(options: Options, command: readonly string[], context: C
 async function runAsJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
   const request = connect(context);
   const submission = { options, defaultName: basename(command[0]!), command: command[0], ...context };
-  const spec = { ...(await jobOf(submission, request)), script: HOLDER, requeue: false };
+  const translated = await jobOf(submission, request);
+  const spec = { ...translated, labels: { ...translated.labels, [HOLDER_LABEL]: '' }, script: HOLDER, requeue: false };
   const startMs = Date.now();
   const { number, warning } = await submit(request, spec);
   let hasTold = options.has('quiet');

@@ -1,5 +1,5 @@
 /** Runs the tasks of a step: on this node as children, on others as `mete exec` does. All output goes through srun. */
-import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -32,6 +32,10 @@ done
 shift 2
 command -v "$1" > /dev/null || [ ! -x "$1" ] || set -- ./"$@"
 exec "$@"`;
+
+/** Prints commands that set the caller's umask and soft limits, as far as the hard limits of a node allow. */
+const PRINT_LIMITS = `echo "umask $(umask)"
+for kind in c d f l n s t v; do echo "ulimit -S -$kind $(ulimit -S -$kind) 2> /dev/null"; done`;
 
 const FORWARDED = ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
 const LINE_END = 10;
@@ -124,6 +128,10 @@ function byLines(write: Write, label: string): (data: Uint8Array | null) => void
   };
 }
 
+function limitsOfCaller(): string {
+  return execFileSync(SHELL[0]!, [...SHELL.slice(1), '-c', PRINT_LIMITS], { encoding: 'utf8' });
+}
+
 async function endOf(child: ChildProcess): Promise<number> {
   const closed = new Promise((done) => child.once('close', done));
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
@@ -140,6 +148,8 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   // Variables of this machine, such as its GPUs, reach only its own tasks.
   const portable = callerEnvironment(context.environment);
   const own = Object.entries(context.environment).filter(([name]) => !Object.hasOwn(portable, name));
+  // Only the tasks of this machine inherit them.
+  const limits = containers.size === 0 ? '' : limitsOfCaller();
   const children: ChildProcess[] = [];
   const files = new Map<string, number>();
   const signalAll = (signal: NodeJS.Signals): void => {
@@ -158,7 +168,7 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   const runTask = async (task: Task): Promise<number> => {
     const [out, err] = outputs[task.rank] as [ReturnType<typeof byLines>, ReturnType<typeof byLines>];
     const gpus = task.part.gpus[task.local]!.map((position) => position + 1).join(',');
-    const words = [...SHELL, '-c', PROLOGUE, 'srun', resolve(options.get('chdir') ?? '.'), gpus, ...command];
+    const words = [...SHELL, '-c', limits + PROLOGUE, 'srun', resolve(options.get('chdir') ?? '.'), gpus, ...command];
     const env = { ...exported, ...variablesOf(step, tasks, task) };
     const container = containers.get(task.part.node);
     const hasInput = task.rank === 0 && options.get('input') !== 'none';

@@ -85,6 +85,7 @@ function plainFieldsOf(options: Options): NewJob {
   if (exclusive) throw refused('--exclusive', exclusive, 'only whole nodes are supported; omit the value');
   return defined({
     chdir: resolve(options.get('chdir') ?? '.'),
+    umask: process.umask().toString(8).padStart(3, '0'),
     // Agents replace root as they do for `mete run`.
     user: ownUser() === 'root' ? undefined : ownUser(),
     role: options.get('account') || undefined,

@@ -18,7 +18,10 @@ export function interpreterOf(script: string): string[] {
 }
 
 function exportsOf(spec: JobSpec): string[] {
-  return Object.entries(spec.envPatterns ?? {}).map(([name, pattern]) => `export ${name}=${wordOf(pattern, spec)}`);
+  return Object.entries(spec.envPatterns ?? {}).flatMap(([name, pattern]) => [
+    `export ${name}=${wordOf(pattern, spec)}`,
+    ...(pattern === '%R' ? [`[ -n "$${name}" ] || unset ${name}`] : []),
+  ]);
 }
 
 function redirectionsOf(spec: JobSpec): string[] {
@@ -42,8 +45,9 @@ export function warningLabels({ warning }: JobSpec, isHolder = false): Record<st
 
 /** The interpreter is started with the script, which so also runs from a sandbox that is mounted noexec. */
 export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
-  const { script, args = [], files = [] } = spec;
-  const setup = [...exportsOf(spec), ...redirectionsOf(spec)];
+  const { script, umask, args = [], files = [] } = spec;
+  const masking = umask === undefined ? [] : [`umask ${quoted(umask)}`];
+  const setup = [...masking, ...exportsOf(spec), ...redirectionsOf(spec)];
   if (script === undefined) return { setup };
   const interpreter = interpreterOf(script);
   const words = `${interpreter.map(quoted).join(' ')} "$MESOS_SANDBOX/${SCRIPT_FILE}"`;

@@ -21,7 +21,7 @@ const CONFLICTS: readonly (readonly [fields: readonly Field[], excludes: (spec: 
   [['script'], ({ command }) => command !== undefined, 'the job has `command`'],
   [['append'], ({ stdout, stderr }) => (stdout ?? stderr) === undefined, 'the job has no `stdout` or `stderr`'],
   [
-    ['script', 'chdir', 'stdout', 'stderr', 'envPatterns'],
+    ['script', 'chdir', 'stdout', 'stderr', 'umask', 'envPatterns'],
     ({ module, command, args, script }) => module !== undefined || (command ?? args ?? script) === undefined,
     'it needs a command or a script, and no module',
   ],
@@ -35,7 +35,10 @@ function checkConflicts(spec: JobSpec): ErrorDetail | null {
   return null;
 }
 
-function checkTexts({ displayName, indices, script, warning }: JobSpec): ErrorDetail | null {
+function checkTexts({ displayName, indices, script, umask, warning }: JobSpec): ErrorDetail | null {
+  if (umask !== undefined && !/^0?[0-7]{3}$/.test(umask)) {
+    return fault('umask', umask, 'it is not a mask', 'write three octal digits, such as "027"');
+  }
   if (displayName !== undefined && (displayName.length > MAX_DISPLAY_NAME || !/^\P{Cc}+$/u.test(displayName))) {
     const hint = `write one line of 1 to ${MAX_DISPLAY_NAME} characters`;
     return fault('displayName', displayName, 'it is empty or too long, or has control characters', hint);

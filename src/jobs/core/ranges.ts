@@ -33,7 +33,7 @@ const MIN_DURATION_MS = 60_000;
 const JOB_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
   'name', 'count', 'restart', 'retries', 'unreachable', 'after', 'schedule', 'timezone', 'concurrencyPolicy',
   'startingDeadline', 'maxPerAgent', 'notify', 'suspend', 'displayName', 'script', 'stdout', 'stderr', 'append',
-  'envPatterns', 'indices', 'hold', 'notBefore',
+  'umask', 'envPatterns', 'indices', 'hold', 'notBefore',
 ]);
 
 /** The parts of a TaskInfo that an agent applies to each index of a range. Containers and checks are not among them. */

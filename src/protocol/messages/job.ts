@@ -62,6 +62,7 @@ const BATCH_FIELDS = {
   stdout: since(4, optional(text('File for the output, such as `out-%j.log`; default: `stdout` in the sandbox.'))),
   stderr: since(4, optional(text('File for standard error; default: that of `stdout`.'))),
   append: since(4, optional(flag('Append to the files of `stdout` and `stderr`; default: truncate them.'))),
+  umask: since(4, optional(text('The mask for the modes of new files, such as `027`; default: that of the agent.'))),
   envPatterns: since(4, optional(map(text('Pattern.'), 'Environment variables with patterns as in `stdout`.'))),
   indices: since(4, optional(text('Instead of `count`: the indices of the instances, such as `1,3,10-20:2`.'))),
   exclusive: since(4, optional(flag('An instance gets all cpus and GPUs of its agent that services leave.'))),

@@ -210,6 +210,7 @@ test('wrong fields of batch jobs are refused by name', () => {
     [{ indices: '1-3%2' }, /indices .*not a set/],
     [{ script: '#!/bin/sh\ntrue' }, /script .*has `command`/],
     [{ displayName: 'a\u001b[2J' }, /displayName .*control/],
+    [{ umask: '8; id' }, /umask .*not a mask/],
     [{ notBefore: '2030-01-01T10:00' }, /notBefore .*zone/],
     [{ notBefore: '2030-02-30T10:00Z' }, /notBefore/],
     [{ hold: true, restart: 'always' }, /hold .*service/],
