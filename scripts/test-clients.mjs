@@ -1,7 +1,7 @@
 /**
- * `npm run test:clients [-- --only TEXT] [-- --write]`: runs third-party Mesos clients, installed unmodified from their
- * registries, against real masters and agents. Needs python3 with venv, go, Maven, a JDK and ZooKeeper; some
- * minutes, of which the installation of Spark takes most.
+ * `npm run test:clients [-- --of mesos|slurm] [--only TEXT] [--write]`: runs third-party clients of Mesos and of Slurm,
+ * installed unmodified from their registries, against real masters and agents. Needs python3 with venv, go, Maven, a
+ * JDK, ZooKeeper, Open MPI and PyTorch; some minutes.
  */
 import { ensureDist } from './lib/dist.mjs';
 import { ensureModules } from './lib/modules.mjs';
