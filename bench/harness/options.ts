@@ -104,7 +104,7 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   });
   if (values.peers) {
     const peersOf = problems.filter(({ comparePeers }) => comparePeers !== undefined);
-    return peersOf.length > 0 ? { peersOf } : { wrong: '--peers: only calls and command-tasks have peers' };
+    return peersOf.length > 0 ? { peersOf } : { wrong: '--peers: only calls, command-tasks and submissions have peers' };
   }
   if (values.list) return { text: problems.map(describeProblem).join('\n\n') };
   const contenders = contendersOf(values.engine, values.contender);

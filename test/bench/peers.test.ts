@@ -9,7 +9,7 @@ test('--peers selects the problems that have peers', () => {
   const request = readOptions(['--peers'], PROBLEMS);
   const names = 'peersOf' in request && request.peersOf.map(({ name }) => name).sort();
   assert.deepEqual(names, ['calls', 'command-tasks', 'submissions']);
-  const wrong = '--peers: only calls and command-tasks have peers';
+  const wrong = '--peers: only calls, command-tasks and submissions have peers';
   assert.deepEqual(readOptions(['codec', '--peers'], PROBLEMS), { wrong });
 });
 
