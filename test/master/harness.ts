@@ -243,6 +243,7 @@ export class World {
       case 'Log':
         this.logs.push(effect);
         break;
+      case 'Audit':
       case 'Publish':
         break;
     }
