@@ -11,7 +11,6 @@ const SECRET = 'known to frameworks only';
 
 const JOB = `
 import { defineJob } from 'mete';
-
 const failing = (to) => {
   throw new Error(\`no piece may end at \${to}\`);
 };
