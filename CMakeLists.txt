@@ -125,6 +125,8 @@ if(METE_NATIVE_TESTS)
     mete_use_core(mete_native_tests)
     mete_use_launcher(mete_native_tests)
     target_compile_definitions(mete_native_tests PRIVATE METE_TEST_DATA="${PROJECT_SOURCE_DIR}/native/test/data")
+    # GCC inlines the vector loops into tests with short arrays, and warns of iterations that never run.
+    target_compile_options(mete_native_tests PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds>)
     target_link_libraries(mete_native_tests PRIVATE GTest::gtest_main)
     add_test(NAME mete_native_tests COMMAND mete_native_tests)
   else()

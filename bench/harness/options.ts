@@ -104,7 +104,8 @@ export function readOptions(args: readonly string[], all: readonly Problem[]): R
   });
   if (values.peers) {
     const peersOf = problems.filter(({ comparePeers }) => comparePeers !== undefined);
-    return peersOf.length > 0 ? { peersOf } : { wrong: '--peers: only calls, command-tasks and submissions have peers' };
+    if (peersOf.length > 0) return { peersOf };
+    return { wrong: '--peers: only calls, command-tasks and submissions have peers' };
   }
   if (values.list) return { text: problems.map(describeProblem).join('\n\n') };
   const contenders = contendersOf(values.engine, values.contender);

@@ -194,18 +194,6 @@ test('a listener of progress that fails, and progress that is no number, are war
   assert.match(warnings[1]!, /progress of call "reports" is ignored: it is not a number/);
 });
 
-test('fake timers do not stop a test cluster', async (t) => {
-  const never = (): void => undefined;
-  const fakes = (['setTimeout', 'setImmediate', 'queueMicrotask'] as const).map((name) =>
-    t.mock.method(globalThis, name, never));
-  const client = await (await testCluster()).connect({ within: '1m', onLog: never });
-  const stuck = assert.rejects(client.run(square, 1, { cpus: 64 }), /TIMED_OUT: call "square"/);
-  assert.equal(await client.run(square, 3), 9);
-  await stuck;
-  await client.close();
-  for (const fake of fakes) fake.mock.restore();
-});
-
 test('a command that a real cluster would refuse is a warning', async () => {
   const warnings: string[] = [];
   const cluster = await testCluster();

@@ -3,7 +3,7 @@
  * calls are the same as in the operator API.
  */
 import { parseDuration } from '../../base/duration.js';
-import { errorMessage } from '../../base/errors.js';
+import { errorMessage, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
 import { readBody } from '../../platform/http/body.js';
@@ -37,13 +37,19 @@ class InvalidRequest extends Error {}
 type Caller = { readonly principal?: string };
 type Write = (body: string, caller: Caller, exchange: Exchange, parameters: PathParameters) => ExternalCall;
 
+/** As Mesos words it: without code and hint. */
+function reasonOf(error: unknown): string {
+  if (error instanceof MeteError) return error.reason.replace(/^Failed to parse body into JSON: /, '');
+  return errorMessage(error);
+}
+
 /** Parses JSON and checks its type. */
 function parseJson(text: string, kind: 'object' | 'array', failed: string): unknown {
   let value: unknown;
   try {
     value = parseJsonBody(new TextEncoder().encode(text));
   } catch (error) {
-    throw new InvalidRequest(`${failed}${errorMessage(error)}`);
+    throw new InvalidRequest(`${failed}${reasonOf(error)}`);
   }
   const is = Array.isArray(value) ? 'array' : typeof value;
   if (is !== kind || value === null) throw new InvalidRequest(`${failed}Unexpected JSON type parsed`);
@@ -55,7 +61,7 @@ function convert<T>(read: () => T, failed: string): T {
   try {
     return read();
   } catch (error) {
-    throw new InvalidRequest(`${failed}${errorMessage(error)}`);
+    throw new InvalidRequest(`${failed}${reasonOf(error)}`);
   }
 }
 

@@ -62,15 +62,12 @@ test('a principal that may run nothing cannot start, replace or read the job of 
   assert.equal((await job('web')).principal, 'ann');
 });
 
-test('a job that names the user mete-task is hidden from those who see only their own work', async (t) => {
+test('a job that names the user mete-task is refused, so those who see only their own work see none', async (t) => {
   const rules = only('bob', 'users', 'mete-task');
-  const { port, ask } = await serve(t, { view_frameworks: rules, view_tasks: rules });
-  const agent = await TestAgent.join(t, port);
-  await ask('ann', '/jobs', { ...JOB, name: 'named', user: 'mete-task' });
-  await agent.next('RUN_TASK');
+  const { ask } = await serve(t, { view_frameworks: rules, view_tasks: rules });
+  assert.match(await ask('ann', '/jobs', { ...JOB, name: 'named', user: 'mete-task' }), /^40[03] .*mete-task/);
   for (const path of ['/jobs', '/tasks', '/state', '/frameworks']) {
-    const seen = await Promise.all(['ann', 'ops', 'bob'].map((principal) => ask(principal, path)));
-    assert.deepEqual(seen.map((text) => text.includes('"named')), [true, true, false], path);
+    for (const principal of ['ann', 'ops', 'bob']) assert.doesNotMatch(await ask(principal, path), /"named/, path);
   }
 });
 
