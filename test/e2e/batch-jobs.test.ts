@@ -153,7 +153,7 @@ forEachSetup((setup) => {
     assert.equal(await submit({ command: 'true' }), number + 1);
   });
 
-  test('a preempted job is warned before SIGTERM, and goes on later', async () => {
+  test('a preempted job is warned before SIGTERM, and is restarted later', async () => {
     const out = join(sharedDirectory(ground), 'out');
     const script = 'trap "echo saved; exit 1" USR2; echo start; [ $METE_RESTARTS = 1 ] && exit; sleep 600 & wait';
     const whole = { exclusive: true, stdout: out, append: true };

@@ -74,9 +74,9 @@ forEachSetup((setup) => {
   });
 
   test('a service avoids a taken port, and the same command ships its next version', { skip: NO_PROC }, async (t) => {
-    const stranger = createServer((socket) => socket.destroy()).listen(31040, '127.0.0.1');
-    t.after(() => stranger.close());
-    await once(stranger, 'listening');
+    const otherServer = createServer((socket) => socket.destroy()).listen(31040, '127.0.0.1');
+    t.after(() => otherServer.close());
+    await once(otherServer, 'listening');
     const flags = ['--name', 'web', '--restart', 'always', '--port', 'http', '--health-command', 'true'];
     await mete('run', ...flags, '--', 'sleep', '600');
     await mete('wait', 'web');
@@ -88,9 +88,9 @@ forEachSetup((setup) => {
   });
 
   test('a job without health checks and a gang avoid a taken port, too', { skip: NO_PROC }, async (t) => {
-    const stranger = createServer((socket) => socket.destroy()).listen(31040, '127.0.0.1');
-    t.after(() => stranger.close());
-    await once(stranger, 'listening');
+    const otherServer = createServer((socket) => socket.destroy()).listen(31040, '127.0.0.1');
+    t.after(() => otherServer.close());
+    await once(otherServer, 'listening');
     const run = (...flags: string[]): Promise<string> =>
       mete('run', '--count', '2', ...flags, '--', 'sh', '-c', 'echo $PORT_HTTP$PORT_GANG');
     assert.match(await run('--port', 'http', '--parallelism', '1'), /^3104[1-4]\n3104[1-4]\n$/);

@@ -48,7 +48,7 @@ class Play {
   private readonly jobs: Submitted[] = [];
   /** Each play uses only some features, so that the laws of the others are checked strictly. */
   private readonly has: Readonly<Record<'durations' | 'priorities' | 'roles' | 'services' | 'preemption', boolean>>;
-  /** The job whose user asks why it waits, in each step until it has started; null: nobody asks in this play. */
+  /** The job for which `mete why` is called in each step until it starts; null: this play does not call it. */
   private asked: Submitted | null | undefined;
   /** An agent that was started; the checker counts on it from this time on. */
   private joining: { readonly machine: Machine; readonly dueMs: number } | null = null;

@@ -60,7 +60,7 @@ export function playShares(random: Random, log?: (line: string) => void): QueueP
     if (at > 0 && due[at]! > 0) seen.shares++;
     const launched = on.launched.length;
     on.advance(1000 * random.whole(1, 20));
-    if (on.launched.length > launched + roles) return { failure: 'law 10: preemption goes on at fair shares', seen };
+    if (on.launched.length > launched + roles) return { failure: 'law 10: preemption continues at fair shares', seen };
   }
   return { failure: null, seen };
 }

@@ -4,7 +4,7 @@
  * updates of its tasks are acknowledged. Facts: `subscribe`, `___run`, `_shutdownExecutor`, `executorTerminated`,
  * `registerExecutorTimeout`, `shutdownExecutorTimeout` of Mesos' agent.
  */
-import { merged } from '../../base/merged.js';
+import { withFields } from '../../base/with-fields.js';
 import type { LinkId } from '../../base/core.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -172,7 +172,7 @@ export function executorStarted(
   }
   if (executor.pid === null) executor.registerByMs = state.nowMs + state.config.executorRegistrationTimeoutMs;
   executor.pid = pid;
-  executor.containerStatus = merged(executor.containerStatus, { executorPid: pid });
+  executor.containerStatus = withFields(executor.containerStatus, { executorPid: pid });
   // The processes of command tasks are recorded by the launcher of their command host.
   if (!executor.generated) checkpointProcess(executor, pid, startTicks, effects);
   if (executor.state === 'TERMINATING') effects.push({ type: 'DestroyExecutor', containerId });

@@ -2,7 +2,7 @@
  * Forwards status updates to the master, together with the latest state of the task: the master frees the resources of
  * a task at its latest state, not at the one being delivered. One timer serves all streams.
  */
-import { merged } from '../../base/merged.js';
+import { withFields } from '../../base/with-fields.js';
 import type { StatusUpdate } from '../../protocol/messages/task.js';
 import { checkpointUpdate, taskPath } from './checkpoint.js';
 import type { Effects } from './events.js';
@@ -37,7 +37,7 @@ function forward(state: AgentState, update: StatusUpdate, dueMs: number, effects
   let complete = update;
   if (task !== undefined) {
     task.forwarded = { state: update.status.state, uuid: update.uuid! };
-    complete = merged(update, { latestState: task.state });
+    complete = withFields(update, { latestState: task.state });
   }
   sendToMaster(state, { type: 'STATUS_UPDATE', update: complete }, effects);
   armUpdates(state, dueMs, effects);

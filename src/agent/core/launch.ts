@@ -2,7 +2,7 @@
  * Launches an executor: container, sandbox, user and environment. Facts: `addExecutor`, `executorEnvironment` of Mesos'
  * agent.
  */
-import { merged } from '../../base/merged.js';
+import { withFields } from '../../base/with-fields.js';
 import { isJobsFramework } from '../../protocol/job-identity.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
@@ -149,7 +149,7 @@ function executorEnvironment(
   const { config } = state;
   const { info, directory } = executor;
   const checkpoint = frameworkInfo.checkpoint === true;
-  const environment: Record<string, string> = merged(config.executorEnvironment, {
+  const environment: Record<string, string> = withFields(config.executorEnvironment, {
     LIBPROCESS_PORT: '0',
     MESOS_FRAMEWORK_ID: executor.framework.id,
     MESOS_EXECUTOR_ID: executor.id,

@@ -3,7 +3,7 @@
  * the executor, and forwards them to the master. Facts: `statusUpdate`, `_statusUpdate`, `forward`,
  * `statusUpdateAcknowledgement` of Mesos' agent.
  */
-import { merged } from '../../base/merged.js';
+import { withFields } from '../../base/with-fields.js';
 import type { LinkId } from '../../base/core.js';
 import { equalItems } from '../../base/equal-items.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -88,7 +88,7 @@ export function executorUpdate(
   const agentId = agentIdOf(state);
   const timestamp = received.timestamp ?? state.nowMs / 1000;
   const uuid = received.uuid ?? makeUuid(state.random);
-  const status = withTermination(executor, merged(received, {
+  const status = withTermination(executor, withFields(received, {
     source: 'SOURCE_EXECUTOR',
     agentId,
     executorId: executor.id,
@@ -110,7 +110,7 @@ function withTermination({ pendingTermination }: Executor, status: TaskStatus): 
 
 function containerStatus(executor: Executor, received: TaskStatus): NonNullable<TaskStatus['containerStatus']> {
   const reported = received.containerStatus;
-  return reported === undefined ? executor.containerStatus : merged(executor.containerStatus, reported);
+  return reported === undefined ? executor.containerStatus : withFields(executor.containerStatus, reported);
 }
 
 function invalidUpdate(state: AgentState, effects: Effects, why: string, status: TaskStatus): void {

@@ -4,7 +4,7 @@
  */
 import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { merged } from '../../base/merged.js';
+import { withFields } from '../../base/with-fields.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { HostedContainer, HostedProcess } from '../executor/protocol/messages.js';
 import type { ContainerGroup } from '../../containers/cgroups/cgroups.js';
@@ -230,7 +230,7 @@ export class HostedExecutors {
     return {
       containerId,
       directory,
-      environment: merged(environment, { PATH, [CONTAINER_VARIABLE]: containerId }),
+      environment: withFields(environment, { PATH, [CONTAINER_VARIABLE]: containerId }),
       user,
       openFiles,
       program: workDir.program,

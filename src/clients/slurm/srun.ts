@@ -17,7 +17,7 @@ import { runStep, type Step } from './step.js';
 import { jobOf, submit } from './submit.js';
 import { readTimeLimit } from './values.js';
 
-/** When the user is told that the job waits. */
+/** Delay before `srun` prints that its job is queued. */
 const NOTICE_AFTER_MS = 2_000;
 
 /**

@@ -3,7 +3,7 @@
  * the status of a shell, 126 or 127, on agents of any version. The shell doubles the cost of a start. So the program is
  * tried directly, and the shell runs only if that fails.
  */
-import { merged } from '../../base/merged.js';
+import { withFields } from '../../base/with-fields.js';
 import { type Command, programOf } from './command.js';
 import type { Launch, LaunchedProcess, Launcher } from './launcher.js';
 
@@ -22,7 +22,7 @@ function startDirectly(launcher: Launcher, launch: Launch): Promise<LaunchedProc
   const [value] = words;
   if (length === 0 || value === undefined) return launcher.start(launch);
   // The shell would export PWD.
-  const environment = merged(launch.environment, { PWD: launch.directory });
+  const environment = withFields(launch.environment, { PWD: launch.directory });
   const direct = launcher.start({ ...launch, command: { shell: false, value, arguments: words }, environment });
   return direct.catch(() => launcher.start(launch));
 }

@@ -96,8 +96,8 @@ export const jobSpec = object(
     unreachable: optional(
       oneOf(
         UNREACHABLE_POLICIES,
-        'What happens to the instances of an unreachable agent: `replace` (default of services and modules) starts ' +
-          'them elsewhere, `wait` (default of others) waits for the agent, so that an index never runs twice.',
+        'What happens to the instances of an unreachable agent: `replace` (default of services, modules and gangs) ' +
+          'starts them elsewhere, `wait` (default of others) waits for the agent, so that no index runs twice.',
       ),
     ),
     after: optional(

@@ -97,7 +97,7 @@ const SUBMITIT = client('submitit', VERSIONS.submitit, {
 });
 
 const PREEMPTED = client('submitit at preemption', VERSIONS.submitit, {
-  async 'saves its state and goes on'(place) {
+  async 'checkpoints and resumes'(place) {
     const result = place.succeed('python others.py preemption');
     result.catch(() => undefined);
     await waitFor('the job to count', () => existsSync(join(place.cwd, 'counting')));

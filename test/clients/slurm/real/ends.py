@@ -55,7 +55,7 @@ def with_dask():
         clients[kind].wait_for_workers(1)
     await_go()
     seen = {"succeed": clients["succeed"].submit(pow, 2, 10).result()}
-    # A worker that is told to close exits by itself.
+    # A worker exits after a close request.
     clients["succeed"].retire_workers(list(clients["succeed"].nthreads()), close_workers=True)
     clients["cancel"].cluster.close()
     until(lambda: not clients["timeout"].nthreads())
