@@ -60,9 +60,14 @@ export function demandIn(state: AllocatorState, client: Client): StatedDemand {
   };
 }
 
-/** Null if the idle cluster could meet the request. */
-export function compareRequest(state: AllocatorState, role: string, request: RequestRecord): UnmetRequest | null {
-  return checkFeasibility(state, role, [request]).unmet[0] ?? null;
+/** Null if the idle cluster could meet the request, with at most `maxPerAgent` of its tasks on one agent. */
+export function compareRequest(
+  state: AllocatorState,
+  role: string,
+  request: RequestRecord,
+  maxPerAgent = Infinity,
+): UnmetRequest | null {
+  return checkFeasibility(state, role, [request], maxPerAgent).unmet[0] ?? null;
 }
 
 function canRunAll({ role, demand }: Client, agent: AgentRecord | undefined): boolean {
@@ -74,7 +79,12 @@ function canRunAll({ role, demand }: Client, agent: AgentRecord | undefined): bo
   });
 }
 
-function checkFeasibility(state: AllocatorState, role: string, demand: readonly RequestRecord[]): Feasibility {
+function checkFeasibility(
+  state: AllocatorState,
+  role: string,
+  demand: readonly RequestRecord[],
+  maxPerAgent = Infinity,
+): Feasibility {
   const { agents } = state;
   const most = Math.ceil(MAX_COMPARISONS / Math.max(1, agents.size));
   const checks = demand.slice(0, most).map((request, index): Check => {
@@ -85,7 +95,7 @@ function checkFeasibility(state: AllocatorState, role: string, demand: readonly 
   for (const agent of agents.values()) {
     if (open.length === 0) break;
     const amounts = amountsFor(agent.total.allocatableTo(role));
-    for (const check of open) if (compare(check, agent, amounts)) example = agent.id;
+    for (const check of open) if (compare(check, agent, amounts, maxPerAgent)) example = agent.id;
     if (open.some(({ isMet }) => isMet)) open = open.filter(({ isMet }) => !isMet);
   }
   const unmet = open.map(({ index, request, agents: admitted, most: largest, rooms }): UnmetRequest => {
@@ -95,7 +105,7 @@ function checkFeasibility(state: AllocatorState, role: string, demand: readonly 
 }
 
 /** Adds an agent to a check; returns whether it can run a task of the request. */
-function compare(check: Check, agent: AgentRecord, amounts: Quantities): boolean {
+function compare(check: Check, agent: AgentRecord, amounts: Quantities, maxPerAgent: number): boolean {
   const { request, most, rooms } = check;
   if (request.excludes?.(agent) === true) return false;
   check.agents++;
@@ -103,7 +113,7 @@ function compare(check: Check, agent: AgentRecord, amounts: Quantities): boolean
     most.set(name, Math.max(most.get(name) ?? 0, amounts.get(name) ?? 0));
   }
   const place = request.near === undefined ? '' : attributeValue(agent, request.near);
-  const room = place === null ? 0 : countTasks(request, amounts, request.count);
+  const room = place === null ? 0 : countTasks(request, amounts, Math.min(request.count, maxPerAgent));
   if (room === 0) return false;
   const all = (rooms.get(place!) ?? 0) + room;
   rooms.set(place!, all);

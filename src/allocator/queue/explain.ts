@@ -1,4 +1,5 @@
 /** What keeps one queued request from starting, as of the last run. */
+import { compareRequest } from '../demand/stated-demand.js';
 import { shareOfUser } from '../planner/state/roles.js';
 import type { PlanCache, Entry, QueuedEntry } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
@@ -54,12 +55,12 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   const isAtMaximum = (agent: number): boolean => (work.spread?.running.get(agent) ?? 0) >= (work.spread?.most ?? 1);
   const isCapped = cache.agents.some((_, agent) => isAtMaximum(agent));
   const hasPlace = hasRoom(cache, entry, (agent) => roomOn(state, cache, entry, agent));
-  const usable = cache.agents.filter((_, agent) => tasksOnEmpty(cache, entry, agent) > 0).length;
+  const fitsWith = (most: number): boolean => compareRequest(state, record.client.role.name, record, most) === null;
   return {
     exceedsLimit: exceedsLimit(cache, entry),
     lacksQuota: lackingQuota(cache, entry).length > 0,
     quotaHeldFor: quotaHolderOf(state, cache, entry),
-    lacksAgents: work.isGang && maxPerAgent !== null && usable > 0 && usable * maxPerAgent < record.wanted,
+    lacksAgents: work.isGang && maxPerAgent !== null && fitsWith(Infinity) && !fitsWith(maxPerAgent),
     isBlockedByServices: entry.isFeasible && !hasPlace && !isCapped,
     avoided: free.filter((agent) => work.excluded?.[agent] === 1).map(idOf).filter((id) => unwanted.has(id)),
     atMaximum: suitable.filter(isAtMaximum).map(idOf),

@@ -83,9 +83,9 @@ export class QueueCalls {
   }
 
   /** Null if the empty cluster could run a task of the request in this role. Throws MeteError if it is invalid. */
-  compare(role: string, request: DemandRequest): UnmetRequest | null {
+  compare(role: string, request: DemandRequest, maxPerAgent?: number): UnmetRequest | null {
     const compile = constraintCompiler(this.state.settings.offerConstraintLimits);
-    return compareRequest(this.state, role, checkRequest('request', request, compile));
+    return compareRequest(this.state, role, checkRequest('request', request, compile), maxPerAgent);
   }
 
   /** Throws MeteError (INTERNAL) if the records of plan and queues contradict each other. For tests and simulations. */

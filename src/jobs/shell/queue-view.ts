@@ -44,8 +44,9 @@ export class QueueView {
     const port = Object.values(spec.hostPorts ?? {})
       .find((one) => ![...agents.values()].some(({ total }) => hasPort(total, one)));
     if (port !== undefined) return `no agent can run it: no agent has port ${port} in its resource ports`;
-    const allowed = (spec.maxPerAgent ?? Infinity) * agents.size;
-    if (count > allowed) return `it needs ${count} tasks at the same time; maxPerAgent allows ${allowed}`;
+    const { maxPerAgent = count } = spec;
+    const capped = maxPerAgent < count ? allocator.queue.compare(role, request, maxPerAgent) : null;
+    if (capped !== null) return `it needs ${count} tasks at the same time; maxPerAgent allows ${capped.room}`;
     const top = topLevelRole(role);
     for (const [name, limit] of quotas.has(top) ? allocator.preemption.quota(top).limits : []) {
       const needed = count * (request.resources.get(name) ?? 0);

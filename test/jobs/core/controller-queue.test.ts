@@ -232,6 +232,10 @@ test('a gang that can never start gets a warning', () => {
   submit(on, 'apart', 1, { gang: true, count: 3, maxPerAgent: 1 });
   assert.equal(shown(on, 'wide').warning, 'it needs 3 tasks at the same time; the whole cluster can run 2');
   assert.equal(shown(on, 'apart').warning, 'it needs 3 tasks at the same time; maxPerAgent allows 2');
+  const racks = new ControlledCluster(4, ['rack:x', 'rack:x', 'rack:y', 'rack:y']);
+  racks.advance(3000);
+  submit(racks, 'near', 1, { gang: true, count: 3, maxPerAgent: 1, near: 'rack' });
+  assert.equal(shown(racks, 'near').warning, 'it needs 3 tasks at the same time; maxPerAgent allows 2');
 });
 
 test('mete why blames neither the ports of a job nor the size of an agent that its constraints exclude', () => {
