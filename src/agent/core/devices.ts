@@ -164,13 +164,17 @@ function holderFields(holder: DeviceHolder | undefined): Partial<DeviceReport> {
   return { frameworkId: holder.framework.id, executorId: holder.id };
 }
 
-/** Reports the devices and their holders to the master, and the resources without the lost devices. */
+/**
+ * Reports the devices and their holders to the master, and the resources without the lost devices. A lost device counts
+ * until its task or executor has ended: the master subtracts what these use, and would else withhold one that works.
+ */
 function report(state: AgentState, effects: Effects): void {
   const { all, holders } = state.devices;
   const own = all.filter(({ isWithheld }) => isWithheld !== true);
+  const counted = own.filter(({ id, isLost }) => isLost !== true || typeof holders.get(id) === 'object');
   let total = state.config.resources;
   for (const name of new Set(own.map(({ resource }) => resource))) {
-    total = withAtMost(total, name, own.filter(({ resource, isLost }) => resource === name && isLost !== true).length);
+    total = withAtMost(total, name, counted.filter(({ resource }) => resource === name).length);
   }
   // A task keeps a device that its agent has given up in a restart.
   const listed = all.filter(({ id, isWithheld }) => isWithheld !== true || holders.has(id));

@@ -128,7 +128,7 @@ export async function findNvidiaGpus(machine: MachineFiles, warn: (text: string)
       memoryMb,
       nodes,
       dockerDriver: 'nvidia',
-      isLost: gpu.isLost || (hasNodes && nodes.length === 0),
+      isLost: gpu.isLost || (hasNodes && gpu.minor !== undefined && nodes.length === 0),
       variable: CUDA_VARIABLE,
       // With MIG, the numbers of CUDA are not those of the GPUs.
       index: hasMig ? undefined : index,

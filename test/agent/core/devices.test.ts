@@ -131,6 +131,19 @@ test('a lost GPU is neither offered nor assigned until it works again', () => {
   assert.equal(check(), 2);
 });
 
+test('a lost GPU counts while a task has it, so that the master still offers the other one', () => {
+  const agent = Harness.registered(machine('T4', 'T4'));
+  const total = (): number | undefined =>
+    sent(agent.take(), 'UPDATE_AGENT').at(-1)?.totalResources?.find(({ name }) => name === 'gpus')?.scalar;
+  agent.run(command('a', 1));
+  const executor = agent.subscribe('a');
+  const devices = agent.state.devices.all.map((device) => ({ ...device, isLost: device.id === 'GPU-0' }));
+  agent.event({ type: 'DevicesChecked', at: agent.nowMs, devices });
+  assert.equal(total(), 2);
+  agent.update(executor, 'a', 'TASK_FAILED', 1);
+  assert.equal(total(), 1);
+});
+
 test('[C88] assignments survive a restart of the agent', () => {
   const before = Checkpointed.start(FOUR);
   const checkpointing = { frameworkInfo: { ...frameworkInfo(), checkpoint: true } };
