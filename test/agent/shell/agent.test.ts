@@ -132,7 +132,7 @@ test('[C44] a killed task gets SIGTERM, then SIGKILL after the grace period of i
 });
 
 test('[B73] a task that exceeds its maximum completion time fails with the reason', async () => {
-  await scheduler.launch([command('long', 'sleep 1000', { maxCompletionTimeMs: 100 })]);
+  await scheduler.launch([command('long', 'exec sleep 1000', { maxCompletionTimeMs: 100 })]);
   const end = await scheduler.ended('long');
   assert.deepEqual([end.state, end.reason], ['TASK_FAILED', 'REASON_MAX_COMPLETION_TIME_REACHED']);
   assert.equal(end.message, 'It exceeded its time limit of 100ms. Command terminated with signal Terminated');

@@ -23,19 +23,13 @@ const server = createServer((request, response) => {
     response.writeHead(found === undefined ? 404 : 200).end(JSON.stringify(found));
   });
 });
-const directory = mkdtempSync(join(tmpdir(), 'mete-flags-'));
 let master = '';
 
 before(async () => {
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   master = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  process.chdir(directory);
 });
-after(() => {
-  server.close();
-  process.chdir(tmpdir());
-  rmSync(directory, { recursive: true });
-});
+after(() => void server.close());
 
 async function jobOf(command: string, ...args: string[]): Promise<JobSpec> {
   const { code, out, err } = await mete(command, '--master', master, '--detach', '--user', 'ann', ...args);
@@ -100,7 +94,14 @@ test('flags that only commands have are rejected for a module, with a hint', asy
   }
 });
 
-test('the script, files and input travel with the command', async () => {
+test('the script, files and input travel with the command', async (t) => {
+  const former = process.cwd();
+  const directory = mkdtempSync(join(tmpdir(), 'mete-flags-'));
+  process.chdir(directory);
+  t.after(() => {
+    process.chdir(former);
+    rmSync(directory, { recursive: true });
+  });
   const long = 'a line\n'.repeat(100_000);
   mkdirSync('data');
   writeFileSync('data/long.txt', long);

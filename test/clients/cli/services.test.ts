@@ -108,5 +108,7 @@ test('a watch reconnects, joins the pieces of lines, and retries its command', a
   process.emit('SIGTERM');
   const { code, err } = await watching;
   assert.equal(code, 0);
-  assert.match(err, /no response from a master.*retrying\n.*connected to the master\n.*status 1; retrying in 1 s/);
+  // Lists are written independently of the stream, so these lines may stand anywhere.
+  const notes = err.replace(/^mete: wrote .*\n?/gm, '');
+  assert.match(notes, /no response from a master.*retrying\n.*connected to the master\n.*status 1; retrying in 1 s/);
 });
