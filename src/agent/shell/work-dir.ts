@@ -6,6 +6,7 @@ import { chmodSync, chownSync, mkdirSync, rmSync, statSync, writeFileSync } from
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { shellQuote } from '../../base/shell-quote.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
 import { useReserve } from './disk-reserve.js';
@@ -64,13 +65,9 @@ function movable(args: readonly string[]): string[] {
   });
 }
 
-function quote(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`;
-}
-
 /** Writes the script `mete`, which starts exactly this version. */
 function writeLauncher(directory: string, program: readonly string[]): void {
-  const script = `#!/bin/sh\nexec ${program.map(quote).join(' ')} "$@"\n`;
+  const script = `#!/bin/sh\nexec ${program.map(shellQuote).join(' ')} "$@"\n`;
   replaceFile(join(directory, 'mete'), script, { survives: 'process-crash', mode: 0o755 });
 }
 

@@ -1,4 +1,5 @@
 /** Jobs of the master as commands and the web UI show them: their order, their tasks, and texts. */
+import { shellQuote } from '../../base/shell-quote.js';
 import type { DrainedTask, JobSummary } from '../../protocol/job-responses.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
@@ -40,7 +41,7 @@ export function latestTasks(tasks: readonly TaskJson[]): TaskJson[] {
 }
 
 function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuote(word);
 }
 
 function pairsText(pairs: Readonly<Record<string, string>> = {}, between = '='): string {

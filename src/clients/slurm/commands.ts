@@ -4,6 +4,7 @@ import { delimiter, join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { invalid, MeteError, printValue } from '../../base/errors.js';
 import { replaceFile } from '../../base/replace-file.js';
+import { shellQuote } from '../../base/shell-quote.js';
 import type { CommandContext } from '../cli/context.js';
 import { CancelledError, ExitCode } from '../cli/report-error.js';
 import { printableCell } from '../columns/spreadsheet.js';
@@ -59,7 +60,7 @@ export async function runSlurm([name = '', ...args]: readonly string[], context:
 /** Scripts instead of symbolic links, so that they also work where `node` is not in PATH. */
 async function link(directory: string, { self, environment, out, err }: CommandContext): Promise<void> {
   const { SHELL } = await import('./step.js');
-  const program = [self.execPath, ...self.args].map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const program = [self.execPath, ...self.args].map(shellQuote).join(' ');
   const paths = [...COMMANDS.keys()].map((name) => [name, join(directory, name)] as const);
   const taken = paths.find(([, path]) => existsSync(path) && !readFileSync(path, 'latin1').includes(MARK));
   if (taken !== undefined) throw invalid('file', taken[1], 'it exists', 'remove it, or use another directory');

@@ -11,6 +11,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { MeteError } from '../../base/errors.js';
+import { shellQuote } from '../../base/shell-quote.js';
 import { type Command, programOf } from './command.js';
 import { withoutOpenFiles } from './open-files.js';
 import type { User } from './users.js';
@@ -109,7 +110,7 @@ function prepared(child: Child, foreign: readonly string[]): { argv: string[]; u
 
 /** The variables as shell commands. */
 function exportsOf(variables: readonly (readonly [name: string, value: string])[]): string {
-  return variables.map(([name, value]) => `command export ${name}='${value.replaceAll("'", "'\\''")}'\n`).join('');
+  return variables.map(([name, value]) => `command export ${name}=${shellQuote(value)}\n`).join('');
 }
 
 function spawnPrepared(child: Child, { stdio, ...how }: SpawnOptions): ChildProcess {

@@ -1,5 +1,6 @@
 /** What the fields for batch jobs add to the template of their tasks: script, output files, patterns and warning. */
-import { quoted, redirection } from '../../framework/task/core/prelude.js';
+import { shellQuote } from '../../base/shell-quote.js';
+import { redirection } from '../../framework/task/core/prelude.js';
 import { msOf, type TaskTemplate } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { HOLDER_LABEL, type TaskSignal, WARNING_LABEL, warningText } from '../../protocol/messages/task-signals.js';
@@ -46,11 +47,11 @@ export function warningLabels({ warning }: JobSpec, isHolder = false): Record<st
 /** The interpreter is started with the script, which so also runs from a sandbox that is mounted noexec. */
 export function batchFieldsOf(spec: JobSpec): Partial<TaskTemplate> {
   const { script, umask, args = [], files = [] } = spec;
-  const masking = umask === undefined ? [] : [`umask ${quoted(umask)}`];
+  const masking = umask === undefined ? [] : [`umask ${shellQuote(umask)}`];
   const setup = [...masking, ...exportsOf(spec), ...redirectionsOf(spec)];
   if (script === undefined) return { setup };
   const interpreter = interpreterOf(script);
-  const words = `${interpreter.map(quoted).join(' ')} "$MESOS_SANDBOX/${SCRIPT_FILE}"`;
+  const words = `${interpreter.map(shellQuote).join(' ')} "$MESOS_SANDBOX/${SCRIPT_FILE}"`;
   return {
     setup: [...setup, `shift; set -- ${words} "$@"`],
     args: [...interpreter.slice(0, 1), ...args],

@@ -2,7 +2,7 @@
  * Patterns of file names and variables, such as `out-%A_%4a.log`. The shell before the command expands them, because
  * one task may run many indices (ranges.ts). The letters are those that users of batch systems know.
  */
-import { quoted } from '../../framework/task/core/prelude.js';
+import { shellQuote } from '../../base/shell-quote.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
 /** Expansions of the shell, by letter. */
@@ -32,7 +32,7 @@ function expansionOf(specifier: string, spec: JobSpec): string | undefined {
   const number = letter === 'j' && spec.indices !== undefined ? NUMBER_OF_INDEX : NUMBERS[letter];
   if (number !== undefined) return width === '' ? `"${number}"` : `"$(printf %0${width}d "${number}")"`;
   if (specifier === '%%') return '%';
-  if (specifier === '%x') return spec.displayName === undefined ? '"$METE_JOB"' : quoted(spec.displayName);
+  if (specifier === '%x') return spec.displayName === undefined ? '"$METE_JOB"' : shellQuote(spec.displayName);
   return width === '' && letter in TEXTS ? `"${TEXTS[letter]}"` : undefined;
 }
 
@@ -44,5 +44,5 @@ export function unknownSpecifier(pattern: string, spec: JobSpec): string | undef
 /** A pattern as one word for the shell. REQUIRES: it has no unknown specifier. */
 export function wordOf(pattern: string, spec: JobSpec): string {
   const parts = pattern.split(SPECIFIER).filter((part) => part !== '');
-  return parts.map((part) => (part.startsWith('%') ? expansionOf(part, spec) : quoted(part))).join('');
+  return parts.map((part) => (part.startsWith('%') ? expansionOf(part, spec) : shellQuote(part))).join('');
 }

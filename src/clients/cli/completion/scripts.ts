@@ -1,4 +1,5 @@
 /** The completion scripts. They run `mete` from the PATH, or the program that printed them if `mete` is an alias. */
+import { shellQuote } from '../../../base/shell-quote.js';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
@@ -6,11 +7,6 @@ export type Shell = (typeof SHELLS)[number];
 interface Program {
   readonly execPath: string;
   readonly args: readonly string[];
-}
-
-/** A word in single quotes, for all three shells. */
-function quoted(word: string): string {
-  return `'${word.replace(/'/g, `'\\''`)}'`;
 }
 
 const SCRIPTS: Readonly<Record<Shell, (program: string) => string>> = {
@@ -66,5 +62,5 @@ complete -c mete -f -a '(__mete_complete)'`,
 };
 
 export function scriptFor(shell: Shell, { execPath, args }: Program): string {
-  return SCRIPTS[shell]([execPath, ...args].map(quoted).join(' '));
+  return SCRIPTS[shell]([execPath, ...args].map(shellQuote).join(' '));
 }

@@ -2,6 +2,7 @@
  * The lines for /bin/sh that precede a command: they change its directory and open its files. They run as the user of
  * the task and in its container, so they can do nothing that the command could not.
  */
+import { shellQuote } from '../../../base/shell-quote.js';
 import { SETUP_EXIT_CODE, SETUP_FILE } from '../../../protocol/messages/setup-failure.js';
 import type { TaskTemplate } from './template.js';
 
@@ -16,14 +17,10 @@ const FUNCTIONS = [
     'mete_fail "Cannot write $1 to $2 as user $(id -un) on $(uname -n): ${mete_why##*: }"; }',
 ];
 
-export function quoted(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
-}
-
 function changeDirectory(path: string): string {
   const reason = `$([ -e "$mete_path" ] && echo 'Not a directory, or permission denied' || echo 'No such directory')`;
   const text = `Cannot enter the working directory $mete_path as user $(id -un) on $(uname -n): ${reason}`;
-  return `mete_path=${quoted(path)}; cd -- "$mete_path" 2>/dev/null || mete_fail "${text}"`;
+  return `mete_path=${shellQuote(path)}; cd -- "$mete_path" 2>/dev/null || mete_fail "${text}"`;
 }
 
 /** Sends a stream to the file that a word of the shell names. Writes append, since others may share the file. */
@@ -36,7 +33,7 @@ export function redirection(stream: 'stdout' | 'stderr', word: string, truncates
 /** Empty if the command needs none; else it ends with a separator. */
 export function preludeOf({ stdin, chdir, setup = [] }: TaskTemplate): string {
   const lines = [...(chdir === undefined ? [] : [changeDirectory(chdir)]), ...setup];
-  const input = stdin === undefined ? [] : [`exec <"$MESOS_SANDBOX"/${quoted(stdin)}`];
+  const input = stdin === undefined ? [] : [`exec <"$MESOS_SANDBOX"/${shellQuote(stdin)}`];
   return [...input, ...(lines.length === 0 ? [] : FUNCTIONS), ...lines].map((line) => `${line}; `).join('');
 }
 
@@ -53,6 +50,6 @@ export function carriedVariables(template: TaskTemplate): Map<string, readonly [
 export function wrapperOf(template: TaskTemplate): string {
   const carried = [...carriedVariables(template)];
   const removed = carried.map(([carrier]) => `-u ${carrier} `).join('');
-  const restored = carried.map(([carrier, [name]]) => `${quoted(name)}="$${carrier}" `).join('');
+  const restored = carried.map(([carrier, [name]]) => `${shellQuote(name)}="$${carrier}" `).join('');
   return `${preludeOf(template)}exec ${carried.length === 0 ? '' : `/usr/bin/env ${removed}-- ${restored}`}"$@"`;
 }
