@@ -14,7 +14,7 @@ import { ROOT } from './lib/process.mjs';
 /** Other files have tests that read /proc themselves, or need `ps`, which on Linux does not work without it. */
 const TESTS = [
   'platform/system/', 'platform/http/files', 'platform/storage/process-lock', 'agent/shell/runtime-dir',
-  'agent/executor/host/', 'e2e/tutorials', 'e2e/jobs.test',
+  'agent/executor/host/', 'e2e/tutorials', 'e2e/jobs.test', 'e2e/agent-restart', 'e2e/past-output',
 ];
 /** As /var/folders/ab/0123456789abcdefghijklmnopqrst/T. */
 const TMPDIR_LENGTH = 48;
@@ -29,13 +29,16 @@ try {
   const [proc, TMPDIR] = [join(ground, 'proc'), join(ground, 'T').padEnd(TMPDIR_LENGTH, 'T')];
   mkdirSync(join(proc, 'self'), { recursive: true });
   for (const name of FOR_NODE) writeFileSync(join(proc, name), readFileSync(join('/proc', name)));
+  const TEST_PROC = join(ground, 'real-proc');
+  mkdirSync(TEST_PROC);
   mkdirSync(TMPDIR);
   chmodSync(ground, 0o755);
   chmodSync(TMPDIR, 0o1777);
   const given = process.argv.slice(2);
   const words = given.some((word) => !word.startsWith('-')) ? given : [...given, ...TESTS];
-  const hidden = ['--mount', 'sh', '-c', 'mount --bind "$0" /proc && exec "$@"', proc];
-  const env = { ...process.env, TMPDIR, METE_LAUNCHER: '/nonexistent' };
+  const mounts = 'mount --rbind /proc "$TEST_PROC" && mount --bind -o ro "$0" /proc';
+  const hidden = ['--mount', 'sh', '-c', `${mounts} && exec "$@"`, proc];
+  const env = { ...process.env, TMPDIR, TEST_PROC, METE_LAUNCHER: '/nonexistent' };
   const command = [...hidden, process.execPath, 'scripts/test.mjs', ...words];
   process.exitCode = spawnSync('unshare', command, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1;
 } finally {

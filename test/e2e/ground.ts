@@ -89,12 +89,15 @@ function environmentOf(directory: string, more: Readonly<Record<string, string>>
   return { ...Object.fromEntries(own), TMPDIR: directory, XDG_CONFIG_HOME: directory, ...more };
 }
 
+/** `npm run test:portable` hides /proc from mete, and mounts it elsewhere for the tests. */
+const PROC = process.env['TEST_PROC'] ?? '/proc';
+
 /** Running processes with the directory in their environment. */
 function processesOf(directory: string): LivingProcess[] {
   const found: LivingProcess[] = [];
   let names: string[];
   try {
-    names = readdirSync('/proc');
+    names = readdirSync(PROC);
   } catch {
     return [];
   }
@@ -102,11 +105,11 @@ function processesOf(directory: string): LivingProcess[] {
     const pid = Number(name);
     if (!Number.isInteger(pid) || pid === process.pid) continue;
     try {
-      const environment = readFileSync(`/proc/${pid}/environ`, 'utf8');
+      const environment = readFileSync(`${PROC}/${pid}/environ`, 'utf8');
       if (!environment.includes(directory)) continue;
-      const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
+      const command = readFileSync(`${PROC}/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
       // A zombie has no command line; its parent collects it.
-      const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+      const status = readFileSync(`${PROC}/${pid}/status`, 'utf8');
       const parent = Number(/^PPid:\s*(\d+)/m.exec(status)?.[1]);
       if (command !== '') found.push({ pid, parent, command, environment });
     } catch {
