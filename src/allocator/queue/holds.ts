@@ -4,6 +4,7 @@
  * each instance that will start again.
  */
 import { groupBy } from '../../base/group-by.js';
+import type { RoleClients } from '../model.js';
 import { countOf, type PlannedStart, type Slot, startsById } from '../planner/search/plan-model.js';
 import { shareOfNode, shareOfUser } from '../planner/state/roles.js';
 import type { PlanCache, Entry, Hold, QueuedEntry, Subqueue } from '../planner/state/table.js';
@@ -211,15 +212,23 @@ export function withoutOvertakers(
     }
     return false;
   };
+  // By role: the highest tier with a start that is put off. It may need the place of a lower tier instead.
+  const putOff = new Map<RoleClients, number>();
   const kept = due.filter(({ request, slots, isPromised }) => {
     if (isPromised) return true;
-    return !subqueuesBefore(state, cache, request).some((subqueue) => {
-      const isHigher = subqueue.client.role === request.client.role && subqueue.tier > tierOf(request.record);
+    const { role } = request.client;
+    const tier = tierOf(request.record);
+    const isOvertaker = subqueuesBefore(state, cache, request).some((subqueue) => {
+      const isHigher = subqueue.client.role === role && subqueue.tier > tier;
       return slots.some((slot) => overtakes(request, slot, subqueue, isHigher));
     });
+    if (isOvertaker) putOff.set(role, Math.max(tier, putOff.get(role) ?? -Infinity));
+    return !isOvertaker;
   });
   for (const entry of held) beginHold(state, entry);
-  return kept;
+  return kept.filter(({ request: { client, record }, isPromised }) => {
+    return isPromised || tierOf(record) >= (putOff.get(client.role) ?? -Infinity);
+  });
 }
 
 /** The subqueues whose turn is not after that of a request, its own included. */
