@@ -6,6 +6,13 @@ import { playQueue } from './queue-plays.js';
 const FIRST_SEED = Number(process.env['METE_SEED'] ?? 1);
 const RUNS = Number(process.env['METE_RUNS'] ?? 60);
 
+for (const [seed, what] of [
+  [2515, 'a start that is put off for a hold loses no place to a lower priority'],
+  [2550, 'the room of a preemption goes to a higher priority that has come since'],
+] as const) {
+  test(what, () => assert.equal(playQueue(seed).failure, null));
+}
+
 test(`in ${RUNS} random plays the laws of the queue hold`, (t) => {
   const sums = new Map<string, number>();
   const failures: string[] = [];

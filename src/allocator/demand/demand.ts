@@ -120,7 +120,7 @@ export function countOffered(demand: readonly RequestRecord[], tasks: Float64Arr
 }
 
 /** How many tasks of a request fit into these amounts, at most `limit`. */
-export function countTasks({ resources }: RequestRecord, amounts: ReadonlyMap<string, number>, limit: number): number {
+export function countTasks({ resources }: DemandState, amounts: ReadonlyMap<string, number>, limit: number): number {
   let tasks = limit;
   for (const [name, amount] of resources) tasks = Math.min(tasks, Math.floor((amounts.get(name) ?? 0) / amount));
   return tasks;

@@ -13,7 +13,7 @@ import type { Client, DemandState, Offer, PlannedOffer, Used } from '../model.js
 import { addEnd } from '../planner/state/ends.js';
 import { plannedAmounts } from '../planner/state/pools.js';
 import { noteServed } from '../queue/changes.js';
-import { isQueued, type QueuedRecord, tasksByAgent } from '../queue/records.js';
+import { isQueued, type QueuedRecord, tasksByAgent, tierOf } from '../queue/records.js';
 import type { Quota } from '../roles/role-tree.js';
 import type { AllocatorState } from '../state.js';
 import { triggerAll } from '../triggers.js';
@@ -79,9 +79,17 @@ export class PreemptionCalls {
     return record === undefined || record.wanted === 0 || !queue.isActive ? null : waitingRequestOf(record);
   }
 
+  /** The waiting requests of a queue in higher tiers than this one, the highest first; none without a queue. */
+  above(name: ClientName, serial: number): WaitingRequest[] {
+    const client = this.clientOf(name);
+    const record = this.state.plan.queues.byClient.get(client)?.bySerial.get(serial);
+    return record === undefined ? [] : this.queued(client, tierOf(record));
+  }
+
   /** Without requests that no agent could run. */
-  private queued(client: Client): WaitingRequest[] {
-    const subqueues = this.state.plan.cache?.subqueues.get(client.role)?.filter((one) => one.client === client) ?? [];
+  private queued(client: Client, aboveTier = -Infinity): WaitingRequest[] {
+    const ofRole = this.state.plan.cache?.subqueues.get(client.role) ?? [];
+    const subqueues = ofRole.filter((one) => one.client === client && one.tier > aboveTier);
     const records = subqueues.flatMap(({ entries }) => entries.map(({ record }) => record));
     return records.filter(({ wanted }) => wanted > 0).map(waitingRequestOf);
   }

@@ -141,7 +141,9 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     return;
   }
   if (phase === 'stopping') Object.assign(instance, { message: '', failures: 0 }); // not those of its replacement
-  else if (end !== 'not-launched') instance.message = messageOf(instance, status);
+  // The first preempted task of a gang stops the others.
+  const isTold = phase === 'stopping' ? causeOf(status) === 'preempted' : end !== 'not-launched';
+  if (isTold) instance.message = messageOf(instance, status);
   const isInterrupted = ['preempted', 'lost'].includes(causeOf(status) ?? '') && status.state !== 'TASK_DROPPED';
   if (spec.requeue === false && isInterrupted && phase !== 'stopping') {
     setPhase(state, instance, 'failed');

@@ -313,3 +313,39 @@ test('mete why names maxPerAgent for a gang that needs more agents, and no failu
   assert.match(summary, /with its maxPerAgent, the suitable agents are too few/);
   assert.deepEqual(reasons.filter(({ reason }) => reason === 'failing'), []);
 });
+
+for (const [what, more, first] of [
+  ['goes to a higher priority that fits into it', {}, 'top'],
+  ['stays with its claimant if the higher priority is for another agent', { constraints: { hostname: 'a2' } }, 'high'],
+] as const) {
+  test(`the room of a preemption ${what}`, () => {
+    const on = preempting(2);
+    submit(on, 'low', 8, { constraints: { hostname: 'a1' } });
+    submit(on, 'fixed', 8, { preemptible: false });
+    submit(on, 'high', 8, { priority: 5 });
+    while (on.cluster.master.state.preemption!.running.size === 0) on.advance(100);
+    submit(on, 'top', 8, { priority: 9, ...more });
+    const { text } = why(on, 'top').reasons.find(({ reason }) => reason === 'preemption')!;
+    assert.equal(text, 'it preempts nothing until the preemption for another request has ended');
+    on.advance(20_000);
+    assert.deepEqual([on.started(), preempted(on)], [['low', 'fixed', first], 1]);
+  });
+}
+
+test('a claimant whose room a smaller job has taken preempts again', () => {
+  const on = preempting(2);
+  submit(on, 'low', 8, { count: 2 });
+  submit(on, 'high', 8, { priority: 5 });
+  while (on.cluster.master.state.preemption!.running.size === 0) on.advance(100);
+  submit(on, 'top', 1, { priority: 9, count: 3, maxPerAgent: 2, parallelism: 2 });
+  on.advance(20_000);
+  assert.deepEqual([on.job('top').running, on.job('high').running, preempted(on)], [2, 1, 2]);
+});
+
+test('each instance of a preempted gang says so', () => {
+  const on = preempting(2);
+  submit(on, 'gang', 4, { count: 4, gang: true });
+  submit(on, 'high', 1, { priority: 5 });
+  on.advance(10_000);
+  for (const { message } of on.view('gang').instances) assert.match(message, /^preempted for high/);
+});

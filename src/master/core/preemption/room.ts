@@ -1,10 +1,13 @@
 /** The room of a preemption: held for the claimant as it becomes free, and offered when it is complete. */
+import { countTasks } from '../../../allocator/demand/demand.js';
 import type { Used } from '../../../allocator/model.js';
 import type { WaitingRequest } from '../../../allocator/preemption/preemption-calls.js';
+import type { TrialResult } from '../../../allocator/preemption/trial.js';
 import { backoffMs } from '../../../base/backoff.js';
 import { groupBy } from '../../../base/group-by.js';
 import { equalQuantities } from '../../../resources/quantities.js';
 import type { Resources } from '../../../resources/resources.js';
+import { amountsFor } from '../../../resources/task-resources.js';
 import type { MasterEffect } from '../events.js';
 import { sendAllocation } from '../offers/offers.js';
 import type { Agent, MasterState, Task } from '../state.js';
@@ -96,22 +99,78 @@ export function offerRoom(
   state: MasterState,
   own: PreemptionState,
   preemption: Preemption,
-  { index, gang, wanted }: WaitingRequest,
+  request: WaitingRequest,
   effects: MasterEffect[],
 ): boolean {
-  const { claim, places } = preemption;
-  const { framework, role, request } = claim;
-  const complete = places.filter(({ room, held }) => held.contains(room));
-  if (complete.length === 0 || (gang === true && complete.length < places.length)) return true;
-  const calls = state.allocator.preemption;
-  calls.returnGathered(claim);
-  const tasks = Math.min(wanted, complete.reduce((sum, place) => sum + place.tasks, 0));
-  const usable = new Map(complete.map(({ agent, held }) => [agent.id, held]));
-  const released = complete.map(({ held }) => ({ role, resources: held }));
-  const result = calls.trial(claim, { request: index, tasks, usable, released });
+  const { claim } = preemption;
+  const isComplete = ({ room, held }: Place): boolean => held.contains(room);
+  if (request.gang !== true) passOn(state, own, preemption, preemption.places.filter(isComplete), effects);
+  const complete = preemption.places.filter(isComplete);
+  if (complete.length === 0 || (request.gang === true && complete.length < preemption.places.length)) return true;
+  state.allocator.preemption.returnGathered(claim);
+  const tasks = Math.min(request.wanted, complete.reduce((sum, place) => sum + place.tasks, 0));
+  const result = tryIn(state, claim, complete, request, tasks);
   releasePlaces(state, preemption, complete);
-  if (result.tasks === 0) return false;
-  const offers = calls.grant(claim, index, result);
+  if (result.tasks > 0) sendRoom(state, own, preemption, request, result, effects);
+  return result.tasks > 0;
+}
+
+/** Offers each place to the first request of a higher tier in the claimant's queue that fits into it. */
+function passOn(
+  state: MasterState,
+  own: PreemptionState,
+  preemption: Preemption,
+  places: readonly Place[],
+  effects: MasterEffect[],
+): void {
+  if (places.length === 0) return;
+  const { claim } = preemption;
+  const calls = state.allocator.preemption;
+  let left = places;
+  for (const higher of calls.above(claim, claim.request.index)) {
+    if (left.length === 0) return;
+    if (higher.gang === true) continue;
+    let { wanted } = higher;
+    const view = calls.view(claim, higher.index);
+    left = left.filter((place) => {
+      const { agent, held } = place;
+      if (wanted <= 0 || view.placeOf(agent.id) === null) return true;
+      const tasks = countTasks(higher, amountsFor(held), Math.min(wanted, view.allowedOn(agent.id)));
+      const result = tasks === 0 ? null : tryIn(state, claim, [place], higher, tasks);
+      if (result === null || result.tasks === 0) return true;
+      releasePlaces(state, preemption, [place]);
+      sendRoom(state, own, preemption, higher, result, effects);
+      wanted -= result.tasks;
+      return false;
+    });
+  }
+}
+
+/** What so many tasks of a request would be offered in complete places. */
+function tryIn(
+  { allocator }: MasterState,
+  claim: Claim,
+  places: readonly Place[],
+  { index }: WaitingRequest,
+  tasks: number,
+): TrialResult {
+  const usable = new Map(places.map(({ agent, held }) => [agent.id, held]));
+  const released = places.map(({ held }) => ({ role: claim.role, resources: held }));
+  return allocator.preemption.trial(claim, { request: index, tasks, usable, released });
+}
+
+/** Makes the offers of a trial. REQUIRES: its places are released. */
+function sendRoom(
+  state: MasterState,
+  own: PreemptionState,
+  preemption: Preemption,
+  request: WaitingRequest,
+  result: TrialResult,
+  effects: MasterEffect[],
+): void {
+  const { claim } = preemption;
+  const { framework, role } = claim;
+  const offers = state.allocator.preemption.grant(claim, request.index, result);
   const before = framework.offers.size;
   sendAllocation(state, { offers, inverseOffers: [] }, effects);
   for (const offer of [...framework.offers].slice(before)) {
@@ -121,7 +180,6 @@ export function offerRoom(
   countersOf(own, role).offered += result.tasks;
   if (!preemption.hasOffered) expectUse(state, own, claim);
   preemption.hasOffered = true;
-  return true;
 }
 
 /** Until the framework launches a task in freed room, it cannot preempt again for a while. */

@@ -56,12 +56,17 @@ function claimantText(own: PreemptionState, framework: Framework, role: string, 
   return 'it may preempt nothing: no task of its role has a lower priority, and it has no claim on other roles';
 }
 
-/** Whether the claimant preempts, or waits to preempt, for another request than this one. */
-function isBehind({ running, waits }: PreemptionState, key: string, request: DemandRequest): boolean {
+/** Null unless the claimant preempts, or waits to preempt, for another request than this one. */
+function behindText({ running, waits }: PreemptionState, key: string, request: DemandRequest): string | null {
   const claimed = running.get(key)?.claim.request;
-  if (claimed !== undefined) return labelOf(claimed) !== labelOf(request);
+  if (claimed !== undefined && labelOf(claimed) === labelOf(request)) return null;
+  const { priority = 0 } = request;
+  if (claimed !== undefined && priority >= (claimed.priority ?? 0)) {
+    return 'it preempts nothing until the preemption for another request has ended';
+  }
   const wait = waits.get(key);
-  return wait !== undefined && wait.newest === 0 && (request.priority ?? 0) < wait.priority;
+  const isBehind = claimed !== undefined || (wait !== undefined && wait.newest === 0 && priority < wait.priority);
+  return isBehind ? 'it preempts nothing while another request comes first' : null;
 }
 
 /** What preemption does for a framework that waits in these roles; with `request`, for that one. */
@@ -74,10 +79,8 @@ export function preemptionReasons(
 ): ReasonJson[] {
   if (own === null) return [];
   return roles.flatMap((role) => {
-    if (request !== null && isBehind(own, claimantKey({ frameworkId: framework.id, role }), request)) {
-      return [{ reason: 'preemption', role, text: 'it preempts nothing while another request comes first' }];
-    }
-    const text = claimantText(own, framework, role, nowMs);
+    const behind = request && behindText(own, claimantKey({ frameworkId: framework.id, role }), request);
+    const text = behind ?? claimantText(own, framework, role, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];
   });
 }
