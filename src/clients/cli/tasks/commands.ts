@@ -29,9 +29,9 @@ export function addTaskCommands(program: Command, context: CommandContext, done:
       await showStatus(text, flags, context);
     });
   withOutput(withClientFlags(program.command('why')), context, "print the master's full response as JSON")
-    .summary('explain why a framework, task or role waits')
-    .description('explain why a framework, task or role waits: the reasons why agents are not offered to it')
-    .argument('<framework|task|role>', OBJECT)
+    .summary('explain why a job, framework, task or role waits')
+    .description('explain why a job, framework, task or role waits: the reasons why agents are not offered to it')
+    .argument('<job|framework|task|role>', OBJECT)
     .action(async (text: string, flags: WhyFlags) => {
       const { explainWaiting } = await import('./why.js');
       await explainWaiting(text, flags, context);

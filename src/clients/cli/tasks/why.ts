@@ -1,4 +1,4 @@
-/** `mete why`: why a framework, task or role waits for resources, as the master explains it. */
+/** `mete why`: why a job, framework, task or role waits for resources, as the master explains it. */
 import { timeBetween } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
 import { parseIndices } from '../../../base/index-set.js';
@@ -113,9 +113,12 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
   }
   const found = findObject(request, ['framework', 'task', 'role'], job?.framework_id ?? text);
   const object = await found.catch(async (error: unknown) => {
-    const array = error instanceof MeteError && error.code === 'NOT_FOUND' ? await jobOfIndex(request, text) : null;
-    if (array === null) throw error;
-    return array;
+    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND') throw error;
+    const array = await jobOfIndex(request, text);
+    if (array !== null) return array;
+    const { field, value, reason, hint } = error;
+    const withJobs = hint.replace(/^see /, 'see mete jobs, ');
+    throw new MeteError('NOT_FOUND', { field: `job, ${field}`, value, reason, hint: withJobs });
   });
   if (typeof object === 'string') return explainWaiting(object, flags, context);
   const query = queryOf(object);

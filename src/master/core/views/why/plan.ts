@@ -66,7 +66,7 @@ function lengthText(ms: number): string {
 }
 
 function startText(start: ExplainedStart | null, wanted: number, nowMs: number): string {
-  if (start === null) return 'none, because no tasks are known to end that would leave enough room';
+  if (start === null) return 'none, because no room for it is known to become free within 49 days';
   const { startMs, isPromised, tasks } = start;
   const part = tasks < wanted ? `, for ${tasks} of ${wanted} tasks` : '';
   if (startMs <= nowMs) return `now${part}`;
