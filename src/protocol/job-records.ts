@@ -78,3 +78,8 @@ export interface JobRecordsJson {
   /** By ascending number. */
   readonly jobs: readonly JobRecord[];
 }
+
+/** Whose job it is. Agents replace root by a user of the principal, so root says nothing about who submitted a job. */
+export function submitterOf({ user, principal }: Pick<JobRecord, 'user' | 'principal'>): string {
+  return user === 'root' ? (principal ?? user) : user;
+}

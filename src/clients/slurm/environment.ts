@@ -12,6 +12,17 @@ import { printCounts, sizeOf, spread } from './values.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+/** The user of new jobs, as for `mete run`. */
+export function jobUser(environment: Environment): string {
+  return environment['METE_USER'] || ownUser();
+}
+
+/** The role of a new job: `--account`, or else as for `mete run`. */
+export function jobRole(options: Options, environment: Environment): string | undefined {
+  const role = options.get('account') || environment['METE_ROLE'];
+  return role === '' || role === '*' ? undefined : role;
+}
+
 /** These are passed on even with `--export=NONE`: those of a login, and those by which commands find the master. */
 const ALWAYS = /^(?:HOME|USER|LOGNAME|SHELL|PATH|XDG_CONFIG_HOME|METE_\w+|SLURM_\w+)$/;
 
@@ -70,7 +81,7 @@ export function jobEnvironment(
     ...(Object.fromEntries(given) as Environment),
     SLURM_CLUSTER_NAME: CLUSTER_NAME,
     SLURM_JOB_PARTITION: (options.get('partition') || DEFAULT_PARTITION).split(',')[0],
-    SLURM_JOB_ACCOUNT: options.get('account'),
+    SLURM_JOB_ACCOUNT: jobRole(options, environment),
     SLURM_JOB_QOS: options.get('qos') ?? 'normal',
     SLURM_JOB_USER: ownUser(),
     SLURM_JOB_UID: process.getuid?.(),

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { parseIndices, printIndices } from '../../base/index-set.js';
 import { ownUser } from '../../base/own-user.js';
 import type { EndCause, InstanceRecord, JobRecord, WaitReason } from '../../protocol/job-records.js';
+import { type Environment, jobUser } from './environment.js';
 import { refused } from './errors.js';
 import { expandHosts } from './hostlist.js';
 import { DEFAULT_PARTITION } from './nodes.js';
@@ -203,10 +204,16 @@ export function readStates(words: readonly string[]): State[] {
   });
 }
 
+/** The users that the jobs of the caller may have. */
+export function ownUsers(environment: Environment): string[] {
+  return [...new Set([ownUser(), jobUser(environment)])];
+}
+
 /** The users of `--me` and `--user`, for the master's filter. */
-export function usersOf(options: Options): string[] | undefined {
-  if (options.has('me')) return [ownUser()];
-  return options.list('user')?.map((user) => (user === String(process.getuid?.()) ? ownUser() : user));
+export function usersOf(options: Options, environment: Environment): string[] | undefined {
+  const own = ownUsers(environment);
+  if (options.has('me')) return own;
+  return options.list('user')?.flatMap((user) => ([ownUser(), String(process.getuid?.())].includes(user) ? own : user));
 }
 
 /** The filters `--partition`, `--qos` and `--nodelist`, which the master does not have. */

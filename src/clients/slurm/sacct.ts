@@ -1,13 +1,14 @@
 /** sacct: lists jobs of the history, each with a row for its script. Steps of srun are not recorded. */
 import { ownUser } from '../../base/own-user.js';
+import { submitterOf } from '../../protocol/job-records.js';
 import { printableCell } from '../columns/spreadsheet.js';
 import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';
 import { compressHosts } from './hostlist.js';
 import {
-  accountOf, type JobRow, labelOf, partitionOf, printTres, readJobIds, readStates, rowFilterOf, rowsWithIds, type State,
-  usersOf,
+  accountOf, type JobRow, labelOf, ownUsers, partitionOf, printTres, readJobIds, readStates, rowFilterOf, rowsWithIds,
+  type State, usersOf,
 } from './job-rows.js';
 import type { Options } from './options.js';
 import { printMoment, printSize, printSpan, readMoment } from './values.js';
@@ -74,7 +75,7 @@ const FIELDS: readonly Field[] = [
   ['Timelimit', 10, ({ job }) => printSpan(job.time_limit), empty],
   ['TimelimitRaw', 10, ({ job }) => (job.time_limit === null ? 'UNLIMITED' : Math.ceil(job.time_limit / 60)), empty],
   ['UID', 6, label('uid'), empty],
-  ['User', 9, ({ job }) => job.user, empty],
+  ['User', 9, ({ job }) => submitterOf(job), empty],
   ['WCKey', 10, label('wckey'), empty],
   ['WorkDir', 20, ({ job }) => job.chdir ?? '', empty],
   ...UNMEASURED.map((title): Field => [title, 10, empty]),
@@ -145,7 +146,7 @@ export const sacct: SlurmCommand = {
     const jobs = await readJobs(connect(context), {
       number: ids?.map(({ number }) => number),
       name: options.list('name'),
-      user: usersOf(options) ?? (isOfAll ? undefined : [ownUser()]),
+      user: usersOf(options, context.environment) ?? (isOfAll ? undefined : ownUsers(context.environment)),
       role: options.list('accounts'),
       since,
       until: until === Infinity ? undefined : until,

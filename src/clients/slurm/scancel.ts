@@ -45,7 +45,8 @@ export const scancel: SlurmCommand = {
     const signal = readSignal(options.get('signal') ?? 'KILL');
     const states = readStates(options.list('state') ?? ['ALL']);
     const request = connect(context);
-    const filters = { name: options.list('name'), user: usersOf(options), role: options.list('account') };
+    const user = usersOf(options, context.environment);
+    const filters = { name: options.list('name'), user, role: options.list('account') };
     const jobs = await readJobs(request, { number: ids?.map(({ number }) => number), ...filters, active: true });
     const selected = rowsWithIds(jobs, ids).filter(rowFilterOf(options))
       .filter((row) => isActive(row) && states.includes(row.state));

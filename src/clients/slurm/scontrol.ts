@@ -1,6 +1,7 @@
 /** scontrol: shows jobs, nodes, partitions and settings, converts lists of hosts, and holds or requeues jobs. */
 import { groupBy } from '../../base/group-by.js';
 import { MAX_INDICES } from '../../base/index-set.js';
+import { submitterOf } from '../../protocol/job-records.js';
 import type { CommandContext } from '../cli/context.js';
 import { printableCell } from '../columns/spreadsheet.js';
 import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
@@ -38,7 +39,7 @@ function linesOfJob(row: JobRow): string[] {
   const dependency = (row.state === 'PENDING' && printDependency(job.after)) || NONE;
   return [
     `JobId=${row.number}${member}${throttle} JobName=${job.display_name}`,
-    `UserId=${job.user}(${label('uid', 'N/A')})`,
+    `UserId=${submitterOf(job)}(${label('uid', 'N/A')})`,
     `Priority=${job.priority} Nice=${0 - job.priority} Account=${accountOf(row) ?? NONE} QOS=${label('qos', 'normal')}`,
     `JobState=${row.state} Reason=${row.reason} Dependency=${dependency}`,
     `Requeue=${Number(job.requeue)} Restarts=${row.restarts} ExitCode=${row.exitCode}:${row.signal}`,

@@ -1,4 +1,5 @@
 /** squeue: lists waiting and running jobs, and on request those that have ended lately. */
+import { submitterOf } from '../../protocol/job-records.js';
 import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { UNKNOWN_JOB } from './errors.js';
@@ -43,7 +44,7 @@ const FIELDS: readonly Field<JobRow>[] = [
   ['F', 'arrayjobid', 'ARRAY_JOB_ID', ({ job }) => job.number],
   ['K', 'arraytaskid', 'ARRAY_TASK_ID', ({ index }) => index ?? 'N/A'],
   ['j', 'name', 'NAME', ({ job }) => job.display_name],
-  ['u', 'username', 'USER', ({ job }) => job.user],
+  ['u', 'username', 'USER', ({ job }) => submitterOf(job)],
   ['U', 'userid', 'UID', label('uid', 'N/A')],
   ['a', 'account', 'ACCOUNT', (row) => accountOf(row) ?? NONE],
   ['P', 'partition', 'PARTITION', partitionOf],
@@ -108,7 +109,8 @@ export const squeue: SlurmCommand = {
     const states: readonly State[] = readStates(words);
     const hasEnded = states.some((state) => !isActive({ state }));
     const since = Date.now() / 1000 - MIN_JOB_AGE_SECONDS;
-    const filters = { name: options.list('name'), user: usersOf(options), role: options.list('account') };
+    const user = usersOf(options, context.environment);
+    const filters = { name: options.list('name'), user, role: options.list('account') };
     const period = ids !== undefined ? {} : hasEnded ? { since } : { active: true as const };
     const number = ids?.map((id) => id.number);
     const request = connect(context);

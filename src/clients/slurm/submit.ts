@@ -2,13 +2,12 @@
 import { resolve } from 'node:path';
 import { defined } from '../../base/defined.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
-import { ownUser } from '../../base/own-user.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { allocationOf } from './allocation.js';
 import { checkClusters, readJobs } from './cluster.js';
-import { asText, type Environment, jobEnvironment } from './environment.js';
+import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused } from './errors.js';
 import { readNodes } from './nodes.js';
 import type { Options } from './options.js';
@@ -36,12 +35,12 @@ export function printDependency(after: After): string {
 }
 
 /** Reads `afterok:1:2,afterany:3,singleton`. A bare number continues the list before it. */
-async function dependenciesOf(text: string, name: string, request: MasterClient): Promise<After> {
+async function dependenciesOf(text: string, name: string, user: string, request: MasterClient): Promise<After> {
   const after: After = {};
   let condition: After[string] = 'ended';
   for (const word of text.split(/[,:]/)) {
     if (word === 'singleton') {
-      const earlier = await readJobs(request, { name: [name], user: [ownUser()], active: true });
+      const earlier = await readJobs(request, { name: [name], user: [user], active: true });
       for (const { number } of earlier) after[number] ??= 'ended';
     } else if (CONDITIONS.has(word)) condition = CONDITIONS.get(word)!;
     else if (/^\d{1,15}(?:_\*)?$/.test(word)) after[parseInt(word, 10)] = condition;
@@ -76,19 +75,20 @@ function priorityOf(nice: string): number {
 }
 
 /** The fields that need no knowledge of the cluster. */
-function plainFieldsOf(options: Options): NewJob {
+function plainFieldsOf(options: Options, environment: Environment): NewJob {
   const read = <T>(name: string, reader: (text: string) => T): T | undefined =>
     (options.has(name) ? reader(options.get(name)!) : undefined);
   const limit = read('time', readTimeLimit) ?? null;
   const begin = read('begin', (text) => readMoment('--begin', text, Date.now() / 1000, true));
   const exclusive = options.get('exclusive');
   if (exclusive) throw refused('--exclusive', exclusive, 'only whole nodes are supported; omit the value');
+  const user = jobUser(environment);
   return defined({
     chdir: resolve(options.get('chdir') ?? '.'),
     umask: process.umask().toString(8).padStart(3, '0'),
     // Agents replace root as they do for `mete run`.
-    user: ownUser() === 'root' ? undefined : ownUser(),
-    role: options.get('account') || undefined,
+    user: user === 'root' ? undefined : user,
+    role: jobRole(options, environment),
     priority: read('nice', priorityOf),
     duration: limit === null ? undefined : `${limit}secs`,
     killTimeout: `${KILL_WAIT_SECONDS}secs`,
@@ -113,12 +113,13 @@ export interface Submission {
 export async function jobOf(submission: Submission, request: MasterClient): Promise<NewJob> {
   const { options, defaultName, command, environment } = submission;
   checkClusters(options);
-  const plain = plainFieldsOf(options);
+  const plain = plainFieldsOf(options, environment);
   const displayName = options.get('job-name') || defaultName;
   const array = options.has('array') ? arrayOf(options.get('array')!) : null;
   const allocation = allocationOf(options, await readNodes(request));
   const { nodes, tasks = nodes } = allocation;
   if (array !== null && nodes > 1) throw refused('--array', options.get('array')!, 'its members must fit on one node');
+  const user = jobUser(environment);
   const dependency = options.get('dependency') ?? '';
   const given = Object.fromEntries(LABELLED.map((name) => [name, options.get(name) || undefined]));
   const labels = asText({ ...given, tasks, command, uid: process.getuid?.(), gid: process.getgid?.() });
@@ -128,7 +129,7 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     ...allocation.fields,
     ...array?.fields,
     ...(nodes === 1 ? {} : { count: nodes, gang: true, maxPerAgent: 1, firstOnly: true }),
-    ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, displayName, request) }),
+    ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, displayName, user, request) }),
     ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
     labels: Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
   };
