@@ -5,7 +5,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { MeteError } from '../../base/errors.js';
-import { contentOf } from '../../protocol/messages/hidden-secrets.js';
+import { contentOf, SECRET_NAME, SECRET_NAME_HINT } from '../../protocol/messages/hidden-secrets.js';
 import type { Secret } from '../../protocol/messages/secret.js';
 
 /**
@@ -19,9 +19,6 @@ export type ResolveSecret = (secret: Secret) => Uint8Array;
 
 /** Mesos' agents limit messages, and so secrets, to some MB. */
 const MAX_BYTES = 2 ** 20;
-
-/** A name may contain slashes; it cannot leave the directory. */
-const NAME = /^(?!.*(?:^|\/)\.{1,2}(?:\/|$))[\w.@-]+(?:\/[\w.@-]+)*$/;
 
 function unavailable(name: string | undefined, reason: string, hint: string): MeteError {
   return new MeteError('NOT_AVAILABLE', { field: 'secret', value: name, reason, hint });
@@ -61,7 +58,7 @@ export function createSecretResolver({ directory, mayUse }: SecretResolverOption
     if (directory === undefined) {
       throw unavailable(full, 'this agent has no secrets', 'start the agent with --secret-dir DIRECTORY');
     }
-    if (!NAME.test(full)) throw unavailable(full, 'invalid name', 'use letters, digits, and . _ - @ between slashes');
+    if (!SECRET_NAME.test(full)) throw unavailable(full, 'invalid name', SECRET_NAME_HINT);
     if (!mayUse(principal, full)) {
       const hint = "allow it in the list use_secrets of the agent's --acls";
       throw unavailable(full, `the principal ${principal ?? 'of the framework'} may not use it`, hint);

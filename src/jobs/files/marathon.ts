@@ -223,7 +223,8 @@ function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Reco
   const sourceOf = (name: string): string => {
     const secret = env.object(name).text('secret') ?? '';
     const source = secrets.object(secret).text('source');
-    if (source !== undefined) return source;
+    // Names of an agent's secrets are relative to its directory.
+    if (source !== undefined) return source.replace(/^\//, '');
     throw invalid(`${env.pathOf(name)}.secret`, secret, 'the app has no such secret', 'add it to secrets');
   };
   return {

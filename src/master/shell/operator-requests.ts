@@ -5,6 +5,7 @@
 import { auditable } from '../../base/audit.js';
 import type { Exchange } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
+import { isJobsFramework } from '../../protocol/job-identity.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { type Permission, requiredPermissions } from '../core/authorization.js';
 import type { ExternalCall, OperatorCall } from '../core/events.js';
@@ -19,16 +20,19 @@ export interface OperatorRequests {
   execute(exchange: Exchange, principal: string | null, call: ExternalCall): void;
 }
 
-type PermissionsOf<T> = (call: Extract<OperatorCall, { type: T }>, state: MasterState) => Permission[];
+type PermissionsOf<T> =
+  (call: Extract<OperatorCall, { type: T }>, state: MasterState, principal: string | null) => Permission[];
 
 const resourcePermissions = (call: ResourceCall): Permission[] => requiredPermissions(operationOf(call));
 
 const only = (action: Action) => (): Permission[] => [{ action }];
 
-/** Killing a task requires the permission to tear down its framework. */
-const overFramework = (call: { readonly frameworkId: FrameworkId }, state: MasterState): Permission[] => [
-  { action: 'TEARDOWN_FRAMEWORK', object: state.frameworks.get(call.frameworkId)?.info.principal ?? '' },
-];
+/** Killing a task requires the permission to tear down its framework. A principal may always end its own jobs. */
+function overFramework(call: { frameworkId: FrameworkId }, state: MasterState, principal: string | null): Permission[] {
+  const info = state.frameworks.get(call.frameworkId)?.info;
+  if (info !== undefined && isJobsFramework(info) && info.principal === principal) return [];
+  return [{ action: 'TEARDOWN_FRAMEWORK', object: info?.principal ?? '' }];
+}
 
 /** A new call does not compile without its permissions. */
 const PERMISSIONS: { readonly [T in ExternalCall['type']]: PermissionsOf<T> } = {
@@ -70,7 +74,7 @@ export function createOperatorRequests(state: MasterState, driver: MasterDriver,
       const { type: action, ...request } = call;
       const exchange = access.audit.watch(given, { action, details: { request: auditable(request) } });
       const permissionsOf = PERMISSIONS[call.type] as PermissionsOf<OperatorCall['type']>;
-      const permissions = permissionsOf(call, state);
+      const permissions = permissionsOf(call, state, principal);
       // Every permission is checked, even after a failure.
       const approvals = permissions.map((needed) => access.approves(principal, needed.action, needed.object));
       const isAllowed = approvals.every(Boolean);

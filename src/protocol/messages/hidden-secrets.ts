@@ -10,6 +10,10 @@ import type { Message } from './messages.js';
 import type { Secret } from './secret.js';
 import type { ExecutorInfo, TaskInfo } from './task.js';
 
+/** The name of a secret of an agent may contain slashes; it cannot leave the directory of secrets. */
+export const SECRET_NAME = /^(?!.*(?:^|\/)\.{1,2}(?:\/|$))[\w.@-]+(?:\/[\w.@-]+)*$/;
+export const SECRET_NAME_HINT = 'use letters, digits, and . _ - @ between slashes';
+
 const contents = new WeakMap<Uint8Array, Uint8Array>();
 
 type Visit = (secret: Secret) => void;

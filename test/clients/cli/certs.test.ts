@@ -119,6 +119,7 @@ test('a password can be removed, and revoke says so', async (t) => {
   await certs('issue', 'm1=10.77.0.1', 'eve');
   for (const name of ['dave', 'eve']) await certs('password', name);
   assert.match((await certs('revoke', 'dave')).err, /use mete certs password dave --remove/);
+  assert.match((await certs('revoke', 'eev')).err, /name "eev": it has no certificate in /);
   assert.match((await certs('revoke', 'eve')).out, /eve also has a password/);
   for (const name of ['dave', 'eve']) assert.match((await certs('password', name, '--remove')).out, /^removed/);
   assert.doesNotMatch(readFileSync(join(dir, 'm1', 'credentials.json'), 'utf8'), /"dave"|"eve"/);

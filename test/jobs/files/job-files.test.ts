@@ -34,7 +34,7 @@ const APP = {
   upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0.3 },
   constraints: [['rack', 'CLUSTER', 'r1'], ['hostname', 'LIKE', 'a\\.example'], ['hostname', 'UNIQUE']],
   env: { MODE: 'fast', TOKEN: { secret: 's' } },
-  secrets: { s: { source: 'token' } },
+  secrets: { s: { source: '/token' } },
   fetch: [{ uri: 'https://example.com/app.tgz?v=1' }, { uri: 'file:///opt/run', executable: true }],
   taskKillGracePeriodSeconds: 20,
   labels: { team: 'a' },

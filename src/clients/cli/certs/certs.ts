@@ -227,7 +227,10 @@ export function revokeCertificates(
   const removal = (name: string): string => `mete certs password ${name} --remove`;
   const revoked = names.flatMap((name): Revocation[] => {
     const hint = hasPassword(dir, name) ? `use ${removal(name)}` : 'give a name used with mete certs issue';
-    const cert = readTextFile(join(dir, name, FILES.cert), 'name', hint);
+    const file = join(dir, name, FILES.cert);
+    const reason = `it has no certificate in ${dir}`;
+    if (!existsSync(file)) throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: name, reason, hint });
+    const cert = readTextFile(file, 'name', hint);
     const former = renewedIn(dir).filter(([other]) => other === name).map(([, serialNumber]) => serialNumber);
     return [...former, new X509Certificate(cert).serialNumber].map((serialNumber) => ({ serialNumber, atMs }));
   });

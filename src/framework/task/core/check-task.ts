@@ -3,6 +3,7 @@ import { MAX_DURATION_MS, MAX_NAMES, MAX_PRIORITY } from '../../../allocator/dem
 import { closestName } from '../../../base/closest-name.js';
 import { parseDuration } from '../../../base/duration.js';
 import { type ErrorDetail, MeteError } from '../../../base/errors.js';
+import { SECRET_NAME, SECRET_NAME_HINT } from '../../../protocol/messages/hidden-secrets.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
 import { findFault } from '../../../protocol/schema/refusal.js';
 import type { Node } from '../../../protocol/schema/shape.js';
@@ -105,7 +106,9 @@ function checkNumbers({ priority, health }: TaskSpec): ErrorDetail | null {
 function checkVariables({ env = {}, secrets = {} }: TaskSpec): ErrorDetail | null {
   const bad = [...Object.keys(env), ...Object.keys(secrets)].find((name) => !VARIABLE.test(name));
   const field = bad !== undefined && Object.hasOwn(env, bad) ? 'env' : 'secrets';
-  return bad === undefined ? null : fault(field, bad, 'it is not the name of a variable', 'write NAME=value');
+  if (bad !== undefined) return fault(field, bad, 'it is not the name of a variable', 'write NAME=value');
+  const secret = Object.values(secrets).find((name) => !SECRET_NAME.test(name));
+  return secret === undefined ? null : fault('secrets', secret, 'it is not the name of a secret', SECRET_NAME_HINT);
 }
 
 function checkDirectory({ chdir, command, args }: TaskSpec): ErrorDetail | null {
