@@ -3,6 +3,7 @@
  * own; when that task finishes, the function runs in this process.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { defined } from '../base/defined.js';
 import { invalid } from '../base/errors.js';
 import { startTimer } from '../base/long-timer.js';
 import type { VirtualMasters } from '../framework/driver/shell/virtual-masters.js';
@@ -17,6 +18,7 @@ import { siteOf } from './function-place.js';
 import type { Lease, LeaseLink } from './lease.js';
 import { Frame } from './lease-wire.js';
 import { outcomeOfCall, type RemoteFunction, tapOutput } from './remote-function.js';
+import { withVariables } from './scoped-variables.js';
 import { copyOfOptions, EXEC_OPTIONS } from './task-options.js';
 
 export interface TestConnectOptions extends Pick<ConnectOptions, 'role' | 'onLog'> {
@@ -44,18 +46,6 @@ export interface VirtualTime extends Clock {
 const HOLD_MS = 1000;
 const NO_BYTES = Buffer.alloc(0);
 const origin = new AsyncLocalStorage<Call>();
-
-/** Sets variables of this process. The result undoes this. */
-function setVariables(variables: Readonly<Record<string, string>>): () => void {
-  const before = Object.keys(variables).map((name) => [name, process.env[name]] as const);
-  Object.assign(process.env, variables);
-  return () => {
-    for (const [name, value] of before) {
-      if (value === undefined) delete process.env[name];
-      else process.env[name] = value;
-    }
-  };
-}
 
 /** Stands for the worker of a lease. */
 class TestLink implements LeaseLink {
@@ -93,7 +83,7 @@ class TestLink implements LeaseLink {
     };
     const closed = new Promise<void>((done) => (this.onClosed = done));
     const timer = timeoutMs === 0 ? undefined : startTimer(() => lease.timeOut(), timeoutMs);
-    const undo = [setVariables(shape.template.env ?? {})];
+    const undo: (() => void)[] = [];
     if (onOutput !== undefined) {
       undo.push(tapOutput((index, bytes) => {
         const isOwn = origin.getStore() === call;
@@ -104,7 +94,9 @@ class TestLink implements LeaseLink {
     lease.received(Frame.STARTED, 0, NO_BYTES);
     call.withdraw = () => this.close();
     const startMs = performance.now();
-    const ended = origin.run(call, outcomeOfCall, call.spec.function, call.argument, context);
+    const [ended, endVariables] = withVariables(shape.template.env ?? {}, () =>
+      origin.run(call, outcomeOfCall, call.spec.function, call.argument, context));
+    undo.push(endVariables);
     const outcome = await Promise.race([ended, closed]);
     clearTimeout(timer);
     for (const each of undo) each();
@@ -183,7 +175,7 @@ export async function connectInTest(time: VirtualTime, options: TestConnectOptio
         warnOfRefusal(error as Error, options.onLog);
       }
       const exec = async (): Promise<ExecResult> =>
-        ({ stdout: '', stderr: '', exitCode: 0, ...(await standIn(sent, copy)) });
+        ({ stdout: '', stderr: '', exitCode: 0, ...defined({ ...(await standIn(sent, copy)) }) });
       standIns.add(exec);
       const result = await calls.run(exec, null, rest);
       if (onOutput === undefined) return result;
