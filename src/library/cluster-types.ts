@@ -29,7 +29,7 @@ export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIE
   readonly cpus?: number;
   /** Memory; a call that uses more fails with LIMIT_EXCEEDED. Default 128. */
   readonly memMb?: number;
-  /** Milliseconds, or text such as `2m`; then the call fails with TIMED_OUT. Default: no timeout. */
+  /** Milliseconds, or text such as `2m`; then the call fails with TIMED_OUT. Default, and 0: no timeout. */
   readonly timeout?: number | string;
   /** The same as `env`. */
   readonly environment?: Readonly<Record<string, string>>;

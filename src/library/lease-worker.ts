@@ -73,6 +73,8 @@ class LeaseWorker {
   private isClosed = false;
   /** There was an uncaught exception, or a call was interrupted: the thread ends with the lease. */
   private isTainted = false;
+  /** A module did not load. The thread ends with the lease, because Node remembers the failure of a package in it. */
+  private hasFailedLoad = false;
   private readonly idle = setTimeout(() => this.batches > 0 || this.leave(), IDLE_MS);
   /** The latest progress of the running call, if it is not sent yet. */
   private unsent: number | null = null;
@@ -107,7 +109,7 @@ class LeaseWorker {
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
     // This ends only the thread.
-    if (this.isTainted) process.exit(1);
+    if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);
     endTap();
     return this.totals;
@@ -178,7 +180,10 @@ class LeaseWorker {
       const ended = origin.run(call, outcomeOfCall, found, call.argument!, context);
       call.argument = null;
       outcome = await ended;
-    } else outcome = [Frame.FAILED, encodeValue(found, 'error')];
+    } else {
+      this.hasFailedLoad = true;
+      outcome = [Frame.FAILED, encodeValue(found, 'error')];
+    }
     if (this.running !== call) return;
     this.running = null;
     // A function that saw `cancelled` may have returned a part of its result.

@@ -62,6 +62,8 @@ export class Lease {
   /** When it last sent a batch, got an answer, or changed its state. */
   private sinceMs = 0;
   private hasStarted = false;
+  /** Its worker may have a module that did not load. It takes only calls that wait already; later ones load again. */
+  private hasFailed = false;
   private cancelledMs = Infinity;
   private isKilled = false;
   private readonly alarm: Alarm;
@@ -111,8 +113,8 @@ export class Lease {
 
   received(type: number, number: number, body: Buffer): void {
     const { head, owner } = this;
-    if (type === Frame.OUTPUT) return write(head, number, body);
-    if (type === Frame.LATE_OUTPUT) return write(undefined, number, body);
+    if (type === Frame.OUTPUT) return write(head, number, body, owner);
+    if (type === Frame.LATE_OUTPUT) return write(undefined, number, body, owner);
     if (type === Frame.PROGRESS) return report(head, body.toString(), owner);
     if (type === Frame.LATE_ERROR) {
       return owner.warn(`a function left an uncaught exception behind after its call: ${String(decodeValue(body))}`);
@@ -128,11 +130,13 @@ export class Lease {
     } else if (head !== undefined) {
       this.batch.pop();
       this.answers++;
+      this.hasFailed ||= type === Frame.FAILED;
       head.withdraw = null;
       owner.answered(head, type, body, number / 1000);
     }
     if (this.isIdle && this.sinceMs < this.openedMs + owner.limits().ageMs) owner.ready(this);
     else if (this.batch.length === 0) this.release();
+    if (this.hasFailed && this.isIdle) this.release();
     this.alarm.set(this.deadline());
   }
 
@@ -230,9 +234,18 @@ function report(call: Call | undefined, text: string, owner: LeaseOwner): void {
 }
 
 /** Passes output to the listener of its call, or else to the stream of this process. */
-function write(call: Call | undefined, index: number, bytes: Buffer): void {
+function write(call: Call | undefined, index: number, bytes: Buffer, owner: LeaseOwner): void {
   const stream = STREAMS[index]!;
   const onOutput = call?.spec.onOutput;
-  if (onOutput === undefined) process[stream].write(bytes);
-  else new Promise((done) => done(onOutput(stream, bytes))).catch((error: unknown) => call?.settle(false, error));
+  if (call === undefined || onOutput === undefined) return void process[stream].write(bytes);
+  const failed = (error: unknown): void => {
+    if (call.isSettled) owner.warn(`onOutput of call "${call.spec.name}" has failed: ${thrownText(error)}`);
+    else call.settle(false, error);
+  };
+  // Not inside a promise: the result may be in the same chunk, and would settle the call first.
+  try {
+    Promise.resolve(onOutput(stream, bytes)).catch(failed);
+  } catch (error) {
+    failed(error);
+  }
 }

@@ -45,7 +45,7 @@ async function load({ sha256, bytes, packages }: SentCode): Promise<RemoteFuncti
   }
 }
 
-/** Never rejects. After a failure, the next lease tries again. */
+/** Never rejects. */
 export async function loadFunction(code: SentCode): Promise<RemoteFunction | Failure> {
   try {
     const found = loaded.get(code.sha256) ?? (await load(code));

@@ -135,6 +135,22 @@ test('an external package is loaded where the agent has it; else the import fail
   await assert.rejects(cluster.run(picky!), { code: 'IMPORT_FAILED', message: /TypeError/ });
 });
 
+test('after a package has failed to load, the next call loads it again', async () => {
+  const flag = join(directory, 'once', 'down');
+  const { ask } = await load({
+    'once/ask.mjs': "import { state } from 'elsewhere'; export const ask = () => state;",
+    'once/node_modules/elsewhere/package.json': '{ "type": "module", "main": "index.js" }',
+    'once/node_modules/elsewhere/index.js': `import { existsSync } from 'node:fs';
+      if (existsSync(${JSON.stringify(flag)})) throw new Error('database down');
+      export const state = 'up';`,
+  });
+  writeFileSync(flag, '');
+  const failed = { code: 'IMPORT_FAILED', message: /database down/ };
+  await Promise.all(Array.from({ length: 50 }, () => assert.rejects(cluster.run(ask!), failed)));
+  rmSync(flag);
+  assert.equal(await cluster.run(ask!), 'up');
+});
+
 test('this, and source that changed on disk, are refused', async () => {
   const prices = { rate: 3, of(n: number) { return n * this.rate; }, arrow() { return () => this?.rate; } };
   for (const call of [Reflect.get(prices, 'of'), prices.arrow()]) {

@@ -56,6 +56,11 @@ function valueTests(kind: string, cluster: () => Cluster): void {
     await cluster().run(greet, null, { onOutput });
     assert.equal(output, 'stderr hello\nstderr undefined\n');
   });
+
+  test(`${kind}: a listener of output that throws rejects its call, also one that returns at once`, async () => {
+    const onOutput = (): never => assert.fail('disk full');
+    for (let i = 0; i < 5; i++) await assert.rejects(cluster().run(() => console.log(1), null, { onOutput }), /full/);
+  });
 }
 
 function endTests(kind: string, cluster: () => Cluster): void {

@@ -201,3 +201,31 @@ test('a command that a real cluster would refuse is a warning', async () => {
   assert.equal((await client.exec('true', { files: ['nothing'] })).exitCode, 0);
   assert.match(warnings.join(), /would refuse this call: .*files "nothing"/);
 });
+
+test('functions that run at the same time have their own variables, and leave none behind', async () => {
+  const client = await (await testCluster()).connect();
+  const { env } = process;
+  let started = 0;
+  const read = async (): Promise<unknown[]> => {
+    const first = env['TENANT'];
+    for (started++; started < 4;) await delay(1);
+    return [first, await new Promise((done) => setImmediate(() => done(env['TENANT'])))];
+  };
+  const tenants = ['a', 'b', undefined, 'c'];
+  const calls = tenants.map((name) => client.run(read, null, name === undefined ? {} : { env: { TENANT: name } }));
+  assert.deepEqual(await Promise.all(calls), tenants.map((name) => [name, name]));
+  assert.equal(env['TENANT'], undefined);
+  const nested = async (): Promise<unknown[]> => [await client.run(() => env['TENANT']), env['TENANT']];
+  assert.deepEqual(await client.run(nested, null, { env: { TENANT: 'a' } }), [undefined, 'a']);
+});
+
+test('a listener of output that fails after its call is a warning', async () => {
+  const warnings: string[] = [];
+  const client = await (await testCluster()).connect({ onLog: (_level, text) => warnings.push(text) });
+  let reject!: (error: Error) => void;
+  const onOutput = (): Promise<void> => new Promise((_done, failed) => (reject = failed));
+  await client.run(() => console.log(1), null, { onOutput });
+  reject(new Error('disk full'));
+  await delay(0);
+  assert.match(warnings.join(), /onOutput of call "function" has failed: .*disk full/);
+});
