@@ -83,7 +83,9 @@ function startJobController(
       else if (effect.type === 'ListAgents') reportAgents(true);
       else if (effect.type === 'ConnectMaster') connect(network, self, effect.address);
       else if (effect.type === 'PostWebhook') {
-        self.push({ type: 'WebhookPosted', at: self.now(), name: effect.name, result: webhook(effect.notification) });
+        const { name: job, notification } = effect;
+        const result = webhook(notification);
+        self.push({ type: 'WebhookPosted', at: self.now(), name: job, id: notification.id, result });
       } else if (effect.type === 'StoreJobs') {
         const { write, operations } = effect;
         registrar.store(operations, () => self.push({ type: 'JobsStored', at: self.now(), write }));

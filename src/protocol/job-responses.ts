@@ -129,6 +129,8 @@ export interface JobView extends JobSummary {
   /** The current version and the last ten before it. Absent from older masters, like `volumes`. */
   readonly versions?: readonly VersionView[];
   readonly volumes?: readonly VolumeView[];
+  /** Whether the ACLs let the client destroy these volumes. */
+  readonly may_delete_volumes?: boolean;
   /** The first ones, those that have succeeded last; `instances_total` counts all. */
   readonly instances: readonly InstanceView[];
   readonly instances_total: number;

@@ -81,6 +81,24 @@ describe('two teams', { skip: SECURED.missing }, () => {
     await mete('alice', 'delete', 'yearly');
   });
 
+  test('a deletion whose volumes the ACLs protect stops nothing', async () => {
+    const fields = { name: 'db', role: 'ads', volume: { path: 'data', size: '1MB' }, shutdownDelay: '0s' };
+    assert.equal(await post('alice', '/jobs', { ...SERVICE, ...fields }), 'ok');
+    await jobWhen('db', ({ running }) => running === 1);
+    assert.match((await mete('ops', 'delete', '--volumes', 'db')).stderr, /you may not delete its volumes/);
+    assert.equal((await cluster.ask<JobView>('/jobs/db')).state, 'RUNNING');
+    assert.match((await mete('alice', 'delete', '--volumes', 'db')).stdout, /deleted job db/);
+  });
+
+  test('a chain is deleted from its end, so that no follower starts', async () => {
+    const links = { first: {}, second: { first: 'ended' }, third: { second: 'ended' } };
+    for (const [name, followed] of Object.entries(links)) {
+      assert.equal(await post('alice', '/jobs', { name, role: 'ads', command: 'sleep 600', after: followed }), 'ok');
+    }
+    const { stdout } = await mete('alice', 'delete', 'second', 'first', 'third');
+    assert.equal(stdout, 'deleted job third\ndeleted job second\ndeleted job first\n');
+  });
+
   test('a principal sees its job, with output, history and why; another team sees none of them', async () => {
     assert.equal(await post('alice', '/jobs', { ...SERVICE, name: 'shop', role: 'ads' }), 'ok');
     const huge = { name: 'huge', role: 'ads', command: 'x', resources: { cpus: 9 } };

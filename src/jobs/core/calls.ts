@@ -13,7 +13,7 @@ import {
   amend, type ControllerState, hasTasks, isBetweenRuns, isIdle, isOver, type Job, lastRunOf, latestSpecOf,
 } from './state.js';
 import { continueUpdateSoon, rollBack, startUpdate } from './update.js';
-import { changeSpec, isCompatible, previousOf } from './versions.js';
+import { changeSpec, isCompatible, previousOf, restoredSpec } from './versions.js';
 
 export function handleCall(state: ControllerState, event: JobCalled, effects: ControllerEffects): void {
   const { request, call, credential } = event;
@@ -94,22 +94,22 @@ function remove(state: ControllerState, job: Job, forgetsVolumes: boolean): Refu
 }
 
 function revert(state: ControllerState, job: Job, to: number | undefined, effects: ControllerEffects): Refusal | null {
-  const { spec, pending, stopped } = job.stored;
+  const { spec, pending } = job.stored;
   const { name } = spec;
   if (to === undefined && pending !== undefined) {
     changeSpec(state, job, spec);
     return null;
   }
   const target = to === undefined ? previousOf(job) : job.versions.find(({ revision }) => revision === to);
-  if (job.versions.length === 0) return conflict(`job ${name} has no previous version`);
   if (target === undefined) {
-    const which = to === undefined ? 'previous version that was healthy' : `former revision ${to}`;
-    return conflict(`job ${name} has no ${which}; mete job ${name} lists the revisions for --to`);
+    const hint = job.versions.length === 0 ? '' : `; mete job ${name} lists the revisions for --to`;
+    if (to !== undefined) return { status: 400, message: `job ${name} has no former revision ${to}${hint}` };
+    const which = isService(spec) ? 'that was healthy' : 'of its kind';
+    return conflict(`job ${name} has no previous version ${which}${hint}`);
   }
   if (!isCompatible(spec, target.spec)) return conflict(`revision ${to} is another kind of job; apply its file`);
-  if (stopped === true) return conflict(`job ${name} ${isOver(job) ? 'has ended' : 'is stopping'}`);
   if (isService(spec)) rollBack(state, job, target, null, effects);
-  else if (spec.schedule !== undefined) redescribe(state, job, target.spec, effects);
+  else if (spec.schedule !== undefined) redescribe(state, job, restoredSpec(job, target), effects);
   else return conflict(`job ${name} is neither a service nor has a schedule; apply the former file`);
   return null;
 }

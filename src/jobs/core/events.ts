@@ -115,7 +115,17 @@ export type ControllerEvent =
   | { readonly type: 'AgentsChanged'; readonly at: number; readonly list: AgentList }
   /** The time of day is now `offsetMs` ahead of the time of events, which never jumps. */
   | { readonly type: 'ClockSet'; readonly at: number; readonly offsetMs: number }
-  | { readonly type: 'WebhookPosted'; readonly at: number; readonly name: string; readonly result: WebhookResult };
+  | WebhookPosted;
+
+export interface WebhookPosted {
+  readonly type: 'WebhookPosted';
+  readonly at: number;
+  /** Of the job. */
+  readonly name: string;
+  /** Of the notification. */
+  readonly id: string;
+  readonly result: WebhookResult;
+}
 
 export type ControllerEffect =
   | SchedulerEffect

@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '../../base/backoff.js';
 import type { JobNotification } from '../../protocol/job-responses.js';
-import type { ControllerEffects, WebhookResult } from './events.js';
+import type { ControllerEffects, WebhookPosted } from './events.js';
 import { amend, type ControllerState, type Job, wantedCount } from './state.js';
 import { timerOf } from './timers.js';
 
@@ -63,11 +63,12 @@ export function post(job: Job, effects: ControllerEffects): void {
 export function webhookPosted(
   state: ControllerState,
   job: Job,
-  result: WebhookResult,
+  { id, result }: WebhookPosted,
   effects: ControllerEffects,
 ): void {
   const { name } = job.stored.spec;
-  if (!job.isNotifying) return; // the request was that of a deleted job with this name
+  // The request may have been that of a deleted job with this name.
+  if (!job.isNotifying || job.stored.notifications?.[0]?.id !== id) return;
   if (result.outcome === 'failed' && ++job.attempts < MAX_ATTEMPTS) {
     const atMs = state.nowMs + backoffMs(job.attempts - 1, BACKOFF_MS);
     effects.push({ type: 'SetTimer', timer: timerOf('notify', name), atMs });

@@ -43,7 +43,7 @@ export function reduceController(state: ControllerState, event: ControllerEvent,
   else if (event.type === 'AgentsChanged') agentsChanged(state, event.list, effects);
   else if (event.type === 'WebhookPosted') {
     const job = state.jobs.get(event.name);
-    if (job !== undefined) webhookPosted(state, job, event.result, effects);
+    if (job !== undefined) webhookPosted(state, job, event, effects);
   } else {
     if (event.type === 'TimerFired') timerFired(state, event.timer, effects);
     if (event.type === 'Started') started(state, effects);

@@ -17,7 +17,7 @@ import {
   isWanted, type Job, mayRun, removeInstance, setHeld, setPhase, wantedCount,
 } from './state.js';
 import { timerOf, TIMERS } from './timers.js';
-import { changeSpec, fallbackOf, nextVersion } from './versions.js';
+import { changeSpec, fallbackOf, nextVersion, restoredSpec } from './versions.js';
 
 /** Adds missing instances and ends those that are not wanted. */
 export function matchCount(state: ControllerState, job: Job): void {
@@ -266,12 +266,11 @@ export function rollBack(
   why: string | null,
   effects: ControllerEffects,
 ): void {
-  const { spec: { name, count }, pending, revision } = job.stored;
+  const { spec: { name }, pending, revision } = job.stored;
   const reason = why ?? 'requested by a user';
   const message = `revision ${revision} was rolled back: ${reason}`;
   if (why !== null) notify(state, job, 'rolled-back', message);
-  const { count: _former, ...rest } = target.spec;
-  const spec = count === undefined ? rest : { ...rest, count };
+  const spec = restoredSpec(job, target);
   // A version that waits for its predecessors outlasts the failure of the one before.
   const next = why === null ? undefined : pending;
   nextVersion(state, job, spec, target);

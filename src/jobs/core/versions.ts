@@ -50,6 +50,12 @@ export function previousOf(job: Job): StoredVersion | undefined {
   return isService(spec) ? fallbackOf(job) : job.versions.find((one) => isCompatible(spec, one.spec));
 }
 
+/** The description after a rollback, which keeps the count. */
+export function restoredSpec({ stored: { spec: { count } } }: Job, target: StoredVersion): JobSpec {
+  const { count: _former, ...rest } = target.spec;
+  return count === undefined ? rest : { ...rest, count };
+}
+
 /** Makes a description the current one. `restored`: the former version that it comes from. */
 export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, restored?: StoredVersion): void {
   const { spec: before, revision, wasHealthy = false } = job.stored;

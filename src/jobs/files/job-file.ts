@@ -31,6 +31,8 @@ export interface LocalFile extends Partial<Pick<JobFile, 'name' | 'executable' |
 export type EmbedFiles = (local: LocalFile, directory: string) => JobFile[];
 
 interface Origin {
+  /** The role that the caller gives to jobs that name none. */
+  readonly role?: string | undefined;
   readonly placeOf?: (field: string) => string;
   readonly embed?: (local: LocalFile) => JobFile[];
 }
@@ -82,6 +84,13 @@ function ownJob(item: unknown, { embed }: Origin): unknown {
   return { ...job, files };
 }
 
+/** A volume needs a role, which the job may get later. */
+function checkInRole(job: unknown, { role = '' }: Origin): JobSpec {
+  if (role === '' || !isObject(job) || 'role' in job || !('volume' in job)) return checkJob(job);
+  const { role: _later, ...spec } = checkJob({ ...job, role });
+  return spec;
+}
+
 /** Runs `work`. Its errors get the place of their field below `at`, and the name of `job`. */
 function located<T>(work: () => T, { placeOf }: Origin, at: string, job?: unknown): T {
   try {
@@ -103,7 +112,7 @@ export function jobsIn(value: unknown, nowMs: number, origin: Origin = {}): JobF
   const remarks: Remark[] = [];
   const names = new Set<string>();
   const check = (job: unknown): JobSpec => {
-    const spec = checkJob(job);
+    const spec = checkInRole(job, origin);
     if (names.has(spec.name)) throw invalid('name', spec.name, 'two jobs have this name', 'use different names');
     names.add(spec.name);
     return spec;
@@ -123,10 +132,10 @@ export function jobsIn(value: unknown, nowMs: number, origin: Origin = {}): JobF
 }
 
 /** `-` is standard input. Throws MeteError INVALID_ARGUMENT. */
-export async function readJobFile(path: string, embedFiles: EmbedFiles): Promise<JobFileContent> {
+export async function readJobFile(path: string, embedFiles: EmbedFiles, role?: string): Promise<JobFileContent> {
   const text = decodeText(await readBytes(path), { field: 'file', value: path });
   // Other commands share a bundle with this one, and should not load the YAML parser.
   const { parseJobText } = await import('./job-syntax.js');
   const { value, placeOf } = parseJobText(path, text, nodeOf(jobSpec));
-  return jobsIn(value, Date.now(), { placeOf, embed: (local) => embedFiles(local, dirname(path)) });
+  return jobsIn(value, Date.now(), { role, placeOf, embed: (local) => embedFiles(local, dirname(path)) });
 }

@@ -311,7 +311,7 @@ class Controllers implements JobControllers {
       } else if (effect.type === 'PostWebhook') {
         const { name, notification } = effect;
         void webhooks.post(notification).then((result) => {
-          controller.push({ type: 'WebhookPosted', at: controller.now(), name, result });
+          controller.push({ type: 'WebhookPosted', at: controller.now(), name, id: notification.id, result });
         });
       } else if (effect.type === 'AnswerJobCall') {
         const call = this.waiting.get(effect.request);

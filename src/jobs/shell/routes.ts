@@ -188,7 +188,8 @@ const READS: Readonly<Record<string, Handler>> = {
   '/jobs/:name': (exchange, session, name, queue) => {
     const found = session.find(session.nameOf(name));
     if (found === undefined) throw notFound(name);
-    const view = queue.complete(viewJob(found.state, found.job, limitIn(exchange)), found);
+    const job = queue.complete(viewJob(found.state, found.job, limitIn(exchange)), found);
+    const view = { ...job, may_delete_volumes: session.mayDeleteVolumes(found) };
     const isWhole = session.mayReadSecrets(found);
     respondJson(exchange, isWhole ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });
   },

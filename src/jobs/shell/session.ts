@@ -59,6 +59,14 @@ export class JobSession {
     return ownerOf(found) === this.client.principal || this.startRefusal(found, found.job.stored.spec) === null;
   }
 
+  /** Whether the client may destroy the volumes of a job and release their disk. Its principal has made both. */
+  mayDeleteVolumes(found: FoundJob): boolean {
+    const approves = (action: 'DESTROY_VOLUME' | 'UNRESERVE_RESOURCES'): boolean =>
+      this.authorizer?.approves(this.client.principal, action, ownerOf(found) ?? '') ?? true;
+    const isReserved = (found.job.stored.volumes ?? []).some(({ reserved }) => reserved);
+    return approves('DESTROY_VOLUME') && (!isReserved || approves('UNRESERVE_RESOURCES'));
+  }
+
   /** Authorizes a call and makes it. It is always answered. */
   call(call: JobCall, answer: JobCallback): void {
     if (isSubmission(call)) {

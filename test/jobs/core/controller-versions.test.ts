@@ -135,3 +135,39 @@ test('a schedule continues after a clock that was a year ahead', () => {
   }
   assert.equal(on.job('backup').next_run, next);
 });
+
+test('a stopped service is rolled back without starting its bad version, and stays stopped', () => {
+  const on = new ControlledCluster(1);
+  deploy(on, {});
+  deploy(on, { ...CRASHES, command: 'v2', suspend: true });
+  assert.equal(on.call({ type: 'ROLLBACK', name: 'web', revision: 99 }).status, 400);
+  assert.equal(on.call({ type: 'ROLLBACK', name: 'web' }).status, 200);
+  on.failOver();
+  on.advance(30_000);
+  assert.deepEqual([on.job().state, on.view().spec.command, on.infos()], ['STOPPED', 'v1', []]);
+  on.call({ type: 'RESTART', name: 'web' });
+  on.advance(30_000);
+  assert.deepEqual([on.job().healthy, on.infos().map(({ command }) => command?.value)], [1, ['v1']]);
+});
+
+test('the rollback of a schedule keeps its count, and a stopped one gets no next run', () => {
+  const on = new ControlledCluster(1);
+  for (const command of ['v1', 'v2']) on.applyAll([{ name: 'nightly', command, schedule: '@daily' }]);
+  on.call({ type: 'SCALE', name: 'nightly', count: 5 });
+  on.call({ type: 'STOP', name: 'nightly' });
+  assert.equal(on.call({ type: 'ROLLBACK', name: 'nightly' }).status, 200);
+  const { spec, state, next_run: next } = on.view('nightly');
+  assert.deepEqual([spec.command, spec.count, state, next], ['v1', 5, 'STOPPED', null]);
+});
+
+test('the late response to a notification of a deleted job does not count for a new job with its name', () => {
+  const on = new ControlledCluster(1);
+  on.response = { outcome: 'failed', reason: 'down' };
+  deploy(on, { suspend: true }, 5000);
+  const result = { outcome: 'delivered' } as const;
+  on.cluster.jobs!.push({ type: 'WebhookPosted', at: on.world.nowMs, name: 'web', id: 'web.former', result });
+  on.response = result;
+  const before = on.notified.length;
+  on.advance(60_000);
+  assert.equal(on.notified.length, before + 1);
+});

@@ -250,3 +250,9 @@ test('the manual lists the fields that are not carried over', () => {
     }
   }
 });
+
+test('a job with a volume needs no role in the file if it gets one later', () => {
+  const job = { name: 'db', command: 'x', volume: { path: 'data', size: '1MB' } };
+  assert.deepEqual(jobsIn(job, NOW_MS, { role: 'ads' }).jobs, [job]);
+  assert.throws(() => jobsIn(job, NOW_MS), /a volume is reserved for a role/);
+});

@@ -122,7 +122,8 @@ async function confirm(context: CommandContext): Promise<boolean> {
 
 /** Returns whether the file is applied; false if the user has declined. */
 export async function applyFile(path: string, flags: ApplyFlags, context: CommandContext): Promise<boolean> {
-  const { jobs: given, remarks } = await readJobFile(path, embedLocal);
+  const role = context.environment['METE_ROLE'];
+  const { jobs: given, remarks } = await readJobFile(path, embedLocal, role);
   reportRemarks(path, remarks, flags, context);
   if (flags.convert === true) {
     context.out(JSON.stringify(given.length === 1 ? given[0] : given, null, 2));
@@ -130,7 +131,7 @@ export async function applyFile(path: string, flags: ApplyFlags, context: Comman
   }
   if (given.length === 0) context.err('mete: the file has no jobs');
   const request = clientOf(flags, context);
-  const jobs = await withRoles(request, given, context.environment['METE_ROLE']);
+  const jobs = await withRoles(request, given, role);
   const apply = applying(request, jobs, context);
   const specs = new Map(jobs.map((spec) => [spec.name, spec]));
   let isApplied = true;

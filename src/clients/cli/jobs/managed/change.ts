@@ -11,7 +11,7 @@ import { findTarget } from '../../lookup/find-object.js';
 import type { MasterClient } from '../../master-client.js';
 import { operatorCall } from '../../operator-call.js';
 import { jobLine } from './describe.js';
-import { changeJob, isSettled, type JobSummary, nameOfJob, readJob, watchJob } from './requests.js';
+import { changeJob, isSettled, type JobSummary, type JobView, nameOfJob, readJob, watchJob } from './requests.js';
 
 export interface JobFlags extends ClientFlags, ChangeFlags {
   /** False: returns when the change is stored. */
@@ -109,9 +109,25 @@ async function destroyVolume(request: MasterClient, volume: VolumeView): Promise
 }
 
 function volumeForbidden(name: string): MeteError {
-  const reason = 'it is stopped, but you may not delete its volumes (ACLs destroy_volumes and unreserve_resources)';
-  const hint = `use --keep-volumes, or ask the user who submitted it to delete it or to run mete restart ${name}`;
+  const reason = 'you may not delete its volumes (ACLs destroy_volumes and unreserve_resources)';
+  const hint = 'ask the user who submitted it, or use --keep-volumes';
   return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
+}
+
+/** The end of a job would start a follower that is still there. */
+function followersFirst(jobs: ReadonlyMap<string, JobView>): JobView[] {
+  const left = new Map(jobs);
+  const sorted: JobView[] = [];
+  const visit = (name: string): void => {
+    const job = left.get(name);
+    if (job === undefined) return;
+    left.delete(name);
+    for (const predecessor of Object.keys(job.spec.after ?? {})) visit(predecessor);
+    sorted.push(job);
+  };
+  // Of unrelated jobs, those that wait go first, or they would get the resources of the others.
+  for (const { name } of [...jobs.values()].sort((a, b) => a.running - b.running).reverse()) visit(name);
+  return sorted.reverse();
 }
 
 /** Stops jobs that run, and removes them. */
@@ -122,7 +138,7 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
   }
   const forgets = flags.volumes === true || flags.keepVolumes === true;
   // Nothing is deleted if one of them is unknown or has data.
-  const jobs = new Map<string, JobSummary>();
+  const jobs = new Map<string, JobView>();
   for (const text of names) {
     const name = await nameOfJob(request, text, true);
     const job = await readJob(request, name).catch(async (error: unknown) => {
@@ -130,20 +146,18 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
     });
     if (job.versions === undefined) throw invalid('job', name, 'the master is too old to delete jobs', 'use mete stop');
     const hint = 'add --volumes to delete their data, or --keep-volumes to leave them on the agents';
-    if ((job.volumes ?? []).length > 0 && !forgets) throw invalid('job', name, 'it has volumes', hint);
+    const hasVolumes = (job.volumes ?? []).length > 0;
+    if (hasVolumes && !forgets) throw invalid('job', name, 'it has volumes', hint);
+    if (hasVolumes && flags.volumes === true && job.may_delete_volumes === false) throw volumeForbidden(name);
     jobs.set(name, job);
   }
   await reportChanges(flags, context, async (report) => {
-    // Those that wait go first, or the end of their predecessors would start them.
-    const inOrder = [...jobs.values()].sort((a, b) => a.running - b.running);
-    for (const job of inOrder) {
+    for (const job of followersFirst(jobs)) {
       const { name } = job;
       if (!hasEnded(job)) await changeJob(request, name, 'stop');
       await untilStopped(name, flags, context);
       for (const volume of flags.volumes === true ? ((await readJob(request, name)).volumes ?? []) : []) {
-        await destroyVolume(request, volume).catch((error: unknown) => {
-          throw error instanceof MeteError && error.code === 'FORBIDDEN' ? volumeForbidden(name) : error;
-        });
+        await destroyVolume(request, volume);
         report(`deleted the volume of ${name}.${volume.index}`, { action: 'delete', kind: 'volume', id: volume.id });
       }
       await changeJob(request, name, forgets ? 'delete?volumes=forget' : 'delete');

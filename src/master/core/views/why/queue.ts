@@ -58,7 +58,8 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
   }
   if (atMaximum.length > 0) add('max-per-agent', `it has maxPerAgent instances on ${hostsText(state, atMaximum)}`);
   if (avoided.length > 0) {
-    add('avoided', `it avoids ${hostsText(state, avoided)}, where tasks have failed or could not be launched`);
+    const why = 'where tasks have failed or could not be launched, or a port or volume that it needs is not free';
+    add('avoided', `it avoids ${hostsText(state, avoided)}, ${why}`);
   }
   return causes;
 }
