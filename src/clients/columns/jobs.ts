@@ -104,7 +104,7 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
 
 /** What a drain does to a task; the worst first. */
 export const FATES = [
-  ['LOST', 'killed; only its framework can start it again'],
+  ['LOST', 'killed; only its framework, or mete retry for a job, can start it again'],
   ['RESTARTS', 'killed, and started again on another agent; one that is bound to this agent waits for it'],
   ['MOVES', 'it runs until its replacement on another agent is healthy'],
 ] as const;

@@ -16,7 +16,7 @@ function viewTask(task: Task, jobs: Jobs): DrainedTask {
     name: task.name,
     framework_id: task.framework.id,
     job: isInstance ? found.job.stored.spec.name : null,
-    fate: !isInstance ? 'LOST' : movesItself(task) ? 'MOVES' : 'RESTARTS',
+    fate: !isInstance || found.job.stored.spec.requeue === false ? 'LOST' : movesItself(task) ? 'MOVES' : 'RESTARTS',
   };
 }
 

@@ -114,6 +114,8 @@ test('a drain starts replacements first; other tasks are killed at once, and do 
   const on = serving({ count: 3 }, 1);
   on.apply({ name: 'sweep', command: 'x' });
   on.advance(1000);
+  on.apply({ name: 'once', command: 'x', requeue: false });
+  on.advance(1000);
   const [sweep] = on.tasks().get('sweep.0')!;
   on.cluster.addAgent('a2', 'cpus:8;mem:4096;ports:[31000-31009]');
   on.advance(2000);
@@ -121,7 +123,7 @@ test('a drain starts replacements first; other tasks are killed at once, and do 
   const { state } = on.cluster.jobs!;
   const plan = viewDrain(on.cluster.master.state, { find: (name) => ({ state, job: state.jobs.get(name)! }) }, agentId);
   const fates = plan!.tasks.map(({ job, fate }) => `${job} ${fate}`);
-  assert.deepEqual(fates, ['web MOVES', 'web MOVES', 'web MOVES', 'sweep RESTARTS']);
+  assert.deepEqual(fates, ['web MOVES', 'web MOVES', 'web MOVES', 'sweep RESTARTS', 'once LOST']);
   on.advance(1000);
   assert.notEqual(on.tasks().get('sweep.0')![0], sweep);
   on.failOver();
