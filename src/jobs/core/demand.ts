@@ -11,7 +11,7 @@ import { bySize } from './exclusive.js';
 import { FAILURES_TO_AVOID, recentlyFailedOn } from './failing-agents.js';
 import { requestOf } from './needs.js';
 import { joinRoles } from './permissions.js';
-import { isService, volumeMbOf } from './policies.js';
+import { isService, maxPerAgentOf, volumeMbOf } from './policies.js';
 import { type ControllerState, isStartable, type Job, lastRunOf, requestIdOf, roleOf } from './state.js';
 
 /** The number of requests in one call. */
@@ -28,7 +28,7 @@ function shareUserOf({ stored }: Job): string {
 /** The agents of the tasks of a job, and the places that its other instances keep, by the id of their request. */
 function placesOf({ stored: { spec }, instances }: Job): { runningOn: AgentId[]; keptOn: Map<string, AgentId[]> } {
   const places = { runningOn: [] as AgentId[], keptOn: new Map<string, AgentId[]>() };
-  if (!isService(spec) && spec.maxPerAgent === undefined) return places;
+  if (!isService(spec) && maxPerAgentOf(spec) === undefined) return places;
   for (const instance of instances.values()) {
     const { agentId, phase, keptOn } = instance;
     if (agentId !== null && phase !== 'storing') places.runningOn.push(agentId);
@@ -56,7 +56,8 @@ function tasksIn(spec: JobSpec, id: string): DemandRequestMessage {
 function requestsOf(job: Job): QueuedRequestMessage[] {
   const { counts, stored, placement } = job;
   const { spec } = stored;
-  const { name, maxPerAgent } = spec;
+  const { name } = spec;
+  const maxPerAgent = maxPerAgentOf(spec);
   const { runningOn, keptOn } = placesOf(job);
   // The instances of a range start in one task.
   const running = Math.ceil(counts.starting / (job.rangeSize ?? 1)) + counts.running + counts.stopping;

@@ -18,7 +18,7 @@ import { resourcesFromMessages } from '../../resources/message-form.js';
 import type { Resources } from '../../resources/resources.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
-import { countOf } from './policies.js';
+import { countOf, maxPerAgentOf } from './policies.js';
 import { type ControllerState, forgetTask, type Instance, type Job, mayRun, type Phase, setPhase } from './state.js';
 import { templateOf } from './task.js';
 
@@ -102,7 +102,7 @@ export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, 
   const ranks: Rank[] = [];
   for (const offer of byHostname(offers)) {
     let left = resourcesFromMessages(offer.resources);
-    const room = mayRunOn(templateOf(spec), offer) ? (spec.maxPerAgent ?? Infinity) : 0;
+    const room = mayRunOn(templateOf(spec), offer) ? (maxPerAgentOf(spec) ?? Infinity) : 0;
     const before = ranks.length;
     for (const instance of waiting.slice(before, before + room)) {
       const share = shareOf({ instance, offer }, left);

@@ -79,7 +79,9 @@ export function requeue(state: ControllerState, job: Job, indices: Indices | und
   const { name } = spec;
   if (!isBatch(spec)) return conflict(`job ${name} is a service or has a schedule; use mete restart ${name}`);
   if (job.isHeld) return conflict(`job ${name} has not started`);
-  if (spec.gang === true && indices !== undefined) return conflict(`job ${name} is a gang; requeue all of it`);
+  if (spec.gang === true && indices !== undefined) {
+    return { status: 400, message: `job ${name} is a gang; requeue all of it, without indices` };
+  }
   const refusal = indexRefusal(job, indices);
   if (refusal !== null) return refusal;
   const instances = chosen(job, indices);

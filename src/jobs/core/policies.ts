@@ -67,6 +67,11 @@ export function portsOf({ ports = [], gang = false }: JobSpec): string[] {
   return gang ? [...ports, GANG_PORT] : ports;
 }
 
+/** Ranks with a fixed port need an agent each. The master, which chooses their agents, only counts ports. */
+export function maxPerAgentOf({ gang, hostPorts = {}, maxPerAgent }: JobSpec): number | undefined {
+  return gang === true && Object.keys(hostPorts).length > 0 ? 1 : maxPerAgent;
+}
+
 /** Whether each index belongs to an agent, so that no other instance can stand in for it. */
 export function isBound({ everyAgent, volume }: JobSpec): boolean {
   return everyAgent === true || volume !== undefined;

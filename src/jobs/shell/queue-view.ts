@@ -9,6 +9,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { requestOf } from '../core/needs.js';
+import { maxPerAgentOf } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import type { FoundJob } from './found-job.js';
@@ -41,12 +42,17 @@ export class QueueView {
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
     if (unmet !== null) return `${unmet.room > 0 ? '' : 'no agent can run it: '}it ${unmetText(unmet, agents.size)}`;
-    const port = Object.values(spec.hostPorts ?? {})
-      .find((one) => ![...agents.values()].some(({ total }) => hasPort(total, one)));
-    if (port !== undefined) return `no agent can run it: no agent has port ${port} in its resource ports`;
-    const { maxPerAgent = count } = spec;
+    const ports = Object.values(spec.hostPorts ?? {});
+    if (ports.length > 0) {
+      const { length } = [...agents.values()].filter(({ total }) => ports.every((port) => hasPort(total, port)));
+      const named = `port ${ports.join(' and ')}`;
+      if (length === 0) return `no agent can run it: no agent has ${named} in its resource ports`;
+      if (length < count) return `it needs ${count} agents with ${named}; the cluster has ${length}`;
+    }
+    const maxPerAgent = maxPerAgentOf(spec) ?? count;
     const capped = maxPerAgent < count ? allocator.queue.compare(role, request, maxPerAgent) : null;
-    if (capped !== null) return `it needs ${count} tasks at the same time; maxPerAgent allows ${capped.room}`;
+    const limiter = ports.length > 0 ? 'its fixed port' : 'maxPerAgent';
+    if (capped !== null) return `it needs ${count} tasks at the same time; ${limiter} allows ${capped.room}`;
     const top = topLevelRole(role);
     for (const [name, limit] of quotas.has(top) ? allocator.preemption.quota(top).limits : []) {
       const needed = count * (request.resources.get(name) ?? 0);

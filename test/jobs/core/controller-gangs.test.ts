@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkJob } from '../../../src/jobs/core/check-job.js';
+import { QueueView } from '../../../src/jobs/shell/queue-view.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import fc from '../../property.js';
@@ -53,6 +54,44 @@ test('near hostname keeps the ranks on one machine', () => {
   on.advance(3000);
   const hosts = on.infos().map((info) => variablesOf(info)['METE_HOST']);
   assert.deepEqual(hosts, [hosts[0], hosts[0]]);
+});
+
+const FIXED = { ...GANG, resources: { cpus: 1 }, ports: ['http'], hostPorts: { http: 31_005 } };
+
+test('ranks with a fixed port get an agent each, where that port is free', () => {
+  for (const more of [{}, { maxPerAgent: 2 }, { restart: 'always' }] as const) {
+    const on = new ControlledCluster(3);
+    on.create({ ...FIXED, name: 'other', gang: false, count: 1, constraints: { hostname: 'a1' } });
+    on.advance(3000);
+    on.create({ ...FIXED, ...more });
+    on.advance(5000);
+    const places = on.infos().map(variablesOf).map((own) => `${own['METE_HOST']}:${own['PORT_HTTP']}`);
+    assert.deepEqual(places.sort(), ['a1:31005', 'a2:31005', 'a3:31005']);
+  }
+});
+
+test('a gang is warned if too few agents have its fixed port', () => {
+  const on = new ControlledCluster(1, ['rack:x']);
+  const warning = (more: Partial<JobSpec> = {}): string | null =>
+    new QueueView(on.cluster.master.state).warningFor({ name: 'web', command: 'x', ...FIXED, ...more });
+  on.cluster.addAgent('without', 'cpus:8;mem:4096;ports:[32000-32009]');
+  on.advance(3000);
+  assert.equal(warning(), 'it needs 2 agents with port 31005; the cluster has 1');
+  on.cluster.addAgent('with', 'cpus:8;mem:4096;ports:[31000-31009]', 'rack:y');
+  on.advance(3000);
+  assert.equal(warning(), null);
+  assert.equal(warning({ near: 'rack' }), 'it needs 2 tasks at the same time; its fixed port allows 1');
+});
+
+test('a gang is requeued only as a whole', () => {
+  const on = new ControlledCluster(2);
+  on.create(GANG);
+  on.advance(3000);
+  const before = ids(on);
+  assert.equal(on.call({ type: 'REQUEUE', name: 'web', indices: [1] }).status, 400);
+  on.call({ type: 'REQUEUE', name: 'web' });
+  on.advance(10_000);
+  assert.equal(new Set([...before, ...ids(on)]).size, 4);
 });
 
 test('a gang with a GPU model waits for an agent that has no other model', () => {
