@@ -66,6 +66,9 @@ test('only the index that exceeds the timeout fails', native, async () => {
   const { instances, succeeded } = await until('late', 'the end', ({ state }) => state === 'FAILED');
   assert.deepEqual([succeeded, instances[0]?.index, sorted(starts())], [149, 120, upTo(150)]);
   assert.match(instances[0]!.message, /time limit/);
+  // A lower bound, which no load can break: the report of the range comes later than the start of its last index.
+  const { started, ended } = instances[0]!;
+  assert.ok(ended! - started! >= 2.95, `it ran from ${started} to ${ended}`);
 });
 
 test('each index runs once through crashes of the master, the agent and the command host', native, async () => {

@@ -207,7 +207,9 @@ class TaskExecutor implements Executor {
         task.containerStatus = containerStatusOf(place);
         const { range } = place;
         if (range !== undefined) limitTime(range.delayMs);
-        if (!isReported) this.sendRunning(task, range === undefined ? {} : { labels: range.labels });
+        // A range is reported late. Its status has the time at which its last index started.
+        const agoMs = range === undefined ? 0 : Math.max(0, performance.now() - startMs - range.delayMs);
+        if (!isReported) this.sendRunning(task, range === undefined ? {} : { labels: range.labels }, agoMs);
         this.watch(task, place);
       },
       ended: (report) => this.ended(task, report),
@@ -238,13 +240,14 @@ class TaskExecutor implements Executor {
   }
 
   /** Reports TASK_RUNNING with the latest results of the checks. */
-  private sendRunning({ info, healthy, checkStatus, containerStatus }: RunningTask, more: Partial<TaskReport>): void {
+  private sendRunning(task: RunningTask, more: Partial<TaskReport>, agoMs = 0): void {
+    const { info, healthy, checkStatus, containerStatus } = task;
     const found = {
       ...(healthy === undefined ? {} : { healthy }),
       ...(checkStatus === undefined ? {} : { checkStatus }),
       ...(Object.keys(containerStatus).length === 0 ? {} : { containerStatus }),
     };
-    this.sendUpdate(info.taskId, { state: 'TASK_RUNNING', ...found, ...more });
+    this.sendUpdate(info.taskId, { state: 'TASK_RUNNING', ...found, ...more }, agoMs);
   }
 
   private ended(task: RunningTask, report: TaskReport): void {
@@ -269,8 +272,8 @@ class TaskExecutor implements Executor {
     }
   }
 
-  private sendUpdate(taskId: TaskInfo['taskId'], report: TaskReport): void {
-    const status = this.updates.make(taskId, report, this.options.now());
+  private sendUpdate(taskId: TaskInfo['taskId'], report: TaskReport, agoMs = 0): void {
+    const status = this.updates.make(taskId, report, this.options.now() - Math.round(agoMs));
     this.options.send({ type: 'EXECUTOR_UPDATE', status });
   }
 

@@ -161,6 +161,7 @@ export function splitRange(
     startedMs = endedMs;
   }
   setTask(state, current, taskId, agentId);
+  if (reportedMs !== null) current.startedMs = startedMs;
   current.followers = reportedMs === null ? undefined : [];
   state.changedInstances.add(current);
   setPhase(state, current, 'starting');
