@@ -78,7 +78,7 @@ test('JSON is the response of the master; unknown objects are errors with a hint
   assert.deepEqual(JSON.parse(out), EXPLANATION);
   const { code, err } = await mete('why', 'nothing', '--master', address);
   assert.equal(code, 64);
-  assert.match(err, /no id or name matches; see mete frameworks, mete tasks, mete roles/);
+  assert.match(err, /no id or name matches; see mete jobs, mete frameworks, mete tasks, mete roles/);
 });
 
 test('a job: its backoff is named, and only running instances have notices', async () => {
