@@ -15,6 +15,7 @@ type Field = keyof JobSpec;
 /** Fields, the jobs that cannot have them, and why. */
 const CONFLICTS: readonly (readonly [fields: readonly Field[], excludes: (spec: JobSpec) => boolean, why: string])[] = [
   [['indices', 'exclusive', 'hold', 'notBefore', 'requeue', 'firstOnly'], isService, 'the job is a service'],
+  [['afterOnce'], (spec) => spec.after === undefined || isService(spec), 'the job has no `after`, or is a service'],
   [['indices'], ({ count }) => count !== undefined, 'the job has `count`'],
   [['indices'], ({ gang, volume }) => gang === true || volume !== undefined, 'the job is a gang, or has a volume'],
   [['firstOnly'], ({ gang }) => gang !== true, 'the job is not a gang'],

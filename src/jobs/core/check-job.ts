@@ -23,8 +23,8 @@ type Check = (spec: JobSpec) => ErrorDetail | null;
 const CHECKS: readonly Check[] = [
   (spec) => {
     const length = utf8Length(JSON.stringify(spec));
-    const hint = 'compress large files, or give their `url`';
-    return length <= MAX_BYTES ? null : fault('job', length, `it has more than ${MAX_BYTES} bytes`, hint);
+    const hint = spec.script === undefined ? 'compress large files, or give their `url`' : 'shorten script or `env`';
+    return length <= MAX_BYTES ? null : fault('size of the job', length, `it has more than ${MAX_BYTES} bytes`, hint);
   },
   ({ name }) =>
     NAME.test(name)

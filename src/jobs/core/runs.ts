@@ -31,7 +31,8 @@ export function announceRun(state: ControllerState, job: Job, beginning: Beginni
     for (const follower of followersOf(state, predecessor)) {
       const { spec, inputs, pending, stopped } = follower.stored;
       const isWaiting = follower.isHeld || pending !== undefined;
-      if (inputOf(inputs, name) === undefined || (beginning === 'new-job' && !isWaiting)) continue;
+      const isOnlyIfWaiting = beginning === 'new-job' || spec.afterOnce === true;
+      if (inputOf(inputs, name) === undefined || (isOnlyIfWaiting && !isWaiting)) continue;
       if (beginning === 'run' && !isService(spec)) discardSet(state, follower, name);
       const others = Object.entries(follower.stored.inputs ?? {}).filter(([other]) => other !== name);
       amend(state, follower, { inputs: Object.fromEntries(others) });

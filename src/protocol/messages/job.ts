@@ -70,6 +70,7 @@ const BATCH_FIELDS = {
   hold: since(4, optional(flag('No instance starts until the job is released.'))),
   notBefore: since(4, optional(text('No instance starts before this time, such as `2030-01-31T22:00:00Z`.'))),
   requeue: since(4, optional(flag('Whether an instance that is preempted or lost starts again; default: true.'))),
+  afterOnce: since(4, optional(flag('With `after`: once it has started, new runs of those jobs do not repeat it.'))),
   firstOnly: since(4, optional(flag('With `gang`: only instance 0 runs the command; the others hold resources.'))),
 };
 

@@ -116,6 +116,28 @@ test('a requeued instance runs again under its number, whether it ran or had end
   assert.deepEqual([on.job(name).state, on.job(name).number], ['SUCCEEDED', 1]);
 });
 
+test('with afterOnce, a requeued predecessor repeats no follower that has started, and delays one that waits', () => {
+  const on = new ControlledCluster();
+  const name = submit(on, { labels: ends('finish', 5000) });
+  const other = submit(on, { hold: true, labels: ends('finish', 100) });
+  const follow = (after: NonNullable<JobSpec['after']>, ms: number): string =>
+    submit(on, { after, afterOnce: true, labels: ends('finish', ms) });
+  const [ended, running] = [follow({ [name]: 'succeeded' }, 100), follow({ [name]: 'succeeded' }, 20_000)];
+  const waiting = follow({ [name]: 'succeeded', [other]: 'ended' }, 100);
+  on.advance(10_000);
+  on.call({ type: 'REQUEUE', name });
+  on.call({ type: 'RELEASE', name: other });
+  on.advance(2000);
+  assert.ok(!on.launched.includes(`${waiting}.0`));
+  on.failOver();
+  on.advance(60_000);
+  const runs = (job: string): number => on.launched.filter((task) => task === `${job}.0`).length;
+  assert.deepEqual([name, ended, running, waiting].map(runs), [2, 1, 1, 1]);
+  on.call({ type: 'REQUEUE', name: ended });
+  on.advance(10_000);
+  assert.deepEqual([runs(ended), on.job(ended).state], [2, 'SUCCEEDED']);
+});
+
 test('a stopped job still shows where and when it ran, and one that has ended may keep its result', () => {
   const on = new ControlledCluster(1);
   const name = submit(on, { count: 3, resources: { cpus: 4 } });
