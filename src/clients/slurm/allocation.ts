@@ -137,7 +137,10 @@ function nodeCountOf(options: Options, suitable: readonly Node[]): number {
     const large = suitable.filter((node) => needs.every(([name, amount]) => amountOn(node, name) >= amount));
     if (large.length >= nodes) return nodes;
   }
-  return min;
+  // The cluster is too small now. Ask for more nodes like its largest, since these may join.
+  const cpus = suitable.reduce((largest, node) => Math.max(largest, amountOn(node, 'cpus')), 0);
+  const fitting = Math.floor(cpus / (countOf(options, 'cpus-per-task') ?? 1));
+  return fitting === 0 ? min : Math.max(min, Math.min(max, Math.ceil((tasks ?? 1) / fitting)));
 }
 
 /** Without an option, a job gets the same share of memory as of cpus, on the node where that is least. */

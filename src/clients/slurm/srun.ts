@@ -78,7 +78,8 @@ async function runInJob(options: Options, command: readonly string[], context: C
       const started = await awaitStart(request, Number(job['SLURM_JOB_ID']), () => null);
       containers = await containersOf(request, started, remote);
     }
-    return await runStep({ options, command, id: marks.nextStep(), limit, hosts, parts, job, containers }, context);
+    const step = { options, command, id: marks.nextStep(), limit, isInJob: true, hosts, parts, job, containers };
+    return await runStep(step, context);
   } finally {
     marks.release();
   }
@@ -123,8 +124,8 @@ async function runAsJob(options: Options, command: readonly string[], context: C
 export const srun: SlurmCommand = {
   usage: '[OPTION…] COMMAND [ARGUMENT…]',
   options: `${JOB_OPTIONS} distribution|m= input|i= kill-on-bad-exit|K? label|l mpi= overcommit|O overlap pty
-    relative|r= unbuffered|u`,
-  inert: `${INERT_JOB_OPTIONS} cpu-bind|cpu_bind= exact external-launcher preserve-env|E wait|W= whole`,
+    relative|r= unbuffered|u wait|W=`,
+  inert: `${INERT_JOB_OPTIONS} cpu-bind|cpu_bind= exact external-launcher preserve-env|E whole`,
   hasProgram: true,
   run({ options, operands }, context) {
     if (operands.length === 0) throw new SlurmError('a command is missing');

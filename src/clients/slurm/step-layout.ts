@@ -20,8 +20,8 @@ export interface Part {
   readonly gpus: readonly (readonly number[])[];
 }
 
-/** Takes some of a node's cpus or GPUs; their positions, or null if too few are free. */
-type Take = (kind: string, wanted: number, total: number) => number[] | null;
+/** Takes some of a node's cpus or GPUs; their positions. If too few are free: null, and it keeps nothing there. */
+type Take = (node: number, kind: 'cpu' | 'gpu', wanted: number, total: number) => number[] | null;
 
 /** Returns a function that places the step, or returns null. `job`: the job's variables. Throws SlurmError. */
 export function layoutOf(options: Options, hosts: readonly string[], job: Environment): (take: Take) => Part[] | null {
@@ -52,8 +52,8 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
     const parts: Part[] = [];
     for (const node of candidates) {
       const here = spread(tasks, nodes)[parts.length];
-      if (here === undefined || take(`cpu-${node}`, Math.min(here * cpusPerTask, cpus), cpus) === null) continue;
-      const own = take(`gpu-${node}`, needs['gpus'] ?? here * gpusPerTask, gpus);
+      if (here === undefined || take(node, 'cpu', Math.min(here * cpusPerTask, cpus), cpus) === null) continue;
+      const own = take(node, 'gpu', needs['gpus'] ?? here * gpusPerTask, gpus);
       if (own === null) continue;
       const ofTask = (task: number): number[] => own.slice(task * gpusPerTask, (task + 1) * gpusPerTask || undefined);
       parts.push({ node, tasks: here, gpus: Array.from({ length: here }, (_, task) => ofTask(task)) });
@@ -63,11 +63,12 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
 }
 
 /** For steps that share their resources with others. */
-export const takeAny: Take = (_kind, wanted) => Array.from({ length: wanted }, (_, i) => i);
+export const takeAny: Take = (_node, _kind, wanted) => Array.from({ length: wanted }, (_, i) => i);
 
 /** The marks of this process in the sandbox of a job. */
 export class StepMarks {
-  private readonly held: string[] = [];
+  /** By path, with the node. */
+  private readonly held = new Map<string, number>();
 
   constructor(private readonly sandbox: string) {}
 
@@ -77,18 +78,25 @@ export class StepMarks {
     return step;
   }
 
-  readonly take: Take = (kind, wanted, total) => {
+  readonly take: Take = (node, kind, wanted, total) => {
     const taken: number[] = [];
-    const pathOf = (position: number): string => join(this.sandbox, `.${kind}-${position}`);
+    const pathOf = (position: number): string => join(this.sandbox, `.${kind}-${node}-${position}`);
     for (let at = 0; at < total && taken.length < wanted; at++) {
       if (this.create(pathOf(at)) || this.takeOver(pathOf(at))) taken.push(at);
     }
-    this.held.push(...taken.map(pathOf));
-    return taken.length === wanted ? taken : null;
+    for (const position of taken) this.held.set(pathOf(position), node);
+    if (taken.length === wanted) return taken;
+    this.release(node);
+    return null;
   };
 
-  release(): void {
-    for (const path of this.held.splice(0)) rmSync(path, { force: true });
+  /** Without a node: on all. */
+  release(only?: number): void {
+    for (const [path, node] of this.held) {
+      if (node !== (only ?? node)) continue;
+      rmSync(path, { force: true });
+      this.held.delete(path);
+    }
   }
 
   private create(path: string): boolean {

@@ -14,10 +14,11 @@ import { asText, type Environment, exportedBy } from './environment.js';
 import { refused } from './errors.js';
 import { compressHosts } from './hostlist.js';
 import type { Options } from './options.js';
+import { FORWARDED, onOwnSignals } from './own-signals.js';
 import { isAppending, NO_INDEX } from './sbatch.js';
 import type { Part } from './step-layout.js';
 import { KILL_WAIT_SECONDS } from './submit.js';
-import { fillPattern, printCounts } from './values.js';
+import { countOf, fillPattern, printCounts } from './values.js';
 
 /** Unlike dash, bash passes exported functions on, such as `module`; with -p it reads no startup file. */
 export const SHELL = existsSync('/bin/bash') ? ['/bin/bash', '-p'] : ['/bin/sh'];
@@ -37,7 +38,6 @@ exec "$@"`;
 const PRINT_LIMITS = `echo "umask $(umask)"
 for kind in c d f l n s t v; do echo "ulimit -S -$kind $(ulimit -S -$kind) 2> /dev/null"; done`;
 
-const FORWARDED = ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
 const LINE_END = 10;
 const MAX_LINE_BYTES = 64 * 1024;
 /** How long output is read after the end of a task whose own children keep it open. */
@@ -50,6 +50,8 @@ export interface Step {
   readonly id: number;
   /** In seconds, if the step has a time limit of its own. */
   readonly limit?: number | null;
+  /** Whether srun itself is a process of the job. */
+  readonly isInJob?: boolean;
   readonly hosts: readonly string[];
   readonly parts: readonly Part[];
   /** The job's variables. */
@@ -116,15 +118,16 @@ function outputOf(step: Step, task: Task, pattern: string, files: Map<string, nu
   }
 }
 
-/** Passes on whole lines, so that those of different tasks do not mix. Null ends the stream. */
+/** Passes on whole lines, so that those of different tasks do not mix; a label begins a line. Null ends the stream. */
 function byLines(write: Write, label: string): (data: Uint8Array | null) => void {
   let rest = Buffer.alloc(0);
   return (data) => {
     const all = Buffer.concat([rest, data ?? Buffer.alloc(0)]);
     const end = data === null || all.length > MAX_LINE_BYTES ? all.length : all.lastIndexOf(LINE_END) + 1;
     rest = all.subarray(end);
-    const lines = all.toString('latin1', 0, end);
-    if (end > 0) write(Buffer.from(lines.replace(/(?<=^|\n)(?!$)/g, label), 'latin1'));
+    if (end === 0) return;
+    const lines = all.toString('latin1', 0, end).replace(/(?<=^|\n)(?!$)/g, label);
+    write(Buffer.from(label === '' || lines.endsWith('\n') ? lines : `${lines}\n`, 'latin1'));
   };
 }
 
@@ -154,9 +157,14 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   const files = new Map<string, number>();
   const signalAll = (signal: NodeJS.Signals): void => {
     for (const child of children) child.kill(signal);
-    const words = ['sh', '-c', `kill -s ${signal.slice(3)} $(cat "$MESOS_SANDBOX/.pids-${step.id}") 2> /dev/null`];
-    // A task that has ended needs no signal.
-    for (const container of containers.values()) runInContainer(container, words, {}, context).catch(() => undefined);
+    const words = ['sh', '-c', `kill -s ${signal.slice(3)} $(cat "$MESOS_SANDBOX/.pids-${step.id}")`];
+    // A task that has ended needs no signal, and the complaint does not belong in its output.
+    const quiet = { ...context, writeErr: () => undefined, err: () => undefined };
+    for (const container of containers.values()) runInContainer(container, words, {}, quiet).catch(() => undefined);
+  };
+  const endAfter = (seconds: number): void => {
+    startTimer(() => signalAll('SIGTERM'), seconds * 1000).unref();
+    startTimer(() => signalAll('SIGKILL'), (seconds + KILL_WAIT_SECONDS) * 1000).unref();
   };
   const patterns = [options.get('output'), options.get('error') ?? options.get('output')];
   const outputs = tasks.map((task) => patterns.map((file, i) => {
@@ -165,6 +173,8 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     const isDirect = label === '' && (tasks.length === 1 || options.has('unbuffered') || options.has('pty'));
     return isDirect ? (data: Uint8Array | null) => void (data && write(data)) : byLines(write, label);
   }));
+  const waitSeconds = options.get('wait') === '0' ? undefined : countOf(options, 'wait');
+  let [ended, failed] = [0, 0];
   const runTask = async (task: Task): Promise<number> => {
     const [out, err] = outputs[task.rank] as [ReturnType<typeof byLines>, ReturnType<typeof byLines>];
     const gpus = task.part.gpus[task.local]!.map((position) => position + 1).join(',');
@@ -187,16 +197,15 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
       status = await runInContainer(container, words, flags, { ...context, write: to(out), writeErr: to(err) });
     }
     for (const stream of [out, err]) stream(null);
+    if (++ended === 1 && waitSeconds !== undefined) endAfter(waitSeconds);
     if (status === 0) return 0;
     context.err(`srun: error: ${hosts[task.part.node]}: task ${task.rank}: Exited with exit code ${status}`);
-    if ((options.get('kill-on-bad-exit') ?? '0') !== '0') signalAll('SIGTERM');
+    if (++failed === 1 && ended < tasks.length && (options.get('kill-on-bad-exit') ?? '0') !== '0') endAfter(0);
     return status;
   };
-  if (limit !== null) {
-    startTimer(() => signalAll('SIGTERM'), limit * 1000).unref();
-    startTimer(() => signalAll('SIGKILL'), (limit + KILL_WAIT_SECONDS) * 1000).unref();
-  }
-  for (const signal of FORWARDED) process.on(signal, signalAll);
+  if (limit !== null) endAfter(limit);
+  if (step.isInJob === true) onOwnSignals(signalAll);
+  else for (const signal of FORWARDED) process.on(signal, signalAll);
   process.once('exit', () => children.forEach((child) => child.kill('SIGKILL')));
   const statuses = await Promise.all(tasks.map((task) => runTask(task).catch((error: unknown) => {
     signalAll('SIGKILL');

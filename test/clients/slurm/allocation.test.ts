@@ -35,6 +35,7 @@ test('every option for resources reaches the job', () => {
     ['-N 2 --ntasks-per-node 2 --gpus-per-task 2 --mem 1', 2, { cpus: 2, gpus: 4, mem: 1 }],
     ['--gpus 2 --ntasks-per-gpu 3 --mem 1', 1, { cpus: 6, gpus: 2, mem: 1 }],
     ['-w g[1-2] --mem 1', 2, { cpus: 1, mem: 1 }],
+    ['-n 40 -c 2 --mem 1', 5, { cpus: 16, mem: 1 }],
   ] as const;
   for (const [line, nodes, resources] of cases) {
     const found = allocated(line);
@@ -87,4 +88,13 @@ test('concurrent steps divide the job, and a killed one holds nothing', (context
   assert.deepEqual(steps.map((marks) => marks.nextStep()), [0, 1, 2, 3, 4]);
   steps[2]!.release();
   assert.equal(placed(steps[4]!), '1: 0,1');
+});
+
+test('a step keeps nothing on a node where it does not fit', (context) => {
+  const sandbox = mkdtempSync(join(tmpdir(), 'mete-steps-'));
+  context.after(() => rmSync(sandbox, { recursive: true }));
+  const nodeOf = (line: string): number | undefined =>
+    layoutOf(optionsOf(line), ['a', 'b', 'c'], JOB)(new StepMarks(sandbox).take)?.[0]?.node;
+  const lines = ['-n 1 --gres gpu:3', '-n 1 -c 2', '-n 1 --gres gpu:2', '-n 1 --gres gpu:1'];
+  assert.deepEqual(lines.map(nodeOf), [0, 1, 2, 0]);
 });

@@ -143,7 +143,7 @@ const dataRecord = (data: Uint8Array): Uint8Array =>
     process_io: { type: 'DATA', data: { type: 'STDIN', data: Buffer.from(data).toString('base64') } },
   });
 
-async function readOutput(response: IncomingMessage, onOutput: SessionOptions['onOutput']): Promise<void> {
+async function readOutput(response: IncomingMessage, { agent, onOutput }: SessionOptions): Promise<void> {
   const reader = createRecordReader();
   try {
     for await (const chunk of response) {
@@ -155,14 +155,14 @@ async function readOutput(response: IncomingMessage, onOutput: SessionOptions['o
   } catch (error) {
     if (error !== response.errored || error instanceof MeteError) throw error;
     const reason = `the connection was lost (${(error as Error).message})`;
-    const hint = 'run it again when the agent responds';
-    throw new MeteError('UNAVAILABLE', { field: 'command', value: undefined, reason, hint, cause: error });
+    const hint = 'run the command again when it responds';
+    throw new MeteError('UNAVAILABLE', { field: 'agent', value: agent.hostname, reason, hint, cause: error });
   }
 }
 
 /** Starts the command. Rejects with MeteError. */
 export async function openSession(options: SessionOptions): Promise<Session> {
-  const { agent, access, parent, command, size, onOutput } = options;
+  const { agent, access, parent, command, size } = options;
   const client = new AgentClient(agent, access);
   const containerId = { value: randomUUID(), parent: { value: parent } };
   const container = size === null ? {} : { container: { type: 'MESOS', tty_info: { window_size: size } } };
@@ -184,7 +184,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
   // The agent closes the connection after the end of the command.
   input.on('error', () => undefined);
   input.write(encode({ type: 'CONTAINER_ID', container_id: containerId }));
-  const ended = readOutput(output, onOutput).then(async () => {
+  const ended = readOutput(output, options).then(async () => {
     const response = await client.call('WAIT_NESTED_CONTAINER', { container_id: containerId });
     const { wait_nested_container: end = {} } = JSON.parse(await readText(response)) as {
       wait_nested_container?: { exit_status?: number };
