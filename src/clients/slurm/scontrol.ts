@@ -6,6 +6,7 @@ import type { CommandContext } from '../cli/context.js';
 import { printableCell } from '../columns/spreadsheet.js';
 import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
+import { printDependency } from './dependencies.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import { compressHosts, expandHosts } from './hostlist.js';
 import {
@@ -15,7 +16,7 @@ import { allPartitions, DEFAULT_PARTITION, type Node, partitionsOf, printGres, r
 import { actOn, isWhole } from './scancel.js';
 import { printFeatures, totalOf, usedOf } from './sinfo.js';
 import { endOf, MIN_JOB_AGE_SECONDS, startOf } from './squeue.js';
-import { KILL_WAIT_SECONDS, printDependency } from './submit.js';
+import { KILL_WAIT_SECONDS } from './submit.js';
 import { printMoment, printSize, printSpan } from './values.js';
 
 const NONE = '(null)';
@@ -132,6 +133,7 @@ async function change(action: string, words: readonly string[], context: Command
   for (const [job, rows] of groupBy(rowsWithIds(jobs, ids), (row) => row.job)) {
     const id = String(job.number);
     if (action === 'requeue') {
+      if (!job.requeue) throw refused('job', id, 'it was submitted with --no-requeue, or by srun');
       const begun = rows.filter(({ state }) => state !== 'PENDING');
       if (begun.length === 0) throw refused('job', id, 'it has not started');
       await actOn(request, begun, action);

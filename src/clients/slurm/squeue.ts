@@ -2,6 +2,7 @@
 import { submitterOf } from '../../protocol/job-records.js';
 import { CLUSTER_NAME, checkClusters, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
+import { printDependency } from './dependencies.js';
 import { UNKNOWN_JOB } from './errors.js';
 import { columnsOf, dateLine, type Field, printRows, sortRows } from './formats.js';
 import { compressHosts } from './hostlist.js';
@@ -11,7 +12,6 @@ import {
 } from './job-rows.js';
 import { printGres } from './nodes.js';
 import type { Options } from './options.js';
-import { printDependency } from './submit.js';
 import { printMoment, printSize, printSpan } from './values.js';
 
 /** How long jobs are listed after their end. */

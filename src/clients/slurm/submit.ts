@@ -6,7 +6,8 @@ import type { JobSummary } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { allocationOf } from './allocation.js';
-import { checkClusters, readJobs } from './cluster.js';
+import { checkClusters } from './cluster.js';
+import { dependenciesOf } from './dependencies.js';
 import { asText, type Environment, jobEnvironment, jobRole, jobUser } from './environment.js';
 import { malformed, refused } from './errors.js';
 import { readNodes } from './nodes.js';
@@ -15,7 +16,6 @@ import { readMoment, readSignal, readTimeLimit } from './values.js';
 
 /** The master names it by its number. */
 export type NewJob = Omit<JobSpec, 'name'>;
-type After = NonNullable<JobSpec['after']>;
 
 /** Between SIGTERM and SIGKILL, as Slurm's default. */
 export const KILL_WAIT_SECONDS = 30;
@@ -24,34 +24,6 @@ const DEFAULT_NICE = '100';
 
 /** Options that the job keeps as labels `slurm.NAME`, for squeue and sacct. */
 const LABELLED = ['partition', 'comment', 'qos', 'wckey', 'constraint', 'cpus-per-task', 'nodelist', 'exclude'];
-
-const CONDITIONS = new Map<string, After[string]>([
-  ['afterok', 'succeeded'], ['afternotok', 'failed'], ['afterany', 'ended'], ['after', 'started'],
-]);
-
-export function printDependency(after: After): string {
-  const words = new Map([...CONDITIONS].map(([word, condition]) => [condition, word]));
-  return Object.entries(after).map(([job, condition]) => `${words.get(condition)}:${job}`).join(',');
-}
-
-/** Reads `afterok:1:2,afterany:3,singleton`. A bare number continues the list before it. */
-async function dependenciesOf(text: string, name: string, user: string, request: MasterClient): Promise<After> {
-  const after: After = {};
-  let condition: After[string] = 'ended';
-  for (const word of text.split(/[,:]/)) {
-    if (word === 'singleton') {
-      const earlier = await readJobs(request, { name: [name], user: [user], active: true });
-      for (const { number } of earlier) after[number] ??= 'ended';
-    } else if (CONDITIONS.has(word)) condition = CONDITIONS.get(word)!;
-    else if (/^\d{1,15}(?:_\*)?$/.test(word)) after[parseInt(word, 10)] = condition;
-    else {
-      const supported = `${[...CONDITIONS.keys()].join(', ')} with whole jobs, and singleton, joined by commas`;
-      throw refused('--dependency', text, `supported are ${supported}`);
-    }
-  }
-  if (CONDITIONS.has(text.split(/[,:]/).at(-1)!)) throw refused('--dependency', text, 'a job id is missing');
-  return after;
-}
 
 /** Reads `--array 1-9:2%3`. */
 function arrayOf(text: string): { indices: number[]; fields: Pick<JobSpec, 'indices' | 'parallelism'> } {
@@ -121,6 +93,7 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
   if (array !== null && nodes > 1) throw refused('--array', options.get('array')!, 'its members must fit on one node');
   const user = jobUser(environment);
   const dependency = options.get('dependency') ?? '';
+  const namesakes = { name: [displayName], user: [user] };
   const given = Object.fromEntries(LABELLED.map((name) => [name, options.get(name) || undefined]));
   const labels = asText({ ...given, tasks, command, uid: process.getuid?.(), gid: process.getgid?.() });
   return {
@@ -129,7 +102,7 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
     ...allocation.fields,
     ...array?.fields,
     ...(nodes === 1 ? {} : { count: nodes, gang: true, maxPerAgent: 1, firstOnly: true }),
-    ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, displayName, user, request) }),
+    ...(dependency === '' ? {} : { after: await dependenciesOf(dependency, namesakes, request), afterOnce: true }),
     ...jobEnvironment(options, allocation, array?.indices ?? null, environment),
     labels: Object.fromEntries(Object.entries(labels).map(([name, value]) => [`slurm.${name}`, value])),
   };

@@ -1,7 +1,9 @@
 /** The parsers of Slurm's notations: round trips, and random text, which must give a result or a SlurmError. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { MasterClient } from '../../../src/clients/cli/master-client.js';
 import { allocationOf } from '../../../src/clients/slurm/allocation.js';
+import { dependenciesOf } from '../../../src/clients/slurm/dependencies.js';
 import { exportedBy } from '../../../src/clients/slurm/environment.js';
 import { SlurmError } from '../../../src/clients/slurm/errors.js';
 import { columnsOf, printRows } from '../../../src/clients/slurm/formats.js';
@@ -9,6 +11,7 @@ import { compressHosts, expandHosts } from '../../../src/clients/slurm/hostlist.
 import { readJobIds } from '../../../src/clients/slurm/job-rows.js';
 import { directivesOf, Options, optionTable, parseOptions } from '../../../src/clients/slurm/options.js';
 import { sbatch } from '../../../src/clients/slurm/sbatch.js';
+import { jobOf } from '../../../src/clients/slurm/submit.js';
 import { printSize, printSpan, readMoment, readTimeLimit, sizeOf } from '../../../src/clients/slurm/values.js';
 import fc from '../../property.js';
 
@@ -55,9 +58,44 @@ test('a list of too many hosts is refused before it is built', () => {
   }
 });
 
+const PIECES = [
+  ...'-=%[](),:_.|&#@"\'\\ \n019aBJNj', '--', 'gpu', 'now', 'afterok', 'USR1', '#SBATCH', '99999999999', '__proto__',
+];
+const text = fc.array(fc.constantFrom(...PIECES), { maxLength: 12 }).map((parts) => parts.join(''));
+const numRuns = Number(process.env['METE_FUZZ_RUNS'] ?? 2_000);
+
+function expectMessage(error: unknown): void {
+  if (!(error instanceof SlurmError)) throw error;
+  assert.doesNotMatch(error.message, /undefined|NaN/);
+}
+
+/** A master without agents, which knows these jobs. */
+const masterWith = (jobs: readonly object[]): MasterClient => () => Promise.resolve({ slaves: [], jobs });
+
+test('a dependency is the strictest condition on each job, unless that is met already', async () => {
+  const job = (number: number, ended: number | null, name = String(number)): object => ({
+    number, name, ended, count: 1, indices: null, resources: {}, waits_for: null,
+    instances: [{ index: 0, number: number + 1, state: ended === null ? 'RUNNING' : 'SUCCEEDED' }],
+  });
+  const master = masterWith([job(10, null), job(20, 1), job(30, null, 'train'), job(40, 1, 'old')]);
+  const read = (given: string): Promise<unknown> => dependenciesOf(given, {}, master);
+  assert.deepEqual(await read('afterok:10:20:40,afterany:10,after:30'), { 10: 'succeeded', train: 'started' });
+  assert.deepEqual(await read('afternotok:20'), { 20: 'failed' });
+  await assert.rejects(read('afterok:10,afternotok:10'), /cannot both succeed and fail/);
+  await assert.rejects(read('afternotok:40'), /has ended in another way/);
+  await assert.rejects(read('afterok:11'), /member of an array; name all of it, 10/);
+  await assert.rejects(read('afterok:50'), /job 50 is unknown/);
+});
+
+test('a random value of any option gives a job or an error with a message', async () => {
+  const names = [...optionTable(sbatch.options).values()].map(({ name }) => name);
+  await fc.assert(fc.asyncProperty(fc.constantFrom(...names), text, async (name, value) => {
+    const submission = { options: new Options([[name, value]]), defaultName: 'a', command: 'a', environment: {} };
+    await jobOf(submission, masterWith([])).catch(expectMessage);
+  }), { numRuns });
+});
+
 test('random text gives a result or an error with a message', () => {
-  const pieces = [...'-=%[](),:_.|&#"\'\\ \n019aJNj', '--', 'gpu', 'now', '#SBATCH', '99999999999', '__proto__'];
-  const text = fc.array(fc.constantFrom(...pieces), { maxLength: 12 }).map((parts) => parts.join(''));
   const table = optionTable(`${sbatch.options} ${sbatch.inert}`);
   const total = { cpus: 2 };
   const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total, used: {} }] as const;
@@ -76,9 +114,8 @@ test('random text gives a result or an error with a message', () => {
       try {
         read();
       } catch (error) {
-        if (!(error instanceof SlurmError)) throw error;
-        assert.doesNotMatch(error.message, /undefined|NaN/);
+        expectMessage(error);
       }
     }
-  }), { numRuns: Number(process.env['METE_FUZZ_RUNS'] ?? 2_000) });
+  }), { numRuns });
 });

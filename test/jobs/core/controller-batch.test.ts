@@ -122,7 +122,7 @@ test('with afterOnce, a requeued predecessor repeats no follower that has starte
   const other = submit(on, { hold: true, labels: ends('finish', 100) });
   const follow = (after: NonNullable<JobSpec['after']>, ms: number): string =>
     submit(on, { after, afterOnce: true, labels: ends('finish', ms) });
-  const [ended, running] = [follow({ [name]: 'succeeded' }, 100), follow({ [name]: 'succeeded' }, 20_000)];
+  const [ended, busy] = [follow({ [name]: 'succeeded' }, 100), follow({ [name]: 'succeeded' }, 20_000)];
   const waiting = follow({ [name]: 'succeeded', [other]: 'ended' }, 100);
   on.advance(10_000);
   on.call({ type: 'REQUEUE', name });
@@ -132,7 +132,7 @@ test('with afterOnce, a requeued predecessor repeats no follower that has starte
   on.failOver();
   on.advance(60_000);
   const runs = (job: string): number => on.launched.filter((task) => task === `${job}.0`).length;
-  assert.deepEqual([name, ended, running, waiting].map(runs), [2, 1, 1, 1]);
+  assert.deepEqual([name, ended, busy, waiting].map(runs), [2, 1, 1, 1]);
   on.call({ type: 'REQUEUE', name: ended });
   on.advance(10_000);
   assert.deepEqual([runs(ended), on.job(ended).state], [2, 'SUCCEEDED']);
