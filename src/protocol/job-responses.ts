@@ -115,6 +115,8 @@ export interface AppliedJob {
   readonly count: number | null;
   readonly stopped: boolean;
   readonly was_stopped: boolean;
+  /** It replaces an ended job of another principal. */
+  readonly takes_over?: true;
   /** Why the empty cluster could not run it. */
   readonly warning?: string | null;
 }

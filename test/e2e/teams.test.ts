@@ -132,13 +132,29 @@ describe('two teams', { skip: SECURED.missing }, () => {
   });
 
   test('forbidden frameworks and tasks exit with 64, and are in the audit log', async () => {
-    const refused = [['--role', 'ads', '--', 'id'], ['--role', 'ads', 'pi'], ['-d', '--user', 'daemon', '--', 'id']];
+    const refused = [['--role', 'ads', '--', 'id'], ['--role', 'ads', 'pi'], ['--user', 'daemon', '--', 'id']];
     for (const args of refused) assert.equal((await mete('bob', 'run', ...args)).code, 64, args.join(' '));
+    const detached = await mete('bob', 'run', '-d', '--user', 'daemon', '--', 'id');
+    assert.deepEqual([detached.code, detached.stderr.includes('as user daemon (ACL run_tasks)')], [64, true]);
     assert.equal((await mete('ops', 'exec', 'shop', '--', 'true')).code, 64);
     const denied = (action: string): RegExp => new RegExp(`"action":"${action}","principal":"bob".*"result":"denied"`);
     const audit = (): string => readFileSync(join(ground.directory, 'audit'), 'utf8');
     await waitFor('the entries', () => denied('SUBSCRIBE').test(audit()) && denied('LAUNCH_TASK').test(audit()), audit);
     assert.match(await post('bob', '/jobs', { name: 'x', role: 'web', command: 'id', user: 'mete-task' }), /^403/);
+  });
+
+  test("Slurm's commands use METE_ROLE and METE_USER, and tell the principals of root's jobs apart", async () => {
+    const slurm = (person: Person, args: string[], more = {}): Promise<Ended> =>
+      ground.run(['slurm', ...args], { env: { ...cluster.site.as(person).env, METE_MASTER: cluster.master, ...more } });
+    const sbatch = ['sbatch', '--parsable', '--hold', '--wrap', 'true'];
+    assert.match((await slurm('bob', sbatch, { METE_USER: 'daemon' })).stderr, /run tasks as user daemon/);
+    const id = (await slurm('bob', sbatch)).stdout.trim();
+    const squeue = async (person: Person, ...filter: string[]): Promise<string> =>
+      (await slurm(person, ['squeue', '-h', '-o', '%i %u %a', ...filter])).stdout;
+    assert.equal((await slurm('ops', ['scancel', '--me'])).code, 0);
+    assert.deepEqual([await squeue('ops', '-u', 'bob'), await squeue('bob', '--me')], Array(2).fill(`${id} bob web\n`));
+    await slurm('bob', ['scancel', '--me']);
+    assert.equal(await squeue('bob'), '');
   });
 
   test('reservations and volumes are made in the name of the certificate', async () => {

@@ -3,6 +3,7 @@ import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
 import { insertionPoint } from '../../base/insertion-point.js';
 import { integer, number } from '../../daemon/settings/value-types.js';
+import { submitterOf } from '../../protocol/job-records.js';
 
 /** What filters and permissions need to know of a job. Times are in seconds since 1970. */
 export interface JobFacts {
@@ -26,6 +27,8 @@ export interface JobFilter {
   readonly since: number;
   readonly until: number;
   readonly isActiveOnly: boolean;
+  /** The principal that asks; null without authentication. */
+  readonly caller: string | null;
 }
 
 const PARAMETERS = ['number', 'name', 'user', 'role', 'since', 'until', 'active'];
@@ -33,7 +36,7 @@ const NUMBER = integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 const SECONDS = number({ min: 0, max: 1e11 });
 
 /** Throws MeteError (INVALID_ARGUMENT), also for an unknown parameter: a filter is never ignored. */
-export function filterIn(query: string): JobFilter {
+export function filterIn(query: string, caller: string | null): JobFilter {
   const parameters = new URLSearchParams(query);
   const unknown = [...parameters.keys()].find((name) => !PARAMETERS.includes(name));
   if (unknown !== undefined) {
@@ -52,6 +55,7 @@ export function filterIn(query: string): JobFilter {
     since: Math.max(0, ...times('since')),
     until: Math.min(...times('until')),
     isActiveOnly: active !== null && active !== 'false',
+    caller,
   };
 }
 
@@ -61,10 +65,17 @@ export function allowsNumbers({ numbers }: JobFilter, first: number, last: numbe
   return numbers.length === 0 || next <= last;
 }
 
-export function matches(filter: JobFilter, { first, last, name, user, role, created, ended }: JobFacts): boolean {
-  const { names, users, roles, since, until, isActiveOnly } = filter;
+/** Root does not select the jobs of other principals, or `scancel --me` of an operator would end them all. */
+function allowsUser({ users, caller }: JobFilter, facts: JobFacts): boolean {
+  if (users.length === 0 || users.includes(submitterOf(facts))) return true;
+  return users.includes(facts.user) && (caller === null || caller === facts.principal);
+}
+
+export function matches(filter: JobFilter, facts: JobFacts): boolean {
+  const { first, last, name, role, created, ended } = facts;
+  const { names, roles, since, until, isActiveOnly } = filter;
   const allows = (values: readonly string[], value: string): boolean => values.length === 0 || values.includes(value);
   const isInTime = created < until && (ended === null || (ended >= since && !isActiveOnly));
-  const isNamed = allows(names, name) && allows(users, user) && allows(roles, role);
+  const isNamed = allows(names, name) && allowsUser(filter, facts) && allows(roles, role);
   return isInTime && isNamed && allowsNumbers(filter, first, last);
 }

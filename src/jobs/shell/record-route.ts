@@ -14,7 +14,7 @@ const keyOf = ({ first, name, created }: JobFacts): string => (first === 0 ? `${
 
 /** The registry is read first: a job that leaves it later is listed already, one that left before is archived. */
 export async function listRecords(exchange: Exchange, session: JobSession, queue: QueueView): Promise<void> {
-  const filter = filterIn(exchange.request.query);
+  const filter = filterIn(exchange.request.query, session.client.principal);
   const present: ListedJob[] = [];
   for (const found of session.list()) {
     const facts = factsOf(found);

@@ -2,11 +2,12 @@
  * The jobs as one client may see and change them (docs/operate/authorization.md). Routes get a session and never the
  * job service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
  */
-import { type Change, isSubmission, type JobCall, specsOf } from '../core/events.js';
+import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { countOf } from '../core/policies.js';
 import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../master/authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
+import type { AppliedJob } from '../../protocol/job-responses.js';
 import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
 import type { FoundJob } from './found-job.js';
@@ -25,7 +26,7 @@ export class JobSession {
   constructor(
     private readonly jobs: JobControllers,
     private readonly authorizer: Authorizer | null,
-    private readonly client: Submitter,
+    readonly client: Submitter,
   ) {
     this.policy = jobs.policy;
   }
@@ -74,8 +75,10 @@ export class JobSession {
         const refusal = this.submissionRefusal(spec);
         if (refusal !== null) return answer(403, call.type === 'APPLY_ALL' ? `job ${spec.name}: ${refusal}` : refusal);
       }
+      const taken = new Set(namesOf(call).filter((name) => this.isOfOther(name)));
+      const marked = (job: AppliedJob): AppliedJob => (taken.has(job.name) ? { ...job, takes_over: true } : job);
       // A description always runs as the client that submits it. Other calls leave the identity of the job as it is.
-      return this.jobs.call(this.client, call, answer);
+      return this.jobs.call(this.client, call, (status, message, plans) => answer(status, message, plans?.map(marked)));
     }
     const found = this.find(call.name);
     if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);
@@ -83,6 +86,11 @@ export class JobSession {
     if (refusal !== null) return answer(403, refusal);
     const principal = ownerOf(found);
     this.jobs.call(principal === this.client.principal ? this.client : { principal }, call, answer);
+  }
+
+  private isOfOther(name: string): boolean {
+    const found = this.jobs.find(name);
+    return found !== undefined && ownerOf(found) !== this.client.principal;
   }
 
   private submissionRefusal(spec: JobSpec): string | null {

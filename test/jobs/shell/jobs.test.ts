@@ -5,7 +5,8 @@ import { Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import type { Realm } from '../../../src/platform/http/access.js';
 import type { MasterOptions } from '../../../src/master/shell/start-master.js';
-import type { JobView } from '../../../src/protocol/job-responses.js';
+import type { JobRecordsJson } from '../../../src/protocol/job-records.js';
+import type { AppliedJob, JobView } from '../../../src/protocol/job-responses.js';
 import { master, TestAgent } from '../../master/shell/v1/fixtures.js';
 
 interface Answer {
@@ -89,6 +90,58 @@ test('jobs run in a framework of their principal, whose permissions apply', asyn
   assert.equal((await ask('/jobs/web/stop', {}, 'bob')).status, 403);
   assert.equal((await ask('/jobs/web', { ...SPEC, count: 9 }, 'bob')).status, 403);
   assert.equal((await ask('/jobs/web/stop', {}, 'ann')).status, 200);
+});
+
+const TWO_USERS = {
+  credentials: new Map([['ann', 'secret'], ['bob', 'secret']]),
+  realms: new Set<Realm>(['readonly', 'readwrite']),
+};
+
+test('the filter user selects the jobs of root by their principal, and root only those of the caller', async (t) => {
+  const { ask } = await serving(t, { access: TWO_USERS });
+  await ask('/jobs', { name: 'of-ann', command: 'x' }, 'ann');
+  await ask('/jobs', { name: 'of-bob', command: 'x' }, 'bob');
+  await ask('/jobs', { name: 'of-daemon', command: 'x', user: 'daemon' }, 'bob');
+  const selected = async (user: string): Promise<string[]> => {
+    const { jobs } = JSON.parse((await ask(`/history/jobs?user=${user}`, undefined, 'ann')).text) as JobRecordsJson;
+    return jobs.map(({ name }) => name);
+  };
+  assert.deepEqual(await Promise.all(['root', 'bob', 'daemon'].map(selected)), [['of-ann'], ['of-bob'], ['of-daemon']]);
+});
+
+test('a principal kills the tasks of its jobs without teardown_frameworks, and no others', async (t) => {
+  const authorizer = { approves: (_subject: unknown, action: string): boolean => action !== 'TEARDOWN_FRAMEWORK' };
+  const { port, ask } = await serving(t, { access: { ...TWO_USERS, authorizer } });
+  const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
+  await ask('/jobs', SPEC, 'ann');
+  const { frameworkInfo, task: { taskId } } = await agent.next('RUN_TASK');
+  const kill = async (principal: string): Promise<number> => {
+    const headers = { authorization: `Basic ${btoa(`${principal}:secret`)}` };
+    const body = new URLSearchParams({ frameworkId: frameworkInfo.id!, taskId });
+    const response = await fetch(`http://127.0.0.1:${port}/tasks/kill`, { method: 'POST', headers, body });
+    await response.text();
+    return response.status;
+  };
+  assert.equal(await kill('bob'), 403);
+  assert.ok((await kill('ann')) < 300);
+  assert.equal((await agent.next('KILL_TASK')).taskId, taskId);
+});
+
+test("the plan of a file says that it replaces another principal's job", async (t) => {
+  const { ask } = await serving(t, { access: TWO_USERS });
+  const file = { jobs: [{ name: 'nightly', command: 'x', schedule: '@yearly', suspend: true }] };
+  await ask('/apply', file, 'ann');
+  const replaces = async (principal: string): Promise<unknown> => {
+    const { text } = await ask('/apply', { ...file, dry_run: true }, principal);
+    return (JSON.parse(text) as { jobs: AppliedJob[] }).jobs[0]!.takes_over;
+  };
+  assert.deepEqual([await replaces('ann'), await replaces('bob')], [undefined, true]);
+});
+
+test('a job is rejected if the name of a secret leaves its directory', async (t) => {
+  const { ask } = await serving(t);
+  const { status, text } = await ask('/jobs', { ...SPEC, secrets: { DB: 'web/../ads/db' } });
+  assert.deepEqual([status, text.includes('not the name of a secret')], [400, true]);
 });
 
 test('the services that have ports are listed, also as a stream of changes', async (t) => {

@@ -57,8 +57,8 @@ function explainFailure(last: TaskStatus, { name, limitFlag, quiet }: Task, { er
 }
 
 /**
- * Returns the exit status of the command, 128 + n if it was killed by signal n, 75 if it was preempted or lost, or 1 if
- * the task has none.
+ * Returns the exit status of the command, 128 + n if it was killed by signal n, 75 if it was preempted or lost, 64 if
+ * the ACLs deny it, or 1 if the task has none.
  */
 export async function runTask(config: Task, context: CommandContext): Promise<number> {
   const masters = config.master ?? [DEFAULT_MASTER];
@@ -122,7 +122,7 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
     const code = exitCodeOf(last);
     if (code === ExitCode.OK) return isComplete ? code : ExitCode.OUTPUT_LOST;
     explainFailure(last, config, context);
-    return code;
+    return last.reason === 'REASON_TASK_UNAUTHORIZED' ? ExitCode.USAGE : code;
   } finally {
     await server?.close();
     log.close();

@@ -97,7 +97,8 @@ function planLines(plan: AppliedJob, given: JobSpec, context: CommandContext): s
   const user = given.user ?? defaultUser(context);
   const spec = { ...given, ...(count === null ? {} : { count }), ...(user === undefined ? {} : { user }) };
   const state = stopped === wasStopped ? [] : [stopped ? '  it is stopped' : '  it is resumed'];
-  const title = `${name}: ${action === 'create' ? 'new' : 'changes'}${stays}`;
+  const takeover = plan.takes_over === true ? '; it replaces the job of another principal' : '';
+  const title = `${name}: ${action === 'create' ? 'new' : 'changes'}${takeover}${stays}`;
   return [title, ...changeLines(before, spec, fields), ...state];
 }
 

@@ -200,9 +200,14 @@ async function createNamed(request: MasterClient, spec: JobSpec, given: string |
   return (await request('/jobs', spec)) as JobSummary;
 }
 
+/** The same ACLs would refuse a driver of this principal, with a less clear message. */
+function isDeniedByAcls({ code, reason }: MeteError): boolean {
+  return code === 'FORBIDDEN' && /^\S+ is not authorized to .* \(ACL \w+\)$/.test(reason);
+}
+
 /**
  * Submits a detached job for which no flag has asked the master. The field `givenName` is `--name`. Throws MeteError
- * UNAVAILABLE.
+ * UNAVAILABLE, and FORBIDDEN if the ACLs deny the job to the principal.
  */
 export async function offerJob(
   { givenName, ...fields }: Fields,
@@ -216,7 +221,7 @@ export async function offerJob(
     if (spec === null) return { refusal: 'its files exceed 256 KiB' };
     return await createNamed(request, spec, givenName as string | undefined);
   } catch (error) {
-    if (!(error instanceof MeteError) || error.code === 'UNAVAILABLE') throw error;
+    if (!(error instanceof MeteError) || error.code === 'UNAVAILABLE' || isDeniedByAcls(error)) throw error;
     return { refusal: `the master cannot take it: ${error.reason}` };
   }
 }
