@@ -20,7 +20,7 @@ import { addExecutor, executorOf, removeExecutor } from './executors.js';
 import { toAgent } from '../send.js';
 import type { Agent, Executor, Framework, MasterState } from '../state.js';
 import { refuseTask } from './master-statuses.js';
-import { addTask } from './tasks.js';
+import { addTask, resourcesOf } from './tasks.js';
 import {
   completeTask,
   completeTaskGroup,
@@ -265,19 +265,6 @@ function completed(framework: Framework, agent: Agent, given: TaskInfo): TaskInf
   const known = executor === undefined ? undefined : executorOf(agent, framework.id, executor.executorId);
   const isKnown = known !== undefined && equalMessages(known.given, executor);
   return completeTask(isKnown ? { ...given, executor: known.info } : given, framework.id);
-}
-
-/**
- * The resources of a task. If equal to those of the previous task, that object is reused with its cached message. Not
- * with volumes: equal ones may differ in their path and mode.
- */
-function resourcesOf({ latestResources: latest }: Framework, { resources: list }: TaskInfo): Resources {
-  if (latest.value !== null && list === latest.list) return latest.value;
-  const value = resourcesFromMessages(list);
-  latest.list = list;
-  const isSame = latest.value?.equals(value) === true && value.lots.every(({ descriptor }) => descriptor.disk === null);
-  if (!isSame) latest.value = value;
-  return latest.value ?? value;
 }
 
 /** The tasks could not be sent to the agent: removes them and notifies the framework. */

@@ -4,6 +4,7 @@
  */
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal, type TaskInfo, type TaskState, type TaskStatus } from '../../../protocol/messages/task.js';
+import { resourcesFromMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
 import { taskUpdated } from '../changes.js';
 import { countReason } from '../counters.js';
@@ -18,6 +19,9 @@ import { addSums } from '../resource-sums.js';
 
 /** Maximum number of statuses per task; the oldest is dropped. */
 const MAX_STATUSES = 64;
+
+/** A task that runs for this time is long: the master may delay status updates of such tasks a little. */
+const LONG_TASK_MS = 500;
 
 export { hasReleasedResources };
 
@@ -58,6 +62,20 @@ function extrasOf(source: TaskSource): TaskExtras {
 
 const NO_EXTRAS: TaskExtras = Object.freeze({});
 const NO_STATUSES: readonly RecordedStatus[] = [];
+
+/**
+ * The resources of a task. If equal to those of the previous task, that object is reused with its cached message. Not
+ * with volumes: equal ones may differ in their path and mode.
+ */
+export function resourcesOf(framework: Framework, { resources: list }: Pick<TaskInfo, 'resources'>): Resources {
+  const latest = framework.latestResources;
+  if (latest.value !== null && list === latest.list) return latest.value;
+  const value = resourcesFromMessages(list);
+  latest.list = list;
+  const isSame = latest.value?.equals(value) === true && value.lots.every(({ descriptor }) => descriptor.disk === null);
+  if (!isSame) latest.value = value;
+  return latest.value ?? value;
+}
 
 /** The record of a task, which is in no list yet. */
 export function newTask(source: TaskSource, placement: TaskPlacement, state: TaskState, startedMs: number): Task {
@@ -189,6 +207,7 @@ export function countUpdates(
   if (agent !== null) addSums(state.counters.used, task.resources, -count);
   state.releases.add(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state);
+  framework.longTasksInRow = state.nowMs - task.startedMs < LONG_TASK_MS ? 0 : framework.longTasksInRow + count;
   countTerminated(state, framework, next, count);
   // If the agent is ahead, the reason is not known yet.
   if (status.state !== next || status.reason === undefined) return;
