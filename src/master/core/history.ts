@@ -1,7 +1,9 @@
 /** A bounded list that evicts its oldest items. */
-export class History<T> {
-  private readonly items: (T | undefined)[] = [];
+export class History<T extends { readonly id: string }> {
+  private readonly items: T[] = [];
   private next = 0;
+  /** The ids of all items, and of some evicted ones. Only kept for a while after `remove`, which comes in bursts. */
+  private ids: Set<string> | null = null;
 
   constructor(readonly capacity: number) {}
 
@@ -9,6 +11,7 @@ export class History<T> {
     if (this.capacity === 0) return;
     this.items[this.next] = item;
     this.next = this.next + 1 === this.capacity ? 0 : this.next + 1;
+    if (this.ids !== null && this.ids.add(item.id).size > 2 * this.capacity) this.ids = null;
   }
 
   get size(): number {
@@ -18,18 +21,13 @@ export class History<T> {
   /** Oldest first. */
   toArray(): T[] {
     const { items, next } = this;
-    const out: T[] = [];
-    for (let i = 0; i < items.length; i++) {
-      const item = items[(next + i) % items.length];
-      if (item !== undefined) out.push(item);
-    }
-    return out;
+    return items.slice(next).concat(items.slice(0, next));
   }
 
-  /** Removes the items that match. */
-  remove(predicate: (item: T) => boolean): void {
-    if (!this.items.some((item) => item !== undefined && predicate(item))) return;
-    this.replace(this.toArray().filter((item) => !predicate(item)));
+  /** Removes the items with this id. */
+  remove(id: string): void {
+    this.ids ??= new Set(this.items.map((item) => item.id));
+    if (this.ids.delete(id)) this.replace(this.toArray().filter((item) => item.id !== id));
   }
 
   /** Replaces all items; the oldest comes first. */

@@ -17,7 +17,8 @@ import type { Agent, Executor, Framework, MasterState, Task } from '../state.js'
 import { awaitAcknowledgement } from '../tasks/status-updates.js';
 import { masterStatus, forwardedState } from '../tasks/master-statuses.js';
 import {
-  addTask, hasReleasedResources, recordedStatus, removeTask, restoreTask, takeUnreachableTasks, type TaskPlacement,
+  addTask, hasReleasedResources, recordedStatus, removeTask, resourcesOf, restoreTask, takeUnreachableTasks,
+  type TaskPlacement,
 } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';
 
@@ -63,7 +64,7 @@ export function addReportedTask(
     return null;
   }
   framework.unreachableTasks.delete(taskId);
-  framework.completedTasks.remove((task) => task.id === taskId);
+  framework.completedTasks.remove(taskId);
   const task = addTask(state, reported, placementOf(reported, framework, agent), reported.state);
   const { statusUpdateState, statusUpdateUuid } = reported;
   if (statusUpdateState !== undefined && statusUpdateUuid?.length === UUID_BYTES) {
@@ -77,7 +78,7 @@ export function addReportedTask(
 export function placementOf(reported: TaskMessage, framework: Framework, agent: Agent): TaskPlacement {
   const { executorId = null, resources, user } = reported;
   const role = resources?.[0]?.allocationInfo?.role ?? firstRole(framework);
-  return { framework, agent, executorId, role, resources: resourcesFromMessages(resources), user };
+  return { framework, agent, executorId, role, resources: resourcesOf(framework, reported), user };
 }
 
 /** Takes the statuses and times of a task from the report. Older agents report only the timestamps of statuses. */
