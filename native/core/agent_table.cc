@@ -7,10 +7,27 @@
 
 namespace mete {
 
+namespace {
+
+/** Rows are initialized in steps of this number. */
+constexpr int ROW_STEP = 64;
+
+/** A table with fewer rows than this allocates room for 16 times as many, a larger one for twice as many. */
+constexpr int SMALL_TABLE = 32768;
+
+}  // namespace
+
+/** Page faults cost more than adding agents. So the table is seldom moved, and its spare memory is not touched. */
 void AgentTable::reserve(int agent) {
-  const int old = capacity();
-  if (agent < old) return;
-  const int size = std::max({64, old * 2, agent + 1});
+  if (agent >= capacity_) capacity_ = std::max({64, capacity_ * 2, agent + 1});
+  if (agent < rows()) return;
+  const int size = (agent / ROW_STEP + 1) * ROW_STEP;
+  if (static_cast<size_t>(size) > agents.capacity()) {
+    const int room = std::max(size, rows() * (rows() < SMALL_TABLE ? 16 : 2));
+    plain_.reserve(index(room));
+    for (std::vector<double>& column : free_) column.reserve(room);
+    agents.reserve(room);
+  }
   plain_.resize(index(size), 0.0);
   for (std::vector<double>& column : free_) column.resize(size, 0.0);
   agents.resize(size);
@@ -120,7 +137,7 @@ void AgentTable::sumLots(int agent, double sign, std::vector<double>& all, std::
 }
 
 void AgentTable::openAll() {
-  for (int agent = 0; agent < capacity(); agent++) {
+  for (int agent = 0; agent < rows(); agent++) {
     if (agents[agent].known && !agents[agent].open && hasAnything(agent)) openAgent(agent);
   }
 }

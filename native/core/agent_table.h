@@ -83,10 +83,13 @@ class AgentTable {
   std::vector<int32_t> open;
   std::vector<int32_t> named;
 
-  /** Capacity of the table; ids are below it. */
-  int capacity() const { return static_cast<int>(agents.size()); }
+  /** The capacity of the twin, which limits new ids. */
+  int capacity() const { return capacity_; }
 
-  bool exists(int agent) const { return agent >= 0 && agent < capacity() && agents[agent].known; }
+  /** Number of initialized rows; ids are below it. */
+  int rows() const { return static_cast<int>(agents.size()); }
+
+  bool exists(int agent) const { return agent >= 0 && agent < rows() && agents[agent].known; }
 
   /** The agent's `kinds` plain amounts. */
   double* plain(int agent) { return plain_.data() + index(agent); }
@@ -195,6 +198,7 @@ class AgentTable {
   size_t findWith(const std::vector<double>& least);
 
   const Lots noLots_;
+  int capacity_ = 0;
   AlignedVector<double> plain_;
   /** For each kind the amounts of all agents: one column is read fast. */
   std::vector<std::vector<double>> free_;

@@ -143,7 +143,7 @@ void prefetchRecovered(const Operands& p) {
   constexpr size_t NUMBERS = 4;
   constexpr size_t LATER = 12 * NUMBERS;
   const int agent = p.idAhead(LATER + 1);
-  if (agent < 0 || agent >= p.tables.agents.capacity()) return;
+  if (agent < 0 || agent >= p.tables.agents.rows()) return;
   p.tables.agents.prefetchAgent(agent);
   const int client = p.idAhead(LATER);
   if (p.tables.roles.clientExists(client)) p.tables.forest.prefetchNode(p.tables.roles.clients[client].node);

@@ -112,6 +112,7 @@ int Cycle::countWanting() {
 METE_FLATTEN void Cycle::gather(const std::vector<int32_t>& list) {
   AgentTable& agents = tables_.agents;
   candidates_.clear();
+  candidates_.reserve(list.size());
   for (size_t i = 0; i < list.size(); i++) {
     if (i + FAR < list.size()) agents.prefetchAgent(list[i + FAR]);
     const int32_t agent = list[i];

@@ -29,6 +29,7 @@ METE_FLATTEN void VisitOrder::start(const std::vector<int32_t>& candidates, cons
   last_.clear();
   at_ = 0;
   const size_t count = candidates.size() + others.size();
+  rest_.reserve(count);
   const double limit = count <= FEW_AGENTS ? KEYS : FEW_AGENTS / 2 * KEYS / static_cast<double>(count);
   for (const std::vector<int32_t>* list : {&candidates, &others}) {
     for (const int32_t agent : *list) {
