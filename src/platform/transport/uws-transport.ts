@@ -29,8 +29,9 @@ type NativeSocket = WebSocket<LinkData>;
 type ListenSocket = Parameters<Uws['us_socket_local_port']>[0];
 
 interface LinkData {
-  /** null after the socket is closed; it must not be used then. */
+  /** null while the socket is not open. */
   link: LinkEnd | null;
+  wire: UwsWire | null;
   readonly protocolVersion: number;
 }
 
@@ -166,11 +167,12 @@ function serveLinks(
       const protocolVersion = announcedVersion(request.getHeader(VERSION_HEADER));
       onUpgraded();
       response.writeStatus('101 Switching Protocols').writeHeader(VERSION_HEADER, String(PROTOCOL_VERSION));
-      response.upgrade<LinkData>({ link: null, protocolVersion }, key, '', '', context);
+      response.upgrade<LinkData>({ link: null, wire: null, protocolVersion }, key, '', '', context);
     },
     open(ws) {
       const data = ws.getUserData();
-      const link = new LinkEnd({ wire: uwsWire(ws, data), limits, onFault, onEnd: (end) => watch.delete(end) });
+      const wire = (data.wire = new UwsWire(ws, data.protocolVersion));
+      const link = new LinkEnd({ wire, limits, onFault, onEnd: (end) => watch.delete(end) });
       data.link = link;
       watch.add(link);
       link.accept(onLink);
@@ -189,8 +191,9 @@ function serveLinks(
     pong: receivedPing,
     close(ws, code, reason) {
       const data = ws.getUserData();
-      const { link } = data;
+      const { link, wire } = data;
       data.link = null;
+      if (wire !== null) wire.isOpen = false;
       link?.lost(code, closeText(code, Buffer.from(reason).toString(), limits));
     },
   });
@@ -208,35 +211,45 @@ function refuse(response: HttpResponse, status: string, text: string): void {
   response.cork(() => response.writeStatus(status).writeHeader('Content-Type', 'text/plain').end(text, true));
 }
 
-function uwsWire(ws: NativeSocket, data: LinkData): Wire {
+/** A class: with closures, a write to one of thousands of connections would miss the cache several times more. */
+class UwsWire implements Wire {
+  readonly remote: string;
+  /** False after the socket is closed; it must not be used then. */
+  isOpen = true;
   /** False if frames were dropped: pongs for a peer that pings without reading can fill the buffer. */
-  let areTaken = true;
+  private areTaken = true;
   /** The buffer is known to be empty, so the library is not queried. */
-  let isClear = true;
-  const writeOne = (frame: Uint8Array): void => {
-    const result = ws.send(frame, true);
-    areTaken &&= result !== DROPPED;
-    isClear = result === GONE;
-  };
-  const writeCorked = (frames: readonly Uint8Array[]): void => {
-    ws.cork(() => frames.forEach(writeOne));
-    isClear = false; // corked data is written now, and may be buffered
-  };
-  return {
-    remote: addressText(ws.getRemoteAddress()),
-    protocolVersion: data.protocolVersion,
-    bufferedBytes: () => (data.link === null || isClear ? 0 : ws.getBufferedAmount()),
-    write(frames) {
-      if (data.link === null) return true;
-      if (frames.length === 1) writeOne(frames[0]!);
-      else writeCorked(frames);
-      return areTaken;
-    },
-    ping() {
-      if (data.link !== null) ws.ping();
-    },
-    close(code, reason) {
-      if (data.link !== null) ws.end(code, reason);
-    },
-  };
+  private isClear = true;
+
+  constructor(private readonly ws: NativeSocket, readonly protocolVersion: number) {
+    this.remote = addressText(ws.getRemoteAddress());
+  }
+
+  bufferedBytes(): number {
+    return !this.isOpen || this.isClear ? 0 : this.ws.getBufferedAmount();
+  }
+
+  write(frames: readonly Uint8Array[]): boolean {
+    if (!this.isOpen) return true;
+    if (frames.length === 1) this.writeOne(frames[0]!);
+    else {
+      this.ws.cork(() => frames.forEach((frame) => this.writeOne(frame)));
+      this.isClear = false; // corked data is written now, and may be buffered
+    }
+    return this.areTaken;
+  }
+
+  ping(): void {
+    if (this.isOpen) this.ws.ping();
+  }
+
+  close(code: number, reason: string): void {
+    if (this.isOpen) this.ws.end(code, reason);
+  }
+
+  private writeOne(frame: Uint8Array): void {
+    const result = this.ws.send(frame, true);
+    this.areTaken &&= result !== DROPPED;
+    this.isClear = result === GONE;
+  }
 }

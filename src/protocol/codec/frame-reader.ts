@@ -268,7 +268,8 @@ export class FrameReader {
     this.at = end;
     const text = length > SLOT_BYTES ? this.longText(start, end)
       : isCached ? this.shortText(start, end) : this.newText(start, end);
-    if (text.length > most) throw NOT_CANONICAL;
+    // A text has no more characters than bytes, and reading a cached one would miss the processor's cache.
+    if (length > most && text.length > most) throw NOT_CANONICAL;
     return text;
   }
 
