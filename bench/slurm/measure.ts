@@ -1,6 +1,8 @@
 /** A program that measures Slurm or mete on equal nodes. It runs in namespaces of its own, which end its daemons. */
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageFolder } from '../../src/base/package-folder.js';
+import { shellQuote } from '../../src/base/shell-quote.js';
 import { startServiceOf, untilConnected } from '../agent-restart/processes.js';
 import { outputOf } from '../command-tasks/peers/programs.js';
 import { startSlurm } from './real-slurm.js';
@@ -24,10 +26,16 @@ async function startMete(directory: string): Promise<NodeJS.ProcessEnv> {
   return { ...process.env, METE_MASTER: address, PATH: `${bin}:${process.env['PATH']}` };
 }
 
-function start(name: string, installed: string, directory: string): Promise<NodeJS.ProcessEnv> {
-  if (name === 'mete') return startMete(directory);
+async function startRealSlurm(installed: string, directory: string): Promise<NodeJS.ProcessEnv> {
   const nodes = Object.fromEntries(NODES.map((node) => [node, `CPUs=${CPUS} RealMemory=${MEMORY_MB}`]));
-  return startSlurm(installed, directory, { nodes, accounting: true, settings: { MaxArraySize: '10000' } });
+  const env = await startSlurm(installed, directory, { nodes, accounting: true, settings: { MaxArraySize: '10000' } });
+  // Snakemake removes SLURM_CONF from the environment of its jobs, and their srun needs it.
+  const bin = join(directory, 'bin');
+  const srun = outputOf('sh', ['-c', 'command -v srun'], { env }).trim();
+  const script = `#!/bin/sh\nSLURM_CONF=${shellQuote(env['SLURM_CONF'] ?? '')} exec ${shellQuote(srun)} "$@"\n`;
+  mkdirSync(bin);
+  writeFileSync(join(bin, 'srun'), script, { mode: 0o755 });
+  return { ...env, PATH: `${bin}:${env['PATH']}` };
 }
 
 const [name = '', installed = '', directory = ''] = process.argv.slice(2);
@@ -36,6 +44,6 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 delete process.env.XDG_CACHE_HOME;
 process.env.HOME = directory;
 process.env.TMPDIR = directory;
-const started = start(name, installed, directory);
+const started = name === 'mete' ? startMete(directory) : startRealSlurm(installed, directory);
 const answer = await started.then((env) => measureAll(installed, directory, env)).catch(String);
 process.send!(answer, () => process.exit(0));

@@ -33,7 +33,7 @@ rule all:
 
 rule job:
     output: "done/{n}"
-    resources: runtime=10, mem_mb=500, slurm_account="lab"
+    resources: runtime=10, mem_mb=500, slurm_account="root"
     shell: "touch {output}"
 `;
 
