@@ -24,7 +24,7 @@ const CHECKS: readonly Check[] = [
   (spec) => {
     const length = utf8Length(JSON.stringify(spec));
     const hint = spec.script === undefined ? 'compress large files, or give their `url`' : 'shorten script or `env`';
-    return length <= MAX_BYTES ? null : fault('size of the job', length, `it has more than ${MAX_BYTES} bytes`, hint);
+    return length <= MAX_BYTES ? null : fault('job', length, `its size is more than ${MAX_BYTES} bytes`, hint);
   },
   ({ name }) =>
     NAME.test(name)
