@@ -81,10 +81,20 @@ function namesIn(environment: Environment, variable: string): string[] | undefin
   return end < 0 ? names : names?.slice(0, end);
 }
 
-/** An agent that is itself told its devices, as in a job of Slurm, offers only these. */
-function isNamedIn(environment: Environment, { variable = '', index, uuid }: Device): boolean {
-  const names = namesIn(environment, variable);
-  return names?.some((name) => (/^\d/.test(name) ? Number(name) === index : uuid?.startsWith(name))) ?? true;
+function positionIn(names: readonly string[], { index, uuid }: Pick<Device, 'index' | 'uuid'>): number {
+  return names.findIndex((name) => (/^\d/.test(name) ? Number(name) === index : uuid?.startsWith(name)));
+}
+
+/**
+ * An agent that is itself told its devices, as in a job of Slurm, offers only these. As in ROCm, the numbers in a
+ * second variable are positions in the list of the vendor's variable, unless it only repeats that list.
+ */
+function isNamedIn(environment: Environment, device: Device, secondVariable = ''): boolean {
+  const first = namesIn(environment, device.variable ?? '');
+  const second = namesIn(environment, secondVariable);
+  const index = first === undefined ? device.index : positionIn(first, device);
+  if (index === -1) return false;
+  return second === undefined || second.join() === first?.join() || positionIn(second, { ...device, index }) >= 0;
 }
 
 /** The devices of the machine. Rejects with MeteError INVALID_ARGUMENT for an invalid file of the operator. */
@@ -103,14 +113,12 @@ export async function findDevices(
     : await findOnMachine(machine, settings, described, warn);
   const ofGpus = isStated ? await described(gpuKind) : [];
   return found.map((one) => {
-    const device = { ...withCdiName(one, ofGpus), isWithheld: !isNamedIn(machine.environment, one) };
-    if (device.resource !== 'gpus') return device;
+    const isGpu = one.resource === 'gpus';
+    const isWithheld = !isNamedIn(machine.environment, one, isGpu ? gpuVariable : undefined);
+    const device = { ...withCdiName(one, ofGpus), isWithheld };
+    if (!isGpu) return device;
     const index = gpuUuids && device.uuid !== undefined ? undefined : device.index;
-    const variable = gpuVariable ?? device.variable;
-    // Beside the vendor's variable, the numbers in another one would be positions in its list.
-    const hasVendorList = namesIn(machine.environment, one.variable ?? '') !== undefined;
-    const isWithheld = hasVendorList ? device.isWithheld : !isNamedIn(machine.environment, { ...one, variable });
-    return { ...device, index, variable, isWithheld };
+    return { ...device, index, variable: gpuVariable ?? device.variable };
   });
 }
 

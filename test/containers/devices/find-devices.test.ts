@@ -165,8 +165,17 @@ test('[C19] an agent offers the GPUs that it finds, as far as its resources and 
   assert.equal(offered(ended, 'cpus:1'), '1 GPU-03');
   const renamed = madeUpMachine(t, files, { HIP_VISIBLE_DEVICES: '1' });
   assert.equal(offered(await find(renamed, { gpuVariable: 'HIP_VISIBLE_DEVICES' }), 'cpus:1'), '1 GPU-02');
-  const both = madeUpMachine(t, files, { CUDA_VISIBLE_DEVICES: '2', HIP_VISIBLE_DEVICES: '0' });
-  assert.equal(offered(await find(both, { gpuVariable: 'HIP_VISIBLE_DEVICES' }), 'cpus:1'), '1 GPU-03');
+  for (const [first, second, expected] of [
+    ['2', '0', '1 GPU-03'],
+    ['1,2', '1', '1 GPU-03'],
+    ['2,0', '1', '1 GPU-01'],
+    ['1,2', 'GPU-01,GPU-02', '1 GPU-02'],
+    ['1,2', '1,2', '2 GPU-02,GPU-03'],
+    ['1,2', '', '0 '],
+  ] as const) {
+    const both = madeUpMachine(t, files, { CUDA_VISIBLE_DEVICES: first, HIP_VISIBLE_DEVICES: second });
+    assert.equal(offered(await find(both, { gpuVariable: 'HIP_VISIBLE_DEVICES' }), 'cpus:1'), expected, second);
+  }
   const assumed = (list: string): string => offered([], 'gpus:2', 2, { CUDA_VISIBLE_DEVICES: list });
   assert.deepEqual(['4,5,6', 'GPU-a', '1,1', ''].map(assumed), ['2 gpus-4,gpus-5', '1 GPU-a', '1 gpus-1', '0 ']);
 });
