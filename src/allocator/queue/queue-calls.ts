@@ -82,10 +82,15 @@ export class QueueCalls {
     return record === undefined ? null : explainQueued(this.state, record);
   }
 
-  /** Null if the empty cluster could run a task of the request in this role. Throws MeteError if it is invalid. */
-  compare(role: string, request: DemandRequest, maxPerAgent?: number): UnmetRequest | null {
-    const compile = constraintCompiler(this.state.settings.offerConstraintLimits);
-    return compareRequest(this.state, role, checkRequest('request', request, compile), maxPerAgent);
+  /**
+   * Null if the empty cluster, or its agents `among`, could run a task of the request in this role. Throws MeteError if
+   * the request is invalid.
+   */
+  compare(role: string, request: DemandRequest, maxPerAgent?: number, among?: Set<string>): UnmetRequest | null {
+    const record = checkRequest('request', request, constraintCompiler(this.state.settings.offerConstraintLimits));
+    const excludes: typeof record.excludes = (agent) =>
+      among?.has(agent.id) === false || record.excludes?.(agent) === true;
+    return compareRequest(this.state, role, { ...record, excludes }, maxPerAgent);
   }
 
   /** Throws MeteError (INTERNAL) if the records of plan and queues contradict each other. For tests and simulations. */

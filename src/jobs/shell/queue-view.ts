@@ -9,7 +9,6 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import type { Resources } from '../../resources/resources.js';
 import { topLevelRole } from '../../resources/role-name.js';
 import { requestOf } from '../core/needs.js';
-import { maxPerAgentOf } from '../core/policies.js';
 import { isOver, roleOf } from '../core/state.js';
 import { awaitsAgent } from '../core/update.js';
 import type { FoundJob } from './found-job.js';
@@ -44,15 +43,18 @@ export class QueueView {
     if (unmet !== null) return `${unmet.room > 0 ? '' : 'no agent can run it: '}it ${unmetText(unmet, agents.size)}`;
     const ports = Object.values(spec.hostPorts ?? {});
     if (ports.length > 0) {
-      const { length } = [...agents.values()].filter(({ total }) => ports.every((port) => hasPort(total, port)));
+      const ids = [...agents].filter(([, { total }]) => ports.every((port) => hasPort(total, port))).map(([id]) => id);
+      const { length } = ids;
       const named = `port ${ports.join(' and ')}`;
       if (length === 0) return `no agent can run it: no agent has ${named} in its resource ports`;
       if (length < count) return `it needs ${count} agents with ${named}; the cluster has ${length}`;
+      const room = allocator.queue.compare(role, request, 1, new Set(ids))?.room;
+      if (room === 0) return `no agent can run it: no agent that suits it has ${named} in its resource ports`;
+      if (room !== undefined) return `it needs ${count} tasks at the same time; its fixed port allows ${room}`;
     }
-    const maxPerAgent = maxPerAgentOf(spec) ?? count;
+    const { maxPerAgent = count } = spec;
     const capped = maxPerAgent < count ? allocator.queue.compare(role, request, maxPerAgent) : null;
-    const limiter = ports.length > 0 ? 'its fixed port' : 'maxPerAgent';
-    if (capped !== null) return `it needs ${count} tasks at the same time; ${limiter} allows ${capped.room}`;
+    if (capped !== null) return `it needs ${count} tasks at the same time; maxPerAgent allows ${capped.room}`;
     const top = topLevelRole(role);
     for (const [name, limit] of quotas.has(top) ? allocator.preemption.quota(top).limits : []) {
       const needed = count * (request.resources.get(name) ?? 0);

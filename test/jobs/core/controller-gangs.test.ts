@@ -81,6 +81,13 @@ test('a gang is warned if too few agents have its fixed port', () => {
   on.advance(3000);
   assert.equal(warning(), null);
   assert.equal(warning({ near: 'rack' }), 'it needs 2 tasks at the same time; its fixed port allows 1');
+  on.cluster.addAgent('beside', 'cpus:8;mem:4096;ports:[32000-32009]', 'rack:y');
+  on.advance(3000);
+  assert.equal(warning({ constraints: { rack: 'y' } }), 'it needs 2 tasks at the same time; its fixed port allows 1');
+  assert.equal(
+    warning({ gang: false, constraints: { hostname: 'beside' } }),
+    'no agent can run it: no agent that suits it has port 31005 in its resource ports',
+  );
 });
 
 test('a gang is requeued only as a whole', () => {
