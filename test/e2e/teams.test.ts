@@ -90,11 +90,13 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.match((await mete('alice', 'delete', '--volumes', 'db')).stdout, /deleted job db/);
   });
 
-  test('a chain is deleted from its end, so that no follower starts', async () => {
+  test('a chain is stopped and deleted from its end, so that no follower starts', async () => {
     const links = { first: {}, second: { first: 'ended' }, third: { second: 'ended' } };
     for (const [name, followed] of Object.entries(links)) {
       assert.equal(await post('alice', '/jobs', { name, role: 'ads', command: 'sleep 600', after: followed }), 'ok');
     }
+    const stopped = await mete('alice', 'stop', 'first', 'third', 'second');
+    assert.deepEqual(stopped.stdout.match(/^\w+/gm), ['third', 'second', 'first']);
     const { stdout } = await mete('alice', 'delete', 'second', 'first', 'third');
     assert.equal(stdout, 'deleted job third\ndeleted job second\ndeleted job first\n');
   });

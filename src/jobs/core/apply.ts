@@ -7,7 +7,7 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { inputOf, isRecurring, predecessorsOf } from './after.js';
 import { changedFields } from './changed-fields.js';
 import {
-  conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission, UNNAMED,
+  badRequest, conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission, UNNAMED,
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
@@ -68,14 +68,14 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
 function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] | Refusal {
   const given = new Map<string, JobSpec>();
   for (const spec of specs) {
-    if (given.has(spec.name)) return { status: 400, message: `two jobs are called ${spec.name}; rename one of them` };
+    if (given.has(spec.name)) return badRequest(`two jobs are called ${spec.name}; rename one of them`);
     given.set(spec.name, spec);
   }
   for (const spec of specs) {
     const known = state.jobs.get(spec.name)?.stored.inputs;
     const exists = (name: string): boolean =>
       given.has(name) || state.jobs.has(name) || inputOf(known, name) !== undefined;
-    const missing = predecessorsOf(spec).find((name) => name === spec.name || !exists(name));
+    const missing = predecessorsOf(spec).find((name) => !exists(name));
     if (missing === undefined) continue;
     return conflict(`job ${spec.name}: after: there is no other job ${missing} of this principal; submit it first`);
   }
@@ -96,7 +96,8 @@ function inOrder(state: ControllerState, specs: readonly JobSpec[]): JobSpec[] |
     open.add(spec);
     const others = predecessorsOf(spec).flatMap((name) => specOf(name) ?? []);
     const loop = others.find((other) => open.has(other));
-    if (loop !== undefined) return conflict(`after: jobs ${spec.name} and ${loop.name} wait for each other`);
+    if (loop === spec) return badRequest(`job ${spec.name}: after: a job cannot wait for itself`);
+    if (loop !== undefined) return badRequest(`after: jobs ${spec.name} and ${loop.name} wait for each other`);
     for (const other of others) path.push(other);
   }
   return [...sorted].filter((spec) => given.get(spec.name) === spec);
@@ -106,7 +107,7 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
   const { name, timezone = 'UTC' } = given;
   if (state.timeZones(timezone) === null) {
     const reason = 'unknown time zone; use an IANA name, such as Europe/Berlin';
-    return { status: 400, message: `job ${name}: timezone ${JSON.stringify(timezone)}: ${reason}` };
+    return badRequest(`job ${name}: timezone ${JSON.stringify(timezone)}: ${reason}`);
   }
   const job = state.jobs.get(name);
   const version = job?.stored.version ?? 0;
@@ -118,7 +119,7 @@ function planFor(state: ControllerState, call: Submission, { suspend, ...given }
   if (job === undefined) return created;
   const before = latestSpecOf(job);
   if (job.stored.volumes !== undefined && (before.volume?.size !== given.volume?.size || before.role !== given.role)) {
-    return conflict(`job ${name} has volumes, so its role and volume.size are fixed; delete it to change them`);
+    return badRequest(`job ${name} has volumes, so its role and volume.size are fixed; delete it to change them`);
   }
   if (call.type === 'CREATE') {
     if (isOver(job)) return created;

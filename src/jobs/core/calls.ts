@@ -3,7 +3,8 @@ import { unmetCondition } from './after.js';
 import { adjust, redescribe, submit } from './apply.js';
 import { countFault } from './check-job.js';
 import {
-  type Change, conflict, type ControllerEffects, isDryRun, isSubmission, type JobCalled, namesOf, type Refusal,
+  badRequest, type Change, conflict, type ControllerEffects, isDryRun, isSubmission, type JobCalled, namesOf,
+  type Refusal,
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
 import { recreateJob, removeJob, stopJob } from './lifecycle.js';
@@ -66,10 +67,12 @@ function change(state: ControllerState, call: Change, effects: ControllerEffects
 
 function scale(state: ControllerState, job: Job, count: number, effects: ControllerEffects): Refusal | null {
   const spec = { ...latestSpecOf(job), count };
-  if (spec.everyAgent === true) return conflict(`job ${spec.name} runs on every agent; change its constraints instead`);
-  if (spec.indices !== undefined) return conflict(`job ${spec.name} has a set of indices; change that instead`);
+  if (spec.everyAgent === true) {
+    return badRequest(`job ${spec.name} runs on every agent; change its constraints instead`);
+  }
+  if (spec.indices !== undefined) return badRequest(`job ${spec.name} has a set of indices; change that instead`);
   const fault = countFault(spec);
-  if (fault !== null) return { status: 400, message: `count ${count}: ${fault.reason}; ${fault.hint}` };
+  if (fault !== null) return badRequest(`count ${count}: ${fault.reason}; ${fault.hint}`);
   adjust(state, job, spec, effects);
   amend(state, job, { scaled: true });
   return null;
@@ -77,7 +80,9 @@ function scale(state: ControllerState, job: Job, count: number, effects: Control
 
 function setHold(state: ControllerState, job: Job, isOn: boolean, effects: ControllerEffects): Refusal | null {
   const { hold = false, ...spec } = job.stored.spec;
-  if (isService(spec)) return conflict(`job ${spec.name} is a service; mete stop and mete restart pause and resume it`);
+  if (isService(spec)) {
+    return badRequest(`job ${spec.name} is a service; mete stop and mete restart pause and resume it`);
+  }
   if (isOver(job)) return conflict(`job ${spec.name} has ended`);
   if (hold !== isOn) adjust(state, job, isOn ? { ...spec, hold: true } : spec, effects);
   return null;
@@ -103,14 +108,14 @@ function revert(state: ControllerState, job: Job, to: number | undefined, effect
   const target = to === undefined ? previousOf(job) : job.versions.find(({ revision }) => revision === to);
   if (target === undefined) {
     const hint = job.versions.length === 0 ? '' : `; mete job ${name} lists the revisions for --to`;
-    if (to !== undefined) return { status: 400, message: `job ${name} has no former revision ${to}${hint}` };
+    if (to !== undefined) return badRequest(`job ${name} has no former revision ${to}${hint}`);
     const which = isService(spec) ? 'that was healthy' : 'of its kind';
-    return conflict(`job ${name} has no previous version ${which}${hint}`);
+    return badRequest(`job ${name} has no previous version ${which}${hint}`);
   }
-  if (!isCompatible(spec, target.spec)) return conflict(`revision ${to} is another kind of job; apply its file`);
+  if (!isCompatible(spec, target.spec)) return badRequest(`revision ${to} is another kind of job; apply its file`);
   if (isService(spec)) rollBack(state, job, target, null, effects);
   else if (spec.schedule !== undefined) redescribe(state, job, restoredSpec(job, target), effects);
-  else return conflict(`job ${name} is neither a service nor has a schedule; apply the former file`);
+  else return badRequest(`job ${name} is neither a service nor has a schedule; apply the former file`);
   return null;
 }
 

@@ -86,8 +86,14 @@ export interface Refusal {
   readonly message: string;
 }
 
+/** The call may succeed later, when the job or another one has changed. */
 export function conflict(message: string): Refusal {
   return { status: 409, message };
+}
+
+/** The call is wrong for this job, so clients must not repeat it. */
+export function badRequest(message: string): Refusal {
+  return { status: 400, message };
 }
 
 /** `failed`: a later attempt may succeed; `rejected`: it will not. */

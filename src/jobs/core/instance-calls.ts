@@ -3,7 +3,7 @@ import { call } from '../../framework/driver/core/calls.js';
 import { signalText, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
 import { signalForHolder } from './batch-template.js';
-import { conflict, type ControllerEffects, type Refusal } from './events.js';
+import { badRequest, conflict, type ControllerEffects, type Refusal } from './events.js';
 import { stopTask } from './health.js';
 import { stopJob } from './lifecycle.js';
 import { countOf, hasIndex, isBatch, isService } from './policies.js';
@@ -23,7 +23,8 @@ function indexRefusal({ stored: { spec } }: Job, indices: Indices | undefined): 
   if (indices === undefined || spec.everyAgent === true) return null;
   const isOwn = (index: number): boolean => hasIndex(spec, index);
   if (spec.indices === undefined ? indices.every(isOwn) : indices.some(isOwn)) return null;
-  return { status: 400, message: `job ${spec.name} has only the indices ${spec.indices ?? `below ${countOf(spec)}`}` };
+  if (countOf(spec) === 0) return badRequest(`job ${spec.name} has no instances`);
+  return badRequest(`job ${spec.name} has only the indices ${spec.indices ?? `below ${countOf(spec)}`}`);
 }
 
 /** Without indices: all. */
@@ -40,7 +41,7 @@ export function cancel(state: ControllerState, job: Job, indices: Indices): Refu
   const { spec } = job.stored;
   const { name } = spec;
   if (isService(spec)) {
-    return conflict(`job ${name} is a service; mete kill ${name}.${indices[0]} replaces an instance`);
+    return badRequest(`job ${name} is a service; mete kill ${name}.${indices[0]} replaces an instance`);
   }
   const refusal = indexRefusal(job, indices);
   if (refusal !== null) return refusal;
@@ -77,10 +78,10 @@ export function startAfresh(state: ControllerState, job: Job, instances: readonl
 export function requeue(state: ControllerState, job: Job, indices: Indices | undefined): Refusal | null {
   const { spec } = job.stored;
   const { name } = spec;
-  if (!isBatch(spec)) return conflict(`job ${name} is a service or has a schedule; use mete restart ${name}`);
+  if (!isBatch(spec)) return badRequest(`job ${name} is a service or has a schedule; use mete restart ${name}`);
   if (job.isHeld) return conflict(`job ${name} has not started`);
   if (spec.gang === true && indices !== undefined) {
-    return { status: 400, message: `job ${name} is a gang; requeue all of it, without indices` };
+    return badRequest(`job ${name} is a gang; requeue all of it, without indices`);
   }
   const refusal = indexRefusal(job, indices);
   if (refusal !== null) return refusal;

@@ -25,7 +25,9 @@ export function notify(state: ControllerState, job: Job, event: JobNotification[
   if (webhook === undefined || (webhook.on === 'failure' && (event === 'succeeded' || event === 'stopped'))) return;
   state.lastNumber = Math.max(state.lastNumber + 1, Math.floor(state.nowMs));
   const id = `${name}.${state.lastNumber.toString(36)}`;
-  const { succeeded, failed } = job.counts;
+  // The instances are those of the run before.
+  const isOmitted = event === 'missed' || event === 'skipped';
+  const { succeeded, failed } = isOmitted ? { succeeded: 0, failed: 0 } : job.counts;
   const short = message.slice(0, MAX_MESSAGE);
   const body: JobNotification = {
     id,

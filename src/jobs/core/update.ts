@@ -101,6 +101,7 @@ export function startUpdate(state: ControllerState, job: Job, effects: Controlle
     state.changedInstances.add(instance);
   }
   job.progressMs = state.nowMs;
+  job.unplacedMs = null; // the time that the former version has waited does not count
   job.surge = Math.min(job.surge, maxSurgeOf(job.stored.spec));
   matchCount(state, job);
   state.updating.add(job);
@@ -194,10 +195,10 @@ export function placeText(instance: Instance): string {
   const { maxPerAgent, hostPorts = {}, volume } = instance.job.stored.spec;
   const home = homeOf(instance);
   const ports = Object.values(hostPorts);
-  const withPorts = ports.length === 0 ? '' : ` with port ${ports.join(' and ')} free in the resource ports`;
-  if (home !== null) return ` on agent ${home}${volume === undefined ? '' : ', which has its volume'}${withPorts}`;
-  if (maxPerAgent !== undefined) return ` on an agent that maxPerAgent (${maxPerAgent}) allows${withPorts}`;
-  return withPorts === '' ? '' : ` on an agent${withPorts}`;
+  const needs = ports.length === 0 ? '' : ` (port ${ports.join(' and ')} must be free in the agent's resource ports)`;
+  if (home !== null) return ` on agent ${home}${volume === undefined ? '' : ', which has its volume'}${needs}`;
+  if (maxPerAgent !== undefined) return ` on an agent that maxPerAgent (${maxPerAgent}) allows${needs}`;
+  return needs;
 }
 
 /** Why the instances of a service are late: none has become healthy for `progressDeadline`. Null if they are not. */

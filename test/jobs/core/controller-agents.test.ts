@@ -40,6 +40,38 @@ test('an index keeps its volume through an update, a stop, scaling and a failove
   assert.match(on.call({ type: 'REMOVE', name: 'web' }).message, /mete delete --volumes/);
 });
 
+test('the time that a version has waited for resources does not count against the next one', () => {
+  const on = new ControlledCluster(1);
+  const spec = { ...WEB, resources: { cpus: 1000 }, notify: { url: 'http://hook/' } };
+  on.applyAll([spec]);
+  on.advance(25_000);
+  on.applyAll([{ ...spec, resources: { cpus: 1 } }]);
+  on.advance(60_000);
+  on.applyAll([{ ...spec, update: { maxSurge: 0, progressDeadline: '10s' }, shutdownDelay: '3s' }]);
+  on.advance(5000);
+  on.applyAll([{ name: 'other', command: 'x', resources: { cpus: 8 } }]);
+  on.advance(20_000);
+  const events = (): string[] => on.notified.map(({ event }) => event);
+  assert.deepEqual(events(), ['rolled-back']);
+  on.advance(30_000);
+  assert.deepEqual(events(), ['rolled-back', 'failing']);
+});
+
+test('a call that no repetition cures is refused with 400', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...DB, count: 1 }, { ...WEB, name: 'each', everyAgent: true }]);
+  on.advance(10_000);
+  const answers = [
+    on.call({ type: 'SCALE', name: 'each', count: 2 }),
+    on.call({ type: 'CANCEL', name: 'web', indices: [0] }),
+    on.call({ type: 'HOLD', name: 'web' }),
+    on.call({ type: 'ROLLBACK', name: 'web' }),
+    on.call({ type: 'APPLY', spec: { ...DB, role: 'other' } }),
+    on.call({ type: 'APPLY', spec: { ...WEB, name: 'loop', after: { loop: 'ended' } } }),
+  ];
+  assert.deepEqual(answers.map(({ status }) => status), answers.map(() => 400));
+});
+
 test('a volume is at the path of the version that runs', () => {
   const on = new ControlledCluster(1);
   for (const path of ['data', 'other', 'data']) {
@@ -147,7 +179,7 @@ test('a fixed port is used once on each agent, and a container port is mapped to
   on.applyAll([{ ...WEB, ...ports, image: 'nginx', count: 3, health: { type: 'tcp', port: 'http' } }]);
   on.advance(10_000);
   assert.deepEqual([on.job().healthy, new Set(on.infos().map(({ agentId }) => agentId)).size], [2, 2]);
-  assert.match(on.job().message, /waits for resources on an agent with port 31000 free/);
+  assert.match(on.job().message, /waits for resources \(port 31000 must be free/);
   const { container, healthCheck } = on.infos()[0]!;
   const mappings = [{ hostPort: 31001, containerPort: 31001 }, { hostPort: 31000, containerPort: 80 }];
   assert.deepEqual([container?.networkInfos?.[0]?.portMappings, healthCheck?.tcp?.port], [mappings, 80]);

@@ -73,7 +73,7 @@ test('exactly the given indices run, each once, across a failover', () => {
   assert.deepEqual([record(on, name).unstarted, record(on, name).waits_for], ['12,14,900', 'parallelism']);
   assert.equal(on.call({ type: 'CANCEL', name, indices: [13, 14, 15] }).status, 200);
   assert.equal(on.call({ type: 'CANCEL', name, indices: [4] }).status, 400);
-  assert.equal(on.call({ type: 'SCALE', name, count: 9 }).status, 409);
+  assert.equal(on.call({ type: 'SCALE', name, count: 9 }).status, 400);
   on.failOver();
   on.advance(30_000);
   assert.deepEqual(on.launched.sort(), ['1.10', '1.12', '1.3', '1.900']);

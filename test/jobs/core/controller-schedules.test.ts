@@ -67,6 +67,7 @@ test('a new leader repeats no run, starts the latest missed one within its deadl
     on.failOver(2.5 * MINUTE_MS);
     until(on, '22:17:59');
     assert.deepEqual([runsOf(on), on.notified.map(({ event }) => event)], [wanted, ['missed']]);
+    assert.equal(on.notified[0]!.succeeded, 0);
   }
 });
 

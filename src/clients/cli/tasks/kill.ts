@@ -9,6 +9,7 @@ import { type Change, type ChangeFlags, type ReportChange, reportChanges } from 
 import { type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
 import { changeJob, type JobView, watchJob } from '../jobs/managed/requests.js';
+import { followersFirst } from '../jobs/managed/stop-order.js';
 import { findTargets, readingOnce } from '../lookup/find-object.js';
 import { currentTask, isSingleRun, jobInsteadOfTask } from '../lookup/job-tasks.js';
 import { taskAgain } from '../lookup/list-objects.js';
@@ -113,7 +114,7 @@ export async function killObjects(texts: readonly string[], flags: KillFlags, co
   // Nothing is killed if one of them is unknown or ambiguous.
   const targets: Target[] = await findTargets(request, ['task', 'framework'], others);
   await reportChanges(flags, context, async (report) => {
-    for (const job of jobs) await killJob(job, request, flags, report);
+    for (const job of followersFirst(jobs)) await killJob(job, request, flags, report);
     for (const target of targets) {
       if (!target.isActive) report(`${nameOf(target)} has already ended`);
       else if (flags.dryRun === true) report(`would kill ${describe(target)}`, changeOf(target));

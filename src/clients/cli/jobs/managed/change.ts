@@ -11,7 +11,10 @@ import { findTarget } from '../../lookup/find-object.js';
 import type { MasterClient } from '../../master-client.js';
 import { operatorCall } from '../../operator-call.js';
 import { jobLine } from './describe.js';
-import { changeJob, isSettled, type JobSummary, type JobView, nameOfJob, readJob, watchJob } from './requests.js';
+import {
+  changeJob, findJob, isSettled, type JobSummary, type JobView, nameOfJob, readJob, watchJob,
+} from './requests.js';
+import { followersFirst } from './stop-order.js';
 
 export interface JobFlags extends ClientFlags, ChangeFlags {
   /** False: returns when the change is stored. */
@@ -75,7 +78,24 @@ async function targetOf(
   throw invalid('--to', to, 'the master is an older version, which keeps only one former version', 'remove it');
 }
 
-/** Changes jobs in order. `stop` waits until their instances have ended. */
+/** The operands of `stop` in a safe order. Those that name no job come last, so that their error spares no job. */
+async function inStopOrder(request: MasterClient, texts: readonly string[]): Promise<string[]> {
+  const jobs: JobView[] = [];
+  const textsOf = new Map<string, string[]>();
+  const unknown: string[] = [];
+  for (const text of texts) {
+    const job = await findJob(request, await nameOfJob(request, INDICES.exec(text)?.[1] ?? text, true));
+    if (job === null) {
+      unknown.push(text);
+      continue;
+    }
+    jobs.push(job);
+    textsOf.set(job.name, [...(textsOf.get(job.name) ?? []), text]);
+  }
+  return [...followersFirst(jobs).flatMap(({ name }) => textsOf.get(name) ?? []), ...unknown];
+}
+
+/** Changes jobs one after the other. `stop` waits until their instances have ended. */
 export async function changeJobs(
   verb: string,
   names: readonly string[],
@@ -88,7 +108,7 @@ export async function changeJobs(
     const print = (job: JobSummary): void =>
       report(jobLine(job), { action: verb, kind: 'job', id: job.name, version: job.version });
     const stopping: string[] = [];
-    for (const text of names) {
+    for (const text of verb === 'stop' && names.length > 1 ? await inStopOrder(request, names) : names) {
       const [name, action] = await targetOf(request, verb, text, flags);
       const job = await changeJob(request, name, action, body).catch(async (error: unknown) => {
         throw await explainMissing(error, request, name);
@@ -114,22 +134,6 @@ function volumeForbidden(name: string): MeteError {
   return new MeteError('FORBIDDEN', { field: 'job', value: name, reason, hint });
 }
 
-/** The end of a job would start a follower that is still there. */
-function followersFirst(jobs: ReadonlyMap<string, JobView>): JobView[] {
-  const left = new Map(jobs);
-  const sorted: JobView[] = [];
-  const visit = (name: string): void => {
-    const job = left.get(name);
-    if (job === undefined) return;
-    left.delete(name);
-    for (const predecessor of Object.keys(job.spec.after ?? {})) visit(predecessor);
-    sorted.push(job);
-  };
-  // Of unrelated jobs, those that wait go first, or they would get the resources of the others.
-  for (const { name } of [...jobs.values()].sort((a, b) => a.running - b.running).reverse()) visit(name);
-  return sorted.reverse();
-}
-
 /** Stops jobs that run, and removes them. */
 export async function deleteJobs(names: readonly string[], flags: JobFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
@@ -138,7 +142,7 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
   }
   const forgets = flags.volumes === true || flags.keepVolumes === true;
   // Nothing is deleted if one of them is unknown or has data.
-  const jobs = new Map<string, JobView>();
+  const jobs: JobView[] = [];
   for (const text of names) {
     const name = await nameOfJob(request, text, true);
     const job = await readJob(request, name).catch(async (error: unknown) => {
@@ -149,7 +153,7 @@ export async function deleteJobs(names: readonly string[], flags: JobFlags, cont
     const hasVolumes = (job.volumes ?? []).length > 0;
     if (hasVolumes && !forgets) throw invalid('job', name, 'it has volumes', hint);
     if (hasVolumes && flags.volumes === true && job.may_delete_volumes === false) throw volumeForbidden(name);
-    jobs.set(name, job);
+    jobs.push(job);
   }
   await reportChanges(flags, context, async (report) => {
     for (const job of followersFirst(jobs)) {
