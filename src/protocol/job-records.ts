@@ -65,6 +65,7 @@ export interface JobRecord {
   readonly stderr: string | null;
   readonly created: number;
   readonly ended: number | null;
+  /** By the plan, or the `notBefore` that is still to come. */
   readonly planned_start: number | null;
   /** Null if no instance waits. */
   readonly waits_for: WaitReason | null;

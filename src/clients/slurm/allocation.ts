@@ -39,13 +39,15 @@ function placementOf(options: Options, all: readonly Node[]): Placement & { suit
     anyOf['partition'] = partitions.join(',');
   }
   const features = options.get('constraint') ?? '';
+  const forms = 'write a&b, a|b or a&(b|c), with alternatives of one attribute';
+  if (/[[*]/.test(features)) throw refused('--constraint', features, forms);
   for (const term of features.match(/[^&,]+/g) ?? []) {
     const choices = term.replace(/^\((.*)\)$/, '$1').split('|');
     narrow('constraint', 'sinfo -o %f lists the features', (node) => choices.some((one) => featuresOf(node).has(one)));
     const attributes = suitable.flatMap((node) => choices.flatMap((one) => featuresOf(node).get(one) ?? []));
     const [name = '', other] = new Set(attributes);
     if (other !== undefined || (term !== features && /^[^(].*\|/.test(term))) {
-      throw refused('--constraint', features, 'write a&b, a|b or a&(b|c), with alternatives of one attribute');
+      throw refused('--constraint', features, forms);
     }
     anyOf[name] = choices.map((one) => (one === name ? 'true' : one)).join(',');
   }

@@ -40,8 +40,8 @@ export function exportedBy(text = 'ALL', environment: Environment = {}): Record<
 }
 
 /** A job that is submitted by a job must not inherit the description of that one. */
-const OF_OTHER_JOB =
-  /^SLURM_(?:ARRAY_|JOB_|STEP|MEM_PER_|GPUS|CPUS_|NTASKS|NPROCS$|TASK_PID$|DISTRIBUTION$|EXPORT_ENV$|RESTART_COUNT$)/;
+const OF_OTHER_JOB = new RegExp('^SLURM_(?:ARRAY_|JOB_|STEP|MEM_PER_|GPUS|CPUS_|NTASKS|LAUNCH_NODE_|SRUN_COMM_|' +
+  '(?:NPROCS|TASK_PID|DISTRIBUTION|EXPORT_ENV|RESTART_COUNT)$)');
 
 /** Options that have a variable only if they are given. Programs take `SLURM_NTASKS` as the sign of a parallel job. */
 const WITH_VARIABLE = [

@@ -154,8 +154,9 @@ export const sacct: SlurmCommand = {
     const rows = rowsWithIds(jobs, ids, options.has('array')).filter(rowFilterOf(options)).filter((row) =>
       (row.ended ?? since) >= since && (states?.some((state) => wasIn(row, state, since, until)) ?? true));
     const hasScripts = !options.has('allocations') && (ids?.some(({ step }) => (step ?? 'batch') === 'batch') ?? true);
+    const hasJobs = !hasScripts || (ids?.some(({ step }) => step !== 'batch') ?? true);
     const cells = rows.flatMap((row) => [
-      fields.map(([, , ofJob]) => ofJob(row)),
+      ...(hasJobs ? [fields.map(([, , ofJob]) => ofJob(row))] : []),
       ...(hasScripts && row.hosts.length > 0 ? [fields.map(([, , ofJob, ofScript = ofJob]) => ofScript(row))] : []),
     ]);
     const texts = cells.map((values) => values.map((value) => printableCell(String(value ?? ''))));

@@ -1,8 +1,9 @@
 /** scancel: stops jobs and members of arrays, or sends them a signal. */
+import { MeteError } from '../../base/errors.js';
 import { groupBy } from '../../base/group-by.js';
 import type { JobRecord } from '../../protocol/job-records.js';
 import type { MasterClient } from '../cli/master-client.js';
-import { checkClusters, connect, isError, readJobs } from './cluster.js';
+import { checkClusters, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import {
@@ -11,6 +12,8 @@ import {
 import { readSignal } from './values.js';
 
 const FILTERS = ['me', 'user', 'name', 'account', 'partition', 'qos', 'nodelist', 'state'];
+/** Errors that concern one job, so that the others are still cancelled. */
+const REFUSALS: readonly MeteError['code'][] = ['FORBIDDEN', 'NOT_AVAILABLE', 'INVALID_ARGUMENT'];
 /** A longer list of indices would not fit into a URL. */
 const ROWS_PER_REQUEST = 500;
 
@@ -57,9 +60,10 @@ export const scancel: SlurmCommand = {
       status = 1;
     };
     if (signal !== 'KILL' && selected.length === 0 && ids?.[0] !== undefined && !options.has('quiet')) {
-      fail(ids[0].number, UNKNOWN_JOB);
+      fail(ids[0].number, jobs.length === 0 ? UNKNOWN_JOB : 'nothing of it that is active matches the request');
     }
-    for (const [job, rows] of groupBy(selected, (row) => row.job)) {
+    // Later jobs first: one that waits for an earlier job would start when that is stopped.
+    for (const [job, rows] of [...groupBy(selected, (row) => row.job)].reverse()) {
       try {
         // `scancel --me` must not stop the user's services.
         if (ids === undefined && labelOf(rows[0]!, 'tasks') === undefined) {
@@ -68,7 +72,7 @@ export const scancel: SlurmCommand = {
         else if (isWhole(job, rows)) await request(`/jobs/${job.number}/stop?active`, {});
         else await actOn(request, rows, 'cancel');
       } catch (error) {
-        if (!isError(error, 'FORBIDDEN') && !isError(error, 'NOT_AVAILABLE')) throw error;
+        if (!(error instanceof MeteError) || !REFUSALS.includes(error.code)) throw error;
         fail(job.number, error.reason);
       }
     }

@@ -38,6 +38,8 @@ function linesOfJob(row: JobRow): string[] {
   const member = index === null ? '' : ` ArrayJobId=${job.number} ArrayTaskId=${index}`;
   const throttle = job.parallelism === null ? '' : ` ArrayTaskThrottle=${job.parallelism}`;
   const dependency = (row.state === 'PENDING' && printDependency(job.after)) || NONE;
+  // The message of an array may be about the end of another member.
+  const waiting = row.state === 'PENDING' && !(index !== null && /^instance \d/.test(job.message)) ? job.message : '';
   return [
     `JobId=${row.number}${member}${throttle} JobName=${job.display_name}`,
     `UserId=${submitterOf(job)}(${label('uid', 'N/A')})`,
@@ -58,7 +60,7 @@ function linesOfJob(row: JobRow): string[] {
     `Command=${label('command')}`,
     `WorkDir=${job.chdir ?? NONE}`,
     ...ifAny('Comment', labelOf(row, 'comment')),
-    ...ifAny('SystemComment', row.launchFailure || (row.state === 'PENDING' ? job.message : '')),
+    ...ifAny('SystemComment', row.launchFailure || waiting),
     ...ifAny('StdErr', outputPathOf(row, 'stderr')),
     ...ifAny('StdOut', outputPathOf(row, 'stdout')),
   ];

@@ -6,6 +6,7 @@ import { constants } from 'node:os';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startTimer } from '../../base/long-timer.js';
+import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
 import { STEP_VARIABLE } from '../../protocol/messages/task-signals.js';
 import type { CommandContext } from '../cli/context.js';
 import { callerEnvironment } from '../cli/jobs/caller-environment.js';
@@ -135,6 +136,12 @@ function limitsOfCaller(): string {
   return execFileSync(SHELL[0]!, [...SHELL.slice(1), '-c', PRINT_LIMITS], { encoding: 'utf8' });
 }
 
+/** The address of this machine on the route to the other nodes. */
+function launchAddressOf({ containers: [first] }: Step): Promise<string> {
+  const [, host = '127.0.0.1'] = /@\[?(.+?)\]?:\d+$/.exec(first?.[1].agent.pid ?? '') ?? [];
+  return localAddressTowards(host);
+}
+
 async function endOf(child: ChildProcess): Promise<number> {
   const closed = new Promise((done) => child.once('close', done));
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
@@ -147,7 +154,9 @@ async function endOf(child: ChildProcess): Promise<number> {
 export async function runStep(step: Step, context: CommandContext): Promise<number> {
   const { options, command, hosts, containers, limit = null } = step;
   const tasks = tasksOf(step);
-  const exported = exportedBy(options.get('export'), context.environment);
+  const address = await launchAddressOf(step);
+  const launcher = { SLURM_LAUNCH_NODE_IPADDR: address, SLURM_SRUN_COMM_HOST: address };
+  const exported = { ...exportedBy(options.get('export'), context.environment), ...launcher };
   // Variables of this machine, such as its GPUs, reach only its own tasks.
   const portable = callerEnvironment(context.environment);
   const own = Object.entries(context.environment).filter(([name]) => !Object.hasOwn(portable, name));

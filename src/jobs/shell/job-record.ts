@@ -8,7 +8,7 @@ import { quantitiesToRecord } from '../../resources/quantities.js';
 import { blockerOf } from '../core/after.js';
 import { isRequeued, restartsOf } from '../core/ended-task.js';
 import { sizeObstacle } from '../core/exclusive.js';
-import { indicesOf, numberOffsetOf, numbersOf } from '../core/policies.js';
+import { beginMsOf, indicesOf, numberOffsetOf, numbersOf } from '../core/policies.js';
 import { listedTaskId } from '../core/ranges.js';
 import { type ControllerState, type Instance, isOver, type Job, mayRun, type Phase, roleOf } from '../core/state.js';
 import { endOf } from '../core/view.js';
@@ -124,7 +124,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     stderr: spec.stderr ?? null,
     created: summary.created,
     ended: summary.ended ?? null,
-    planned_start: summary.planned_start ?? null,
+    planned_start: summary.planned_start ?? (job.isEarly && !isOver(job) ? beginMsOf(spec) / 1000 : null),
     waits_for: waitReasonOf(found, summary),
     message: summary.message,
     unstarted: printIndices(unstarted),

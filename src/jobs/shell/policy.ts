@@ -10,6 +10,7 @@ import { isRevoked } from '../../platform/tls/revocation.js';
 import { type TlsIdentity, usesCertificates } from '../../platform/tls/tls.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { BY_PASSWORD } from '../../protocol/stored/jobs.js';
+import { roleRefusal } from '../../resources/role-name.js';
 
 /** The identity of a request for jobs. */
 export interface Submitter {
@@ -69,6 +70,9 @@ export class JobPolicy {
     const { priority = 0, role = '*', secrets = {} } = spec;
     const { roles, authenticateFrameworks } = this.state.settings;
     if (principal === null && authenticateFrameworks) return 'Jobs need an authenticated client, as frameworks do';
+    // The jobs of a principal share a framework, which the master would reject as a whole.
+    const invalidRole = roleRefusal(role);
+    if (invalidRole !== null) return invalidRole;
     if (role !== '*' && roles?.includes(role) === false) return `The role ${role} is not in the master's --roles`;
     const approves = (action: Action, object: string): boolean =>
       this.state.authorizer?.approves(principal, action, object) ?? true;

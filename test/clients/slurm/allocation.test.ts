@@ -53,6 +53,7 @@ test('partitions, features and hosts become conditions on attributes', () => {
   for (const line of ['-C ib|epyc', '-C ib&xeon|epyc', '-p gpu -C ib', '-p gpu -w c1']) {
     assert.throws(() => allocated(line), /--constraint|--nodelist/, line);
   }
+  for (const line of ['-C [xeon|epyc]', '-C epyc*2']) assert.throws(() => allocated(line), /write a&b/, line);
 });
 
 test('a new leader that waits for its agents refuses no size', () => {

@@ -7,6 +7,22 @@ import { startForSlurm } from './cluster.js';
 
 const skip = (process.platform !== 'linux' || process.getuid?.() !== 0) && 'the answers are those for root on Linux';
 
+/** In the form of cases.txt. The refusals are mete's own, and the rest follows Slurm's manual. */
+const UNRECORDED = `$ for name in 'a b' a//b -a; do sbatch --account="$name" --wrap true || echo refused; done
+refused
+refused
+refused
+$ submit --wrap true; await $J %T COMPLETED; sacct -nP -o JobID -j $J.batch
+#001.batch
+$ submit -b 2099-01-02T03:04:05 --wrap true; squeue -h --start -j $J -o %S
+2099-01-02T03:04:05
+$ scancel -s INT -t RUNNING $J 2>&1; scancel $J
+scancel: error: job #002: nothing of it that is active matches the request
+$ submit -a 1-3%1 --wrap 'exec sleep 300'; scancel $J"_3"; scontrol show job $J"_2" | grep -c 'by a user'; scancel $J
+0
+$ sbatch -QW -N2 -o out --wrap 'srun printenv SLURM_LAUNCH_NODE_IPADDR SLURM_SRUN_COMM_HOST'; uniq -c out | xargs
+4 127.0.0.1`;
+
 test('the commands answer as Slurm does', { skip }, async (context) => {
   const ground = await openGround();
   try {
@@ -20,6 +36,10 @@ test('the commands answer as Slurm does', { skip }, async (context) => {
         assert.equal(text, given.text);
       });
     }
+    await context.test('answers that were not recorded', async () => {
+      const { text, errors } = await runCase({ title: '', text: UNRECORDED }, ground.directory, env);
+      assert.equal(text, UNRECORDED, errors);
+    });
   } finally {
     await ground.close();
   }

@@ -72,3 +72,11 @@ test('of two principals that add a job of the same name at once, one gets it', a
   assert.deepEqual([first, second], [[200], [409]]);
   assert.deepEqual(jobs.list().map(({ job }) => job.stored.principal), ['ann']);
 });
+
+test('a job with an invalid role is refused, since the master would reject the framework of all jobs', () => {
+  const policy = new JobPolicy(new World().state, {});
+  const refusal = (role: string): string | null =>
+    policy.refusal({ principal: null }, { name: 'a', command: 'x', role });
+  for (const role of ['my team', '', '-a', 'a//b', 'a/*', '..']) assert.match(refusal(role) ?? '', /^Role /, role);
+  for (const role of ['*', 'eng/ads']) assert.equal(refusal(role), null);
+});

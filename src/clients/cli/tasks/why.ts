@@ -106,7 +106,7 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
     const print = (line: string): void => context.out(wrapWords(line, Math.min(context.terminal.columns, MAX_WIDTH)));
     print(jobLine(job));
     if (job.running > 0) for (const line of await noticesOf(request, job.name)) print(line);
-    if (job.waiting === 0) return;
+    if (job.waiting === 0 || job.framework_id === null) return;
     context.out('');
     const { parallelism = Infinity } = job.spec;
     if (job.running >= parallelism) return print(`Job ${job.name} waits: its parallelism is ${parallelism}.`);
