@@ -204,6 +204,33 @@ test('[B95] a revocation covers the certificates that a name had before its rene
   assert.deepEqual(ids.map((id) => isRevoked(crl, id)), [true, true, false, false, false]);
 });
 
+test('[B95] certificates whose directory is gone can be revoked, and count when purposes are chosen', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const handOver = (name: string): string => {
+    const id = certificateId(new X509Certificate(readFileSync(join(dir, name, 'tls.crt'))));
+    rmSync(join(dir, name), { recursive: true });
+    return id;
+  };
+  await certs('init');
+  await certs('issue', 'ann');
+  rmSync(join(dir, 'renewed.json')); // as in earlier releases
+  await certs('issue', 'm1=10.77.0.1', 'bob');
+  const ids = ['ann', 'bob', 'm1'].map(handOver);
+  await certs('issue', 'ann');
+  assert.equal((await certs('revoke', 'ann', 'bob')).code, 0);
+  const { crl } = new Tls({ ca: join(dir, 'ca.crt') }).material;
+  assert.deepEqual(ids.map((id) => isRevoked(crl, id)), [true, true, false]);
+  assert.match((await certs('issue', 'm2=10.77.0.2')).out, /m2: for an agent/);
+});
+
+test('[B95] a certificate ends with its authority at the latest', async (t) => {
+  const { dir, certs } = certsIn(t);
+  const endOf = (path: string): number => Date.parse(new X509Certificate(readFileSync(join(dir, path))).validTo);
+  await certs('init', '--days', '30');
+  assert.match((await certs('issue', 'ann')).out, /30 days\n {2}it ends with the authority/);
+  assert.equal(Math.round((endOf('ann/tls.crt') - endOf('ca.crt')) / 3_600_000), 0);
+});
+
 test('[B95] invalid names, hosts and lifetimes are rejected before anything is written', async (t) => {
   const { dir, certs } = certsIn(t);
   assert.match((await certs('issue', 'm1')).err, /run mete certs init first/);

@@ -40,8 +40,13 @@ const PURPOSE = oneOf(PURPOSES);
 
 const AUTHORITY_KEY = 'ca.key';
 const REVOKED = 'revoked.json';
-/** The serial numbers of certificates that were renewed, by name. They stay valid, so a revocation covers them. */
-const RENEWED = 'renewed.json';
+/**
+ * Lists every issued certificate, because one stays valid after it is renewed or its directory is removed. Earlier
+ * releases listed only renewed ones, hence the name of the file.
+ */
+const ISSUED = 'renewed.json';
+
+const DAY_MS = 24 * 3600 * 1000;
 
 /** Every machine can use its certificate for itself. */
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
@@ -130,9 +135,11 @@ interface Planned {
 function planOf(
   wanted: readonly Wanted[],
   known: ReadonlyMap<string, X509Certificate>,
+  issued: readonly Issued[],
   given: Purpose | undefined,
 ): Planned[] {
-  let isFirst = [...known.values()].every((certificate) => hostsIn(certificate).length === 0);
+  const hasMaster = issued.some(([name, , purpose]) => purpose === 'master' && name !== wanted[0]?.name);
+  let isFirst = !hasMaster && [...known.values()].every((certificate) => hostsIn(certificate).length === 0);
   return wanted.map(({ name, hosts: named }) => {
     const former = known.get(name);
     const kept = named.length === 0 && former !== undefined ? hostsIn(former) : named;
@@ -153,45 +160,60 @@ function checkPurpose(name: string, purpose: Purpose | null, hosts: readonly str
   }
 }
 
+/** A certificate is useless after the end of its authority. It ends then, too, so that its holder is warned in time. */
+function daysLeftOf(authority: Certificate, dir: string): number {
+  const { validTo } = new X509Certificate(authority.cert);
+  const days = (Date.parse(validTo) - Date.now()) / DAY_MS;
+  if (days > 0) return days;
+  return rejectValue('--dir', dir, `its authority expired on ${validTo}`, 'run mete certs init with another --dir');
+}
+
 const TEXTS = { master: 'a master', agent: 'an agent', user: 'a user', any: 'any purpose' } as const;
 
 export function issueCertificates(names: readonly string[], flags: IssueFlags, { out }: CommandContext): void {
   const { dir, renew = false } = flags;
-  const days = DAYS.read(flags.days, '--days');
+  const wantedDays = DAYS.read(flags.days, '--days');
   const given = flags.for === undefined ? undefined : PURPOSE.read(flags.for, '--for');
   const authority = readAuthority(dir);
+  const days = Math.min(wantedDays, daysLeftOf(authority, dir));
   const wanted = names.map(wantedOf);
   const known = certificatesIn(dir);
   const found = wanted.find(({ name }) => known.has(name));
   if (found !== undefined && !renew) throw exists(join(dir, found.name, FILES.cert), 'add --renew to replace it');
-  const planned = planOf(wanted, known, given);
+  const issued = issuedIn(dir, known);
+  const planned = planOf(wanted, known, issued, given);
   const purposes = new Map([...known].map(([name, certificate]) => [name, purposeIn(certificate)]));
   for (const { name, purpose } of planned) purposes.set(name, purpose);
   const isStrict = ![...purposes.values()].includes(null);
-  noteRenewed(dir, planned.flatMap(({ name }) => (known.has(name) ? [[name, known.get(name)!.serialNumber]] : [])));
-  for (const { name, hosts, purpose } of planned) {
-    const place = join(dir, name);
+  const certificates = planned.map(({ name, hosts, purpose }) => {
     const made = issueCertificate(authority, { name, hosts, days, purposes: purpose === null ? [] : [purpose] });
+    issued.push([name, new X509Certificate(made.cert).serialNumber, purpose]);
+    return { name, hosts, purpose, made };
+  });
+  write(join(dir, ISSUED), `${JSON.stringify(issued)}\n`);
+  for (const { name, hosts, purpose, made } of certificates) {
+    const place = join(dir, name);
     mkdirSync(place, { recursive: true });
     write(join(place, FILES.key), made.key, true);
     write(join(place, FILES.cert), made.cert);
     write(join(place, FILES.ca), authority.cert);
     if (hosts.length > 0) writeConfiguration(dir, place, purpose, isStrict);
-    out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${days} days`);
+    out(`${place}: for ${[TEXTS[purpose ?? 'any'], ...hosts].join(', ')}, ${Math.round(days)} days`);
+    if (days < wantedDays) out('  it ends with the authority');
     if (purpose === null) out('  add --for master or --for agent, so that its key is good for nothing else');
     if (hosts.length > 0 && known.has(name)) out(`  copy only ${join(place, 'tls.*')}, to keep the machine's settings`);
   }
 }
 
-type Renewed = readonly [name: string, serialNumber: string];
+type Issued = readonly [name: string, serialNumber: string, purpose?: Purpose | null];
 
-function renewedIn(dir: string): Renewed[] {
-  const path = join(dir, RENEWED);
-  return existsSync(path) ? (readJsonFile(path, '--dir') as Renewed[]) : [];
-}
-
-function noteRenewed(dir: string, added: readonly Renewed[]): void {
-  if (added.length > 0) write(join(dir, RENEWED), `${JSON.stringify([...renewedIn(dir), ...added])}\n`);
+/** The listed certificates, and those in the directory that an earlier release has not listed. */
+function issuedIn(dir: string, known: ReadonlyMap<string, X509Certificate>): Issued[] {
+  const path = join(dir, ISSUED);
+  const listed = existsSync(path) ? (readJsonFile(path, '--dir') as Issued[]) : [];
+  const keys = new Set(listed.map(([name, serialNumber]) => `${name}/${serialNumber}`));
+  const unlisted = [...known].filter(([name, { serialNumber }]) => !keys.has(`${name}/${serialNumber}`));
+  return [...listed, ...unlisted.map(([name, found]): Issued => [name, found.serialNumber, purposeIn(found)])];
 }
 
 /** Makes a key once, and returns it. */
@@ -225,14 +247,13 @@ export function revokeCertificates(
   const authority = readAuthority(dir);
   const atMs = Date.now();
   const removal = (name: string): string => `mete certs password ${name} --remove`;
+  const issued = issuedIn(dir, certificatesIn(dir));
   const revoked = names.flatMap((name): Revocation[] => {
     const hint = hasPassword(dir, name) ? `use ${removal(name)}` : 'give a name used with mete certs issue';
-    const file = join(dir, name, FILES.cert);
     const reason = `it has no certificate in ${dir}`;
-    if (!existsSync(file)) throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: name, reason, hint });
-    const cert = readTextFile(file, 'name', hint);
-    const former = renewedIn(dir).filter(([other]) => other === name).map(([, serialNumber]) => serialNumber);
-    return [...former, new X509Certificate(cert).serialNumber].map((serialNumber) => ({ serialNumber, atMs }));
+    const found = issued.filter(([other]) => other === name);
+    if (found.length === 0) throw new MeteError('INVALID_ARGUMENT', { field: 'name', value: name, reason, hint });
+    return found.map(([, serialNumber]) => ({ serialNumber, atMs }));
   });
   const path = join(dir, REVOKED);
   const before = existsSync(path) ? (readJsonFile(path, '--dir') as Revocation[]) : [];
