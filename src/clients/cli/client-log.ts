@@ -3,13 +3,26 @@
  * as the logs of masters and agents do.
  */
 import type { LogFunction } from '../../base/core.js';
+import { MeteError } from '../../base/errors.js';
 import { LOG_LEVELS } from '../../daemon/settings/common-settings.js';
 import type { Logger, LogOptions } from '../../platform/telemetry/logger.js';
+import { rejectionIn } from '../../platform/tls/tls-errors.js';
 
 export interface ClientLog {
   readonly log: LogFunction;
+  /** Replaces the error that no master has responded if the log shows that one has refused the client. */
+  readonly explain: (error: unknown) => unknown;
   /** Closes the log file. */
   readonly close: () => void;
+}
+
+/** `cause`: why the last connection failed. */
+function refusalError(master: unknown, cause: string): MeteError | null {
+  const rejection = rejectionIn(cause);
+  if (rejection !== null) return new MeteError('NOT_AUTHENTICATED', { field: 'master', value: master, ...rejection });
+  if (cause !== 'not the leading master') return null;
+  const hint = 'set --master to the addresses of all masters, or to their zk:// or etcd:// URL';
+  return new MeteError('UNAVAILABLE', { field: 'master', value: master, reason: `it is ${cause}`, hint });
 }
 
 /** Rejects with MeteError if the log file cannot be written. */
@@ -28,15 +41,21 @@ export async function clientLog(
     logger = createLogger(name, { logLevel, logFile, logFormat: 'json' }, json ? toPrint : discard);
   }
   let last = '';
+  let cause = '';
   return {
     log: (level, text, fields) => {
+      const reason = fields?.['reason'];
+      if (level === 'warn' && typeof reason === 'string') cause = reason;
       if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(logLevel)) return;
       logger?.log(level, text, fields);
       if (json) return;
-      const reason = fields?.['reason'];
       const line = `mete: ${text}${reason === undefined ? '' : ` (${String(reason)})`}`;
       if (line !== last) print(line);
       last = line;
+    },
+    explain: (error) => {
+      const isUnanswered = error instanceof MeteError && error.code === 'UNAVAILABLE' && error.field === 'master';
+      return (isUnanswered ? refusalError(error.value, cause) : null) ?? error;
     },
     close: () => logger?.close(),
   };

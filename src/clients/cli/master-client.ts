@@ -115,7 +115,8 @@ function accessDenied(
 ): MeteError {
   const [, rejected] = CERTIFICATE_REASON.exec(text.trim()) ?? [];
   if (rejected !== undefined) {
-    const reason = `the master at ${address} rejects the certificate: ${printableCell(rejected.slice(0, 500))}`;
+    const cause = printableCell(rejected.slice(0, 500)).replace(/\.$/, '');
+    const reason = `the master at ${address} rejects the certificate: ${cause}`;
     const hint = 'set --tls-cert and --tls-key to a certificate for users';
     return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: tls?.files?.cert, reason, hint });
   }

@@ -42,7 +42,10 @@ const EXPLANATIONS: Readonly<Record<string, Explanation>> = {
     reason: 'the certificate of the % is not valid yet',
     hint: 'compare the clocks of both machines',
   },
-  CERT_REVOKED: { reason: 'the certificate of the % is revoked', hint: 'issue a new one: mete certs issue' },
+  CERT_REVOKED: {
+    reason: 'the certificate of the % is revoked',
+    hint: 'issue a new one: mete certs issue NAME --renew',
+  },
   INVALID_PURPOSE: {
     reason: 'the certificate of the % is not meant for this use',
     hint: 'issue it for both server and client authentication (extended key usage), as `mete certs issue` does',
@@ -89,4 +92,10 @@ export function explainTls(
   }
   const found = EXPLANATIONS[code ?? ''];
   return found === undefined ? null : { reason: found.reason.replace('%', peer), hint: found.hint };
+}
+
+/** Why a server has rejected this client's certificate, from the text of a failed connection; null if it has not. */
+export function rejectionIn(text: string): Explanation | null {
+  const [, reason, hint = ''] = /Certificate rejected: ([^;]+); ([^;]*)/.exec(text) ?? [];
+  return reason === undefined ? null : { reason, hint };
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:net';
 import { test } from 'node:test';
+import { MeteError } from '../../../src/base/errors.js';
 import { clientLog } from '../../../src/clients/cli/client-log.js';
 import { reachMaster, withReachableMaster } from '../../../src/clients/cli/reach-master.js';
 
@@ -46,4 +47,17 @@ test('prints log lines of a client with their reason, without duplicates', async
   log('info', 'hidden');
   for (const reason of ['a', 'a', 'b']) log('warn', 'no link', { reason });
   assert.deepEqual(lines, ['mete: no link (a)', 'mete: no link (b)']);
+});
+
+test('a master that refuses a client is not reported as absent', async () => {
+  const { log, explain } = await clientLog('run', { logLevel: 'error', logFormat: 'pretty' }, () => undefined);
+  const absent = new MeteError('UNAVAILABLE', { field: 'master', value: 'm1:5050', reason: 'silent', hint: 'wait' });
+  const after = (reason: string): unknown => {
+    log('warn', 'not connected to a master', { reason });
+    return explain(absent);
+  };
+  const rejected = after('the peer refused: 403 Certificate rejected: it has expired (CN=ann); renew it; retry');
+  assert.match(String(rejected), /NOT_AUTHENTICATED: master "m1:5050": it has expired \(CN=ann\); renew it$/);
+  assert.match(String(after('not the leading master')), /it is not the leading master; set --master/);
+  assert.equal(after('connection refused'), absent);
 });

@@ -123,6 +123,8 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
     if (code === ExitCode.OK) return isComplete ? code : ExitCode.OUTPUT_LOST;
     explainFailure(last, config, context);
     return last.reason === 'REASON_TASK_UNAUTHORIZED' ? ExitCode.USAGE : code;
+  } catch (error) {
+    throw log.explain(error);
   } finally {
     await server?.close();
     log.close();

@@ -7,6 +7,7 @@ import type { LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';
 import type { AgentJson, FileJson } from '../../../protocol/master-responses.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
+import { explainTls } from '../../../platform/tls/tls-errors.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import { deadlineAfter, textOf } from '../response-deadline.js';
 
@@ -51,11 +52,12 @@ const CODES: Readonly<Record<number, 'NOT_AUTHENTICATED' | 'FORBIDDEN' | 'NOT_FO
 function failure(server: string, error: unknown): MeteError {
   const code = error instanceof StatusError ? (CODES[error.status] ?? 'UNAVAILABLE') : 'UNAVAILABLE';
   const cause = error instanceof Error ? (error.cause ?? error) : error;
+  const explained = cause instanceof Error ? explainTls(cause, 'server') : null;
   return new MeteError(code, {
     field: 'agent',
     value: server,
-    reason: errorMessage(cause),
-    hint: {
+    reason: explained?.reason ?? errorMessage(cause),
+    hint: explained?.hint ?? {
       NOT_AUTHENTICATED: 'set --principal and --secret-file, or --credential',
       FORBIDDEN: 'the principal needs access_sandboxes in the ACLs of the agent',
       NOT_FOUND: 'the sandbox may have been removed',

@@ -11,6 +11,7 @@ import { hostPort } from '../../../base/host-port.js';
 import { basicAuthorization } from '../../../daemon/settings/credentials.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
+import { explainTls } from '../../../platform/tls/tls-errors.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
 import type { AgentAccess } from './agent-files.js';
 
@@ -123,8 +124,10 @@ class AgentClient {
         this.authorization = basicAuthorization(credential);
       } catch (error) {
         const [server, ...others] = this.servers;
-        const hint = 'commands are sent to the agent directly: check that its address can be reached from here';
-        const reason = (error as Error).message;
+        const { reason, hint } = explainTls(error as Error, 'server') ?? {
+          reason: (error as Error).message,
+          hint: 'commands are sent to the agent directly: check that its address can be reached from here',
+        };
         if (others.length === 0) throw new MeteError('UNAVAILABLE', { field: 'agent', value: server, reason, hint });
         this.servers = others;
       }

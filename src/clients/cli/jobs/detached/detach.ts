@@ -136,6 +136,8 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
     context.err(`mete: the job does not start again if its machine is lost: ${job.refusal}`);
     context.out(id);
     return ExitCode.OK;
+  } catch (error) {
+    throw log.explain(error);
   } finally {
     log.close();
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
