@@ -3,6 +3,7 @@
  * task may be known only at its end, so tasks are sorted first (trace-spool.ts). Each user becomes a framework with its
  * own role.
  */
+import { counted } from '../../base/counted.js';
 import { invalid, type MeteError } from '../../base/errors.js';
 import { nameSalt } from '../../base/mix32.js';
 import { roleRefusal } from '../../resources/role-name.js';
@@ -89,7 +90,7 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
 function summaryOf(format: string, { tasks, leftOut, splitGangs }: Found): string {
   const skipped = [...leftOut].map(([reason, count]) => `; skipped: ${count} ${reason}`);
   const split = splitGangs === 0 ? '' : `; gangs that are too large, and start task by task: ${splitGangs}`;
-  return `${tasks} tasks, read as ${format}${skipped.join('')}${split}`;
+  return `${counted(tasks, 'task')}, read as ${format}${skipped.join('')}${split}`;
 }
 
 interface Found {

@@ -349,3 +349,31 @@ test('each instance of a preempted gang says so', () => {
   on.advance(10_000);
   for (const { message } of on.view('gang').instances) assert.match(message, /^preempted for high/);
 });
+
+test('mete why says for each job whether and when it may preempt', () => {
+  const on = preempting(1);
+  const textOf = (name: string): string => why(on, name).reasons.find(({ reason }) => reason === 'preemption')!.text;
+  submit(on, 'fixed', 8, { priority: -5, preemptible: false });
+  submit(on, 'old', 8);
+  on.advance(1000);
+  assert.match(textOf('old'), /^it may preempt tasks in /);
+  on.advance(10_000);
+  assert.match(textOf('old'), /^preemption would not help/);
+  submit(on, 'young', 4);
+  assert.equal(textOf('young'), 'it may preempt tasks in 2s');
+  submit(on, 'lowest', 4, { priority: -5 });
+  assert.match(textOf('lowest'), /^it may preempt nothing: no task of its role has a lower priority/);
+});
+
+test('mete why shows the planned start that mete jobs has for a job without a duration', () => {
+  const on = clusterOf(1);
+  submit(on, 'running', 7, { duration: '10mins' });
+  submit(on, 'big', 8, { duration: '5mins' });
+  on.advance(2000);
+  submit(on, 'untimed', 1);
+  submit(on, 'long', 1, { duration: '30mins' });
+  on.advance(3000);
+  const { planned_start: start } = shown(on, 'untimed');
+  assert.equal(typeof start, 'number');
+  assert.equal(why(on, 'untimed').plan?.start, start);
+});

@@ -26,7 +26,7 @@ export function printResults(
   results: readonly SimulationResult[],
   notes: readonly string[],
 ): string {
-  const parts = [`${workload.name}: ${sizeOf(workload)}, ${results[0]!.submitted} tasks`];
+  const parts = [`${workload.name}: ${sizeOf(workload)}, ${counted(results[0]!.submitted, 'task')}`];
   for (const metrics of [metricsOf(results), jobMetricsOf(results)]) {
     if (metrics.length > 0) parts.push(overview(results, metrics));
   }

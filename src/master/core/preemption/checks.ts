@@ -62,7 +62,7 @@ export function openRequests({ requests, isQueue }: Waiting): readonly WaitingRe
   return requests.slice(0, gang === true ? 1 : Math.min(MAX_REQUESTS, end < 0 ? Infinity : end));
 }
 
-function lowestPriorities(state: MasterState): Map<string, number> {
+export function lowestPriorities(state: MasterState): Map<string, number> {
   const lowest = new Map<string, number>();
   for (const { tasks } of state.frameworks.values()) {
     for (const task of tasks.values()) {

@@ -5,7 +5,8 @@ import { timeBetween } from '../../../base/duration.js';
 import type { ReasonJson } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState, Task } from '../state.js';
 import { isLive } from './candidates.js';
-import { claimantKey, type Obstacle, type Preemption, type PreemptionState } from './model.js';
+import { lowestPriorities } from './checks.js';
+import { type Claimant, claimantKey, type Obstacle, type Preemption, type PreemptionState } from './model.js';
 import { claimText } from './text.js';
 
 const OBSTACLES: Readonly<Record<Obstacle, string>> = {
@@ -41,19 +42,34 @@ function progressText({ victims, isKilled, deadlineMs }: Preemption, nowMs: numb
   return `${tasks} preempted for it in ${timeLeft(nowMs, deadlineMs)}; the room is held for it`;
 }
 
-function claimantText(own: PreemptionState, framework: Framework, role: string, nowMs: number): string | null {
-  const key = claimantKey({ frameworkId: framework.id, role });
+/** For this request of the claimant; null: for its first. */
+function claimantText(
+  state: MasterState,
+  own: PreemptionState,
+  claimant: Claimant,
+  request: DemandRequest | null,
+  nowMs: number,
+): string | null {
+  const key = claimantKey(claimant);
   const preemption = own.running.get(key);
   if (preemption !== undefined) return progressText(preemption, nowMs);
   const wait = own.waits.get(key);
   if (wait === undefined) return null;
-  const { untilMs = 0 } = own.unused.get(framework) ?? {};
+  const { untilMs = 0 } = own.unused.get(claimant.framework) ?? {};
   if (untilMs > nowMs) return `it has not used the room of a preemption; no other for ${timeLeft(nowMs, untilMs)}`;
-  if (wait.obstacle !== null) return OBSTACLES[wait.obstacle];
-  const sinceMs = Math.min(wait.starvedSinceMs ?? Infinity, wait.priority > 0 ? wait.prioritySinceMs : Infinity);
-  const fromMs = sinceMs + own.settings.waitMs;
-  if (fromMs > nowMs && fromMs < Infinity) return `it may preempt tasks in ${timeLeft(nowMs, fromMs)}`;
-  return 'it may preempt nothing: no task of its role has a lower priority, and it has no claim on other roles';
+  const priority = request === null ? wait.priority : (request.priority ?? 0);
+  const hasLower = priority > (lowestPriorities(state).get(claimant.role) ?? Infinity);
+  const claimedMs = Math.min(wait.starvedSinceMs ?? Infinity, hasLower ? wait.prioritySinceMs : Infinity);
+  if (claimedMs === Infinity) {
+    return 'it may preempt nothing: no task of its role has a lower priority, and it has no claim on other roles';
+  }
+  // Each request of a queue has its own waiting time.
+  const queued = request !== null && state.allocator.queue.has(claimant)
+    ? state.allocator.preemption.waiting(claimant).find(({ id }) => id === request.id)
+    : undefined;
+  const fromMs = Math.max(claimedMs, queued?.sinceMs ?? 0) + own.settings.waitMs;
+  if (fromMs > nowMs) return `it may preempt tasks in ${timeLeft(nowMs, fromMs)}`;
+  return wait.obstacle === null ? 'it may preempt tasks at the next check' : OBSTACLES[wait.obstacle];
 }
 
 /** Null unless the claimant preempts, or waits to preempt, for another request than this one. */
@@ -71,16 +87,18 @@ function behindText({ running, waits }: PreemptionState, key: string, request: D
 
 /** What preemption does for a framework that waits in these roles; with `request`, for that one. */
 export function preemptionReasons(
-  { preemption: own }: MasterState,
+  state: MasterState,
   framework: Framework,
   roles: readonly string[],
   nowMs: number,
   request: DemandRequest | null,
 ): ReasonJson[] {
+  const own = state.preemption;
   if (own === null) return [];
   return roles.flatMap((role) => {
-    const behind = request && behindText(own, claimantKey({ frameworkId: framework.id, role }), request);
-    const text = behind ?? claimantText(own, framework, role, nowMs);
+    const claimant = { framework, frameworkId: framework.id, role };
+    const behind = request && behindText(own, claimantKey(claimant), request);
+    const text = behind ?? claimantText(state, own, claimant, request, nowMs);
     return text === null ? [] : [{ reason: 'preemption', role, text }];
   });
 }

@@ -14,7 +14,7 @@ import { demandMet, isOnlyRequest, statedNeed } from './demand.js';
 import { mainObstacle, type NearAgent, type Obstacle, ObstacleCount } from './obstacles.js';
 import { amountText, cutName, nameOf, obstacleText, shortText, type TextContext } from './text.js';
 import { decliningText, failingText } from './past.js';
-import { planOf } from './plan.js';
+import { planOf, untimedPlanOf } from './plan.js';
 import { jobOfRequest, queueReasons } from './queue.js';
 import { forecastJson } from './when.js';
 
@@ -74,7 +74,7 @@ export function* explainFramework(
   const obstacles = count.obstacles();
   const total = obstacles.reduce((sum, { agents }) => sum + agents, 0);
   const isVisible = (other: Framework): boolean => visibility === null || visibility.framework(other);
-  const texts = { total, nowMs, isVisible };
+  const texts = { total, nowMs, isVisible, isJob: job !== undefined };
   const isLacking = need !== null && total > 0;
   const lacking = isLacking ? (barred(need, count, texts) ?? stated?.impossible ?? shortage(need, count)) : null;
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
@@ -97,6 +97,7 @@ export function* explainFramework(
   // A forecast is for any task of the framework.
   const hasForecast = plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
+  const start = plan ?? ('forecast' in when ? null : untimedPlanOf(context, framework, waiting));
   const nearest = count.nearest().filter(({ reason }) => cause === null || reason !== 'next');
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
@@ -108,7 +109,7 @@ export function* explainFramework(
     ...lastOffer,
     ...(need === null ? {} : { needs: quantitiesToRecord(need) }),
     ...demandFields(state, framework, named === null ? undefined : context.request),
-    ...(plan === null ? when : { plan }),
+    ...(start === null ? when : { plan: start }),
     reasons,
     agents: nearest.map((near) => agentJson(near, need !== null, nowMs)),
   };
@@ -146,7 +147,7 @@ function summaryOf(
 ): string {
   const { nowMs } = texts;
   const top = mainObstacle(obstacles);
-  if (top?.reason === 'unanswered') return obstacleText(top, texts).replace(/^it /, '');
+  if (top?.reason === 'unanswered' && !texts.isJob) return obstacleText(top, texts).replace(/^it /, '');
   const why = top === undefined ? 'no agent is registered' : obstacleText(top, texts);
   if (need !== null) return need.endsWith(':') ? `${need} ${why}` : need;
   const sinceMs = lastOfferMs ?? reregisteredMs;

@@ -50,6 +50,25 @@ export function* planOf(
   return null;
 }
 
+/** The planned start of a queued request without a duration, as in `mete jobs`; null if it has none. */
+export function untimedPlanOf(context: Context, { id }: Framework, roles: readonly string[]): PlanJson | null {
+  const { state, nowMs, request } = context;
+  if (request === undefined) return null;
+  for (const role of roles) {
+    const start = state.allocator.queue.plannedStarts({ frameworkId: id, role }).get(request);
+    if (start === undefined) continue;
+    const { startMs, isPromised: promised } = start;
+    const text = timeText(startMs, promised, nowMs);
+    return { role, request, text, start: seconds(startMs), promised, agents: [], waits_for: [], earlier: [] };
+  }
+  return null;
+}
+
+function timeText(startMs: number, isPromised: boolean, nowMs: number): string {
+  if (startMs <= nowMs) return 'now';
+  return `${inText(nowMs, startMs)} ${isPromised ? 'at the latest (promised)' : '(estimate)'}`;
+}
+
 function inText(nowMs: number, atMs: number): string {
   return atMs <= nowMs ? 'now' : `in ${lengthText(atMs - nowMs)}`;
 }
@@ -69,8 +88,7 @@ function startText(start: ExplainedStart | null, wanted: number, nowMs: number):
   if (start === null) return 'none, because no room for it is known to become free within 49 days';
   const { startMs, isPromised, tasks } = start;
   const part = tasks < wanted ? `, for ${tasks} of ${wanted} tasks` : '';
-  if (startMs <= nowMs) return `now${part}`;
-  return `${inText(nowMs, startMs)} ${isPromised ? 'at the latest (promised)' : '(estimate)'}${part}`;
+  return timeText(startMs, isPromised, nowMs) + part;
 }
 
 function waitTexts({ state, nowMs, visibility }: Context, role: string, { start, behind }: PlanExplanation): string[] {

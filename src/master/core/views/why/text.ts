@@ -54,6 +54,8 @@ export interface TextContext {
   /** The number of all agents. */
   readonly total: number;
   readonly nowMs: number;
+  /** A job is explained. The master answers its offers, and those of other jobs. */
+  readonly isJob: boolean;
   /** Whether the framework may be named. */
   readonly isVisible: (framework: Framework) => boolean;
 }
@@ -102,6 +104,7 @@ export function obstacleText(obstacle: Obstacle, context: TextContext): string {
     case 'offered':
       return `free resources of ${agents} are offered to ${othersText(obstacle, context)}${forTime(firstMs, nowMs)}`;
     case 'unanswered':
+      if (context.isJob) return `the master is starting jobs on ${agents}`;
       return `it has not answered its offers of ${agents}${forTime(firstMs, nowMs)}`;
     case 'executors':
       return `${agents} reached the maximum number of executors`;
@@ -140,6 +143,7 @@ export function shortText({ reason, verdict }: NearAgent, hasNeed: boolean, nowM
     reserved: 'reserved for other roles',
     constraints: 'excluded by constraints',
     capability: `capability ${capability ?? ''} missing`,
+    unanswered: 'in an open offer',
     executors: 'maximum number of executors reached',
     inactive: 'not whitelisted',
   };
