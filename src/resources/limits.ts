@@ -10,14 +10,6 @@ export type Limits = ReadonlyMap<string, number>;
 
 export const NO_LIMITS: Limits = new Map<string, number>();
 
-/** What the limits still allow after `quantities` are used up, never below zero. */
-export function subtractFromLimits(limits: Limits, quantities: Quantities): Limits {
-  if (limits.size === 0 || quantities.size === 0) return limits;
-  const out = new Map<string, number>();
-  for (const [name, limit] of limits) out.set(name, Math.max(0, limit - (quantities.get(name) ?? 0)));
-  return out;
-}
-
 /** Whether the limits allow `quantities`. */
 export function limitsContain(limits: Limits, quantities: Quantities): boolean {
   for (const [name, milli] of quantities) {

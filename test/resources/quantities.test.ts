@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../property.js';
 import {
-  limitsContain, limitsFromRecord, limitsToRecord, NO_LIMITS, subtractFromLimits,
+  limitsContain, limitsFromRecord, limitsToRecord, NO_LIMITS,
 } from '../../src/resources/limits.js';
 import {
   addQuantities,
@@ -57,8 +57,7 @@ test('limits apply only to their names; zero is a limit', () => {
   assert.equal(limitsContain(limits, q({ cpus: 2.001 })), false);
   assert.equal(limitsContain(limits, q({ gpus: 1 })), false);
   assert.equal(limitsContain(NO_LIMITS, q({ gpus: 1 })), true);
-  const rest = subtractFromLimits(limits, q({ cpus: 0.5, mem: 7, gpus: 3 }));
-  assert.deepEqual(limitsToRecord(rest), { cpus: 1.5, gpus: 0 });
+  assert.deepEqual(limitsToRecord(limits), { cpus: 2, gpus: 0 });
   assert.equal(equalLimits(limits, limitsFromRecord({ gpus: 0, cpus: 2 })), true);
   assert.equal(equalLimits(limits, limitsFromRecord({ cpus: 2 })), false);
   assert.equal(equalLimits(limits, limitsFromRecord({ cpus: 2, mem: 0 })), false);

@@ -32,7 +32,7 @@ export class AgentColumns {
   readonly ids: string[] = [];
   readonly hostnames: string[] = [];
   readonly profiles: AgentProfile[] = [];
-  private resized: { readonly from: AgentProfile; readonly to: AgentProfile } | undefined;
+  private resized: { readonly from: AgentProfile; readonly to: AgentProfile } | null = null;
   ordinals = new Float64Array(0);
   readonly records: (AgentRecord | undefined)[] = [];
   readonly available: Resources[] = [];
@@ -125,6 +125,7 @@ export class AgentColumns {
   name(ids: readonly string[], indexes: readonly number[]): string | undefined {
     const { numbers } = this;
     const before = numbers.size;
+    this.reserve(before + ids.length);
     for (let row = 0; row < ids.length; row++) {
       const id = ids[row]!;
       // One lookup for each id; the rare failure repairs the entry.
@@ -133,7 +134,6 @@ export class AgentColumns {
       if (numbers.has(id)) numbers.set(id, this.ids.indexOf(id));
       return id;
     }
-    this.reserve(numbers.size);
     return undefined;
   }
 

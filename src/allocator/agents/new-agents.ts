@@ -144,7 +144,7 @@ function admit(state: AllocatorState, batch: AgentBatch, uses: readonly (readonl
 
 /** Gives numbers to new ids. This is the last check. */
 function takeNumbers({ agents, agentIds }: AllocatorState, ids: readonly string[], field: string): number[] {
-  const indexes = ids.map(() => agentIds.take());
+  const indexes = agentIds.takeMany(ids.length);
   const repeated = agents.name(ids, indexes);
   if (repeated === undefined) return indexes;
   for (const taken of indexes.reverse()) agentIds.giveBack(taken);

@@ -35,6 +35,13 @@ export class Ids {
     return this.free.pop() ?? this.next++;
   }
 
+  /** Not with `map`: its lists change their kind when it is compiled, and all loops over them are compiled again. */
+  takeMany(count: number): number[] {
+    const ids = new Array<number>(count);
+    for (let i = 0; i < count; i++) ids[i] = this.take();
+    return ids;
+  }
+
   giveBack(id: number): void {
     this.free.push(id);
   }
