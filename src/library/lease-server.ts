@@ -50,20 +50,23 @@ class SocketLink implements LeaseLink {
     for (const event of ['error', 'end', 'close']) socket.on(event, () => this.close());
   }
 
-  send(batch: readonly Call[]): void {
+  send(batch: readonly Call[]): boolean {
     const frames: SentFrame[] = [];
+    let needsLoad = false;
     for (const { spec: { code }, argument } of batch) {
       const number = this.numbers.get(code.sha256) ?? this.numbers.size;
       if (number === this.numbers.size) {
         const { sha256, packages } = code;
         const sent: SentCode = { sha256, packages, bytes: this.loaded.has(sha256) ? null : code.code };
+        needsLoad ||= sent.bytes !== null;
         this.numbers.set(sha256, number);
         frames.push([Frame.CODE, number, encodeValue(sent, 'code')]);
       }
       frames.push([Frame.CALL, number, argument]);
     }
-    frames.push([Frame.RUN, batch.length > 1 || batch[0]!.spec.timeoutMs > 0 ? 1 : 0]);
+    frames.push([Frame.RUN, needsLoad || batch.length > 1 || batch[0]!.spec.timeoutMs > 0 ? 1 : 0]);
     writeFrames(this.socket!, frames);
+    return needsLoad;
   }
 
   updated(_status: unknown, hasEnded: boolean): void {

@@ -8,7 +8,7 @@ import { request as httpRequest } from 'node:http';
 import type { Socket } from 'node:net';
 import type { RunContext } from '../modules/definition.js';
 import {
-  BATCH_MS, type Failure, Frame, frameReader, type SentCode, type SentFrame, writeFrames,
+  BATCH_MS, type Failure, Frame, frameReader, type SentCode, type SentFrame, STREAMS, writeFrames,
 } from './lease-wire.js';
 import { loadedCodes, loadFunction } from './load-function.js';
 import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction, tapOutput } from './remote-function.js';
@@ -71,7 +71,7 @@ class LeaseWorker {
   /** Batches in progress: the next one may arrive while the last result is written. */
   private batches = 0;
   private isClosed = false;
-  /** There was an uncaught exception, or a call was interrupted: the thread ends with the lease. */
+  /** After an uncaught exception, an interrupted call or a destroyed stream, the thread ends with the lease. */
   private isTainted = false;
   /** A module did not load. The thread ends with the lease, because Node remembers the failure of a package in it. */
   private hasFailedLoad = false;
@@ -80,6 +80,7 @@ class LeaseWorker {
   private unsent: number | null = null;
   private nextProgressMs = 0;
   private progressTimer: NodeJS.Timeout | undefined;
+  private isOutputPaused = false;
   private finish = (): void => undefined;
 
   constructor(
@@ -96,6 +97,7 @@ class LeaseWorker {
       if (!this.isClosed) read(chunk);
     });
     socket.on('error', () => undefined).on('close', () => this.closed());
+    for (const event of ['drain', 'close']) socket.on(event, () => this.resumeOutput());
     process.on('uncaughtException', uncaught);
     const exited = (code: number): void => {
       if (this.isOwn) this.crashed(`it called process.exit(${code})`);
@@ -103,11 +105,13 @@ class LeaseWorker {
     process.on('exit', exited);
     const endTap = tapOutput((index, bytes) => {
       this.send([this.isOwn ? Frame.OUTPUT : Frame.LATE_OUTPUT, index, bytes]);
+      if (socket.writableNeedDrain) this.pauseOutput();
       return true;
     });
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
+    this.resumeOutput();
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);
@@ -118,6 +122,18 @@ class LeaseWorker {
   private send(frame: SentFrame, done?: () => void): void {
     if (this.socket.writable) writeFrames(this.socket, [frame], done);
     else done?.();
+  }
+
+  /** Backpressure: while the streams are corked, their writers get no `drain` and no callback. */
+  private pauseOutput(): void {
+    if (!this.isOutputPaused) for (const name of STREAMS) process[name].cork();
+    this.isOutputPaused = true;
+  }
+
+  private resumeOutput(): void {
+    if (!this.isOutputPaused) return;
+    this.isOutputPaused = false;
+    for (const name of STREAMS) process[name].uncork();
   }
 
   /** Whether the code that runs now is that of the running call. */
@@ -186,6 +202,8 @@ class LeaseWorker {
     }
     if (this.running !== call) return;
     this.running = null;
+    // A `pipeline` that fails destroys its destination, and later calls would wait for it for ever.
+    this.isTainted ||= process.stdout.destroyed || process.stderr.destroyed;
     // A function that saw `cancelled` may have returned a part of its result.
     if (sawCancel) this.isTainted = true;
     else await new Promise<void>((done) => this.answer(outcome, performance.now() - startMs, done));

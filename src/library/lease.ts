@@ -17,7 +17,8 @@ import { decodeValue } from './values.js';
 export interface LeaseLink {
   /** For the task. */
   readonly data: Uint8Array;
-  send(batch: readonly Call[]): void;
+  /** Returns whether the worker has to load code first. It then sends STARTED. */
+  send(batch: readonly Call[]): boolean;
   /** Its task has a new status. After the last one, the link closes when it has delivered what was under way. */
   updated(status: TaskStatus, hasEnded: boolean): void;
   close(): void;
@@ -44,6 +45,10 @@ const BLOCKED_MS = 20 * BATCH_MS;
 const CANCEL_MS = 50;
 /** Loading code does not count toward the timeout of a call, but has this timeout, or that of the call. */
 const LOAD_MS = 60_000;
+/** The same for a call without a timeout. It is longer than the loss of a silent agent takes. */
+const UNTIMED_LOAD_MS = 300_000;
+/** Both begin before the argument is sent, so they are extended by the time that this takes on a slow network. */
+const SLOWEST_BYTES_PER_MS = 1000;
 /** A task that outlives its connection is killed. Not at once: the status would lose the reason of a crash. */
 const ORPHAN_MS = 5000;
 
@@ -62,6 +67,7 @@ export class Lease {
   /** When it last sent a batch, got an answer, or changed its state. */
   private sinceMs = 0;
   private hasStarted = false;
+  private needsLoad = false;
   /** Its worker may have a module that did not load. It takes only calls that wait already; later ones load again. */
   private hasFailed = false;
   private cancelledMs = Infinity;
@@ -97,7 +103,7 @@ export class Lease {
   run(batch: Call[], isLast: boolean): void {
     for (const call of batch) call.withdraw = this.cancelled;
     if (isLast) this.state = 'ending';
-    this.link.send(batch);
+    this.needsLoad = this.link.send(batch);
     this.batch = batch.reverse();
     this.hasStarted = false;
     this.cancelledMs = Infinity;
@@ -148,7 +154,10 @@ export class Lease {
 
   private timeoutMs(): number {
     const ms = this.head?.spec.timeoutMs ?? 0;
-    return ms === 0 ? Infinity : this.sinceMs + (this.hasStarted ? ms + 1 : Math.max(ms, LOAD_MS));
+    if (this.hasStarted) return ms === 0 ? Infinity : this.sinceMs + ms + 1;
+    if (this.head === undefined || (ms === 0 && !this.needsLoad)) return Infinity;
+    const sendMs = this.head.argument.length / SLOWEST_BYTES_PER_MS;
+    return this.sinceMs + sendMs + (ms === 0 ? UNTIMED_LOAD_MS : Math.max(ms, LOAD_MS));
   }
 
   /** When `check` has something to do. */

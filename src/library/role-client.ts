@@ -52,6 +52,11 @@ const AVOID_MS = 500;
 const MAX_AVOID_MS = 60_000;
 const MAX_FAILED_LAUNCHES = 4;
 const MAX_BACKOFF_MS = 60_000;
+/**
+ * A new master says nothing about the tasks of an agent that has not returned, by default for ten minutes. Their calls
+ * run again after this time, in which a running master gives up a silent agent.
+ */
+const CONFIRM_MS = 75_000;
 /** What remains of an offer is free for the next call at once. */
 const NO_FILTER = { refuseSeconds: 0 };
 
@@ -69,6 +74,9 @@ export class RoleClient implements LeaseOwner {
   /** Queues with new calls, which are fed together at the end of this turn. */
   private readonly fresh = new Set<CallQueue>();
   private readonly alarm: Alarm;
+  /** The tasks without a status since the framework has reconnected. */
+  private unconfirmed = new Set<TaskId>();
+  private readonly confirmAlarm: Alarm;
   private readonly prefix = randomBytes(4).toString('hex');
   private count = 0;
   private refusal: MeteError | null = null;
@@ -80,6 +88,10 @@ export class RoleClient implements LeaseOwner {
   ) {
     this.clock = host.clock;
     this.alarm = new Alarm(this.clock, () => this.review());
+    this.confirmAlarm = new Alarm(this.clock, () => {
+      const message = 'its agent has not returned to the master';
+      for (const taskId of this.unconfirmed) this.updated({ taskId, state: 'TASK_UNREACHABLE', message });
+    });
     this.executors = new RoleExecutors(({ info: { executorId }, agentId }) => {
       this.framework.driver.call({ type: 'SHUTDOWN', executorId, agentId });
     });
@@ -90,6 +102,11 @@ export class RoleClient implements LeaseOwner {
         this.terms.setContended(areWaiting, this.clock.now());
         if (areWaiting) this.releaseIdle();
         this.review();
+      },
+      connectionChanged: (isConnected) => {
+        this.confirmAlarm.clear();
+        this.unconfirmed = new Set([...this.leases.values()].map(({ taskId }) => taskId));
+        if (isConnected && this.refusal === null) this.confirmAlarm.set(this.clock.now() + CONFIRM_MS);
       },
       removed: (message) => {
         for (const { taskId } of [...this.leases.values()]) this.updated({ taskId, state: 'TASK_LOST', message });
@@ -111,6 +128,7 @@ export class RoleClient implements LeaseOwner {
   private fail(error: MeteError): void {
     this.refusal ??= error;
     this.alarm.clear();
+    this.confirmAlarm.clear();
     for (const lease of this.leases.keys()) lease.abandon(this.refusal);
     for (const call of this.delayed) call.settle(false, this.refusal);
     for (const queue of this.queues.values()) queue.rejectAll(() => error);
@@ -221,6 +239,7 @@ export class RoleClient implements LeaseOwner {
   private updated(status: TaskStatus): void {
     const lease = this.byTask.get(status.taskId);
     const outcome = outcomeOf(status);
+    this.unconfirmed.delete(status.taskId);
     // It may come back with its agent.
     if (outcome === 'unreachable' || (lease === undefined && status.state === 'TASK_RUNNING')) {
       this.framework.driver.killTask(status.taskId, status.agentId);

@@ -18,6 +18,8 @@ import { EXECUTOR_NEEDS } from './role-executors.js';
 export type Connection = Pick<SchedulerDriverOptions, 'masters' | 'tls' | 'credential'>;
 
 export interface FrameworkEvents extends Omit<Scheduler, 'error' | 'log' | 'demandUnmet'> {
+  /** It has lost its master, or has one again. The driver then asks for the status of each task. */
+  connectionChanged(isConnected: boolean): void;
   /** All tasks have ended, without a status. */
   removed(reason: string): void;
   /** There will be no further framework. */
@@ -82,8 +84,14 @@ export class RoleFramework {
           this.hasRegistered = true;
           done();
         },
-        disconnected: () => (isReturning = true),
-        reregistered: () => (isReturning = false),
+        disconnected: () => {
+          isReturning = true;
+          events.connectionChanged(false);
+        },
+        reregistered: () => {
+          isReturning = false;
+          events.connectionChanged(true);
+        },
         demandUnmet: (_driver, requests) => requests.forEach(({ request, message }) => this.unmet(request, message)),
         log,
       };

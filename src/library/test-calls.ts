@@ -58,8 +58,9 @@ class TestLink implements LeaseLink {
     private readonly time: VirtualTime,
   ) {}
 
-  send([call]: readonly Call[]): void {
+  send([call]: readonly Call[]): boolean {
     this.call = call;
+    return false;
   }
 
   updated({ state, taskId }: TaskStatus, hasEnded: boolean): void {

@@ -211,3 +211,21 @@ test('a function that ends stdout loses no output, and leaves the stream to late
   for await (const result of results) assert.equal(result, undefined);
   assert.equal(output, 'ab');
 });
+
+test('a pipeline to stdout ends, also after one that failed', async () => {
+  const print = async (fails: boolean): Promise<string> => {
+    const { Readable, promises } = await import('node:stream');
+    function* chunks(): Generator<Buffer> {
+      if (fails) throw new Error('no input');
+      for (let i = 0; i < 40; i++) yield Buffer.alloc(100_000);
+    }
+    return promises.pipeline(Readable.from(chunks()), process.stdout).then(() => 'written', String);
+  };
+  let size = 0;
+  const onOutput = (_stream: string, bytes: Uint8Array): void => void (size += bytes.length);
+  const results: string[] = [];
+  for await (const result of cluster.map(print, [false, true, false, false], { concurrency: 1, onOutput })) {
+    results.push(result);
+  }
+  assert.deepEqual([results, size], [['written', 'Error: no input', 'written', 'written'], 12_000_000]);
+});

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { RemoteCall } from '../../src/library/cluster-types.js';
 import { testCluster } from '../../src/library/testing.js';
+import type { Cluster as SimulatedCluster } from '../../src/sim/cluster/cluster.js';
 import fc from '../property.js';
 import { callsSuite } from './calls-suite.js';
 import { fail, pid, square } from './functions.js';
@@ -19,6 +20,26 @@ test('calls wait for resources in virtual time, which passes by itself', async (
   assert.equal(Math.floor((cluster.nowMs - startMs) / 60_000), 3);
   await client.close();
   await assert.rejects(client.run(square, 1), /closed/);
+});
+
+test('after a restart of the master, only the call of the agent that does not return runs again', async () => {
+  const launchesMs: number[] = [];
+  const task = (): { runs: string } => (launchesMs.push(cluster.nowMs), { runs: '3m' });
+  const cluster = await testCluster({ agents: 3, resources: 'cpus:1;mem:1024', task });
+  const client = await cluster.connect({ onLog: () => undefined });
+  const squares = Promise.all([1, 2, 3].map((n) => client.run(square, n)));
+  await cluster.until(() => launchesMs.length === 3);
+  await cluster.run('10s');
+  const { masters } = Reflect.get(cluster, 'cluster') as SimulatedCluster;
+  const { name } = masters.leading;
+  masters.crash(name);
+  cluster.loseAgent(0);
+  await cluster.run('1s');
+  masters.start(name);
+  assert.deepEqual(await squares, [1, 4, 9]);
+  // It starts when another agent is free.
+  assert.deepEqual(launchesMs.map((ms) => Math.floor(ms / 60_000)), [0, 0, 0, 3]);
+  await client.close();
 });
 
 test('values and errors are copied as between processes; time waits for an async function', async () => {

@@ -1,0 +1,41 @@
+/** The deadlines of a lease, on a clock that the test moves. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Call, type CallSpec } from '../../src/library/call.js';
+import { Lease } from '../../src/library/lease.js';
+import { Frame } from '../../src/library/lease-wire.js';
+import { createWorld } from '../../src/sim/cluster/world.js';
+
+/** What has become of a call without a timeout after some minutes in which its worker has sent only these frames. */
+function after(minutes: number, needsLoad: boolean, frames: readonly number[] = []): string {
+  const world = createWorld();
+  const nothing = (): void => undefined;
+  const events: string[] = [];
+  const lease = new Lease({
+    clock: {
+      now: () => world.nowMs,
+      soon: (act) => act(),
+      after(ms, act) {
+        world.schedule(world.nowMs + ms, act);
+        return nothing;
+      },
+    },
+    limits: () => ({ ageMs: 2000, idleMs: 100 }),
+    ready: nothing, answered: nothing, giveBack: nothing, warn: nothing, ended: nothing,
+    kill: () => void events.push('killed'),
+  });
+  lease.attach({ data: new Uint8Array(), send: () => needsLoad, updated: nothing, close: nothing });
+  lease.received(Frame.HELLO, 0, Buffer.alloc(0));
+  const spec = { name: 'f', timeoutMs: 0 } as CallSpec;
+  lease.run([new Call(spec, new Uint8Array(), (_isFulfilled, error) => void events.push(String(error)))], false);
+  for (const type of frames) lease.received(type, 0, Buffer.alloc(0));
+  world.runUntil(world.nowMs + minutes * 60_000);
+  return events.join('\n');
+}
+
+test('a call without a timeout fails if its module does not load, but may run for any time', () => {
+  assert.equal(after(4, true), '');
+  assert.match(after(6, true), /TIMED_OUT.*loading its code takes too long.*\nkilled$/);
+  assert.equal(after(600, true, [Frame.STARTED]), '');
+  assert.equal(after(600, false), '');
+});
