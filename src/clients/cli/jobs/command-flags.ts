@@ -48,6 +48,8 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   '--constraint': 'rack=r1',
   '--secret': 'TOKEN=api-token',
   '--after': 'import=ended',
+  '--host-port': 'http=31080',
+  '--container-port': 'http=80',
   '--any-of': 'rack=r1,r2',
   '--none-of': 'hostname=n1,n2',
 };
@@ -99,7 +101,7 @@ const TIME_LIMIT = durationType({ min: 1 });
 
 export function numberIn(flag: string, text: string): number {
   if (/^-?\d+(?:\.\d+)?$/.test(text.trim())) return Number(text);
-  throw invalid(flag, text, 'it is not a number', `write ${flag} 3`);
+  throw invalid(flag, text, 'it is not a number', `write ${flag} ${EXAMPLES[flag] ?? 3}`);
 }
 
 function gpusIn(text: string): number {
@@ -118,8 +120,12 @@ function pairsIn(flag: string, given: readonly string[]): Record<string, string>
   }));
 }
 
-function valueOf({ flag, path, node }: FieldFlag, given: unknown): unknown {
-  if (node.kind === 'map') return pairsIn(flag, given as string[]);
+function valueOf(field: FieldFlag, given: unknown): unknown {
+  const { flag, path, node } = field;
+  if (node.kind === 'map') {
+    const pairs = Object.entries(pairsIn(flag, given as string[]));
+    return Object.fromEntries(pairs.map(([name, text]) => [name, valueOf({ ...field, node: node.value }, text)]));
+  }
   if (node.kind === 'integer' || node.kind === 'number') return numberIn(flag, given as string);
   if (path[0] === 'chdir') return resolve(given as string);
   return TIME_LIMITS.includes(path[0]) ? printDuration(TIME_LIMIT.read(given, flag)) : given;
