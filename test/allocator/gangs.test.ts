@@ -95,6 +95,8 @@ for (const { name, factory } of ENGINES) {
     assert.deepEqual(reasons(), ['used', 'used', 'gang', 'gang']);
     free(allocator, 'a1');
     assert.deepEqual(reasons(), ['next', 'used', 'next', 'next']);
+    allocator.setDemand('f', 'r', [gang(2, 1, 'room')]);
+    assert.deepEqual(reasons(), ['constraints', 'used', 'constraints', 'constraints'], 'no agent has the attribute');
   });
 
   test(`requests behind a gang wait for it (${name})`, () => {

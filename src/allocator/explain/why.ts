@@ -13,7 +13,8 @@ import type { Reason, Verdict } from '../engine/explaining-visit.js';
 import { AgentBar } from '../engine/opcodes.js';
 import { queuedOf, quotaLoadOf, tryFramework, type Waiting } from './framework-fork.js';
 import { findPlaces } from '../demand/gang-places.js';
-import type { Client, FrameworkRecord } from '../model.js';
+import type { Client, FrameworkRecord, RequestRecord } from '../model.js';
+import { attributeValue } from '../filters/constraint-rows.js';
 import type { FilteredAgent, FilterRecord } from '../filters/offer-filters.js';
 import { heldForPlans } from '../planner/state/view.js';
 import type { Quota } from '../roles/role-tree.js';
@@ -103,7 +104,7 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const found = reasonsOf(state, { ...waiting, agents });
   const byAgent = new Map(agents.map((agent, at) => [agent, found[at]]));
   const filters = filtersOf(state, waiting);
-  const partly = new Set(waiting.clients.filter((client) => hasPartOfGang(state, client, waiting.requestId)));
+  const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
   const isHeld = heldForPlans(state, waiting.clients);
   const queued = new Map(waiting.clients.flatMap((client) => {
     const requests = queuedOf(state, client, waiting.requestId) ?? [];
@@ -113,18 +114,21 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
     // Agents with free resources are not considered at all when no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
     const { client, reason } = byAgent.get(agent) ?? { client: waiting.clients[0]!, reason: unseen };
-    const shown = reason !== 'next' ? reason : partly.has(client) ? 'gang' : isHeld(client, agent) ? 'planned' : reason;
+    const gang = gangs.get(client);
+    const delayed = gang !== undefined ? 'gang' : reason === 'next' && isHeld(client, agent) ? 'planned' : reason;
+    const shown = reason === 'next' ? delayed : reason;
+    const lacksNear = shown === 'gang' && gang?.near !== undefined && attributeValue(agent, gang.near) === null;
     const isExcluded = queued.get(client)?.every(({ excludes }) => excludes?.(agent) === true) === true;
-    const suited = isExcluded ? 'constraints' : shown;
+    const suited = isExcluded || lacksNear ? 'constraints' : shown;
     return verdictOf(state, agent, client, isOfferable(state, agent) ? suited : 'inactive', filters);
   });
 }
 
-/** Whether the client waits for a gang first, and it does not fit now. */
-function hasPartOfGang(state: AllocatorState, client: Client, requestId: string | undefined): boolean {
+/** The gang that the client waits for first, if it does not fit now. */
+function unplacedGang(state: AllocatorState, client: Client, requestId: string | undefined): RequestRecord | undefined {
   const requests = queuedOf(state, client, requestId) ?? client.demand;
   const request = client.gang?.request ?? requests?.find(({ wanted }) => wanted > 0);
-  return request?.gang === true && findPlaces(state, client, request, false) === null;
+  return request?.gang === true && findPlaces(state, client, request, false) === null ? request : undefined;
 }
 
 interface Found {
