@@ -13,7 +13,16 @@ export async function openDevices(
   log: Logger['log'],
 ): Promise<AgentDevices> {
   const machine = new MachineFiles(environment);
-  const found = await findDevices(machine, config, (text) => log('warn', text));
+  let warned = new Set<string>();
+  /** Logs only the warnings that the previous search did not have. */
+  const find = async (): Promise<Device[]> => {
+    const warnings = new Set<string>();
+    const devices = await findDevices(machine, config, (text) => warnings.add(text));
+    for (const text of warnings) if (!warned.has(text)) log('warn', text);
+    warned = warnings;
+    return devices;
+  };
+  const found = await find();
   const { resources } = config;
   const stated = new Map([...(resources?.names ?? [])].map((name) => [name, (resources?.value.get(name) ?? 0) / 1000]));
   const all = fitDevices(found, stated, config, environment);
@@ -27,7 +36,7 @@ export async function openDevices(
   }
   const seen = new Set(all.map(({ id }) => id));
   const recheck = async (): Promise<Device[]> => {
-    const now = await findDevices(machine, config, () => undefined);
+    const now = await find();
     for (const { id } of now) {
       if (!seen.has(id)) log('warn', 'found a new device; restart the agent to offer it', { id });
       seen.add(id);

@@ -44,9 +44,10 @@ export class MachineFiles {
     }
     return new Promise((resolve) => {
       const options = { env: this.environment, maxBuffer: MAX_TOOL_BYTES };
-      const child = execFile(program, args, options, (_error, stdout, stderr) => {
+      const child = execFile(program, args, options, (error, stdout, stderr) => {
         clearTimeout(timer);
-        resolve(`${stdout}\n${stderr}`);
+        const text = `${stdout}\n${stderr}`;
+        resolve(text.trim() === '' ? `no output, status ${error?.code ?? error?.signal ?? 0}` : text);
       });
       // A process that waits for a failed device may not even end with SIGKILL.
       const timer = setTimeout(() => {

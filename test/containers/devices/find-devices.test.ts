@@ -1,9 +1,13 @@
 /** Finding devices on made-up machines. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { withDevices } from '../../../src/agent/shell/devices.js';
 import { findDevices, fitDevices, recheckDevices } from '../../../src/containers/devices/find-devices.js';
 import type { MachineFiles } from '../../../src/containers/devices/machine-files.js';
+import { openDevices } from '../../../src/daemon/devices.js';
+import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
+import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { type Device, deviceVariables } from '../../../src/resources/devices.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
 import fc from '../../property.js';
@@ -71,6 +75,19 @@ test('if nvidia-smi fails as a whole, the agent warns, and all GPUs are lost', a
   const found = await findDevices(machine, AUTO, (text) => warnings.push(text));
   assert.deepEqual(brief(found), ['GPU-3B 0 Tesla T4 /dev/nvidia0 lost']);
   assert.deepEqual(warnings, [`nvidia-smi reports no GPU: ${report}`]);
+});
+
+test('the agent logs once why nvidia-smi has begun to fail, also if it prints nothing', async (t) => {
+  const machine = madeUpMachine(t, { report: gpuXml('3B', '0') });
+  const warnings: string[] = [];
+  const config = loadConfig(AGENT_SETTINGS, {}, {}, undefined);
+  const { check } = await openDevices(config, machine.environment, (_level, text) => {
+    if (text.startsWith('nvidia-smi')) warnings.push(text);
+  });
+  writeFileSync(machine.path('report'), '');
+  await check?.recheck();
+  await check?.recheck();
+  assert.deepEqual(warnings, ['nvidia-smi reports no GPU: no output, status 15']);
 });
 
 test('a GPU that appears after the start of the agent does not lead a task to the GPU of another', async (t) => {
