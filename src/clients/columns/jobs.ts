@@ -1,4 +1,5 @@
 /** Jobs of the master as commands and the web UI show them: their order, their tasks, and texts. */
+import { counted } from '../../base/counted.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import type { DrainedTask, JobSummary } from '../../protocol/job-responses.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
@@ -65,6 +66,11 @@ function healthText({ health, ports = [] }: JobSpec): string {
   return interval === undefined ? what : `${what}, every ${interval}`;
 }
 
+/** The title for `healthy` of a version. That of a schedule counts as healthy once a run has succeeded. */
+export function provenTitle({ schedule }: JobSpec): string {
+  return schedule === undefined ? 'Was healthy' : 'Has succeeded';
+}
+
 /** The rest of the address may be secret. */
 export function notifyText({ notify }: JobSpec): string {
   if (notify === undefined) return '';
@@ -83,7 +89,7 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
     ['Image', spec.image ?? ''],
     ['Schedule', schedule === undefined ? '' : `${schedule} (${timezone})`],
     ['After', pairsText(spec.after, ' has ')],
-    ['Restart', retries === undefined ? restart : `on-failure, at most ${retries} times`],
+    ['Restart', retries === undefined ? restart : `on-failure, at most ${counted(retries, 'time')}`],
     ['Health check', healthText(spec)],
     ['Resources', Object.entries(spec.resources ?? {}).map(([name, amount]) => `${name}:${amount}`).join('; ')],
     ['Ports', portsText(spec)],

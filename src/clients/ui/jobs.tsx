@@ -1,6 +1,6 @@
 /** Page of all jobs that the master looks after; page of a job with its instances and runs. */
 import type { JSX } from 'preact';
-import { inOrder, specFacts } from '../columns/jobs.js';
+import { inOrder, provenTitle, specFacts } from '../columns/jobs.js';
 import type { InstanceView, JobSummary, JobView, RunView, VersionView } from '../../protocol/job-responses.js';
 import { FactList, Id, Page, Status, Time } from './components.jsx';
 import { usePageContext } from './context.js';
@@ -157,10 +157,10 @@ function Runs({ runs }: { readonly runs: readonly RunView[] }): JSX.Element {
   );
 }
 
-function Versions({ job: { name, versions = [] } }: { readonly job: JobView }): JSX.Element | null {
+function Versions({ job: { name, spec, versions = [] } }: { readonly job: JobView }): JSX.Element | null {
   const columns: readonly Column<VersionView>[] = [
     { title: 'Revision', value: ({ revision }) => revision },
-    { title: 'Was healthy', value: ({ healthy }) => (healthy ? 'yes' : 'no') },
+    { title: provenTitle(spec), value: ({ healthy }) => (healthy ? 'yes' : 'no') },
     {
       title: 'Replaced',
       value: ({ replaced }) => replaced ?? Infinity,

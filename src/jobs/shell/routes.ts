@@ -93,11 +93,14 @@ function signalOf(exchange: Exchange): TaskSignal {
   return { signal, target: oneOf(SIGNAL_TARGETS).read(parameterIn(exchange, 'target') ?? 'command', 'target') };
 }
 
+function isUnnamed(body: unknown): body is object {
+  return body instanceof Object && !Array.isArray(body) && !('name' in body);
+}
+
 /** Reads `POST /jobs`, whose job may lack a name. */
 async function creationIn(exchange: Exchange): Promise<JobCall> {
   const body = await readJson(exchange, MAX_BODY_BYTES);
-  const isUnnamed = body instanceof Object && !Array.isArray(body) && !('name' in body);
-  const spec = isUnnamed ? { ...checkJob({ ...body, name: '0' }), name: UNNAMED } : checkJob(body);
+  const spec = isUnnamed(body) ? { ...checkJob({ ...body, name: '0' }), name: UNNAMED } : checkJob(body);
   const key = parameterIn(exchange, 'key');
   if (key === null) return { type: 'CREATE', spec };
   if (/^[\w-]{1,64}$/.test(key)) return { type: 'CREATE', spec, key };
@@ -150,7 +153,8 @@ type ReadCall = (exchange: Exchange, name: string) => JobCall | Promise<JobCall>
 const CHANGES: Readonly<Record<string, ReadCall>> = {
   '/jobs': creationIn,
   '/jobs/:name': async (exchange, name) => {
-    const spec = checkJob(await readJson(exchange, MAX_BODY_BYTES));
+    const body = await readJson(exchange, MAX_BODY_BYTES);
+    const spec = checkJob(isUnnamed(body) ? { ...body, name } : body);
     if (spec.name === name) return { type: 'APPLY', spec, ...numberIn(exchange, 'version') };
     const reason = `the address is of the job ${name}`;
     const hint = 'use the same name';

@@ -46,6 +46,13 @@ test('errors name the field; jobs that do not exist are not found', async (t) =>
   assert.equal((await ask('/master/jobs')).status, 200);
 });
 
+test('a job without a name gets the one in its address', async (t) => {
+  const { ask } = await serving(t);
+  assert.equal((await ask('/jobs/db', { command: 'x' })).status, 200);
+  assert.equal((await ask('/jobs/db')).status, 200);
+  assert.equal((await ask('/jobs/d.b', { command: 'x' })).status, 400);
+});
+
 test('a job whose webhook is not on an allowed host is rejected', async (t) => {
   const { ask } = await serving(t, { notifyHosts: ['chat.invalid'] });
   const { status, text } = await ask('/jobs', { ...SPEC, notify: { url: 'https://other.invalid/' } });

@@ -1,7 +1,7 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
-import { endOf, hasEnded, inOrder, specFacts } from '../../../columns/jobs.js';
-import type { RunView, VersionView } from '../../../../protocol/job-responses.js';
+import { endOf, hasEnded, inOrder, provenTitle, specFacts } from '../../../columns/jobs.js';
+import type { RunView } from '../../../../protocol/job-responses.js';
 import { type ClientFlags, clientOf } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
@@ -130,14 +130,14 @@ function instanceTable({ instances, service, spec }: JobView, terminal: Terminal
   return printTable(head, rows, terminal);
 }
 
-function versionTable(versions: readonly VersionView[], terminal: TerminalSize): string {
+function versionTable({ versions = [], spec }: JobView, terminal: TerminalSize): string {
   const rows = versions.map(({ revision, healthy, replaced, fields }) => [
     String(revision),
     healthy ? 'yes' : 'no',
     replaced === null ? 'current' : `${ageText(replaced)} ago`,
     fields.join(', '),
   ]);
-  return printTable(['REVISION', 'WAS HEALTHY', 'REPLACED', 'DIFFERS IN'], rows, terminal);
+  return printTable(['REVISION', provenTitle(spec).toUpperCase(), 'REPLACED', 'DIFFERS IN'], rows, terminal);
 }
 
 export async function showJob(text: string, flags: ShowFlags, context: CommandContext): Promise<void> {
@@ -164,7 +164,7 @@ export async function showJob(text: string, flags: ShowFlags, context: CommandCo
   ], terminal));
   if (terminal.isTsv === true) return;
   if (runs.length > 0) out(`\n${runTable(runs, terminal)}`);
-  if (versions.length > 1) out(`\n${versionTable(versions, terminal)}`);
+  if (versions.length > 1) out(`\n${versionTable(job, terminal)}`);
   const volumeRows = volumes.map(({ index, id, agent_id: agent }) => [String(index), id, shortId(agent)]);
   if (volumes.length > 0) out(`\n${printTable(['INDEX', 'VOLUME', 'AGENT'], volumeRows, terminal)}`);
   if (instances.length > 0) out(`\n${instanceTable(job, terminal)}`);
