@@ -86,10 +86,18 @@ function filesIn(path: string): string[] {
   return entries.filter((entry) => statSync(entry, { throwIfNoEntry: false })?.isFile() === true);
 }
 
+/** A file that is cut off, as by an interrupted copy, may still have the authority, but not its revocation list. */
+function readWholePem(file: string, isListed: boolean): string {
+  const text = readPem(file, '--tls-ca', isListed);
+  const count = (pattern: RegExp): number => text.match(pattern)?.length ?? 0;
+  if (count(/^-----BEGIN /gm) <= count(/-----END [^-\n]+-----/g)) return text;
+  throw invalidFile('--tls-ca', file, 'it is cut off: a BEGIN line has no END line', 'copy the file again');
+}
+
 function readAuthorities(path: string | undefined): Pick<TlsMaterial, 'ca' | 'crl'> {
   if (path === undefined) return { ca: [], crl: [] };
   const files = filesIn(path).filter((file) => !file.endsWith('.key'));
-  const texts = isText(path) ? [path] : files.map((file) => readPem(file, '--tls-ca', file !== path));
+  const texts = isText(path) ? [path] : files.map((file) => readWholePem(file, file !== path));
   const ca = texts.flatMap((text) => blocksOf(text, 'CERTIFICATE'));
   if (ca.length === 0) {
     throw invalidFile('--tls-ca', path, 'it contains no certificate', 'use the ca.crt of the cluster');
@@ -218,10 +226,14 @@ export class Tls implements TlsIdentity {
     const stamp = this.stampNow();
     if (stamp === this.stamp) return this.known;
     this.stamp = stamp;
+    const hadLists = this.known.crl.length > 0;
     try {
       this.known = this.read();
     } catch (error) {
       this.warn(`certificates not reloaded: ${(error as Error).message}`);
+    }
+    if (hadLists && this.known.crl.length === 0) {
+      this.warn('--tls-ca has lost its revocation list, so revoked certificates are accepted; copy the latest ca.crt');
     }
     return this.known;
   }

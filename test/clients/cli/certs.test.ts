@@ -189,6 +189,22 @@ test('[B95] revoking a certificate adds a list to the authorities of all machine
   assert.equal((await certs('issue', 'm2=10.77.0.2')).code, 0);
 });
 
+test('[B95] a revocation keeps other authorities of ca.crt with their lists', async (t) => {
+  const [own, other] = [certsIn(t), certsIn(t)];
+  for (const { certs } of [own, other]) {
+    await certs('init');
+    await certs('issue', 'ann', 'bob');
+  }
+  await other.certs('revoke', 'ann');
+  const appended = readFileSync(join(other.dir, 'ca.crt'), 'utf8');
+  const path = join(own.dir, 'ca.crt');
+  writeFileSync(path, readFileSync(path, 'utf8') + appended);
+  for (const name of ['ann', 'bob']) assert.equal((await own.certs('revoke', name)).code, 0);
+  const text = readFileSync(path, 'utf8');
+  assert.ok(text.endsWith(appended));
+  assert.equal(text.match(/BEGIN X509 CRL/g)?.length, 2);
+});
+
 test('[B95] a revocation covers the certificates that a name had before its renewals, and no others', async (t) => {
   const { dir, certs } = certsIn(t);
   const idOf = (name: string): string => certificateId(new X509Certificate(readFileSync(join(dir, name, 'tls.crt'))));

@@ -1,10 +1,10 @@
 /** The certificates that mete makes, and how it reads those of others. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.js';
+import { createAuthority, issueCertificate, revocationList } from '../../../src/platform/tls/certificates.js';
 import { explainTls } from '../../../src/platform/tls/tls-errors.js';
 import { Tls, watchExpiry } from '../../../src/platform/tls/tls.js';
 import { testAuthority } from './certs.js';
@@ -104,6 +104,25 @@ test('[B95] files that become invalid are reported, and the former ones stay in 
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   assert.match(warnings[1]!, /certificates not reloaded: .*--tls-key/);
+});
+
+test('[B95] a revocation list stays in use if its file is cut off, and its removal is reported', async (t) => {
+  const ca = join(testAuthority(t).directory, 'with-list.crt');
+  const authority = createAuthority({ name: 'x', days: 10 });
+  writeFileSync(ca, authority.cert + revocationList(authority, [{ serialNumber: '4001', atMs: Date.now() }]));
+  const warnings: string[] = [];
+  const tls = new Tls({ ca }, (text) => void warnings.push(text));
+  const listsAfter = async (text: string): Promise<number> => {
+    writeFileSync(ca, text);
+    warnings.length = 0;
+    while (tls.material.ca.length > 0 && warnings.length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
+    return tls.material.crl.length;
+  };
+  assert.equal(await listsAfter(readFileSync(ca, 'utf8').slice(0, -100)), 1);
+  assert.match(warnings[0]!, /certificates not reloaded: .*--tls-ca .*cut off/);
+  assert.throws(() => new Tls({ ca }), /cut off/);
+  assert.equal(await listsAfter(authority.cert), 0);
+  assert.match(warnings[0]!, /lost its revocation list/);
 });
 
 test('[B95] errors of OpenSSL without a code are explained by their text', () => {

@@ -239,6 +239,10 @@ function writeConfiguration(dir: string, place: string, purpose: Purpose | null,
   }
 }
 
+/** The first certificate of `ca.crt` and its revocation list. Other authorities and their lists may follow. */
+const OWN_AUTHORITY =
+  /(-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----)\s*(?:-----BEGIN X509 CRL[\s\S]*?END X509 CRL-----\s*)?/;
+
 export function revokeCertificates(
   names: readonly string[],
   { dir }: { readonly dir: string },
@@ -260,8 +264,7 @@ export function revokeCertificates(
   const known = new Set(before.map(({ serialNumber }) => serialNumber));
   const all = [...before, ...revoked.filter(({ serialNumber }) => !known.has(serialNumber))];
   write(path, `${JSON.stringify(all, null, 2)}\n`);
-  const [own] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n/.exec(authority.cert)!;
-  const ca = own + revocationList(authority, all);
+  const ca = authority.cert.replace(OWN_AUTHORITY, (_, own: string) => `${own}\n${revocationList(authority, all)}`);
   const places = readdirSync(dir).filter((name) => existsSync(join(dir, name, FILES.ca)));
   for (const place of ['.', ...places]) write(join(dir, place, FILES.ca), ca);
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
