@@ -56,7 +56,10 @@ export function runTool(program: string, args: readonly string[], options: ToolO
       if (code === NO_PROGRAM) return reject(missing(program));
       const end = code === null ? `was killed by ${by ?? 'a signal'}` : `failed with status ${code}`;
       const text = stderr.slice(0, MAX_STDERR_CHARACTERS).trim().split('\n').join('; ');
-      reject(failed(program, `it ${end}${text === '' ? '' : `: ${text}`}`, 'check the type of the file'));
+      const hint = /Permission denied|No such file/.test(text)
+        ? 'check that the file exists on the agent, and that the user of the task may read it'
+        : 'check the type of the file';
+      reject(failed(program, `it ${end}${text === '' ? '' : `: ${text}`}`, hint));
     });
   });
 }

@@ -197,6 +197,11 @@ async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
     return { tasks, count: tasks.length };
   }
   if (isPrevious) return { tasks: before === undefined ? [] : [before], count: null };
+  if (latest !== undefined && ![latest.id, latest.name].includes(text)) {
+    // The text names a framework. The output of a detached module is that of its driver, not of its latest task.
+    const [driver] = await runsCalled(lookup, `${latest.framework_id}-driver`);
+    if (driver !== undefined) return { tasks: [driver], count: null };
+  }
   const exact = await presentRun(lookup, text, latest);
   const isLatest = latest !== undefined && exact === latest;
   if (isLatest && before !== undefined && isTerminal(latest.state) === isTerminal(before.state)) {

@@ -60,3 +60,16 @@ test('following an index waits for its start', async () => {
   const cancelled = lookupOf(() => ({ ...PRESENT, instances: [{ ...WAITING, state: 'CANCELLED' }] }));
   await assert.rejects(findRuns({ ...cancelled, waits: true }, 'ix.5', null), /it is CANCELLED/);
 });
+
+test('the name of a detached module means its driver, not its latest task', async () => {
+  const common = { framework_id: 'F', framework_name: 'api', agent_id: 'S0', agent: '', state: 'TASK_FINISHED' };
+  const pieces = [20, 19, 18, 17].map((start) => ({ ...common, id: `${start}`, name: 'pi', start }));
+  const driver = { ...common, id: 'F-driver', name: 'driver', start: 0 };
+  const request: MasterClient = (path) => {
+    const name = path.startsWith('/history/tasks') ? new URLSearchParams(path.split('?')[1]).get('name') : null;
+    const tasks = name === 'api' ? pieces : [driver].filter(({ id }) => id === name);
+    return Promise.resolve({ tasks, total: tasks.length });
+  };
+  const { tasks } = await findRuns({ request, context: {} as CommandContext, maxIndices: 100 }, 'api', null);
+  assert.deepEqual(tasks.map(({ id }) => id), ['F-driver']);
+});
