@@ -1,6 +1,7 @@
 /** What a real cluster and a test cluster must agree on. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { getEventListeners } from 'node:events';
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
@@ -74,6 +75,16 @@ function endTests(kind: string, cluster: () => Cluster): void {
     stop.abort(new Error('not wanted'));
     await assert.rejects(cluster().run(square, 1, { signal: stop.signal }), /not wanted/);
     assert.equal(await cluster().run(square, 3), 9);
+  });
+
+  test(`${kind}: ended calls leave no listener on their signal, which still cancels later calls`, async () => {
+    const stop = new AbortController();
+    const { signal } = stop;
+    await Promise.all([1, 2].map((n) => cluster().run(square, n, { signal })));
+    for await (const result of cluster().map(square, [3], { signal })) assert.equal(result, 9);
+    assert.deepEqual(getEventListeners(signal, 'abort'), []);
+    const onProgress = (): void => stop.abort(new Error('not wanted'));
+    await assert.rejects(cluster().run(wait, null, { signal, onProgress }), /not wanted/);
   });
 
   test(`${kind}: the first and the last progress of each call arrive before its result`, async () => {

@@ -1,5 +1,6 @@
 /** FairGate: jobs of tenants in one process. */
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
 import fc from '../property.js';
 import { FairGate, type FairGateOptions, type GateResources } from '../../src/library/fair-gate.js';
@@ -160,4 +161,11 @@ test('random jobs never use more than there is, and all of them run', async () =
     await Promise.all(all);
     assert.equal(ground.started.length, jobs.length);
   }), { numRuns: 50, seed: 33 });
+});
+
+test('jobs that have waited leave no listener on their signal', async () => {
+  const gate = new FairGate({ cpus: 1 });
+  const { signal } = new AbortController();
+  await Promise.all([1, 2, 3].map((n) => gate.run('ann', { cpus: 1 }, () => Promise.resolve(n), { signal })));
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
 });
