@@ -25,7 +25,7 @@ function fieldOf<Row>(fields: readonly Field<Row>[], key: 0 | 1, wanted: string)
   throw refused('field', wanted, `it is unknown or not supported; use ${known.join(' ')}`);
 }
 
-/** `%#N` is as wide as its widest value. Throws SlurmError. */
+/** `%#N` is as wide as its widest value, and `%all` has every field. Throws SlurmError. */
 export function columnsOf<Row>(fields: readonly Field<Row>[], options: Options, standard: string): Column<Row>[] {
   if (options.lastOf('format', 'Format') === 'Format') {
     return options.get('Format')!.split(',').map((item) => {
@@ -34,7 +34,11 @@ export function columnsOf<Row>(fields: readonly Field<Row>[], options: Options, 
       return { field, width: Number(width ?? DEFAULT_WIDTH), isRight: dot === '.', suffix };
     });
   }
-  const parts = (options.get('format') ?? standard).matchAll(/%(?!%)(\.?)(#|\d{0,4})(.?)|%%|[^%]+/gs);
+  const format = options.get('format') ?? standard;
+  if (format.toLowerCase() === '%all') {
+    return fields.map((field, i) => ({ field, width: 0, isRight: false, suffix: i < fields.length - 1 ? '|' : '' }));
+  }
+  const parts = format.matchAll(/%(?!%)(\.?)(#|\d{0,4})(.?)|%%|[^%]+/gs);
   return [...parts].map(([text, dot, width, letter]) => {
     if (letter === undefined) return { field: null, width: 0, isRight: false, suffix: text === '%%' ? '%' : text };
     const field = fieldOf(fields, 0, letter);

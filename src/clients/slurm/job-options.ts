@@ -6,10 +6,10 @@ export const JOB_OPTIONS = `account|A= begin|b= chdir|D= clusters|cluster|M= com
   hold|H job-name|J= mem= mem-per-cpu= mem-per-gpu= mincpus= nice? nodelist|w= nodes|N= ntasks|n=
   ntasks-per-gpu= ntasks-per-node|tasks-per-node= open-mode= output|o= partition|p= quiet|Q signal= time|t= tmp=`;
 
-/** mete has no mail, QOS or topology of processors, and does not pin tasks to them. */
+/** mete has no mail, QOS or topology of processors, neither pins nor samples tasks, and takes the fewest nodes. */
 export const INERT_JOB_OPTIONS = `cores-per-socket= gpu-bind= gres-flags= hint= mail-type= mail-user= mem-bind=
   no-kill|k? ntasks-per-core= ntasks-per-socket= oversubscribe|s propagate? qos|q= sockets-per-node= switches=
-  threads-per-core= time-min= verbose|v wckey=`;
+  threads-per-core= time-min= verbose|v wckey= acctg-freq= cpu-freq= use-min-nodes`;
 
 /** The options that variables set, each given as `VARIABLE` or `VARIABLE:option` without the prefix. */
 export function optionsInEnvironment(

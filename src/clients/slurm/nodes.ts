@@ -73,8 +73,8 @@ export function featuresOf({ attributes }: Node): Map<string, string> {
 
 const STANDARD_RESOURCES = ['cpus', 'mem', 'disk'];
 
-/** Generic resources, such as `gpu:4,fpga:1`; empty without any. */
-export function printGres(amounts: Amounts): string {
+/** Generic resources, such as `gpu:4,fpga:1`; empty without any. `shown`: other numbers for them, such as use. */
+export function printGres(amounts: Amounts, shown = amounts): string {
   const generic = Object.entries(amounts).filter(([name, amount]) => amount > 0 && !STANDARD_RESOURCES.includes(name));
-  return generic.map(([name, amount]) => `${name === 'gpus' ? 'gpu' : name}:${amount}`).join(',');
+  return generic.map(([name]) => `${name === 'gpus' ? 'gpu' : name}:${shown[name] ?? 0}`).join(',');
 }

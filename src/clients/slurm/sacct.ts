@@ -138,7 +138,7 @@ export const sacct: SlurmCommand = {
     checkClusters(options);
     const preset = options.has('brief') ? 'JobID,State,ExitCode' : options.has('long') ? LONG : undefined;
     const names = options.list('format') ?? (preset ?? context.environment['SACCT_FORMAT'] ?? STANDARD).split(',');
-    const fields = names.map(fieldOf);
+    const fields = names.flatMap((name) => (name.toLowerCase() === 'all' ? FIELDS : [fieldOf(name)]));
     const ids = options.has('jobs') ? readJobIds(options.list('jobs') ?? []) : undefined;
     const states = options.has('state') ? readStates(options.list('state') ?? []) : undefined;
     const { since, until } = periodOf(options, Date.now() / 1000);

@@ -71,6 +71,10 @@ const FIELDS: readonly Field<Row>[] = [
   ['t', 'statecompact', 'STATE', ofNode(({ state }) => SHORT_STATES[state])],
   ['T', 'statelong', 'STATE', ofNode(({ state }) => state)],
   ['E', 'reason', 'REASON', ofNode(({ reason }) => reason || 'none')],
+  // The master does not record who has taken a node out of use, or when.
+  ['u', 'user', 'USER', () => 'Unknown'],
+  ['U', 'userlong', 'USER', () => 'Unknown'],
+  ['H', 'timestamp', 'TIMESTAMP', () => 'Unknown'],
   ['n', 'nodehost', 'HOSTNAMES', ofNode(({ name }) => name)],
   ['o', 'nodeaddr', 'NODE_ADDR', ofNode(({ name }) => name)],
   ['c', 'cpus', 'CPUS', ofNode((node) => totalOf(node, 'cpus'))],
@@ -82,12 +86,12 @@ const FIELDS: readonly Field<Row>[] = [
   ['f', 'features', 'AVAIL_FEATURES', ofNode(printFeatures)],
   ['b', 'features_act', 'ACTIVE_FEATURES', ofNode(printFeatures)],
   ['G', 'gres', 'GRES', ofNode(({ total }) => printGres(total ?? {}) || '(null)')],
-  ['', 'gresused', 'GRES_USED', ofNode(({ used }) => printGres(used) || '(null)')],
+  ['', 'gresused', 'GRES_USED', ofNode(({ total, used }) => printGres(total ?? {}, used) || '(null)')],
 ];
 
 function standardFormat(options: Options): string {
   const isLong = options.has('long');
-  if (options.has('list-reasons')) return '%20E %N';
+  if (options.has('list-reasons')) return isLong ? '%20E %12U %19H %6t %N' : '%20E %9u %19H %N';
   if (options.has('summarize')) return '%#P %.5a %.10l %.16F %N';
   if (options.has('Node')) return `%#N %.6D %.9P ${isLong ? '%.11T %4c %.8z %.6m %.8d %.6w %.8f %20E' : '%6t'}`;
   return `%#P %.5a %.10l ${isLong ? '%.10s %.4r %.8h %.10g %.6D %.11T' : '%.6D %.6t'} %N`;

@@ -108,7 +108,9 @@ function outputOf(step: Step, task: Task, pattern: string, files: Map<string, nu
   const [j, A = j, a = NO_INDEX] = ['JOB_ID', 'ARRAY_JOB_ID', 'ARRAY_TASK_ID'].map((name) =>
     (job[`SLURM_${name}`] === undefined ? undefined : Number(job[`SLURM_${name}`])));
   const names = { N: hosts[task.part.node], x: job['SLURM_JOB_NAME'], u: job['SLURM_JOB_USER'], '%': '%' };
-  const name = fillPattern(pattern, { j, A, a, J: `${j}.${id}`, s: id, t: task.rank, n: task.at, ...names });
+  const values = { j, A, a, J: `${j}.${id}`, s: id, t: task.rank, n: task.at, ...names };
+  // As in sbatch, a backslash turns all patterns off.
+  const name = pattern.includes('\\') ? pattern.replaceAll('\\', '') : fillPattern(pattern, values);
   const path = pattern === 'none' ? '/dev/null' : resolve(options.get('chdir') ?? '.', name);
   try {
     const file = files.get(path) ?? openSync(path, isAppending(options) ? 'a' : 'w');

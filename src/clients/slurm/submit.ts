@@ -111,5 +111,9 @@ export async function jobOf(submission: Submission, request: MasterClient): Prom
 /** The key makes a repeated request harmless. It needs no secrecy, and node:crypto would delay the start. */
 export async function submit(request: MasterClient, job: NewJob): Promise<JobSummary & { number: number }> {
   const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
-  return (await request(`/jobs?key=${key}`, job)) as JobSummary & { number: number };
+  const summary = (await request(`/jobs?key=${key}`, job)) as JobSummary & { number: number };
+  // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
+  const [, room] = /maxPerAgent allows (\d+)/.exec(summary.warning ?? '') ?? [];
+  if (room === undefined) return summary;
+  return { ...summary, warning: `it needs ${job.count} nodes, and the cluster has ${room} that are suitable` };
 }

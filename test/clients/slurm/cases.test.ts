@@ -21,7 +21,17 @@ scancel: error: job #002: nothing of it that is active matches the request
 $ submit -a 1-3%1 --wrap 'exec sleep 300'; scancel $J"_3"; scontrol show job $J"_2" | grep -c 'by a user'; scancel $J
 0
 $ sbatch -QW -N2 -o out --wrap 'srun printenv SLURM_LAUNCH_NODE_IPADDR SLURM_SRUN_COMM_HOST'; uniq -c out | xargs
-4 127.0.0.1`;
+4 127.0.0.1
+$ submit -H --wrap true; squeue -j $J -o %all | cut -d'|' -f1,5,12; scancel $J
+JOBID|NAME|STATE
+#003|wrap|PENDING
+$ sacct -XP -j $J -o ALL | head -n 1 | tr '|' '\\n' | diff - <(sacct --helpformat)
+$ sinfo -R | xargs
+REASON USER TIMESTAMP NODELIST
+$ sbatch -Q -J wide -N3 --cpu-freq=high --acctg-freq=task=60 --use-min-nodes --wrap true 2>&1; scancel -n wide
+sbatch: warning: it needs 3 nodes, and the cluster has 2 that are suitable
+$ srun -o 'as\\%j' echo text; cat as%j
+text`;
 
 test('the commands answer as Slurm does', { skip }, async (context) => {
   const ground = await openGround();

@@ -9,6 +9,7 @@ import { SlurmError } from '../../../src/clients/slurm/errors.js';
 import { columnsOf, printRows } from '../../../src/clients/slurm/formats.js';
 import { compressHosts, expandHosts } from '../../../src/clients/slurm/hostlist.js';
 import { readJobIds } from '../../../src/clients/slurm/job-rows.js';
+import { printGres } from '../../../src/clients/slurm/nodes.js';
 import { directivesOf, Options, optionTable, parseOptions } from '../../../src/clients/slurm/options.js';
 import { sbatch } from '../../../src/clients/slurm/sbatch.js';
 import { jobOf } from '../../../src/clients/slurm/submit.js';
@@ -118,4 +119,8 @@ test('random text gives a result or an error with a message', () => {
       }
     }
   }), { numRuns });
+});
+
+test('the use of generic resources includes those that are idle', () => {
+  assert.equal(printGres({ cpus: 8, gpus: 2, fpga: 1 }, { cpus: 1, fpga: 1 }), 'gpu:0,fpga:1');
 });
