@@ -32,6 +32,7 @@ export interface WaitingRequest extends DemandState {
   readonly index: number;
   /** Only in a queue. */
   readonly sinceMs?: number;
+  readonly maxPerAgent?: number;
 }
 
 /** The agents as one request sees them. */
@@ -46,7 +47,8 @@ export interface RequestView {
 }
 
 function waitingRequestOf(record: QueuedRecord): WaitingRequest {
-  return { ...stateOf(record), index: record.identity.serial, sinceMs: record.identity.sinceMs };
+  const { identity: { serial, sinceMs }, queued: { maxPerAgent } } = record;
+  return { ...stateOf(record), index: serial, sinceMs, ...(maxPerAgent === null ? {} : { maxPerAgent }) };
 }
 
 function allowedByAgent(record: QueuedRecord): (agentId: string) => number {

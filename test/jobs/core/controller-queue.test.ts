@@ -352,7 +352,7 @@ test('each instance of a preempted gang says so', () => {
 
 test('mete why says for each job whether and when it may preempt', () => {
   const on = preempting(1);
-  const textOf = (name: string): string => why(on, name).reasons.find(({ reason }) => reason === 'preemption')!.text;
+  const textOf = (name: string): string => preemptionText(on, name);
   submit(on, 'fixed', 8, { priority: -5, preemptible: false });
   submit(on, 'old', 8);
   on.advance(1000);
@@ -363,6 +363,52 @@ test('mete why says for each job whether and when it may preempt', () => {
   assert.equal(textOf('young'), 'it may preempt tasks in 2s');
   submit(on, 'lowest', 4, { priority: -5 });
   assert.match(textOf('lowest'), /^it may preempt nothing: no task of its role has a lower priority/);
+});
+
+function preemptionText(on: ControlledCluster, name: string): string {
+  return why(on, name).reasons.find(({ reason }) => reason === 'preemption')!.text;
+}
+
+test('mete why names what protects the victims of each job', () => {
+  const on = preempting(1);
+  submit(on, 'young', 4, { minRuntime: '1mins' });
+  submit(on, 'fixed', 4, { priority: 3, preemptible: false });
+  submit(on, 'small', 4, { priority: 1 });
+  submit(on, 'large', 8, { priority: 2 });
+  on.advance(10_000);
+  assert.match(preemptionText(on, 'small'), /have not reached their minimum runtime$/);
+  submit(on, 'huge', 9, { priority: 1 });
+  on.advance(10_000);
+  assert.match(preemptionText(on, 'small'), /have not reached their minimum runtime$/);
+  on.advance(70_000);
+  assert.equal(on.job('small').running, 1);
+  submit(on, 'top', 8, { priority: 9 });
+  on.advance(10_000);
+  assert.match(preemptionText(on, 'top'), /others are not preemptible$/);
+});
+
+test('a job that may not preempt the same work again is told so, and does not block an equal job', () => {
+  const on = preempting(1);
+  const urgent = { priority: 5, labels: ends('finish', 1000) };
+  submit(on, 'low', 8);
+  submit(on, 'first', 8, urgent);
+  on.advance(20_000);
+  assert.deepEqual([on.job('low').running, preempted(on)], [1, 1]);
+  submit(on, 'first', 8, urgent);
+  on.advance(20_000);
+  assert.match(preemptionText(on, 'first'), /others were preempted for it before, or 8 times$/);
+  submit(on, 'second', 8, urgent);
+  on.advance(20_000);
+  assert.equal(preempted(on), 2);
+});
+
+test('a job at its maxPerAgent does not keep an equal job from preempting', () => {
+  const on = preempting(1);
+  submit(on, 'low', 4);
+  submit(on, 'capped', 4, { priority: 5, count: 2, maxPerAgent: 1 });
+  submit(on, 'equal', 4, { priority: 5 });
+  on.advance(20_000);
+  assert.deepEqual([on.job('equal').running, preempted(on)], [1, 1]);
 });
 
 test('mete why shows the planned start that mete jobs has for a job without a duration', () => {

@@ -9,6 +9,7 @@ import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import { formatTable } from '../table.js';
 import type { SimulationFlags } from './flags.js';
+import { preemptionOfFlags } from './preemption-flags.js';
 
 /** Intervals are rounded to seconds. */
 const ROUNDING_MS = 1_000;
@@ -25,11 +26,11 @@ export function measureForecasts(
   flags: SimulationFlags,
   context: CommandContext,
 ): number {
+  const reason = 'it cannot be combined with --forecasts';
   for (const other of ['policy', 'compare', 'html'] as const) {
-    if (flags[other] === undefined) continue;
-    const reason = 'it cannot be combined with --forecasts';
-    throw invalid(`--${other}`, flags[other], reason, 'leave it out');
+    if (flags[other] !== undefined) throw invalid(`--${other}`, flags[other], reason, 'leave it out');
   }
+  if (preemptionOfFlags(flags) !== undefined) throw invalid('--preemption', true, reason, 'leave it out');
   const { factory } = engineOfFlags({ ...flags }, context);
   const live = createSyncLiveDisplay();
   const results = Object.entries(SOURCES).map(([needs, statesDemand]) => {

@@ -14,6 +14,7 @@ import { engineOfFlags } from '../engine-flags.js';
 import { createSyncLiveDisplay } from '../live-display.js';
 import { formatTable } from '../table.js';
 import type { SimulationFlags } from './flags.js';
+import { preemptionOfFlags } from './preemption-flags.js';
 
 /** The flags that only --policy plan uses. */
 export interface PlanFlags {
@@ -43,13 +44,15 @@ export function isPlanned(flags: SimulationFlags & PlanFlags): boolean {
   if (policies.length > 1) {
     throw invalid('--policy', flags.policy, 'plan cannot be combined with other policies', USE_DURATIONS);
   }
+  const hint = `leave it out, or ${USE_DURATIONS}`;
+  const reason = 'it cannot be combined with --policy plan';
+  if (preemptionOfFlags(flags) !== undefined) throw invalid('--preemption', true, reason, hint);
   const unused = UNUSED.find((name) => flags[name] !== undefined);
   if (unused === undefined) return true;
-  const hint = `leave it out, or ${USE_DURATIONS}`;
   const value = flags[unused];
   // The numbers among these flags are durations.
   const shown = typeof value === 'number' ? printDuration(value) : value;
-  throw invalid(flagOf(unused), shown, 'it cannot be combined with --policy plan', hint);
+  throw invalid(flagOf(unused), shown, reason, hint);
 }
 
 function ordersOf(text: string | undefined): PlanOrder[] {

@@ -81,13 +81,18 @@ async function noticesOf(request: MasterClient, name: string): Promise<string[]>
   return notices;
 }
 
-/** Why a job waits that needs no resources now: an instance is in its backoff. Null if none is. */
-async function backoffOf(request: MasterClient, name: string): Promise<ReasonJson | null> {
-  const { instances } = await readJob(request, name, MAX_INSTANCES);
+/** What a job does that needs no resources now. It may have got them since its state was printed. */
+async function progressOf(request: MasterClient, name: string): Promise<ReasonJson | null> {
+  const { instances, waiting } = await readJob(request, name, MAX_INSTANCES);
   const [next] = instances.filter(({ retry }) => retry !== null).sort((a, b) => a.retry! - b.retry!);
-  if (next === undefined) return null;
-  const left = timeBetween(Date.now(), Math.max(Date.now(), next.retry! * 1000), Math.ceil);
-  return { reason: 'backoff', text: `instance ${next.index} is in its backoff for another ${left}` };
+  if (next !== undefined) {
+    const left = timeBetween(Date.now(), Math.max(Date.now(), next.retry! * 1000), Math.ceil);
+    return { reason: 'backoff', text: `instance ${next.index} is in its backoff for another ${left}` };
+  }
+  const starting = instances.find(({ state }) => state === 'STARTING');
+  const reason = 'demand-met';
+  if (starting !== undefined) return { reason, text: `has its resources: instance ${starting.index} is starting` };
+  return waiting === 0 ? { reason, text: 'no longer waits' } : null;
 }
 
 /** `sweep` for `sweep.7`, if that job has this index; else null. An index that waits or is in a range is no task. */
@@ -129,9 +134,11 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
   }
   let explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
   if (job !== null && explanation.reasons[0]?.reason === 'demand-met') {
-    const backoff = await backoffOf(request, job.name);
-    const summary = `Job ${job.name} waits: ${backoff?.text ?? ''}.`;
-    if (backoff !== null) explanation = { ...explanation, summary, reasons: [backoff] };
+    const progress = await progressOf(request, job.name);
+    if (progress !== null) {
+      const summary = `Job ${job.name} ${progress.reason === 'backoff' ? 'waits: ' : ''}${progress.text}.`;
+      explanation = { ...explanation, summary, reasons: [progress] };
+    }
   }
   context.out(flags.json === true ? JSON.stringify(explanation, null, 2) : printExplanation(explanation, context));
 }

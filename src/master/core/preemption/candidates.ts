@@ -9,6 +9,7 @@ import { hasReleasedResources, ResourceSum } from '../usage.js';
 import type { Entitlement } from './claims.js';
 import type { Ledger } from './ledger.js';
 import type { PreemptionState, Victim } from './model.js';
+import type { Protection } from './records.js';
 import {
   claimantLabel, formerClaimants, gangOf, inheritedMs, isLent, lostMs, minRuntimeMs, priorityOf, progressOf,
 } from './task-facts.js';
@@ -54,6 +55,8 @@ export interface Search {
   readonly ledger: Ledger;
   /** The lowest priority of the running tasks of a role; Infinity without tasks. */
   lowestPriority(role: string): number;
+  /** Whether a running task is work that was preempted for the claimant with this label. */
+  hasPreempted(label: string): boolean;
   /** The number of agents and tasks that were examined. */
   work: number;
 }
@@ -84,6 +87,8 @@ export function hasGrownGang(victims: readonly Victim[]): boolean {
 
 export class Candidates {
   readonly need: Vector;
+  /** Why tasks on the examined agents were left out. */
+  readonly protections = new Set<Protection>();
   private readonly names: readonly string[];
   private readonly label: string;
   private readonly gangs = new Map<Framework, Map<string, Gang>>();
@@ -172,12 +177,20 @@ export class Candidates {
   }
 
   private isPreemptible(task: Task): boolean {
+    if (this.search.preemption.endings.has(task) || !this.concerns(task)) return false;
+    const protection = this.protectionOf(task);
+    if (protection !== null) this.protections.add(protection);
+    return protection === null;
+  }
+
+  private protectionOf(task: Task): Protection | null {
     const { preemption, state } = this.search;
-    if (preemption.endings.has(task) || !this.concerns(task)) return false;
     const runtimeMs = state.nowMs - progressOf(preemption, task, state.nowMs).startedMs;
+    const leastMs = minRuntimeMs(preemption, task);
+    if (leastMs === Infinity) return 'not preemptible';
     const former = formerClaimants(task);
-    if (runtimeMs < minRuntimeMs(preemption, task)) return false;
-    return former.length < MAX_PREEMPTIONS && !former.includes(this.label);
+    if (former.length >= MAX_PREEMPTIONS || former.includes(this.label)) return 'preempted before';
+    return runtimeMs < leastMs ? 'too young' : null;
   }
 
   /** Null unless all tasks may be preempted. */

@@ -9,9 +9,9 @@ import { type Entitlement, priorityClaim, quotaClaim, shareClaim } from './claim
 import { startPreemption } from './lifecycle.js';
 import { decide, MAX_WORK } from './decision.js';
 import { Ledger, scaled } from './ledger.js';
-import { type Claim, type Claimant, claimantKey, type PreemptionState, type Wait } from './model.js';
+import { type Claim, type Claimant, claimantKey, type Obstacle, type PreemptionState, type Wait } from './model.js';
 import { checkIntervalMs } from './settings.js';
-import { priorityOf } from './task-facts.js';
+import { claimantLabel, formerClaimants, priorityOf } from './task-facts.js';
 
 export interface Waiting extends Claimant {
   readonly requests: readonly WaitingRequest[];
@@ -73,6 +73,14 @@ export function lowestPriorities(state: MasterState): Map<string, number> {
   return lowest;
 }
 
+function formerClaimantsOfAll({ frameworks }: MasterState): Set<string> {
+  const labels = new Set<string>();
+  for (const { tasks } of frameworks.values()) {
+    for (const task of tasks.values()) if (isLive(task)) for (const label of formerClaimants(task)) labels.add(label);
+  }
+  return labels;
+}
+
 /** Claims against other roles. */
 function roleClaims({ ledger, preemption }: Search, waiting: Waiting, open: readonly WaitingRequest[]): Entitlement[] {
   const { requests: _, isQueue: _isQueue, ...claimant } = waiting;
@@ -89,7 +97,7 @@ function updatedWait(search: Search, waiting: Waiting, before: Wait | undefined)
   const starvedSinceMs = isStarved ? (before?.starvedSinceMs ?? nowMs) : null;
   const newest = waiting.isQueue ? waiting.requests.reduce((most, { index }) => Math.max(most, index), 0) : 0;
   if (before?.priority === priority && newest <= before.newest) return { ...before, starvedSinceMs };
-  const unused = { failures: 0, obstacle: null, retryMs: 0 };
+  const unused = { failures: 0, obstacle: null, obstacles: new Map<string, Obstacle>(), retryMs: 0 };
   // Each request of a queue has its own waiting time, and a new one ends the backoff.
   if (before !== undefined && waiting.isQueue) return { ...before, ...unused, priority, newest, starvedSinceMs };
   return { ...unused, priority, prioritySinceMs: nowMs, starvedSinceMs, cursor: 0, newest, skipped: 0 };
@@ -104,11 +112,13 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
   // After a failover, what roles hold is unknown until their agents are back.
   if (waiting.length === 0 || state.allocator.isPaused || state.recoveredAgents.size > 0) return;
   let lowest: Map<string, number> | undefined;
+  let former: Set<string> | undefined;
   const search: Search = {
     state,
     preemption: own,
     ledger: new Ledger(state, running.values(), settings.fairShare === 0 ? null : demandByRole(waiting)),
     lowestPriority: (role) => (lowest ??= lowestPriorities(state)).get(role) ?? Infinity,
+    hasPreempted: (label) => (former ??= formerClaimantsOfAll(state)).has(label),
     work: 0,
   };
   const due = waiting.flatMap((one) => {
@@ -126,8 +136,10 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
     const all = dueClaims(search, one, wait);
     if (wait.skipped >= all.length) wait.skipped = 0;
     const claims = one.isQueue ? all.slice(wait.skipped, wait.skipped + QUEUED_PER_CHECK) : all;
-    if (claims.length === 0) wait.obstacle = null;
-    else {
+    if (claims.length === 0) {
+      wait.obstacle = null;
+      wait.obstacles.clear();
+    } else {
       searches++;
       const isLast = wait.skipped + claims.length >= all.length;
       wait.skipped = preemptFor(search, claims, wait, isLast, effects) || isLast ? 0 : wait.skipped + claims.length;
@@ -139,7 +151,7 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
 function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] {
   const { requests: _, isQueue, ...claimant } = waiting;
   const { state: { nowMs }, preemption: { settings }, ledger } = search;
-  const open = isQueue ? distinctOf(waiting.requests, nowMs - settings.waitMs) : openRequests(waiting);
+  const open = isQueue ? distinctOf(search, waiting, nowMs - settings.waitMs) : openRequests(waiting);
   const starvedMs = nowMs - (wait.starvedSinceMs ?? Infinity);
   const claims = (starvedMs >= settings.waitMs ? roleClaims(search, waiting, open) : []).map((claim) => {
     if (claim.trigger !== 'share') return claim;
@@ -151,12 +163,15 @@ function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] 
   return [...claims, ...higher.map((request) => priorityClaim(claimant, request))];
 }
 
-/** Of the queued requests that have waited since this time, the first of each shape. */
-function distinctOf(requests: readonly WaitingRequest[], untilMs: number): WaitingRequest[] {
+/** Of the queued requests that have waited since this time, the first of those that would have the same victims. */
+function distinctOf(search: Search, { requests, frameworkId, role }: Waiting, untilMs: number): WaitingRequest[] {
   const byShape = new Map<string, WaitingRequest>();
   for (const request of requests) {
-    const { resources, constraints, agentId, priority, gang, wanted, sinceMs = 0 } = request;
-    const shape = JSON.stringify([[...resources], constraints, agentId, priority, gang === true ? wanted : 0]);
+    const { id, resources, constraints, agentId, near, priority, gang, wanted, maxPerAgent, sinceMs = 0 } = request;
+    // Its own tasks, or its earlier preemptions, keep a request from victims that an equal one could have.
+    const isUnique = maxPerAgent !== undefined || search.hasPreempted(claimantLabel({ frameworkId, role, request }));
+    const together = gang === true ? [wanted, near] : 0;
+    const shape = JSON.stringify(isUnique ? id : [[...resources], constraints, agentId, priority, together]);
     if (sinceMs <= untilMs && !byShape.has(shape)) byShape.set(shape, request);
   }
   return [...byShape.values()];
@@ -188,6 +203,7 @@ function preemptFor(
     if (decision !== 'planned') advance = Math.min(advance, scan.cursor - wait.cursor);
     if (typeof decision === 'string') {
       wait.obstacle = decision;
+      if (claim.request.id !== undefined) wait.obstacles.set(claim.request.id, decision);
       continue;
     }
     const { places, victims } = startPreemption(state, own, claim, decision, effects);
@@ -195,6 +211,7 @@ function preemptFor(
     for (const { role, resources } of [...decision.offers, ...victims.flatMap(({ tasks }) => tasks)]) {
       ledger.change(role, resources, -1);
     }
+    wait.obstacles.clear();
     Object.assign(wait, { failures: 0, obstacle: null, retryMs: state.nowMs, cursor: wait.cursor + advance });
     return true;
   }

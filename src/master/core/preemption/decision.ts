@@ -46,7 +46,9 @@ export function decide(search: Search, claim: Entitlement, scan: Scan): Decision
   // Free resources do not help a role at its limit, or while guarantees need them: victims must free all it needs.
   const restricted = restrictedBy(search, claim);
   const second = restricted.size === 0 ? first : decideWith(search, claim, { cursor }, restricted);
-  return second === 'no victims' ? first : second;
+  // A search that found victims says more than one that did not.
+  const hasVictims = typeof second !== 'string' || second === 'too costly' || second === 'not offered';
+  return hasVictims || first === 'no victims' ? second : first;
 }
 
 /** The resources of the request that have a limit in its role, or a guarantee in another one. */
@@ -77,13 +79,19 @@ function decideWith(
     for (const selection of selections) {
       if (selection.tasks >= (isGang ? tasks : 1) && (best === null || isCheaper(selection, best))) best = selection;
     }
-    if (best === null) return selections.some(({ isLimited }) => isLimited) ? 'too costly' : 'no victims';
+    if (best === null) return selections.some(({ isLimited }) => isLimited) ? 'too costly' : lackOf(candidates);
     const tried = trySelection(search, claim, view, best, restricted.size > 0);
     if (typeof tried !== 'number') return tried.victims.length + tried.offers.length > 0 ? tried : 'no victims';
     if (tried === 0) break;
     tasks = tried;
   }
   return 'not offered';
+}
+
+/** Why there are too few victims. Of several protections, the one that ends by itself is named. */
+function lackOf({ protections }: Candidates): Obstacle {
+  const order = ['too young', 'preempted before', 'not preemptible'] as const;
+  return order.find((one) => protections.has(one)) ?? 'no victims';
 }
 
 /** The agents that suit the request, from the cursor on; with `near`, those with the same value follow each other. */

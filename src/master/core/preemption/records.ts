@@ -20,7 +20,10 @@ export interface MasterRecords {
 export type Trigger = 'quota' | 'share' | 'priority';
 
 /** Why nothing is preempted: the plan is fast enough, no tasks make room, none within `maxLoss`, the trial fails. */
-export type Obstacle = 'planned' | 'no victims' | 'too costly' | 'not offered';
+export type Obstacle = 'planned' | 'no victims' | 'too costly' | 'not offered' | Protection;
+
+/** Why a task that a claim concerns is no victim. */
+export type Protection = 'too young' | 'preempted before' | 'not preemptible';
 
 export interface NamedRequest extends WaitingRequest {
   /** The work that waits, if the framework has named it. */
@@ -84,6 +87,8 @@ export interface Wait {
   /** Rounds over all agents that found no victims, why the last search did not, and the earliest time of the next. */
   failures: number;
   obstacle: Obstacle | null;
+  /** In a queue: the obstacle of each request that was tried, by its id. */
+  readonly obstacles: Map<string, Obstacle>;
   retryMs: number;
 }
 

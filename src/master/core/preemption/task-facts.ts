@@ -44,7 +44,7 @@ export function formerClaimants(task: Task): string[] {
 }
 
 /** A claimant in the label `preemptedFor`. Requests with different names are different claimants. */
-export function claimantLabel({ frameworkId, role, request }: Claim): string {
+export function claimantLabel({ frameworkId, role, request }: Pick<Claim, 'frameworkId' | 'role' | 'request'>): string {
   const name = request.name === undefined ? '' : `:${request.name}`;
   return `${frameworkId}:${role}:${request.priority ?? 0}${name}`.replaceAll(' ', '_');
 }

@@ -4,14 +4,20 @@ import type { DemandRequest } from '../../../allocator/model.js';
 import { timeBetween } from '../../../base/duration.js';
 import type { ReasonJson } from '../../../protocol/master-responses.js';
 import type { Framework, MasterState, Task } from '../state.js';
-import { isLive } from './candidates.js';
+import { isLive, MAX_PREEMPTIONS } from './candidates.js';
 import { lowestPriorities } from './checks.js';
 import { type Claimant, claimantKey, type Obstacle, type Preemption, type PreemptionState } from './model.js';
 import { claimText } from './text.js';
 
+const TOO_FEW = 'the tasks that it may preempt do not make enough room';
+
 const OBSTACLES: Readonly<Record<Obstacle, string>> = {
   planned: 'it preempts nothing, because its promised start is soon',
-  'no victims': 'preemption would not help: the tasks that it may preempt do not make enough room',
+  'no victims': `preemption would not help: ${TOO_FEW}`,
+  'too young': `preemption would not help now: ${TOO_FEW}, and others have not reached their minimum runtime`,
+  'preempted before':
+    `preemption would not help: ${TOO_FEW}, and others were preempted for it before, or ${MAX_PREEMPTIONS} times`,
+  'not preemptible': `preemption would not help: ${TOO_FEW}, and others are not preemptible`,
   'too costly': 'preemption would lose more work than it has missed so far',
   'not offered': 'preemption would not help: in a trial, quota or its minimum resources kept the room from it',
 };
@@ -69,7 +75,8 @@ function claimantText(
     : undefined;
   const fromMs = Math.max(claimedMs, queued?.sinceMs ?? 0) + own.settings.waitMs;
   if (fromMs > nowMs) return `it may preempt tasks in ${timeLeft(nowMs, fromMs)}`;
-  return wait.obstacle === null ? 'it may preempt tasks at the next check' : OBSTACLES[wait.obstacle];
+  const obstacle = wait.obstacles.get(request?.id ?? '') ?? wait.obstacle;
+  return obstacle === null ? 'it may preempt tasks at the next check' : OBSTACLES[obstacle];
 }
 
 /** Null unless the claimant preempts, or waits to preempt, for another request than this one. */

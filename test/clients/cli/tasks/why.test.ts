@@ -87,6 +87,14 @@ test('a job: its backoff is named, and only running instances have notices', asy
   assert.match(out, /Job sweep waits: instance 1 is in its backoff for another \d/);
 });
 
+test('a job whose instance is starting is said to have its resources', async (t) => {
+  const delayed = SWEEP.instances[1]!;
+  t.after(() => void (SWEEP.instances[1] = delayed));
+  SWEEP.instances[1] = { index: 1, state: 'STARTING', task_id: 'sweep.1.b', retry: null };
+  const { out } = await mete('why', 'sweep', '--master', address);
+  assert.match(out, /Job sweep has its resources: instance 1 is starting\./);
+});
+
 test('lines break at spaces; long words stay whole', () => {
   assert.equal(wrapWords('- one two three', 8, '  '), '- one\n  two\n  three');
   assert.equal(wrapWords('a-very-long-word', 4), 'a-very-long-word');
