@@ -89,9 +89,13 @@ function normalModel(model: string): string {
   return wordsOf(model).join('-').replace('-mig-', '/mig-');
 }
 
+/** Stands for devices without a model beside others. It is no word, so it matches no wanted model. */
+const UNKNOWN_MODEL = '_';
+
 /** The text of the attribute `modelKey` for these devices; '' if no model is known. */
 export function modelsText(devices: readonly Device[]): string {
-  return [...new Set(devices.map(({ model }) => normalModel(model)))].filter((text) => text !== '').join(',');
+  const text = [...new Set(devices.map(({ model }) => normalModel(model) || UNKNOWN_MODEL))].join(',');
+  return text === UNKNOWN_MODEL ? '' : text;
 }
 
 /** Masters accept expressions of 100 instructions. These are left for the words: one a character, and some more. */

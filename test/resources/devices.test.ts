@@ -21,6 +21,14 @@ test('a model is selected by whole words of its name, in any case', () => {
   }
 });
 
+test('a device without a model keeps a gang off its agent, but not a single task', () => {
+  for (const text of [textOf('L4', ''), textOf('', 'L4')]) {
+    assert.ok(hasModel(text, 'l4'));
+    assert.ok(!RE2JS.compile(modelPattern('l4', 'every')).matches(text));
+  }
+  assert.equal(textOf('', ''), '');
+});
+
 test('every accepted model is an expression that masters accept, and that means the same to them', () => {
   const name = fc.stringMatching(/^[ab1 .|(*-]{0,50}$/);
   const longest = ['NVIDIA A100-SXM4-80GB MIG 1g.10gb', 'a '.repeat(10), 'a|'.repeat(9) + 'b', 'a'.repeat(70)];
