@@ -168,7 +168,7 @@ test('a framework learns at once, and once, that no agent can meet a request', (
   assert.equal(answer(stated(1, { constraints })), 'has constraints that exclude all 2 agents');
   const ofModel = { groups: [{ attributeConstraints: [{ ...isHere, selector: { attributeName: 'gpus.model' } }] }] };
   assert.match(answer(stated(1, { constraints: ofModel }))!, /exclude all 2 agents \(mete agents lists their GPU/);
-  assert.match(answer(stated(2, { gang: true, near: 'rakc' }))!, /no agent with the attribute rakc has/);
+  assert.match(answer(stated(2, { gang: true, near: 'rakc' }))!, /^needs the attribute rakc, which no agent has$/);
   assert.equal(answer(stated(1, { resources: { cpu: 1 } })), 'needs 1 cpu, which no agent has; did you mean cpus?');
   const both = 'needs 8 cpus and 8192 mem; no agent has all of it';
   assert.equal(answer(stated(1, { resources: { cpus: 8, mem: 8192 } })), both);

@@ -21,6 +21,8 @@ export interface UnmetRequest {
   readonly most: Quantities;
   /** How many of its tasks fit at the same time, on agents that are near each other if it requires that. */
   readonly room: number;
+  /** None of these agents has the attribute `near`. */
+  readonly lacksNear: boolean;
 }
 
 export interface Feasibility {
@@ -48,6 +50,8 @@ interface Check {
   /** Tasks that fit, by the value of the attribute `near`. */
   readonly rooms: Map<string, number>;
   agents: number;
+  /** Whether one of these agents has the attribute `near`, if the request names one. */
+  hasPlace: boolean;
   isMet: boolean;
 }
 
@@ -88,7 +92,7 @@ function checkFeasibility(
   const { agents } = state;
   const most = Math.ceil(MAX_COMPARISONS / Math.max(1, agents.size));
   const checks = demand.slice(0, most).map((request, index): Check => {
-    return { index, request, most: new Map(), rooms: new Map(), agents: 0, isMet: false };
+    return { index, request, most: new Map(), rooms: new Map(), agents: 0, hasPlace: false, isMet: false };
   });
   let open = checks;
   let example: string | null = null;
@@ -98,8 +102,9 @@ function checkFeasibility(
     for (const check of open) if (compare(check, agent, amounts, maxPerAgent)) example = agent.id;
     if (open.some(({ isMet }) => isMet)) open = open.filter(({ isMet }) => !isMet);
   }
-  const unmet = open.map(({ index, request, agents: admitted, most: largest, rooms }): UnmetRequest => {
-    return { index, request, agents: admitted, most: largest, room: Math.max(0, ...rooms.values()) };
+  const unmet = open.map(({ index, request, agents: admitted, most: largest, rooms, hasPlace }): UnmetRequest => {
+    const room = Math.max(0, ...rooms.values());
+    return { index, request, agents: admitted, most: largest, room, lacksNear: !hasPlace };
   });
   return { unmet, example };
 }
@@ -113,6 +118,7 @@ function compare(check: Check, agent: AgentRecord, amounts: Quantities, maxPerAg
     most.set(name, Math.max(most.get(name) ?? 0, amounts.get(name) ?? 0));
   }
   const place = request.near === undefined ? '' : attributeValue(agent, request.near);
+  check.hasPlace ||= place !== null;
   const room = place === null ? 0 : countTasks(request, amounts, Math.min(request.count, maxPerAgent));
   if (room === 0) return false;
   const all = (rooms.get(place!) ?? 0) + room;

@@ -248,6 +248,12 @@ test('mete why blames neither the ports of a job nor the size of an agent that i
   assert.equal(agents.find(({ hostname }) => hostname === 'a2')!.text, 'excluded by constraints');
 });
 
+test('mete why names an attribute of near that no agent has', () => {
+  const on = clusterOf(2);
+  submit(on, 'ring', 1, { gang: true, count: 2, near: 'rakc' });
+  assert.match(why(on, 'ring').summary, /^Job ring needs the attribute rakc, which no agent has/);
+});
+
 test('mete why names the one agent that the constraints allow and that is full, not the many others', () => {
   const on = clusterOf(3);
   const constraints = { hostname: 'a1' };

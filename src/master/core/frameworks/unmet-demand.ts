@@ -83,10 +83,11 @@ function unknownResources({ request, agents, most }: UnmetRequest): { unknownRes
 }
 
 /** Why no agent can meet a request, after "it": `needs 64 cpus; the largest agent has 16`. */
-export function unmetText({ request, agents, most, room }: UnmetRequest, allAgents: number): string {
+export function unmetText({ request, agents, most, room, lacksNear }: UnmetRequest, allAgents: number): string {
   if (agents === 0) return `has constraints that exclude ${agentsText(allAgents, allAgents)}${modelHint(request)}`;
   const { resources, count, near } = request;
   const suitable = agents < allAgents ? 'suitable ' : '';
+  if (near !== undefined && lacksNear) return `needs the attribute ${cutName(near)}, which no ${suitable}agent has`;
   for (const [name, milli] of resources) {
     const largest = most.get(name) ?? 0;
     if (largest >= milli) continue;

@@ -76,9 +76,12 @@ export function* explainFramework(
   const isVisible = (other: Framework): boolean => visibility === null || visibility.framework(other);
   const texts = { total, nowMs, isVisible, isJob: job !== undefined };
   const isLacking = need !== null && total > 0;
-  const lacking = isLacking ? (barred(need, count, texts) ?? stated?.impossible ?? shortage(need, count)) : null;
+  const impossible = stated?.impossible ?? null;
+  // The allocator counts `near` as a constraint, but the user has named none.
+  const ofNear = named?.near === undefined ? null : impossible;
+  const lacking = isLacking ? (ofNear ?? barred(need, count, texts) ?? impossible ?? shortage(need, count)) : null;
   const queued = job === undefined ? null : queueReasons(context, framework, waiting, job);
-  const cause = (stated?.impossible ?? null) === null ? (queued?.cause ?? null) : null;
+  const cause = impossible === null ? (queued?.cause ?? null) : null;
   const own = job === undefined || lacking !== null ? lacking : 'waits:';
   // If the agents that the constraints allow are full, that is the cause, however few they are.
   const causes = count.mostTotal.size > 0 && own !== null ? obstacles.filter(isNoConstraint) : obstacles;
@@ -93,7 +96,7 @@ export function* explainFramework(
   const failing = job === undefined ? failingText(framework) : null;
   if (failing !== null) reasons.push({ reason: 'failing', text: failing });
   const doubt = failing ?? decliningText(framework, count.nearest());
-  const plan = (stated?.impossible ?? null) === null ? yield* planOf(context, framework, waiting) : null;
+  const plan = impossible === null ? yield* planOf(context, framework, waiting) : null;
   // A forecast is for any task of the framework.
   const hasForecast = plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
