@@ -338,6 +338,22 @@ test('a changed total takes effect, and earlier offers are rescinded', () => {
   assert.deepEqual(framework.take('RESCIND'), [], 'no change');
 });
 
+test('devices that are lost when an agent registers are not offered, unless they are reserved', () => {
+  const world = new World();
+  const gpus = ({ id }: AgentPeer): number => world.state.agents.get(id)!.total.get('gpus');
+  const lost = { workingResources: resources('cpus:4;mem:4096') };
+  const agent = world.agent('cpus:4;mem:4096;gpus:2', lost);
+  assert.equal(gpus(agent), 0);
+  const { info: agentInfo } = world.state.agents.get(agent.id)!;
+  reregisterAgent(world, agent, { agentInfo });
+  assert.ok(gpus(agent) > 0);
+  reregisterAgent(world, agent, { agentInfo, ...lost });
+  assert.equal(gpus(agent), 0);
+  const reservations = [{ type: 'DYNAMIC' as const, role: 'ads' }];
+  const checkpointedResources = resources('gpus:1').map((resource) => ({ ...resource, reservations }));
+  assert.ok(gpus(world.agent('cpus:4;mem:4096;gpus:2', { ...lost, checkpointedResources })) > 0);
+});
+
 test('the devices of a disconnected agent are not shown as free', () => {
   const world = new World();
   const agent = world.agent();

@@ -6,6 +6,8 @@
  */
 import type { Resource } from '../../protocol/messages/common.js';
 import { type Device, deviceVariables, type DeviceView } from '../../resources/devices.js';
+import { withAtMost } from '../../resources/limit-scalar.js';
+import type { Resources } from '../../resources/resources.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { ContainerInfo } from '../../protocol/messages/container.js';
 import type { AgentState, DeviceHolder, DeviceState, Executor, Task } from './state.js';
@@ -25,6 +27,20 @@ export function deviceCounts(all: readonly Device[], resources: readonly Resourc
 
 export function freeDevices({ all, holders }: DeviceState): Device[] {
   return all.filter(({ id, isLost, isWithheld }) => isLost !== true && isWithheld !== true && !holders.has(id));
+}
+
+/**
+ * The resources of the agent without its lost devices. A lost device counts until its task or executor has ended: the
+ * master subtracts what these use, and would else withhold one that works.
+ */
+export function workingResources({ devices: { all, holders }, config }: AgentState): Resources {
+  const own = all.filter(({ isWithheld }) => isWithheld !== true);
+  const counted = own.filter(({ id, isLost }) => isLost !== true || typeof holders.get(id) === 'object');
+  let total = config.resources;
+  for (const name of new Set(own.map(({ resource }) => resource))) {
+    total = withAtMost(total, name, counted.filter(({ resource }) => resource === name).length);
+  }
+  return total;
 }
 
 /** Free devices for a container that does not wait for any. Throws if there are too few. */

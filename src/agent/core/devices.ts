@@ -12,10 +12,9 @@ import type { DeviceReport } from '../../protocol/messages/agent.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import { type Device, hasModel, modelKey, modelsText } from '../../resources/devices.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
-import { withAtMost } from '../../resources/limit-scalar.js';
 import { checkpointExecutor } from './checkpoint.js';
 import {
-  deviceCounts, devicesOfTask, freeDevices, hold, isActive, isTask, variablesIn,
+  deviceCounts, devicesOfTask, freeDevices, hold, isActive, isTask, variablesIn, workingResources,
 } from './device-state.js';
 import type { AgentEvent, Effects } from './events.js';
 import { deliver, executorExited } from './executors.js';
@@ -164,25 +163,16 @@ function holderFields(holder: DeviceHolder | undefined): Partial<DeviceReport> {
   return { frameworkId: holder.framework.id, executorId: holder.id };
 }
 
-/**
- * Reports the devices and their holders to the master, and the resources without the lost devices. A lost device counts
- * until its task or executor has ended: the master subtracts what these use, and would else withhold one that works.
- */
+/** Reports the devices and their holders to the master, and the resources without the lost devices. */
 function report(state: AgentState, effects: Effects): void {
   const { all, holders } = state.devices;
-  const own = all.filter(({ isWithheld }) => isWithheld !== true);
-  const counted = own.filter(({ id, isLost }) => isLost !== true || typeof holders.get(id) === 'object');
-  let total = state.config.resources;
-  for (const name of new Set(own.map(({ resource }) => resource))) {
-    total = withAtMost(total, name, counted.filter(({ resource }) => resource === name).length);
-  }
   // A task keeps a device that its agent has given up in a restart.
   const listed = all.filter(({ id, isWithheld }) => isWithheld !== true || holders.has(id));
   const devices = listed.map(({ resource, id, model, memoryMb, isLost = false }): DeviceReport => {
     const memory = memoryMb === undefined ? {} : { memoryMb };
     return { resource, id, model, isLost, ...memory, ...holderFields(holders.get(id)) };
   });
-  const totalResources = resourcesToMessages(total);
+  const totalResources = resourcesToMessages(workingResources(state));
   sendToMaster(state, { type: 'UPDATE_AGENT', agentId: agentIdOf(state), totalResources, devices }, effects);
 }
 

@@ -13,6 +13,7 @@ import type { AgentCall, MessageOf } from '../../protocol/messages/messages.js';
 import { isTerminal, type TaskMessage } from '../../protocol/messages/task.js';
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { checkpointAgent } from './checkpoint.js';
+import { workingResources } from './device-state.js';
 import { nextRandom } from './random.js';
 import type { AgentEvent, Effects } from './events.js';
 import { forwardUpdates, storeAndForward } from './forwarding.js';
@@ -101,6 +102,7 @@ function closeMasterLink(state: AgentState, reason: string, effects: Effects): v
 function registration(state: AgentState): AgentCall {
   const { info, config, resourceVersion } = state;
   const defaultUsers = defaultUsersOf(config);
+  const isAnyLost = state.devices.all.some(({ isLost }) => isLost === true);
   const common = {
     agentInfo: info,
     version: config.version,
@@ -110,6 +112,7 @@ function registration(state: AgentState): AgentCall {
     resourceVersion,
     ...(defaultUsers.length === 0 ? {} : { defaultUsers }),
     ...(config.advertisedIp === null ? {} : { advertisedIp: config.advertisedIp }),
+    ...(isAnyLost ? { workingResources: resourcesToMessages(workingResources(state)) } : {}),
   };
   if (info.id === undefined) return { type: 'REGISTER_AGENT', ...common };
   const executors: NonNullable<MessageOf<'REREGISTER_AGENT'>['executors']> = [];

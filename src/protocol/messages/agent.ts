@@ -27,6 +27,8 @@ const agentKey = since(
   3,
   optional(bytes('With this key, the master signs tokens of operators who read from the agent; new after each start.')),
 );
+/** The resources of `agentInfo` without lost devices; absent: none is lost. */
+const workingResources = since(4, optional(resourceList));
 const release = since(3, optional(text('Release of mete that the agent runs.')));
 const acls = since(3, optional(text('ACLs of the cluster in JSON; absent: everything is allowed.')));
 const resourceVersion = optional(text('Changes when the resources of the agent change by themselves.'));
@@ -82,6 +84,7 @@ export const AGENT_CALLS = {
     defaultUsers,
     advertisedIp,
     agentKey,
+    workingResources,
   }),
   REREGISTER_AGENT: message('REREGISTER_AGENT', 'A known agent reregisters, with its tasks and executors.', {
     agentInfo,
@@ -99,6 +102,7 @@ export const AGENT_CALLS = {
     defaultUsers,
     advertisedIp,
     agentKey,
+    workingResources,
   }),
   UNREGISTER_AGENT: message('UNREGISTER_AGENT', 'The agent shuts down and does not return.', { agentId }),
   UPDATE_AGENT: message('UPDATE_AGENT', 'The total resources or the devices of the agent have changed.', {

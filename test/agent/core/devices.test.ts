@@ -131,6 +131,15 @@ test('a lost GPU is neither offered nor assigned until it works again', () => {
   assert.equal(check(), 2);
 });
 
+test('an agent registers without its lost GPUs', () => {
+  const agent = new Harness({ ...FOUR, devices: FOUR.devices!.map((device, at) => ({ ...device, isLost: at === 0 })) });
+  agent.event({ type: 'MasterDetected', at: agent.nowMs, master: 'm:1' });
+  agent.advance(2_000, 'register');
+  agent.openMaster();
+  const [call] = sent(agent.take(), 'REGISTER_AGENT');
+  assert.equal(call?.workingResources?.find(({ name }) => name === 'gpus')?.scalar, 3);
+});
+
 test('a lost GPU counts while a task has it, so that the master still offers the other one', () => {
   const agent = Harness.registered(machine('T4', 'T4'));
   const total = (): number | undefined =>

@@ -58,6 +58,13 @@ export function totalWith(plain: Resources, checkpointed: Resources): Resources 
   });
 }
 
+/** The total of an agent that registers. Lost devices count only if reservations need them. Throws like `totalWith`. */
+export function registeredTotal({ agentInfo, workingResources }: Registration, checkpointed: Resources): Resources {
+  const working = workingResources === undefined ? null : resourcesFromMessages(workingResources);
+  const isEnough = working !== null && working.contains(plainOf(checkpointed));
+  return totalWith(isEnough ? working : resourcesFromMessages(agentInfo.resources), checkpointed);
+}
+
 /** Creates the record of an agent, without tasks and executors. Throws MeteError like `totalWith`. */
 export function newAgent(
   state: MasterState,
@@ -74,7 +81,7 @@ export function newAgent(
     version: call.version,
     release: call.release,
     capabilities: new Set(call.capabilities ?? NO_CAPABILITIES),
-    total: totalWith(resourcesFromMessages(call.agentInfo.resources), checkpointed),
+    total: registeredTotal(call, checkpointed),
     checkpointed,
     resourceVersion: call.resourceVersion,
     defaultUsers: call.defaultUsers ?? [],

@@ -10,7 +10,6 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { storedAgentInfo } from '../../../protocol/stored/registry-form.js';
 import type { AgentId } from '../../../protocol/schema/schema.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
-import { resourcesFromMessages } from '../../../resources/message-form.js';
 import type { Resources } from '../../../resources/resources.js';
 import { removeAddress, indexAddress } from './addresses.js';
 import {
@@ -23,7 +22,8 @@ import {
   disconnectAgent,
   isStale,
   moveToLink,
-  totalWith,
+  registeredTotal,
+  rescindAgentOffers,
 } from './agents.js';
 import { scheduleReport } from './completed-tasks.js';
 import { shutdownReason, continueDrain } from './drain.js';
@@ -218,7 +218,7 @@ function sendFrameworkInfos(state: MasterState, agent: Agent, call: Call, effect
 function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: LinkRecord, effects: MasterEffect[]): void {
   let total: Resources;
   try {
-    total = totalWith(resourcesFromMessages(call.agentInfo.resources), agent.checkpointed);
+    total = registeredTotal(call, agent.checkpointed);
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     shutDown(state, link, error.reason, effects);
@@ -229,6 +229,7 @@ function reconnectAgent(state: MasterState, agent: Agent, call: Call, link: Link
     refuseAgent(link, refusal, effects);
     return;
   }
+  if (!total.equals(agent.total)) rescindAgentOffers(state, agent, effects);
   changeTotal(state, agent, total);
   if (agent.link !== null && agent.link !== link.id) {
     // The old connection may be broken without notice: offers and messages sent over it may be lost.
