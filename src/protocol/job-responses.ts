@@ -168,7 +168,7 @@ export interface DrainedTask {
   /** Null: it is not an instance of a job. */
   readonly job: string | null;
   /**
-   * MOVES: it ends when its replacement is healthy. RESTARTS: it is killed, and starts again elsewhere. LOST: it is
+   * MOVES: it is replaced as in an update. RESTARTS: it is killed, and starts again elsewhere. LOST: it is
    * killed; only its framework can start it again.
    */
   readonly fate: 'MOVES' | 'RESTARTS' | 'LOST';

@@ -112,7 +112,7 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
 export const FATES = [
   ['LOST', 'killed; only its framework, or mete retry for a job, can start it again'],
   ['RESTARTS', 'killed, and started again on another agent; one that is bound to this agent waits for it'],
-  ['MOVES', 'it runs until its replacement on another agent is healthy'],
+  ['MOVES', 'it runs until its replacement is healthy; with maxSurge 0 or a fixed port it stops first'],
 ] as const;
 
 /** A line for each fate of these tasks: `MOVES (2): …`. */

@@ -45,11 +45,15 @@ function factsOf(info: Agent['info'], status: AgentFacts['status'], volumes: str
   return { hostname: info.hostname, attributes: info.attributes ?? [], status, volumes, ...NOTHING };
 }
 
-/** Returns a function that lists the agents; it returns null if nothing has changed, unless it is forced. */
+/**
+ * Returns a function that lists the agents; it returns null if nothing has changed, unless it is forced. It also
+ * returns null until the master has loaded its registry: an empty list would say that all agents are lost.
+ */
 export function watchAgents(master: MasterState): (isForced?: boolean) => AgentList | null {
   const seen = new Map<AgentId, Seen>();
   let sizes = '';
   return (isForced = false) => {
+    if (!master.isRecovered) return null;
     const { agents, recoveredAgents, goneAgents, draining } = master;
     const before = sizes;
     sizes = `${agents.size} ${recoveredAgents.size} ${goneAgents.size} ${[...goneAgents.keys()].at(-1)}`;

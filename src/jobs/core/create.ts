@@ -131,6 +131,13 @@ function recoverJob(state: ControllerState, entry: JobEntry): void {
   const launched = instances.filter((one) => one.state === 'LAUNCHED' && one.stopping !== true);
   if (spec.everyAgent === true) {
     for (const { index, agentId } of launched) if (agentId !== undefined) job.agents.set(index, agentId);
+    // An instance between two runs keeps its agent, and with it its backoff and its failures.
+    const taken = new Set(instances.map(({ agentId }) => agentId));
+    for (const { index, state: phase, ended } of instances) {
+      if (phase !== 'WAITING' || ended === undefined || taken.has(ended.agentId)) continue;
+      taken.add(ended.agentId);
+      job.agents.set(index, ended.agentId);
+    }
   } else if (stopped !== true && isService(spec)) {
     const surging = launched.map(({ index }) => index + 1 - countOf(spec)).filter((more) => more <= maxSurgeOf(spec));
     job.surge = surging.reduce((a, b) => Math.max(a, b), 0);

@@ -63,7 +63,7 @@ export function failureIn({ counts, instances }: Job): string {
 }
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
-function delayIn({ updating }: ControllerState, job: Job): string {
+function delayIn({ updating, agents }: ControllerState, job: Job): string {
   const { health, gpuModel } = job.stored.spec;
   if (lacksAgents(job)) return 'no agent is suitable';
   const [waiting] = job.ready;
@@ -75,6 +75,8 @@ function delayIn({ updating }: ControllerState, job: Job): string {
     const isDelayed = isUpdating || instance.healthError !== '' || (mayLackGpu && instance.phase === 'starting');
     const delay = isDelayed ? delayOf(instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;
+    const isAwaited = instance.agentId !== null && agents?.get(instance.agentId)?.status === 'absent';
+    if (isUpdating && isAwaited) return `instance ${instance.index} waits for its agent to reregister`;
   }
   return '';
 }

@@ -116,6 +116,29 @@ test('a service on every agent follows the agents that join and drain', () => {
   assert.deepEqual(on.infos().map(({ command }) => command?.value), ['y', 'y']);
 });
 
+test('a failover keeps the failures and the backoff of a service on every agent', () => {
+  const on = new ControlledCluster(3);
+  on.applyAll([{ ...WEB, everyAgent: true, labels: ends('fail', 100) }]);
+  on.advance(75_000);
+  const instances = (): unknown[] => on.view().instances.map((one) => [one.state, one.agent_id, one.failures]);
+  const before = [instances(), on.launched.length];
+  assert.deepEqual(on.view().instances.map(({ state }) => state), ['BACKOFF', 'BACKOFF', 'BACKOFF']);
+  on.failOver();
+  on.advance(10_000);
+  assert.deepEqual([instances(), on.launched.length], before);
+});
+
+test('an update says that it waits for an agent that has not returned after a failover', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([WEB]);
+  on.advance(10_000);
+  on.applyAll([{ ...WEB, command: 'y' }]);
+  on.cluster.crashAgent('a1');
+  on.failOver();
+  on.advance(5000);
+  assert.equal(on.job().message, 'instance 0 waits for its agent to reregister');
+});
+
 const WATCHED = { update: { progressDeadline: '20secs' }, notify: { url: 'http://hooks.example.org/' } };
 
 test('new constraints of a service on every agent stop no instance before the new version is healthy', () => {

@@ -1,6 +1,7 @@
 /** Calls for jobs are always answered, also by a master that stops or fails. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { AGENT_POLL_MS } from '../../../src/jobs/core/agent-watch.js';
 import { createJobControllers, type JobControllers } from '../../../src/jobs/shell/job-controllers.js';
 import type { MasterRegistrar } from '../../../src/master/shell/drive-master.js';
 import { JobPolicy } from '../../../src/jobs/shell/policy.js';
@@ -18,12 +19,11 @@ interface Served {
   readonly submit: (principal: string | null) => readonly number[];
 }
 
-function serve(registrar: MasterRegistrar): Served {
+function serve(registrar: MasterRegistrar, { state } = new World()): Served {
   const clock = createHandClock();
   const defects: unknown[] = [];
   const driver = { open: () => 1, receive: () => 'accepted' as const, gone: () => undefined, operate: () => undefined };
   const onDefect = (error: unknown): void => void defects.push(error);
-  const { state } = new World();
   const own = { state, policy: new JobPolicy(state, {}), address: 'master:5050', webhooks: createWebhooks([]) };
   const jobs = createJobControllers({ driver, clock, log: () => undefined, onDefect, mayAct: () => true, ...own });
   jobs.recover(registrar);
@@ -71,6 +71,20 @@ test('of two principals that add a job of the same name at once, one gets it', a
   clock.settle();
   assert.deepEqual([first, second], [[200], [409]]);
   assert.deepEqual(jobs.list().map(({ job }) => job.stored.principal), ['ann']);
+});
+
+test('controllers get no list of agents before the master has loaded its registry', () => {
+  const world = new World();
+  world.state.isRecovered = false;
+  const { jobs, clock, submit } = serve(createMemoryRegistrar(), world);
+  submit(null);
+  clock.settle();
+  const { state } = jobs.find('web')!;
+  assert.equal(state.agents?.size, undefined, 'an empty list would stop all instances of services on every agent');
+  world.state.isRecovered = true;
+  clock.advance(AGENT_POLL_MS);
+  clock.settle();
+  assert.equal(state.agents?.size, 0);
 });
 
 test('a job with an invalid role is refused, since the master would reject the framework of all jobs', () => {
