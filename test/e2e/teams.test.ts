@@ -250,6 +250,12 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.equal(await post('alice', '/jobs/rows/restart'), 'ok');
     const ended = await jobWhen('rows', ({ state }) => state === 'SUCCEEDED');
     assert.equal(firstTask(ended), first, 'what has succeeded does not run again');
+    const broken = { ...SERVICE, role: 'ads', count: 3, command: 'false', update: { progressDeadline: '1secs' } };
+    assert.equal(await post('alice', '/jobs/shop', broken), 'ok');
+    const restored = await jobWhen('shop', ({ spec }) => spec.command === SERVICE.command);
+    assert.match(restored.message, /is revoked/, 'a rollback does not start what the old certificate has submitted');
+    assert.equal(await post('alice', '/jobs/shop/scale', { count: 2 }), 'ok');
+    assert.match((await jobWhen('shop', () => true)).message, /is revoked/, 'scaling down resumes nothing');
     assert.equal(await post('alice', '/jobs/shop', { ...SERVICE, name: 'shop', role: 'ads', count: 3 }), 'ok');
     await jobWhen('shop', ({ running }) => running === 3);
   });

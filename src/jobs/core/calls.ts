@@ -116,6 +116,7 @@ function revert(state: ControllerState, job: Job, to: number | undefined, effect
   if (isService(spec)) rollBack(state, job, target, null, effects);
   else if (spec.schedule !== undefined) redescribe(state, job, restoredSpec(job, target), effects);
   else return badRequest(`job ${name} is neither a service nor has a schedule; apply the former file`);
+  if (target.credential !== undefined) amend(state, job, { credential: target.credential });
   return null;
 }
 

@@ -58,8 +58,9 @@ export function restoredSpec({ stored: { spec: { count } } }: Job, target: Store
 
 /** Makes a description the current one. `restored`: the former version that it comes from. */
 export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, restored?: StoredVersion): void {
-  const { spec: before, revision, wasHealthy = false } = job.stored;
-  const replaced = { revision, spec: before, healthy: wasHealthy, replacedMs: state.nowMs };
+  const { spec: before, revision, wasHealthy = false, credential } = job.stored;
+  const signed = credential === undefined ? {} : { credential };
+  const replaced = { revision, spec: before, healthy: wasHealthy, replacedMs: state.nowMs, ...signed };
   const all = [replaced, ...job.versions.filter((one) => one !== restored)];
   // The latest healthy version outlives any number of failed ones.
   const kept = all.findIndex(({ healthy }) => healthy);
@@ -68,5 +69,7 @@ export function nextVersion(state: ControllerState, job: Job, spec: JobSpec, res
   const isHealthy = restored?.healthy === true;
   const isOnTrial = !isHealthy && fallbackOf(job) !== undefined;
   amend(state, job, { revision: revision + 1, wasHealthy: isHealthy || undefined, onTrial: isOnTrial || undefined });
+  // The revocation of a certificate also covers the former versions that were submitted with it.
+  if (restored?.credential !== undefined) amend(state, job, { credential: restored.credential });
   job.crash = null;
 }

@@ -82,10 +82,13 @@ export class JobSession {
     }
     const found = this.find(call.name);
     if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);
-    const refusal = this.callRefusal(call, found);
+    const started = startedSpec(call, found);
+    const refusal = started === null ? this.stopRefusal(found) : this.startRefusal(found, started);
     if (refusal !== null) return answer(403, refusal);
     const principal = ownerOf(found);
-    this.jobs.call(principal === this.client.principal ? this.client : { principal }, call, answer);
+    // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
+    const isSigned = principal === this.client.principal && started !== null;
+    this.jobs.call(isSigned ? this.client : { principal }, call, answer);
   }
 
   private isOfOther(name: string): boolean {
@@ -98,30 +101,6 @@ export class JobSession {
     // An agent with another default user may have registered since the last refresh.
     if (this.policy.refusal(this.client, spec) !== null) this.policy.refresh();
     return this.policy.refusal(this.client, spec) ?? (found === undefined ? null : this.stopRefusal(found));
-  }
-
-  private callRefusal(call: Change, found: FoundJob): string | null {
-    const { job } = found;
-    const { spec } = job.stored;
-    switch (call.type) {
-      case 'STOP':
-      case 'CANCEL':
-      case 'HOLD':
-      case 'SIGNAL':
-      case 'REMOVE':
-        return this.stopRefusal(found);
-      case 'SCALE':
-        return call.count <= countOf(spec) ? this.stopRefusal(found) : this.startRefusal(found, spec);
-      case 'RESTART':
-      case 'RETRY':
-      case 'RELEASE':
-      case 'REQUEUE':
-        return this.startRefusal(found, spec);
-      case 'ROLLBACK': {
-        const named = job.versions.find(({ revision }) => revision === call.revision);
-        return this.startRefusal(found, (named ?? previousOf(job))?.spec ?? spec);
-      }
-    }
   }
 
   /** Ending the work of another principal needs the permission to tear down its frameworks. */
@@ -145,5 +124,29 @@ export class JobSession {
     if (authorizer === null || (owner !== null && owner === principal)) return true;
     const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { name: JOBS_FRAMEWORK, user });
     return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);
+  }
+}
+
+/** The description of which a call may start instances; null if it starts none. */
+function startedSpec(call: Change, { job }: FoundJob): JobSpec | null {
+  const { spec } = job.stored;
+  switch (call.type) {
+    case 'STOP':
+    case 'CANCEL':
+    case 'HOLD':
+    case 'SIGNAL':
+    case 'REMOVE':
+      return null;
+    case 'SCALE':
+      return call.count <= countOf(spec) ? null : spec;
+    case 'RESTART':
+    case 'RETRY':
+    case 'RELEASE':
+    case 'REQUEUE':
+      return spec;
+    case 'ROLLBACK': {
+      const named = job.versions.find(({ revision }) => revision === call.revision);
+      return (named ?? previousOf(job))?.spec ?? spec;
+    }
   }
 }

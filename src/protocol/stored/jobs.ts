@@ -64,6 +64,7 @@ export const storedVersion = object(
     revision: since(4, integer('Its last revision.')),
     spec: jobSpec,
     healthy: flag('It was healthy once.'),
+    credential: optional(text('The `credential` of the job when it had this version.')),
     replacedMs: timeMs('When the next version took its place.', 'replaced'),
   },
   'A former version of a job.',
