@@ -114,6 +114,7 @@ test('agents that are not offered are counted by state', () => {
   gone.close();
   world.advance(1_000);
   assert.deepEqual(reasonsOf(why(world, { framework: spark.id })).sort(), ['deactivated 1', 'disconnected 1']);
+  assert.match(why(world, { framework: spark.id }).forecast!.text, /^never, .* becomes active again/);
 });
 
 test('objects are found by a unique part of the id; invisible ones do not exist', () => {

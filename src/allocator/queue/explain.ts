@@ -27,8 +27,12 @@ export interface QueueExplanation {
   readonly lacksAgents: boolean;
   /** It would fit on an empty agent, but on none beside the services that run there. */
   readonly isBlockedByServices: boolean;
-  /** Agents with enough free resources that it does not use: it avoids them, or has `maxPerAgent` tasks there. */
+  /**
+   * Agents with enough free resources that it does not use: tasks have failed there, it could not use their last offer,
+   * or it has `maxPerAgent` tasks there.
+   */
   readonly avoided: readonly string[];
+  readonly unusable: readonly string[];
   readonly atMaximum: readonly string[];
   /** Agents with enough free resources that are held for other requests. */
   readonly heldForOthers: readonly { readonly agentId: string; readonly by: RequestName }[];
@@ -50,7 +54,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
   });
   const failing = state.plan.queues.byClient.get(record.client)?.failing.keys() ?? [];
   const { avoided, failedOn, excluded, maxPerAgent } = record.queued;
-  const unwanted = new Set([...avoided, ...failedOn, ...excluded, ...failing]);
+  const failed = new Set([...avoided, ...failedOn, ...failing]);
+  const unused = free.filter((agent) => work.excluded?.[agent] === 1).map(idOf);
   const suitable = free.filter((agent) => tasksOnEmpty(cache, entry, agent) > 0);
   const isAtMaximum = (agent: number): boolean => (work.spread?.running.get(agent) ?? 0) >= (work.spread?.most ?? 1);
   const isCapped = cache.agents.some((_, agent) => isAtMaximum(agent));
@@ -62,7 +67,8 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     quotaHeldFor: quotaHolderOf(state, cache, entry),
     lacksAgents: work.isGang && maxPerAgent !== null && fitsWith(Infinity) && !fitsWith(maxPerAgent),
     isBlockedByServices: entry.isFeasible && !hasPlace && !isCapped,
-    avoided: free.filter((agent) => work.excluded?.[agent] === 1).map(idOf).filter((id) => unwanted.has(id)),
+    avoided: unused.filter((id) => failed.has(id)),
+    unusable: unused.filter((id) => !failed.has(id) && excluded.includes(id)),
     atMaximum: suitable.filter(isAtMaximum).map(idOf),
     heldForOthers: suitable.filter((agent) => !isAtMaximum(agent)).flatMap((agent) => {
       const by = holderOf(cache, entry, agent);

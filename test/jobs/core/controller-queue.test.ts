@@ -151,7 +151,8 @@ test('an agent on which different jobs fail at once is named and avoided for a w
   assert.deepEqual(failing(), ['10 tasks in a row failed at once']);
   submit(on, 'good', 8, { count: 2 });
   assert.equal(on.job('good').running, 1);
-  assert.match(why(on, 'good').summary, /it avoids a\d, where tasks have failed/);
+  assert.match(why(on, 'good').summary, /it avoids a\d, where tasks have failed\.$/);
+  assert.equal(why(on, 'good').agents[0]?.text, 'avoided after failures');
   on.advance(61_000);
   assert.deepEqual([failing(), on.job('good').running], [[], 2]);
 });

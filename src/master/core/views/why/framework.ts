@@ -101,7 +101,12 @@ export function* explainFramework(
   const hasForecast = plan === null && cause === null && (named === null || isOnlyRequest(state, framework, waiting));
   const when = hasForecast ? yield* forecastOf(context, framework, waiting, obstacles, refusedUntil, doubt) : {};
   const start = plan ?? ('forecast' in when ? null : untimedPlanOf(context, framework, waiting));
-  const nearest = count.nearest().filter(({ reason }) => cause === null || reason !== 'next');
+  const agents = count.nearest().flatMap((near) => {
+    const row = agentJson(near, need !== null, nowMs);
+    if (cause === null || near.reason !== 'next') return [row];
+    const ofQueue = queued?.byAgent.get(near.agent.id);
+    return ofQueue === undefined ? [] : [{ ...row, ...ofQueue }];
+  });
   const suppressed = roles.filter((role) => framework.suppressedRoles.has(role));
   if (suppressed.length > 0) {
     reasons.push({ reason: 'suppressed', text: `it has suppressed offers in ${rolesText(suppressed)}` });
@@ -114,7 +119,7 @@ export function* explainFramework(
     ...demandFields(state, framework, named === null ? undefined : context.request),
     ...(start === null ? when : { plan: start }),
     reasons,
-    agents: nearest.map((near) => agentJson(near, need !== null, nowMs)),
+    agents,
   };
 }
 

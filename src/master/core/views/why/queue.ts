@@ -17,6 +17,8 @@ export interface QueueReasons {
   /** What keeps it from resources that are free, or from all agents; null if there are just not enough. */
   readonly cause: string | null;
   readonly reasons: readonly ReasonJson[];
+  /** By id, why it does not use an agent that has enough free resources. */
+  readonly byAgent: ReadonlyMap<string, ReasonJson>;
 }
 
 /** The name of the job in the id of a request. */
@@ -40,7 +42,7 @@ function holderText({ state, visibility }: Context, { frameworkId, role, id }: R
 
 function causesOf(context: Context, role: string, found: QueueExplanation): ReasonJson[] {
   const { state } = context;
-  const { avoided, atMaximum, heldForOthers } = found;
+  const { avoided, unusable, atMaximum, heldForOthers } = found;
   const causes: ReasonJson[] = [];
   const add = (reason: string, text: string): void => void causes.push({ reason, text });
   const limit = `the quota limit of role ${cutName(topLevelRole(role))}`;
@@ -57,9 +59,23 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
     add('held', `the free resources of ${hosts} are held for ${holderText(context, held.by)}`);
   }
   if (atMaximum.length > 0) add('max-per-agent', `it has maxPerAgent instances on ${hostsText(state, atMaximum)}`);
-  if (avoided.length > 0) {
-    const why = 'where tasks have failed or could not be launched, or a port or volume that it needs is not free';
-    add('avoided', `it avoids ${hostsText(state, avoided)}, ${why}`);
+  if (avoided.length > 0) add('avoided', `it avoids ${hostsText(state, avoided)}, where tasks have failed`);
+  if (unusable.length > 0) {
+    const why = 'where it could not be launched, or a port or volume that it needs is not free';
+    add('avoided', `it avoids ${hostsText(state, unusable)}, ${why}`);
+  }
+  return causes;
+}
+
+function causesByAgent(found: QueueExplanation): Map<string, ReasonJson> {
+  const causes = new Map<string, ReasonJson>();
+  for (const [agentIds, reason, text] of [
+    [found.heldForOthers.map(({ agentId }) => agentId), 'held', 'held for work that comes first'],
+    [found.atMaximum, 'max-per-agent', 'has maxPerAgent instances'],
+    [found.avoided, 'avoided', 'avoided after failures'],
+    [found.unusable, 'avoided', 'avoided: it could not be launched there'],
+  ] as const) {
+    for (const agentId of agentIds) causes.set(agentId, { reason, text });
   }
   return causes;
 }
@@ -87,7 +103,7 @@ export function queueReasons(
       const text = `what becomes free on ${hostsText(context.state, found.held)} is held for it`;
       reasons.push({ reason: 'holding', text });
     }
-    return { cause, reasons };
+    return { cause, reasons, byAgent: causesByAgent(found) };
   }
   return null;
 }

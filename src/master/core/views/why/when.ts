@@ -26,7 +26,9 @@ export function intervalText(fromMs: number, toMs: number): string {
 }
 
 function neverText({ reason, role, name, milli }: Never): string {
-  if (reason === 'unsuitable') return 'never, unless an agent joins that the framework may be offered';
+  if (reason === 'unsuitable') {
+    return 'never, unless an agent joins that the framework may be offered, or such an agent becomes active again';
+  }
   if (reason === 'agents') return `never, unless an agent with ${amountText(name, milli)} joins`;
   return `never, unless the quota limit of role ${cutName(role)} allows ${amountText(name, milli)}`;
 }
