@@ -17,6 +17,8 @@ export interface Column<Row> {
 
 const DEFAULT_WIDTH = 20;
 const MIN_FITTED_WIDTH = 9;
+/** A part of a duration would read as another one, so these exceed their width. */
+const DURATIONS = ['timeused', 'timelimit', 'timeleft'];
 
 function fieldOf<Row>(fields: readonly Field<Row>[], key: 0 | 1, wanted: string): Field<Row> {
   const found = fields.find((field) => wanted !== '' && field[key] === wanted);
@@ -51,10 +53,11 @@ export function printRows<Row>(columns: readonly Column<Row>[], rows: readonly R
   const values = rows.map((row) => columns.map(({ field }) => printableCell(String(field?.[3](row) ?? ''))));
   const widths = columns.map(({ width }, i) =>
     (width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), MIN_FITTED_WIDTH)));
-  const lineOf = (cells: readonly string[]): string => columns.map(({ isRight, suffix }, i) => {
+  const lineOf = (cells: readonly string[]): string => columns.map(({ field, isRight, suffix }, i) => {
     const [cell, width] = [cells[i]!, widths[i]!];
     if (width === 0) return cell + suffix;
-    return (isRight ? cell.slice(0, width).padStart(width) : cell.slice(0, width).padEnd(width)) + suffix;
+    const text = DURATIONS.includes(field?.[1] ?? '') && /^\d/.test(cell) ? cell : cell.slice(0, width);
+    return (isRight ? text.padStart(width) : text.padEnd(width)) + suffix;
   }).join('');
   return (hasHeader ? [titles, ...values] : values).map((cells) => `${lineOf(cells)}\n`).join('');
 }

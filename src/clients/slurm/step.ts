@@ -21,18 +21,23 @@ import type { Part } from './step-layout.js';
 import { KILL_WAIT_SECONDS } from './submit.js';
 import { countOf, fillPattern, printCounts } from './values.js';
 
-/** Unlike dash, bash passes exported functions on, such as `module`; with -p it reads no startup file. */
+/** Unlike dash, bash passes exported functions on, such as `module`; with -p it ignores BASH_ENV. */
 export const SHELL = existsSync('/bin/bash') ? ['/bin/bash', '-p'] : ['/bin/sh'];
+/** Without --norc, `bash -c` reads ~/.bashrc if its input is a socket. */
+const RUN_TEXT = SHELL.length > 1 ? ['/bin/bash', '--norc', '-p', '-c'] : [...SHELL, '-c'];
 
 /** Its arguments: the directory, the positions of the task's GPUs, and the command, which may be in that directory. */
 const PROLOGUE = `cd "$1" || exit
 echo $$ >> "$MESOS_SANDBOX/.pids-$SLURM_STEP_ID"
 export SLURM_TASK_PID=$$
-for name in \${2:+CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES}; do
-  all=$(printenv $name) && export $name="$(echo "$all" | cut -d, -f"$2")"
+for _name in \${2:+CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES HIP_VISIBLE_DEVICES}; do
+  _all=$(printenv $_name) && export $_name="$(echo "$_all" | cut -d, -f"$2")"
 done
 shift 2
-command -v "$1" > /dev/null || [ ! -x "$1" ] || set -- ./"$@"
+if ! command -v "$1" > /dev/null; then
+  [ -e "$1" ] || { printf 'srun: error: %s: command not found\\n' "$1" >&2; exit 2; }
+  [ "\${1#/}" != "$1" ] || set -- ./"$@"
+fi
 exec "$@"`;
 
 /** Prints commands that set the caller's umask and soft limits, as far as the hard limits of a node allow. */
@@ -135,7 +140,18 @@ function byLines(write: Write, label: string): (data: Uint8Array | null) => void
 }
 
 function limitsOfCaller(): string {
-  return execFileSync(SHELL[0]!, [...SHELL.slice(1), '-c', PRINT_LIMITS], { encoding: 'utf8' });
+  return execFileSync(RUN_TEXT[0]!, [...RUN_TEXT.slice(1), PRINT_LIMITS], { encoding: 'utf8' });
+}
+
+/**
+ * A task on another node starts with the environment of the job's submission. This command removes the variables that
+ * the script has unset since, or does not export. Those that describe the node stay.
+ */
+function keepOnly(names: readonly string[]): string {
+  const ofNode = 'MESOS_*|METE_*|*_VISIBLE_DEVICES|PORT_GANG|PWD|HOSTNAME';
+  const kept = [ofNode, ...names.filter((name) => /^\w+$/.test(name))];
+  return `for _name in $(compgen -e 2> /dev/null); do
+case $_name in (${kept.join('|')}) ;; (*) unset -v $_name 2> /dev/null ;; esac; done\n`;
 }
 
 /** The address of this machine on the route to the other nodes. */
@@ -189,9 +205,11 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   const runTask = async (task: Task): Promise<number> => {
     const [out, err] = outputs[task.rank] as [ReturnType<typeof byLines>, ReturnType<typeof byLines>];
     const gpus = task.part.gpus[task.local]!.map((position) => position + 1).join(',');
-    const words = [...SHELL, '-c', limits + PROLOGUE, 'srun', resolve(options.get('chdir') ?? '.'), gpus, ...command];
     const env = { ...exported, ...variablesOf(step, tasks, task) };
     const container = containers.get(task.part.node);
+    const cleanup = container !== undefined && step.isInJob === true ? keepOnly(Object.keys(env)) : '';
+    const directory = resolve(options.get('chdir') ?? '.');
+    const words = [...RUN_TEXT, cleanup + limits + PROLOGUE, 'srun', directory, gpus, ...command];
     const hasInput = task.rank === 0 && options.get('input') !== 'none';
     let status: number;
     if (container === undefined) {

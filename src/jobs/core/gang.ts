@@ -116,10 +116,12 @@ export function placeGang(job: Job, offers: readonly OfferMessage[], { shareOf, 
 }
 
 /** The environment of a rank: mete's variables, and those of PyTorch and its `torchrun`. */
-export function gangVariables(ranks: readonly Rank[]): (index: number) => Record<string, string> {
+export function gangVariables({ stored }: Job, ranks: readonly Rank[]): (index: number) => Record<string, string> {
   const portOf = ({ share }: Rank): number => share.ports.at(-1)!;
   const peers = ranks.map((rank) => hostPort(rank.offer.hostname, portOf(rank))).join(',');
   const hosts = [...new Set(ranks.map(({ offer }) => offer.hostname))].join(',');
+  // The command starts the processes itself, so their ranks are not those of the instances.
+  if (stored.spec.firstOnly === true) return () => ({ METE_PEERS: peers, METE_HOSTS: hosts });
   const size = String(ranks.length);
   const host = ranks[0]!.offer.hostname;
   const port = String(portOf(ranks[0]!));

@@ -54,7 +54,7 @@ function launchGang(state: ControllerState, offers: readonly OfferMessage[], eff
     unusable: (agentId) => exclude(state, job, agentId, effects),
   });
   if (ranks === null) return false;
-  const variablesOf = gangVariables(ranks);
+  const variablesOf = gangVariables(job, ranks);
   const tasks = ranks.map(({ instance, offer, share }) =>
     newTask(state, instance, offer, share, variablesOf(instance.index)));
   state.continuations.push({ type: 'launch-gang', offerIds: offers.map(({ id }) => id), tasks });

@@ -31,7 +31,21 @@ REASON USER TIMESTAMP NODELIST
 $ sbatch -Q -J wide -N3 --cpu-freq=high --acctg-freq=task=60 --use-min-nodes --wrap true 2>&1; scancel -n wide
 sbatch: warning: it needs 3 nodes, and the cluster has 2 that are suitable
 $ srun -o 'as\\%j' echo text; cat as%j
-text`;
+text
+$ inside() { sbatch -QW -N2 -o out --wrap "$1"; uniq -c out | xargs; }
+$ inside 'env; srun env' | grep -cE ' (RANK|LOCAL_RANK|WORLD_SIZE|MASTER_PORT|PET_NNODES)='
+0
+=> 1
+$ inside 'export MASTER_PORT=1234 WORLD_SIZE=8; srun sh -c "echo \\$MASTER_PORT \\$WORLD_SIZE"'
+2 1234 8
+$ A=1 B=2 inside 'unset A; srun sh -c "echo a\\$A b\\$B"; srun --export=NONE sh -c "echo b\\$B"'
+2 a b2 2 b
+$ echo 'echo startup' > .bashrc; HOME=$PWD inside 'srun echo task'
+2 task
+$ srun nosuch 2>&1 | head -n 1
+srun: error: nosuch: command not found
+$ submit -H -t 10-2 --wrap true; squeue -h -j $J -o '%.9l %5L'; scancel $J
+10-02:00:00 10-02:00:00`;
 
 test('the commands answer as Slurm does', { skip }, async (context) => {
   const ground = await openGround();

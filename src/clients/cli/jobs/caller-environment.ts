@@ -2,16 +2,16 @@
 
 /** Variables that describe the caller's own process or task. The new task gets its own. */
 const OWN = new RegExp(`^(?:${[
-  '_', 'PWD', 'OLDPWD', 'SHLVL', 'HOSTNAME', 'MESOS_\\w+', '(?:CUDA|ROCR|HIP)_VISIBLE_DEVICES',
+  '_', 'PWD', 'OLDPWD', 'SHLVL', 'HOSTNAME', 'PORT_GANG', 'MESOS_\\w+', '(?:CUDA|ROCR|HIP)_VISIBLE_DEVICES',
   'METE_(?:JOB|NUMBER|NUMBER_BASE|INDEX|COUNT|HOSTS?|PEERS|CPUS|RESTARTS|SCHEDULED|LEADER|STEP)',
   'METE_(?:TASK_ID|SESSION_ID|DRIVER_TOKEN|CACHE_DIR|OPEN_FILES)',
 ].join('|')})$`);
 
-/** Those that the instances of a gang get. */
-const OF_GANG = /^(?:RANK|LOCAL_RANK|WORLD_SIZE|PORT_GANG|(?:PET_)?MASTER_(?:ADDR|PORT)|PET_NODE_RANK|PET_NNODES)$/;
+/** Those that the instances of a gang get. A Slurm job gets none, so there they are the user's. */
+const OF_GANG = /^(?:RANK|LOCAL_RANK|WORLD_SIZE|(?:PET_)?MASTER_(?:ADDR|PORT)|PET_NODE_RANK|PET_NNODES)$/;
 
 export function callerEnvironment(environment: Readonly<Record<string, string | undefined>>): Record<string, string> {
-  const isInGang = environment['METE_PEERS'] !== undefined;
+  const isInGang = environment['METE_PEERS'] !== undefined && environment['SLURM_JOB_ID'] === undefined;
   const variables: [string, string][] = [];
   for (const [name, value] of Object.entries(environment)) {
     if (value !== undefined && !OWN.test(name) && !(isInGang && OF_GANG.test(name))) variables.push([name, value]);
