@@ -17,10 +17,9 @@ class Commands(Scheduler):
         for offer in offers:
             cpus = sum(resource.scalar.value for resource in offer.resources if resource.name == "cpus")
             tasks = []
-            # The executor of a command needs 0.1 CPUs and 32 MB on top of the task.
-            while cpus >= 2 * CPUS and self.launched < len(COMMANDS):
+            while cpus >= CPUS and self.launched < len(COMMANDS):
                 tasks.append(self.task(offer.agent_id))
-                cpus -= 2 * CPUS
+                cpus -= CPUS
             # Without tasks this declines the offer.
             driver.launchTasks(offer.id, tasks)
 

@@ -15,8 +15,7 @@ const scheduler: Scheduler = {
     for (const offer of offers) {
       let cpus = offer.resources.find(({ name }) => name === 'cpus')?.scalar ?? 0;
       const tasks = [];
-      // The executor of a command needs 0.1 CPUs and 32 MB on top of the task.
-      for (; cpus >= 2 * CPUS && launched < COMMANDS.length; cpus -= 2 * CPUS) {
+      for (; cpus >= CPUS && launched < COMMANDS.length; cpus -= CPUS) {
         const resources = [
           { name: 'cpus', type: 'SCALAR' as const, scalar: CPUS },
           { name: 'mem', type: 'SCALAR' as const, scalar: 32 },
