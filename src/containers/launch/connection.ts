@@ -39,7 +39,7 @@ const MAX_RETRY_MS = 1000;
 const OPEN_MS = 10_000;
 
 function unavailable(reason: string, cause?: unknown): MeteError {
-  const hint = 'see launcher.log in the runtime directory of the agent';
+  const hint = 'see launcher.log below meta/commands in the work directory of the agent';
   return new MeteError('UNAVAILABLE', { field: 'launcher', value: 'connection', reason, hint, cause });
 }
 

@@ -59,5 +59,5 @@ export async function simulateScript(path: string, flags: Flags, context: Comman
   const { text } = runScript(script, { engine: engineOfFlags(flags, context).factory });
   if (flags['rewrite'] === true) writeFileSync(path, text);
   else context.write(text);
-  return /^(BREACH|DEFECT|cannot) /m.test(text) ? ExitCode.FAILED : ExitCode.OK;
+  return /^(BREACH|[\d.]+ DEFECT|cannot) /m.test(text) ? ExitCode.FAILED : ExitCode.OK;
 }
