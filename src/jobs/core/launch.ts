@@ -13,7 +13,9 @@ import { gangVariables, placeGang } from './gang.js';
 import type { Launch } from './placement.js';
 import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
-import { type ControllerState, type Instance, isStartable, type Job, roleOf, setPhase, setTask } from './state.js';
+import {
+  type ControllerState, type Instance, isRegular, isStartable, type Job, roleOf, setPhase, setTask,
+} from './state.js';
 import { sizeOf, taskOf, templateOf } from './task.js';
 import { shareWithVolume, withVolume } from './volumes.js';
 
@@ -68,6 +70,17 @@ function roomOn({ stored, instances }: Job, { agentId }: OfferMessage): number {
   return room;
 }
 
+/**
+ * An additional instance of an update leaves its turn to a regular one that waits. If it took the last free place, it
+ * would serve there until the regular one is healthy, which could then never start.
+ */
+function regularFirst(instance: Instance): Instance {
+  const { job } = instance;
+  if (job.surge === 0 || isRegular(job, instance.index)) return instance;
+  for (const other of job.ready) if (isRegular(job, other.index)) return other;
+  return instance;
+}
+
 function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects: ControllerEffects): Launch[] {
   const { spec } = job.stored;
   const template = templateOf(spec);
@@ -76,8 +89,9 @@ function tasksOn(state: ControllerState, job: Job, offer: OfferMessage, effects:
   const room = mayRunOn(template, offer) ? Math.min(roomOn(job, offer), TASKS_PER_OFFER) : 0;
   const tasks: Launch[] = [];
   let left = resourcesFromMessages(offer.resources);
-  for (const instance of job.placement.waiting.get(withoutSize(offer.request!)) ?? []) {
-    if (instance.phase !== 'ready') continue;
+  for (const asking of job.placement.waiting.get(withoutSize(offer.request!)) ?? []) {
+    if (asking.phase !== 'ready') continue;
+    const instance = regularFirst(asking);
     const hasRoom = tasks.length < room && tasks.length * sizeOf(spec) <= SIZE_PER_OFFER;
     const share = hasRoom ? shareWithVolume(state, instance, offer.agentId, left) : null;
     if (share === null && tasks.length === 0) exclude(state, job, offer.agentId, effects);

@@ -24,6 +24,7 @@ export function matchCount(state: ControllerState, job: Job): void {
   const { spec, stopped, inputs, wasHealthy } = job.stored;
   if (spec.everyAgent === true) chooseAgents(state, job);
   endUnwanted(state, job);
+  if (wantedCount(job) === 0) job.crash = null;
   // A version of a service waits for its predecessors once: not again when it is resumed, or restored by a rollback.
   const hasServed = isService(spec) && wasHealthy === true;
   if (job.isHeld && (hasServed || obstacleFor(state, job) === null)) {

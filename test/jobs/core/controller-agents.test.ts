@@ -185,6 +185,29 @@ test('a service reports an instance that waits for an unreachable agent, and its
   assert.deepEqual(on.notified.map(({ event }) => event), ['failing', 'rolled-back']);
 });
 
+test('an additional instance does not take the last agent from a regular one that waits', () => {
+  const on = new ControlledCluster(3);
+  const spec = { ...WEB, count: 3, maxPerAgent: 1 };
+  on.applyAll([spec]);
+  on.advance(10_000);
+  on.applyAll([{ ...spec, command: 'y' }]);
+  on.advance(1000);
+  on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId: idOf(on, 'a1') });
+  on.advance(10_000);
+  on.cluster.addAgent('a4', 'cpus:8;mem:4096');
+  on.advance(10_000);
+  assert.deepEqual(on.infos().map(({ name }) => name).sort(), ['web.0', 'web.1', 'web.2']);
+});
+
+test('a service that is scaled to 0 no longer says that an instance keeps failing', () => {
+  const on = new ControlledCluster(1);
+  on.applyAll([{ ...WEB, labels: ends('fail', 100) }]);
+  on.advance(10_000);
+  on.call({ type: 'SCALE', name: 'web', count: 0 });
+  on.advance(1000);
+  assert.equal(on.job().message, '');
+});
+
 test('a service that is resumed keeps its age', () => {
   const on = new ControlledCluster(1);
   on.applyAll([WEB]);
