@@ -116,7 +116,7 @@ export type MasterEvent =
       readonly principal: string | null;
       /** What the certificate of the peer is for; absent: it does not say, or the peer authenticated otherwise. */
       readonly purposes?: readonly Purpose[];
-      /** The peer has an earlier protocol version; absent: it does not. */
+      /** The peer has protocol version 1 or 2; absent: a later one. */
       readonly isOlder?: boolean;
     }
   /**

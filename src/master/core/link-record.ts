@@ -11,7 +11,7 @@ export interface RecordOfLink<Owner> {
   principal: string | null;
   /** True after authentication, or if authentication is not required. */
   isAuthenticated: boolean;
-  /** The peer has an earlier version, so masters of that version may be running, too. */
+  /** The peer has protocol version 1 or 2, so masters of that version may be running, too. */
   isOlder: boolean;
   /** What the peer's certificate is for; absent: everything. */
   purposes?: readonly Purpose[] | undefined;

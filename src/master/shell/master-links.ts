@@ -7,7 +7,7 @@ import { AGENT_CALLS } from '../../protocol/messages/agent.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
 import { type AgentCall, type MessageType, OPCODES, type SchedulerCall } from '../../protocol/messages/messages.js';
 import { SCHEDULER_CALLS } from '../../protocol/messages/scheduler.js';
-import { commonVersion, PROTOCOL_VERSION } from '../../protocol/versions.js';
+import { commonVersion } from '../../protocol/versions.js';
 import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runner/core-links.js';
 import type { PushResult } from '../../platform/runner/runner.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
@@ -142,7 +142,7 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
       const { id, handlers } = links.reserve();
       links.opened(id, link);
       opened(id, link);
-      const age = commonVersion(link.protocolVersion) < PROTOCOL_VERSION ? { isOlder: true } : {};
+      const age = commonVersion(link.protocolVersion) < 3 ? { isOlder: true } : {};
       return guard(handlers, (subject, purposes) => {
         const stated = purposes === undefined ? {} : { purposes };
         if (typeof subject === 'string') authenticated(id, subject, { ...age, ...stated });
