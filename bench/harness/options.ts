@@ -34,7 +34,7 @@ const ENGINES = ['both', 'native', 'typescript'];
 
 export const USAGE_LINE = 'usage: npm run bench -- [PROBLEM …] [options] (or: mete bench …)';
 
-const USAGE = `${USAGE_LINE}
+export const USAGE = `${USAGE_LINE}
 
 Without arguments, compares the native engine with the TypeScript engine in one table, in less than a minute. With
 --html, it also measures the growth from 1,000 to 1,000,000 agents. Other options apply to all problems if none is

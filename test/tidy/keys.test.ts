@@ -63,7 +63,7 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
   },
   'a user of [another team](authorization.md#example-two-teams)': {
     'run its own jobs': [TEAMS, 'a job runs under the uid of its principal'],
-    'find it in `/jobs`, `/services`, the history or `mete why`': [TEAMS, 'another team sees none of them'],
+    'find your job in `/jobs`, `/services`, the history or `mete why`': [TEAMS, 'another team sees none of them'],
     'read its output': [TEAMS, 'another team sees none of them'],
     'change it': [TEAMS, 'another team cannot change a job'],
     'kill its tasks in the web UI': [TEAMS, 'the calls of the web UI kill the tasks of a job only'],
@@ -71,7 +71,7 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     'take its name at a load balancer': [TEAMS, 'another team cannot change a job, or take its name'],
   },
   'an operator with `teardown_frameworks`': {
-    'stop the job': [TEAMS, 'an operator stops the job of another principal'],
+    'stop a job': [TEAMS, 'an operator stops the job of another principal'],
     'kill its tasks in the web UI': [TEAMS, 'the calls of the web UI kill the tasks of a job only'],
     'change what the job of another principal runs': [TEAMS, 'what it submits runs as itself'],
   },

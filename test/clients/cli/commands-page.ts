@@ -1,4 +1,5 @@
 /** Generates docs/reference/cli.md from the help of each command. */
+import { USAGE } from '../../../bench/harness/options.js';
 import { mete } from './run-mete.js';
 
 interface Entry {
@@ -30,6 +31,11 @@ function entriesOf(lines: string): Entry[] {
 }
 
 async function helpOf(words: readonly string[]): Promise<Help> {
+  // The benchmarks have their own command line, whose help is shown as it is.
+  if (words[0] === 'bench') {
+    const description = 'runs benchmarks';
+    return { name: 'mete bench', usage: USAGE.trim(), description, lists: new Map(), commands: [], notes: [] };
+  }
   const { out } = await mete(...words, '--help');
   const [usage = '', description = '', ...blocks] = out.split(/\n{2,}/);
   const lists = new Map<string, Entry[]>();
