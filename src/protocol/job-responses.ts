@@ -117,6 +117,8 @@ export interface AppliedJob {
   readonly was_stopped: boolean;
   /** It replaces an ended job of another principal. */
   readonly takes_over?: true;
+  /** It lets a job start instances again that had lost a permission, for example by a revocation. */
+  readonly unblocks?: true;
   /** Why the empty cluster could not run it. */
   readonly warning?: string | null;
 }

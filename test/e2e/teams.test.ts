@@ -186,6 +186,10 @@ describe('two teams', { skip: SECURED.missing }, () => {
     for (const verb of ['stop', 'restart', 'retry', 'rollback', 'scale']) {
       assert.match(await post('bob', `/jobs/shop/${verb}`, { count: 0 }), /^404/, verb);
     }
+    assert.match(await post('bob', '/jobs/typo/stop'), /^404/);
+    const audit = (): string => readFileSync(join(ground.directory, 'audit'), 'utf8');
+    await waitFor('the entries', () => /"typo".*"STOP_JOB","principal":"bob".*"failed"/.test(audit()), audit);
+    assert.match(audit(), /"shop".*"STOP_JOB","principal":"bob".*"denied"/);
     assert.match(await post('bob', '/jobs/shop', { ...SERVICE, name: 'shop', role: 'web' }), /^403 .*belongs to/);
     assert.match(await post('bob', '/jobs', { name: 'uid', role: 'web', command: 'true' }), /^403 .*another principal/);
     assert.match(await post('bob', '/jobs', { ...SERVICE, name: 'Shop', role: 'web' }), /^409 load balancers cannot/);
@@ -247,6 +251,8 @@ describe('two teams', { skip: SECURED.missing }, () => {
     const connecting = connect(cluster.master, { role: 'ads', tls: cluster.site.filesOf('alice')!, onLog: () => {} });
     await assert.rejects(connecting, { code: 'NOT_AUTHENTICATED', reason: /is revoked \(CN=alice\)/ });
     await ground.succeed(['certs', 'issue', 'alice', '--renew']);
+    const planned = await cluster.request('alice', '/apply', { jobs: [rows], dry_run: true });
+    assert.match(await planned.text(), /"action":"change".*"fields":\[\].*"unblocks":true/);
     assert.equal(await post('alice', '/jobs/rows/restart'), 'ok');
     const ended = await jobWhen('rows', ({ state }) => state === 'SUCCEEDED');
     assert.equal(firstTask(ended), first, 'what has succeeded does not run again');
@@ -258,5 +264,17 @@ describe('two teams', { skip: SECURED.missing }, () => {
     assert.match((await jobWhen('shop', () => true)).message, /is revoked/, 'scaling down resumes nothing');
     assert.equal(await post('alice', '/jobs/shop', { ...SERVICE, name: 'shop', role: 'ads', count: 3 }), 'ok');
     await jobWhen('shop', ({ running }) => running === 3);
+  });
+
+  test('mete why names the permission if a principal has lost its only role', async () => {
+    const wide = { name: 'wide', role: 'web', command: 'true', resources: { cpus: 999 } };
+    assert.equal(await post('bob', '/jobs', wide), 'ok');
+    const acls = join(ground.directory, 'etc', 'acls.json');
+    writeFileSync(acls, readFileSync(acls, 'utf8').replace('["web", "web/%"]', '["other"]'));
+    await cluster.restartMaster();
+    await jobWhen('wide', ({ message }) => message.includes('cannot start instances'));
+    const { stdout } = await mete('bob', 'why', 'wide');
+    assert.match(stdout, /register_frameworks/);
+    assert.doesNotMatch(stdout, /not subscribed to any role/);
   });
 });

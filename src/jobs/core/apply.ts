@@ -162,7 +162,9 @@ function describe(state: ControllerState, { step, spec, isStopped }: Plan): Appl
   const job = state.jobs.get(spec.name);
   const before = job === undefined || step === 'create' ? null : latestSpecOf(job);
   const wasStopped = job?.stored.stopped === true;
-  const isSame = step === 'none' && wasStopped === isStopped;
+  // The submission has passed the checks that the job fails, and gives it a new credential.
+  const unblocks = before !== null && job !== undefined && job.refusal !== '' && !isOver(job) && !isStopped;
+  const isSame = step === 'none' && wasStopped === isStopped && !unblocks;
   return {
     name: spec.name,
     action: before === null ? 'create' : isSame ? 'unchanged' : 'change',
@@ -172,6 +174,7 @@ function describe(state: ControllerState, { step, spec, isStopped }: Plan): Appl
     count: spec.count ?? null,
     stopped: isStopped,
     was_stopped: wasStopped,
+    ...(unblocks ? { unblocks } : {}),
   };
 }
 

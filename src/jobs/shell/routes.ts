@@ -206,7 +206,8 @@ function changing({ audit }: Access, readCall: ReadCall): Handler {
     const specs = isSubmission(call) ? specsOf(call) : [];
     const warnings = new Map(specs.map((spec) => [spec.name, queue.warningFor(spec)]));
     const { type, ...request } = call;
-    const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) } });
+    const isHidden = !isSubmission(call) && session.isHidden(call.name);
+    const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) }, isHidden });
     session.call(call, (status, message, applied) => {
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
       if (status !== 200) respondText(exchange, status, message);

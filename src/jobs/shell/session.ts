@@ -44,8 +44,7 @@ export class JobSession {
 
   /** The name of the job with this name, or else with this number; the text itself if there is none. */
   nameOf(text: string): string {
-    if (!/^[1-9]\d{0,14}$/.test(text) || this.jobs.find(text) !== undefined) return text;
-    const found = this.jobs.list().find(({ job }) => job.stored.number === Number(text));
+    const found = this.lookUp(text);
     return found !== undefined && this.mayView(factsOf(found)) ? found.job.stored.spec.name : text;
   }
 
@@ -53,6 +52,12 @@ export class JobSession {
   find(name: string): FoundJob | undefined {
     const found = this.jobs.find(name);
     return found !== undefined && this.mayView(factsOf(found)) ? found : undefined;
+  }
+
+  /** Whether a job with this name or number exists that the client may not view. */
+  isHidden(text: string): boolean {
+    const found = this.lookUp(text);
+    return found !== undefined && !this.mayView(factsOf(found));
   }
 
   /** Whether the client may read variables, files and the webhook, which may contain secrets. */
@@ -89,6 +94,12 @@ export class JobSession {
     // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
     const isSigned = principal === this.client.principal && started !== null;
     this.jobs.call(isSigned ? this.client : { principal }, call, answer);
+  }
+
+  private lookUp(text: string): FoundJob | undefined {
+    const named = this.jobs.find(text);
+    if (named !== undefined || !/^[1-9]\d{0,14}$/.test(text)) return named;
+    return this.jobs.list().find(({ job }) => job.stored.number === Number(text));
   }
 
   private isOfOther(name: string): boolean {

@@ -28,6 +28,8 @@ export interface AuditedRequest {
   readonly details?: AuditDetails;
   /** Clients repeat it all the time, such as reading a growing file. */
   readonly isRepeated?: boolean;
+  /** The client may not view the object, so the response denies that it exists. */
+  readonly isHidden?: boolean;
 }
 
 export class RequestAudit {
@@ -67,7 +69,7 @@ export class RequestAudit {
     const { request } = exchange;
     let isRecorded = false;
     const record = (status: number): void => {
-      if (!isRecorded) this.answered(request, resultOf(status), audited);
+      if (!isRecorded) this.answered(request, audited.isHidden === true ? 'denied' : resultOf(status), audited);
       isRecorded = true;
     };
     return {

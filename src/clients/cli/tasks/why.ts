@@ -133,6 +133,11 @@ export async function explainWaiting(text: string, flags: WhyFlags, context: Com
     query.set('request_role', job.role);
   }
   let explanation = (await request(`/why?${query.toString()}`)) as ExplanationJson;
+  // The framework of jobs leaves the roles that are forbidden to it. That is a result of the wait, not its cause.
+  if (job !== null && object.kind === 'framework' && object.record.roles?.length === 0 && job.message !== '') {
+    const reasons = [{ reason: 'not-subscribed', text: job.message }];
+    explanation = { ...explanation, summary: `Job ${job.name} waits: ${job.message}.`, reasons };
+  }
   if (job !== null && explanation.reasons[0]?.reason === 'demand-met') {
     const progress = await progressOf(request, job.name);
     if (progress !== null) {

@@ -97,6 +97,7 @@ function planLines(plan: AppliedJob, given: JobSpec, context: CommandContext): s
   const user = given.user ?? defaultUser(context);
   const spec = { ...given, ...(count === null ? {} : { count }), ...(user === undefined ? {} : { user }) };
   const state = stopped === wasStopped ? [] : [stopped ? '  it is stopped' : '  it is resumed'];
+  if (plan.unblocks === true) state.push('  it may start instances again');
   const takeover = plan.takes_over === true ? '; it replaces the job of another principal' : '';
   const title = `${name}: ${action === 'create' ? 'new' : 'changes'}${takeover}${stays}`;
   return [title, ...changeLines(before, spec, fields), ...state];
