@@ -1,5 +1,5 @@
 /** The beginning of a run of a job: its instances start afresh, and its followers wait for its new result. */
-import { allUsed, followersOf, hasNewSet, inputOf, obstacleFor } from './after.js';
+import { allUsed, followersOf, hasNewSet, inputOf, isRecurring, obstacleFor } from './after.js';
 import { stopTask } from './health.js';
 import { notify } from './notify.js';
 import { isService } from './policies.js';
@@ -23,6 +23,19 @@ export function resetInstances(state: ControllerState, job: Job): void {
  */
 export type Beginning = 'run' | 'retry' | 'new-job';
 
+/**
+ * Whether a follower has its results, but has launched no task yet: it is on hold, or waits for its time or for
+ * resources. A follower of a schedule does not count, since it would lose its place in the queue with every run.
+ */
+function isUnlaunched(state: ControllerState, job: Job): boolean {
+  if (job.isHeld || isIdle(job)) return false;
+  for (const { phase, taskId, ended } of job.instances.values()) {
+    const isWaiting = phase === 'queued' || phase === 'ready' || phase === 'delayed';
+    if (!isWaiting || taskId !== null || ended !== null) return false;
+  }
+  return !isRecurring(state, job.stored.spec);
+}
+
 /** Makes the followers of a job wait for its next result. Those that have ended wait again, and so do theirs. */
 export function announceRun(state: ControllerState, job: Job, beginning: Beginning): void {
   const begun = [job];
@@ -30,13 +43,14 @@ export function announceRun(state: ControllerState, job: Job, beginning: Beginni
     const { name } = predecessor.stored.spec;
     for (const follower of followersOf(state, predecessor)) {
       const { spec, inputs, pending, stopped } = follower.stored;
-      const isWaiting = follower.isHeld || pending !== undefined;
+      const isTakenBack = beginning !== 'new-job' && !isService(spec) && isUnlaunched(state, follower);
+      const isWaiting = follower.isHeld || pending !== undefined || isTakenBack;
       const isOnlyIfWaiting = beginning === 'new-job' || spec.afterOnce === true;
       if (inputOf(inputs, name) === undefined || (isOnlyIfWaiting && !isWaiting)) continue;
       if (beginning === 'run' && !isService(spec)) discardSet(state, follower, name);
       const others = Object.entries(follower.stored.inputs ?? {}).filter(([other]) => other !== name);
       amend(state, follower, { inputs: Object.fromEntries(others) });
-      if (!isIdle(follower) || stopped === true || isService(spec)) continue;
+      if (!(isIdle(follower) || isTakenBack) || stopped === true || isService(spec)) continue;
       waitAgain(state, follower);
       begun.push(follower);
     }
@@ -54,7 +68,7 @@ function discardSet(state: ControllerState, job: Job, predecessor: string): void
   notify(state, job, 'skipped', message);
 }
 
-/** REQUIRES: the follower has ended. */
+/** REQUIRES: the follower has ended, or has launched no task. */
 export function waitAgain(state: ControllerState, job: Job): void {
   resetInstances(state, job);
   setHeld(state, job, true);

@@ -138,6 +138,29 @@ test('with afterOnce, a requeued predecessor repeats no follower that has starte
   assert.deepEqual([runs(ended), on.job(ended).state], [2, 'SUCCEEDED']);
 });
 
+for (const afterOnce of [false, true]) {
+  for (const cause of ['hold', 'resources']) {
+    test(`a follower that waits (${cause}) runs once, after its requeued predecessor; afterOnce: ${afterOnce}`, () => {
+      const on = new ControlledCluster(1);
+      const name = submit(on, { labels: ends('finish', 20_000) });
+      const other = submit(on);
+      const waits = cause === 'hold' ? { hold: true } : { resources: { cpus: 7.5 }, priority: -1 };
+      const after = { after: { [name]: 'succeeded' as const }, ...(afterOnce ? { afterOnce } : {}) };
+      const follower = submit(on, { ...waits, ...after, labels: ends('finish', 100) });
+      const runs = (): number => on.launched.filter((task) => task === `${follower}.0`).length;
+      on.advance(25_000);
+      on.call({ type: 'REQUEUE', name });
+      on.call({ type: 'RELEASE', name: follower });
+      on.call({ type: 'STOP', name: other });
+      on.advance(5000);
+      assert.equal(runs(), 0);
+      on.failOver();
+      on.advance(60_000);
+      assert.deepEqual([runs(), on.job(follower).state], [1, 'SUCCEEDED']);
+    });
+  }
+}
+
 test('a stopped job still shows where and when it ran, and one that has ended may keep its result', () => {
   const on = new ControlledCluster(1);
   const name = submit(on, { count: 3, resources: { cpus: 4 } });
