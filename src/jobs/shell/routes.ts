@@ -1,5 +1,5 @@
 /**
- * The HTTP API of jobs (docs/run/services.md). `POST /jobs` adds a job, `POST /jobs/NAME` adds or changes it, and
+ * The HTTP API of jobs (docs/reference/jobs.md). `POST /jobs` adds a job, `POST /jobs/NAME` adds or changes it, and
  * `POST /jobs/NAME/VERB` does what the command of the same name does.
  */
 import { auditable } from '../../base/audit.js';
