@@ -1,4 +1,5 @@
 /** Settings for TLS, of all processes and commands; also Mesos' variables LIBPROCESS_SSL_*. */
+import { defined } from '../../base/defined.js';
 import type { MasterLocator } from '../../base/ensemble-url.js';
 import type { Certificate } from '../../platform/tls/certificates.js';
 import { Tls, TLS_VERIFY, type TlsFiles, type TlsIdentity, withCertificate } from '../../platform/tls/tls.js';
@@ -56,11 +57,12 @@ export function filesOfLibprocess(environment: Environment): TlsFiles | null {
 /** The configured files; null without TLS. Files in mete's settings replace all of Mesos' variables. */
 export function tlsFilesOf(config: TlsConfiguration, environment: Environment): TlsFiles | null {
   const { tlsCert: cert, tlsKey: key, tlsCa: ca, tlsVerify: verify, tlsCurves: curves } = config;
+  const { tlsSupportDowngrade: supportsDowngrade, tlsRequirePurpose: requiresPurpose } = config;
   if ((cert ?? key ?? ca ?? verify) === undefined) {
     const files = filesOfLibprocess(environment);
-    return files === null || curves === undefined ? files : { ...files, curves };
+    const downgrade = supportsDowngrade === true ? { supportsDowngrade } : {};
+    return files === null ? null : { ...files, ...defined({ curves, requiresPurpose }), ...downgrade };
   }
-  const { tlsSupportDowngrade: supportsDowngrade, tlsRequirePurpose: requiresPurpose } = config;
   return { cert, key, ca, verify, supportsDowngrade, requiresPurpose, curves };
 }
 
@@ -87,7 +89,7 @@ export function tlsOfClient(
   const isRequired = config.master?.type === 'addresses' && config.master.isSecure === true;
   if (files === null && !isRequired) return null;
   warnIfUnverified(config, files, warn);
-  const tls = new Tls(files ?? { curves: config.tlsCurves }, warn);
+  const tls = new Tls(files ?? { curves: config.tlsCurves, requiresPurpose: config.tlsRequirePurpose }, warn);
   return certificate === null ? tls : withCertificate(tls, certificate);
 }
 

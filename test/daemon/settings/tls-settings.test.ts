@@ -28,6 +28,8 @@ test('[B95] --tls-… replace the variables of Mesos', () => {
   const { cert, curves } = tlsFilesOf({ tlsCurves: 'X25519' }, { ...ENABLED, LIBPROCESS_SSL_ECDH_CURVES: 'P-384' })!;
   assert.deepEqual([cert, curves], ['c', 'X25519']);
   assert.equal(tlsFilesOf({}, {}), null);
+  const added = tlsFilesOf({ tlsRequirePurpose: true, tlsSupportDowngrade: true }, ENABLED)!;
+  assert.deepEqual([added.cert, added.requiresPurpose, added.supportsDowngrade], ['c', true, true]);
 });
 
 test('a client warns if it does not verify servers only because of the defaults of Mesos', () => {
