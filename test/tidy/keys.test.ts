@@ -48,10 +48,12 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
   },
   'the password or certificate of a user': {
     'what the ACLs permit': [MASTER, 'a task is authorized for its user'],
-    'register an agent': [MASTER, 'a certificate for agents registers no framework, and one for users no agent'],
     'run a command on an agent as a user, or in a role, that the ACLs forbid to its tasks': [
       KEYS, "the master's ACLs apply on agents",
     ],
+  },
+  'the certificate of a user': {
+    'register an agent': [MASTER, 'a certificate for agents registers no framework, and one for users no agent'],
   },
   'the principal of a job': {
     'see the job, its output, history and `mete why`': [TEAMS, 'a principal sees its job'],
