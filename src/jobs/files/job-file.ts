@@ -71,6 +71,9 @@ function localFileIn(item: unknown, field: string): LocalFile | null {
 function ownJob(item: unknown, { embed }: Origin): unknown {
   if (!isObject(item)) throw invalid('job', item, 'it is not an object', 'docs/run/job-files.md has an example');
   const { $schema: _schema, ...job } = item;
+  if (Object.hasOwn(job, 'jobs')) {
+    throw invalid('field', 'jobs', 'a job file has no such field', 'write the list of jobs alone, without `jobs:`');
+  }
   if (embed === undefined || !Array.isArray(job['files'])) return job;
   const files = job['files'].flatMap((file: unknown, i) => {
     const local = localFileIn(file, `files[${i}]`);

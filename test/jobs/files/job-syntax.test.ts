@@ -106,3 +106,7 @@ test('the size of a job counts bytes, and an ambiguous time zone is refused', as
   await inZone('Europe/London');
   await assert.rejects(inZone('bst'), /"bst": at .*ambiguous, and would mean Asia\/Dhaka/);
 });
+
+test('a list under the key jobs is refused with the fix', async () => {
+  await assert.rejects(read('jobs: [{name: a, command: x}]'), /"jobs".*write the list of jobs alone/);
+});
