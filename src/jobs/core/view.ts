@@ -121,14 +121,13 @@ export function endOf(job: Job): number | null {
   return isOver(job) ? Math.max(job.endedMs, job.stored.changedMs) / 1000 : null;
 }
 
+/** New fields come last, because shell scripts match the JSON as text. */
 export function summarizeJob(state: ControllerState, job: Job): JobSummary {
   const { stored, counts } = job;
   const { spec } = stored;
   const lastRun = lastRunOf(job);
   return {
     name: spec.name,
-    number: stored.number ?? 0,
-    display_name: spec.displayName ?? null,
     state: stateOf(state, job),
     role: spec.role ?? '*',
     principal: stored.principal ?? null,
@@ -146,8 +145,10 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     version: stored.version,
     created: stored.createdMs / 1000,
     changed: stored.changedMs / 1000,
-    ended: endOf(job),
     message: messageOf(state, job),
+    number: stored.number ?? 0,
+    display_name: spec.displayName ?? null,
+    ended: endOf(job),
     change_failure: changeFailureOf(state, job),
   };
 }
@@ -161,12 +162,12 @@ function viewInstance(instance: Instance): InstanceView {
     state: phase === 'failed' && instance.isCancelled ? 'CANCELLED' : STATES[phase],
     task_id: last?.taskId ?? listedTaskId(instance),
     agent_id: last?.agentId ?? agentId,
-    started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
-    ended: secondsOf(last?.endedMs),
     healthy,
     failures,
     retry: phase === 'delayed' ? retryMs / 1000 : null,
     message,
+    started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
+    ended: secondsOf(last?.endedMs),
   };
 }
 
@@ -196,11 +197,11 @@ export function viewJob(state: ControllerState, job: Job, limit: number): JobVie
     framework_id: state.scheduler.frameworkId,
     spec: stored.spec,
     previous: previousOf(job)?.spec ?? null,
-    versions: viewVersions(job),
-    volumes: (stored.volumes ?? []).map(viewVolume),
     instances: sorted.slice(0, limit).map(viewInstance),
     instances_total: instances.size,
     runs: (stored.runs ?? []).map(viewRun),
+    versions: viewVersions(job),
+    volumes: (stored.volumes ?? []).map(viewVolume),
   };
 }
 

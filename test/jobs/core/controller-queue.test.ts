@@ -227,6 +227,14 @@ for (const [what, cpus, more] of [
   });
 }
 
+test('the JSON of a job begins with the released fields, in their order', () => {
+  const on = clusterOf(1);
+  submit(on, 'a', 1);
+  const released = 'name state role principal service count running healthy waiting succeeded failed schedule ' +
+    'timezone next_run last_run version created changed message ';
+  assert.equal(Object.keys(shown(on, 'a')).join(' ').slice(0, released.length), released);
+});
+
 test('a gang that can never start gets a warning', () => {
   const on = clusterOf(2);
   submit(on, 'wide', 5, { gang: true, count: 3 });
