@@ -20,9 +20,9 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
       state.changedDemand.add(job);
     }
     if (job.stored.volumes !== undefined) checkVolumes(state, job, list);
-    if (job.stored.spec.everyAgent !== true) continue;
-    startIfDue(state, job, effects);
-    continueUpdateSoon(state, job, effects);
+    const { spec: { everyAgent }, volumes } = job.stored;
+    if (everyAgent === true) startIfDue(state, job, effects);
+    if (everyAgent === true || volumes !== undefined) continueUpdateSoon(state, job, effects);
   }
 }
 

@@ -143,6 +143,17 @@ function isOld({ revision, isMoving, job }: Instance): boolean {
   return revision < job.stored.revision || isMoving;
 }
 
+/** The status of the only agent on which an instance may run; undefined if it has a choice, or that is unreachable. */
+function homeStatusOf({ agents }: ControllerState, instance: Instance): AgentFacts['status'] | undefined {
+  const home = homeOf(instance);
+  return home === null ? undefined : agents?.get(home)?.status;
+}
+
+/** Whether an update leaves a healthy instance running for now, because its only agent takes no new task. */
+function isIrreplaceable(state: ControllerState, instance: Instance): boolean {
+  return instance.isHealthy && isOld(instance) && homeStatusOf(state, instance) === 'inactive';
+}
+
 /** The next step of an update. */
 function continueUpdate(state: ControllerState, job: Job, effects: ControllerEffects): void {
   if (!state.updating.has(job)) return;
@@ -174,14 +185,23 @@ function continueUpdate(state: ControllerState, job: Job, effects: ControllerEff
   let dispensable = healthy.filter(counts).length - (count - maxUnavailableOf(spec));
   // A drain has a deadline, so its instances come first.
   for (const instance of old.filter(counts).sort((a, b) => Number(b.isMoving) - Number(a.isMoving))) {
+    if (isIrreplaceable(state, instance)) continue;
     if (!instance.isHealthy || (instance.phase === 'running' && dispensable-- > 0)) stopTask(state, instance);
   }
 }
 
-/** Why an instance of the new revision is not healthy; null if it is, or if it is not of that revision. */
-export function delayOf(instance: Instance): string | null {
+/** Why an instance is not yet a healthy one of the new revision; null if it is, or if it only waits for its turn. */
+export function delayOf(state: ControllerState, instance: Instance): string | null {
   const { phase, isHealthy, healthError, message, revision, job } = instance;
-  if (phase === 'ready') return `waits for resources${placeText(instance)}`;
+  if (phase === 'ready') {
+    const status = homeStatusOf(state, instance);
+    if (status === 'draining') return `waits${placeText(instance)}: that agent is drained`;
+    if (status === 'inactive') return `waits${placeText(instance)}: that agent is deactivated or disconnected`;
+    return `waits for resources${placeText(instance)}`;
+  }
+  if (phase === 'running' && isIrreplaceable(state, instance)) {
+    return `is not replaced while agent ${instance.agentId} is deactivated or disconnected`;
+  }
   if (isHealthy || revision < job.stored.revision || phase === 'stopping') return null;
   if (phase === 'delayed') return `has ended: ${message}`;
   if (phase === 'unreachable') return 'is unreachable';
@@ -207,7 +227,7 @@ export function overdueText(state: ControllerState, job: Job): string | null {
   const deadline = progressDeadlineOf(job.stored.spec);
   if (state.nowMs < job.progressMs + msOf(deadline)) return null;
   for (const instance of job.instances.values()) {
-    const delay = awaitsAgent(state, instance) ? 'is unreachable' : delayOf(instance);
+    const delay = awaitsAgent(state, instance) ? 'is unreachable' : delayOf(state, instance);
     if (delay !== null) return `no progress for ${deadline}: instance ${instance.index} ${delay}`;
   }
   return lacksAgents(job) ? `no progress for ${deadline}: no agent is suitable` : null;

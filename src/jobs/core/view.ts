@@ -63,17 +63,20 @@ export function failureIn({ counts, instances }: Job): string {
 }
 
 /** What `mete why` cannot know: limits on the agent, what an update waits for, or why an instance is not healthy. */
-function delayIn({ updating, agents }: ControllerState, job: Job): string {
+function delayIn(state: ControllerState, job: Job): string {
+  const { updating, agents } = state;
   const { health, gpuModel } = job.stored.spec;
   if (lacksAgents(job)) return 'no agent is suitable';
   const [waiting] = job.ready;
-  if (waiting !== undefined && placeText(waiting) !== '') return `instance ${waiting.index} ${delayOf(waiting)!}`;
+  if (waiting !== undefined && placeText(waiting) !== '') {
+    return `instance ${waiting.index} ${delayOf(state, waiting)!}`;
+  }
   const isUpdating = updating.has(job);
   const mayLackGpu = gpuModel !== undefined && job.counts.starting > 0;
   if (!isUpdating && !mayLackGpu && (health === undefined || job.healthy >= job.counts.running)) return '';
   for (const instance of job.instances.values()) {
     const isDelayed = isUpdating || instance.healthError !== '' || (mayLackGpu && instance.phase === 'starting');
-    const delay = isDelayed ? delayOf(instance) : null;
+    const delay = isDelayed ? delayOf(state, instance) : null;
     if (delay !== null) return `instance ${instance.index} ${delay}`;
     const isAwaited = instance.agentId !== null && agents?.get(instance.agentId)?.status === 'absent';
     if (isUpdating && isAwaited) return `instance ${instance.index} waits for its agent to reregister`;

@@ -59,7 +59,7 @@ export function unplacedTimerFired(state: ControllerState, job: Job, effects: Co
   const instance = [...job.instances.values()].find(({ phase }) => phase === 'ready' || phase === 'unreachable');
   if (instance === undefined || state.nowMs < (job.unplacedMs ?? Infinity)) return;
   // A version on trial reports its rollback.
-  if (onTrial !== true) notifyFailing(state, job, `instance ${instance.index} ${delayOf(instance) ?? ''}`);
+  if (onTrial !== true) notifyFailing(state, job, `instance ${instance.index} ${delayOf(state, instance) ?? ''}`);
   job.unplacedMs = state.nowMs + FAILING_MS;
   effects.push({ type: 'SetTimer', timer: timerOf('unplaced', spec.name), atMs: job.unplacedMs });
 }

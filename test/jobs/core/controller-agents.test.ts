@@ -90,13 +90,37 @@ test('an instance waits for the agent of its volume until that is marked gone', 
   on.cluster.addAgent('a2', 'cpus:8;mem:4096;disk:1000');
   on.cluster.operate({ type: 'DRAIN_AGENT', agentId });
   on.advance(60_000);
-  const waits = `instance 0 waits for resources on agent ${agentId}, which has its volume`;
+  const waits = `instance 0 waits on agent ${agentId}, which has its volume: that agent is drained`;
   assert.deepEqual([places(on), on.job().message], [[], waits]);
   on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
   on.advance(10_000);
   assert.deepEqual(on.view().volumes!.map(({ agent_id: id }) => id), [idOf(on, 'a2')]);
   assert.match(on.job().message, /is lost; the instance gets an empty one/);
 });
+
+for (const spec of [{ ...DB, count: 1 }, { ...WEB, everyAgent: true }]) {
+  const kind = spec.volume === undefined ? 'on every agent' : 'with a volume';
+  test(`an update of a service ${kind} keeps the instance of a deactivated agent`, () => {
+    const on = new ControlledCluster(1);
+    const commands = (): unknown[] => on.infos().map(({ command }) => command?.value);
+    on.applyAll([spec]);
+    on.advance(10_000);
+    const agentId = idOf(on, 'a1');
+    on.cluster.operate({ type: 'DEACTIVATE_AGENT', agentId });
+    on.advance(2000);
+    on.applyAll([{ ...spec, command: 'y', update: { progressDeadline: '1mins' } }]);
+    on.advance(30_000);
+    assert.equal(on.job().message, `instance 0 is not replaced while agent ${agentId} is deactivated or disconnected`);
+    on.advance(60_000);
+    assert.match(on.job().message, /^revision 2 was rolled back: no progress for 1mins: instance 0 is not replaced/);
+    assert.deepEqual([commands(), on.launched.length, on.job().state], [['x'], 1, 'RUNNING']);
+    on.applyAll([{ ...spec, command: 'z' }]);
+    on.advance(10_000);
+    on.cluster.operate({ type: 'REACTIVATE_AGENT', agentId });
+    on.advance(20_000);
+    assert.deepEqual([commands(), on.job().state], [['z'], 'RUNNING']);
+  });
+}
 
 test('a service on every agent follows the agents that join and drain', () => {
   const on = new ControlledCluster(3, ['rack:r1', 'rack:r2', 'rack:r1']);
