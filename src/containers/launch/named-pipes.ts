@@ -16,7 +16,8 @@ const run = promisify(execFile);
 
 /** Creates a named pipe. Rejects if the system has none. */
 export async function makePipe(...paths: readonly string[]): Promise<void> {
-  await run('mkfifo', ['-m', '600', '--', ...paths]);
+  // On Linux, `mkfifo -m` needs /proc.
+  await run('/bin/sh', ['-c', 'umask 077; exec mkfifo -- "$@"', 'sh', ...paths]);
 }
 
 /** Streams of a child. `files`: its ends, to be closed when it has started. */
