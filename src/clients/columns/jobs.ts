@@ -111,7 +111,7 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
 /** What a drain does to a task; the worst first. */
 export const FATES = [
   ['LOST', 'killed; only its framework, or mete retry for a job, can start it again'],
-  ['RESTARTS', 'killed, and started again on another agent; one that is bound to this agent waits for it'],
+  ['RESTARTS', 'killed, and started again on another agent; one bound to this agent waits until it is back or gone'],
   ['MOVES', 'it runs until its replacement is healthy; with maxSurge 0 or a fixed port it stops first'],
 ] as const;
 

@@ -45,6 +45,14 @@ test('after a failover, mete jobs says why a job that runs is STARTING', async (
   assert.equal((await meteIn({}, 'jobs', '--master', master)).err, '');
 });
 
+test('after a failover, mete jobs says why a healthy service has no running instance', async (t) => {
+  const job = { name: 'web', role: '*', service: true, count: 2, next_run: null, message: '', created: 1 };
+  const jobs = [{ ...job, state: 'RUNNING', running: 0, healthy: 2 }];
+  const master = await masterWith(t, (path) => path === '/jobs' ? { jobs } : { tasks: [], awaited_agents: 2 });
+  const { err } = await meteIn({}, 'jobs', '--master', master);
+  assert.match(err, /^mete: 2 agents have not reregistered since the failover; /);
+});
+
 test('on a terminal, mete jobs shows active jobs, services, and the last ten that have ended', async (t) => {
   const now = Date.now() / 1000;
   const common = { role: '*', count: 1, running: 0, succeeded: 1, schedule: null, next_run: null, message: '' };

@@ -44,7 +44,7 @@ export async function openSandbox(
     throw new MeteError('UNAVAILABLE', {
       field: 'agent',
       value: task.slave_id,
-      reason: 'it is not registered with the master',
+      reason: 'the agent is not registered with the master',
       hint,
     });
   }

@@ -94,8 +94,9 @@ export async function showJobs(flags: ShowFlags, context: CommandContext): Promi
   else context.out(jobTable(shown, context.terminal));
   const hidden = all.length - shown.length;
   if (hidden > 0) context.err(`mete: ${hidden} more ended earlier; mete jobs --all lists them`);
-  // After a failover, the state of running instances is unknown at first.
-  const missing = response.jobs.some(({ state }) => state === 'STARTING') ? await missingTasks(request) : null;
+  // After a failover, the state of running instances is unknown at first; only their health is stored.
+  const isUnknown = response.jobs.some(({ state, healthy, running }) => state === 'STARTING' || healthy > running);
+  const missing = isUnknown ? await missingTasks(request) : null;
   if (missing !== null) context.err(`mete: ${missing}`);
 }
 
