@@ -56,7 +56,7 @@ export function tapOutput(onWrite: (index: number, bytes: Buffer) => boolean): (
     const stream: NodeJS.WriteStream = process[name];
     const write = Reflect.get(stream, 'write') as (...given: unknown[]) => boolean;
     const emit = Reflect.get(stream, 'emit') as (...given: unknown[]) => boolean;
-    // A writer that waits goes on in its own async context, which tells the call that its further output belongs to.
+    // After `drain`, a writer resumes in its own async context, so its output is attributed to the right call.
     let emitDrain = emit;
     const emitTap = (...given: unknown[]): boolean => (given[0] === 'drain' ? emitDrain : emit).apply(stream, given);
     const tap = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {

@@ -128,6 +128,9 @@ export function createLinks(
   return links;
 }
 
+/** Peers up to this protocol version count as older; see `LinkRecord.isOlder`. */
+const LAST_OLDER_VERSION = 2;
+
 type AuthenticatedPeer = Pick<Extract<MasterEvent, { type: 'LinkAuthenticated' }>, 'isOlder' | 'purposes'>;
 
 /** Accepts connections, both native and of the v1 API. */
@@ -142,7 +145,7 @@ export function linkAcceptors(options: MasterLinkOptions, links: MasterLinks, ru
       const { id, handlers } = links.reserve();
       links.opened(id, link);
       opened(id, link);
-      const age = commonVersion(link.protocolVersion) < 3 ? { isOlder: true } : {};
+      const age = commonVersion(link.protocolVersion) <= LAST_OLDER_VERSION ? { isOlder: true } : {};
       return guard(handlers, (subject, purposes) => {
         const stated = purposes === undefined ? {} : { purposes };
         if (typeof subject === 'string') authenticated(id, subject, { ...age, ...stated });

@@ -402,7 +402,7 @@ test('mete why names what protects the victims of each job', () => {
   assert.match(preemptionText(on, 'top'), /others are not preemptible$/);
 });
 
-test('a job that may not preempt the same work again is told so, and does not block an equal job', () => {
+test('a job cannot preempt the same work twice; it gets the reason, and does not block an identical job', () => {
   const on = preempting(1);
   const urgent = { priority: 5, labels: ends('finish', 1000) };
   submit(on, 'low', 8);
