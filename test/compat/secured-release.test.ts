@@ -1,4 +1,4 @@
-/** The secured setup of the docs, upgraded from the last release and taken back, as docs/operate/upgrade.md says. */
+/** The secured setup of the docs, upgraded from an older registry format and taken back, as docs/operate/upgrade.md says. */
 import assert from 'node:assert/strict';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,9 +7,10 @@ import type { JobView } from '../../src/protocol/job-responses.js';
 import { PORTABLE, startCluster } from '../e2e/cluster.js';
 import { openGround, waitFor } from '../e2e/ground.js';
 import { SECURED } from '../e2e/setups.js';
-import { releasedProgram, RELEASES } from './released-program.js';
+import { releasedProgram } from './released-program.js';
 
-const released = await releasedProgram(RELEASES.at(-1)!);
+/** The last release whose jobs ran as the master's user, and which cannot read today's registry. */
+const released = await releasedProgram('5ecaead9');
 const skip = SECURED.missing || ('missing' in released && released.missing);
 const RELEASED = 'program' in released ? released.program : '';
 
