@@ -1,5 +1,5 @@
 /**
- * Lint: what the compiler cannot see. Sizes, layers, purity and banned words are not here but in test/tidy, where each
+ * Lint: what the compiler cannot see. Layers, purity and banned words are not here but in test/tidy, where each
  * rule is tested on a planted breach.
  */
 import tseslint from 'typescript-eslint';
