@@ -18,10 +18,13 @@ export default tseslint.config(
       'default-case-last': 'error',
       eqeqeq: ['error', 'always', { null: 'ignore' }],
       'no-duplicate-imports': 'error',
-      'no-restricted-syntax': ['error', {
-        selector: 'ObjectExpression > SpreadElement > ObjectExpression',
-        message: 'Write the properties themselves, one a line.',
-      }],
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: 'ObjectExpression > SpreadElement > ObjectExpression',
+          message: 'Write the properties themselves, one a line.',
+        },
+      ],
       'no-var': 'error',
       'object-shorthand': 'error',
       'prefer-const': 'error',

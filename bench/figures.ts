@@ -29,9 +29,11 @@ function chartOf(title: string, { runs }: BenchRecord): string {
       return { label: run.contender, value: phaseMs(run, metric, 'warm') ?? 0, color: COLORS[i]! };
     }),
   }));
-  const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({  title, unit: 'ms', groups })) ?? [];
-  const key = shown.map(({ contender }, i) =>
-    `<text x="735" y="${34 + 14 * i}" text-anchor="end" fill="${COLORS[i]}">■ ${escaped(contender)}</text>`);
+  const [, inner = ''] = /<svg (.*)<\/svg>/s.exec(barChart({ title, unit: 'ms', groups })) ?? [];
+  const key = shown.map(
+    ({ contender }, i) =>
+      `<text x="735" y="${34 + 14 * i}" text-anchor="end" fill="${COLORS[i]}">■ ${escaped(contender)}</text>`,
+  );
   return `<svg xmlns="http://www.w3.org/2000/svg" ${inner}<style>${STYLE}</style>${key.join('')}</svg>\n`;
 }
 
@@ -69,5 +71,10 @@ for (const [block, line = '', title, image] of readFileSync(PAGE, 'utf8').matchA
   console.error(`mete ${line}`);
   const measured = measure(line, title, image);
   // Written after each command, so that a later failure loses nothing.
-  writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(block, () => measured).replace(MACHINE, () => machine));
+  writeFileSync(
+    PAGE,
+    readFileSync(PAGE, 'utf8')
+      .replace(block, () => measured)
+      .replace(MACHINE, () => machine),
+  );
 }

@@ -34,7 +34,12 @@ async function npm(...args) {
 
 /** Replaces the first match in a file. @param {string} path @param {RegExp} pattern @param {string} text */
 function replaceIn(path, pattern, text) {
-  writeFileSync(join(ROOT, path), read(path).toString().replace(pattern, () => text));
+  writeFileSync(
+    join(ROOT, path),
+    read(path)
+      .toString()
+      .replace(pattern, () => text),
+  );
 }
 
 /** Checks everything that can be checked before a file is changed. */

@@ -13,8 +13,15 @@ import { ROOT } from './lib/process.mjs';
 
 /** Other files have tests that read /proc themselves, or need `ps`, which on Linux does not work without it. */
 const TESTS = [
-  'platform/system/', 'platform/http/files', 'platform/storage/process-lock', 'agent/shell/runtime-dir',
-  'agent/executor/host/', 'e2e/tutorials', 'e2e/jobs.test', 'e2e/agent-restart', 'e2e/past-output',
+  'platform/system/',
+  'platform/http/files',
+  'platform/storage/process-lock',
+  'agent/shell/runtime-dir',
+  'agent/executor/host/',
+  'e2e/tutorials',
+  'e2e/jobs.test',
+  'e2e/agent-restart',
+  'e2e/past-output',
 ];
 /** As /var/folders/ab/0123456789abcdefghijklmnopqrst/T. */
 const TMPDIR_LENGTH = 48;

@@ -17,14 +17,33 @@ import { ROOT, run, say, withholdExtraCertificates } from './lib/process.mjs';
 import { filesBelow } from './lib/stamp.mjs';
 import { compiledTest, translateTests } from './lib/test-files.mjs';
 
-const WITH_VALUE = ['--test-name-pattern', '--test-reporter', '--test-reporter-destination', '--test-concurrency',
-  '--test-timeout', '--test-shard'];
+const WITH_VALUE = [
+  '--test-name-pattern',
+  '--test-reporter',
+  '--test-reporter-destination',
+  '--test-concurrency',
+  '--test-timeout',
+  '--test-shard',
+];
 
 /** Folders with a process per file: these tests run long, or start programs that exit with the process. */
-const SEPARATE = new Set([
-  'agent/shell', 'allocator', 'bench', 'clients/ui', 'containers', 'e2e', 'examples', 'faults', 'mesos-clients',
-  'modules', 'scripts', 'sim', 'vectors',
-].map((folder) => `test/${folder}`));
+const SEPARATE = new Set(
+  [
+    'agent/shell',
+    'allocator',
+    'bench',
+    'clients/ui',
+    'containers',
+    'e2e',
+    'examples',
+    'faults',
+    'mesos-clients',
+    'modules',
+    'scripts',
+    'sim',
+    'vectors',
+  ].map((folder) => `test/${folder}`),
+);
 /** The tests as JavaScript. */
 const TREE = `build-tests-${process.pid}`;
 

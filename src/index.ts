@@ -4,7 +4,10 @@
  */
 export * from './library/allocator.js';
 export {
-  type Driver, type DriverEnd, type Scheduler, SchedulerDriver,
+  type Driver,
+  type DriverEnd,
+  type Scheduler,
+  SchedulerDriver,
 } from './framework/driver/shell/scheduler-driver.js';
 export type { Demand, ReviveOptions, SchedulerDriverOptions } from './framework/driver/shell/scheduler-options.js';
 export type { LogFields, LogLevel } from './base/core.js';
@@ -18,14 +21,27 @@ export type { ExecutorInfo, TaskInfo, TaskState, TaskStatus } from './protocol/m
 export type { AgentId, ExecutorId, FrameworkId, OfferId, TaskId } from './protocol/schema/schema.js';
 export { connect } from './library/connect.js';
 export type {
-  CallOptions, Cluster, ConnectOptions, ExecOptions, ExecResult, MapOptions, RemoteCall,
+  CallOptions,
+  Cluster,
+  ConnectOptions,
+  ExecOptions,
+  ExecResult,
+  MapOptions,
+  RemoteCall,
 } from './library/cluster-types.js';
 export type { RemoteContext } from './library/remote-function.js';
 export { FairGate } from './library/fair-gate.js';
 export type { FairGateOptions, GateResources, TenantOptions, TenantUse } from './library/fair-gate.js';
 export { startAgent, startMaster } from './library/services.js';
 export type {
-  AgentService, ClusterEvent, LogListener, MasterListeners, MasterService, RunningService, ServiceOptions,
-  StartAgentOptions, StartMasterOptions,
+  AgentService,
+  ClusterEvent,
+  LogListener,
+  MasterListeners,
+  MasterService,
+  RunningService,
+  ServiceOptions,
+  StartAgentOptions,
+  StartMasterOptions,
 } from './library/service-types.js';
 export * from './modules/module-api.js';

@@ -33,9 +33,13 @@ async function measureProblem(checkout: string, name: string): Promise<Figures> 
     await timeProgram(process.execPath, [join(checkout, 'dist/bench/run.js'), ...args], { cwd: checkout });
     const { runs } = JSON.parse(readFileSync(file, 'utf8')) as BenchRecord;
     const { metrics } = PROBLEMS.find((problem) => problem.name === name)!;
-    return new Map(runs.flatMap((run) => run.measurements
-      .filter(({ metric }) => metrics[metric]?.unit !== 'MB')
-      .map(({ metric, median }) => [`${name}, ${run.case}, ${run.contender}: ${metric}`, median] as const)));
+    return new Map(
+      runs.flatMap((run) =>
+        run.measurements
+          .filter(({ metric }) => metrics[metric]?.unit !== 'MB')
+          .map(({ metric, median }) => [`${name}, ${run.case}, ${run.contender}: ${metric}`, median] as const),
+      ),
+    );
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -57,9 +61,13 @@ async function compare(argv: readonly string[]): Promise<number> {
     const sides = [
       async () => rounds.own.push(await measure(packageFolder())),
       // It may not have the problem.
-      () => measure(other).then((figures) => rounds.other.push(figures), (error: Error) => {
-        console.error(`${otherName}: ${name} failed: ${error.message}`);
-      }),
+      () =>
+        measure(other).then(
+          (figures) => rounds.other.push(figures),
+          (error: Error) => {
+            console.error(`${otherName}: ${name} failed: ${error.message}`);
+          },
+        ),
     ];
     for (let round = 1; round <= repeats; round++) {
       console.error(`${name}: round ${round} of ${repeats}`);

@@ -47,7 +47,10 @@ async function runTasks(master: string, size: RestartSize) {
         const [offer] = offers;
         if (offer === undefined || launched) return;
         launched = true;
-        own.acceptOffers([offer.id], Array.from({ length: size.executors }, (_, n) => groupOf(offer, n, size)));
+        own.acceptOffers(
+          [offer.id],
+          Array.from({ length: size.executors }, (_, n) => groupOf(offer, n, size)),
+        );
         own.suppressOffers();
       },
       statusUpdate: (_own, { taskId, state, message }) => {

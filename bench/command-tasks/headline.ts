@@ -56,7 +56,10 @@ export async function measureHeadline(checkout: string, isQuick: boolean): Promi
 /** What the same work takes without mete. */
 export async function measureFloors(): Promise<Figures> {
   const spawnMs = await timeProgram('python3', ['-c', SPAWN_LOOP, `${SPAWNS}`, `${availableParallelism()}`]);
-  return new Map([[SPAWN, spawnMs / SPAWNS], [NODE, await medianOf(() => timeProgram(process.execPath, ['-e', '0']))]]);
+  return new Map([
+    [SPAWN, spawnMs / SPAWNS],
+    [NODE, await medianOf(() => timeProgram(process.execPath, ['-e', '0']))],
+  ]);
 }
 
 /** The figures of this checkout as ratios to those without mete. */

@@ -14,14 +14,19 @@ function read(path: string): string {
 
 /** The processes that name a directory in their arguments or environment. */
 export function processesOf(directory: string): number[] {
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).map(Number);
+  const pids = readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number);
   const names = (pid: number, file: string): boolean => read(`/proc/${pid}/${file}`).includes(directory);
   return pids.filter((pid) => pid !== process.pid && (names(pid, 'cmdline') || names(pid, 'environ')));
 }
 
 /** CPU time of a process and of its children that have exited. */
 export function cpuMsWithChildren(pid: number | 'self'): number {
-  const fields = read(`/proc/${pid}/stat`).replace(/^.*\) /, '').split(' ').map(Number);
+  const fields = read(`/proc/${pid}/stat`)
+    .replace(/^.*\) /, '')
+    .split(' ')
+    .map(Number);
   return fields.slice(11, 15).reduce((sum, ticks) => sum + ticks, 0) * TICK_MS;
 }
 

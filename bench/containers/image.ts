@@ -14,7 +14,9 @@ export function buildImage(folder: string): string {
   copyFileSync(BUSYBOX, join(root, 'bin/busybox'));
   for (const name of ['sh', 'sleep']) symlinkSync('busybox', join(root, 'bin', name));
   execFileSync('tar', ['-c', '--file', join(files, 'layer.tar'), '-C', root, '.']);
-  const diffId = `sha256:${createHash('sha256').update(readFileSync(join(files, 'layer.tar'))).digest('hex')}`;
+  const diffId = `sha256:${createHash('sha256')
+    .update(readFileSync(join(files, 'layer.tar')))
+    .digest('hex')}`;
   const config = { architecture: 'amd64', os: 'linux', config: {}, rootfs: { type: 'layers', diff_ids: [diffId] } };
   writeFileSync(join(files, 'config.json'), JSON.stringify(config));
   writeFileSync(join(files, 'manifest.json'), JSON.stringify([{ Config: 'config.json', Layers: ['layer.tar'] }]));

@@ -31,7 +31,10 @@ async function openContainers(folder: string): Promise<[OciContainers, () => Pro
   const containers = new OciContainers({
     images,
     networks: new CniNetworks({
-      configDirectory: null, pluginsDirectory: folder, directory: join(folder, 'networks'), warn: () => undefined,
+      configDirectory: null,
+      pluginsDirectory: folder,
+      directory: join(folder, 'networks'),
+      warn: () => undefined,
     }),
     runtime,
     runtimeDirectory: join(folder, 'state'),
@@ -62,10 +65,19 @@ export async function openPlain(folder: string, container: ContainerInfo): Promi
     const containerId = `plain-${process.pid}-${count++}`;
     const directory = join(folder, 'sandboxes', containerId);
     mkdirSync(directory, { recursive: true });
-    const { oci, overlay } = await containers.prepare({
-      containerId, container, directory, command: {}, resources: [], user: null,
-      resolveSecret: () => Buffer.alloc(0), signal: new AbortController().signal,
-    }, container);
+    const { oci, overlay } = await containers.prepare(
+      {
+        containerId,
+        container,
+        directory,
+        command: {},
+        resources: [],
+        user: null,
+        resolveSecret: () => Buffer.alloc(0),
+        signal: new AbortController().signal,
+      },
+      container,
+    );
     const environment = { PATH: '/bin' };
     writeSpec(oci.bundle, withProcess(readSpec(oci.bundle), ['/bin/sh', '-c', text], environment));
     execFileSync('mount', ['-t', 'overlay', 'overlay', '-o', overlay, 'rootfs'], { cwd: oci.bundle });
@@ -90,14 +102,16 @@ export async function openPlain(folder: string, container: ContainerInfo): Promi
     while (!hasOutput(stdout)) await sleep(1);
   };
   return {
-    run: (command) => start(command, async (_pid, stdout, startMs) => {
-      await untilOutput(stdout);
-      return writtenMs(stdout) - startMs;
-    }),
-    memoryMb: (command) => start(command, async (pid, stdout) => {
-      await untilOutput(stdout);
-      return memoryMb([pid]);
-    }),
+    run: (command) =>
+      start(command, async (_pid, stdout, startMs) => {
+        await untilOutput(stdout);
+        return writtenMs(stdout) - startMs;
+      }),
+    memoryMb: (command) =>
+      start(command, async (pid, stdout) => {
+        await untilOutput(stdout);
+        return memoryMb([pid]);
+      }),
     close,
   };
 }

@@ -47,7 +47,10 @@ function reregistration(i: number, id: AgentId, { tasks, frameworks }: FailoverS
       executorId: 'executor' as ExecutorId,
       agentId: id,
       state: 'TASK_RUNNING' as const,
-      resources: [{ ...scalar('cpus', 1), ...allocated }, { ...scalar('mem', 1024), ...allocated }],
+      resources: [
+        { ...scalar('cpus', 1), ...allocated },
+        { ...scalar('mem', 1024), ...allocated },
+      ],
       statuses: [{ taskId, state: 'TASK_RUNNING' as const, source: 'SOURCE_EXECUTOR' as const, timestamp: 1 }],
       statusUpdateState: 'TASK_RUNNING' as const,
       statusUpdateUuid: uuid,
@@ -57,7 +60,10 @@ function reregistration(i: number, id: AgentId, { tasks, frameworks }: FailoverS
     executorInfo: {
       executorId: 'executor' as ExecutorId,
       command: { value: 'run' },
-      resources: [{ ...scalar('cpus', 0.1), ...allocated }, { ...scalar('mem', 32), ...allocated }],
+      resources: [
+        { ...scalar('cpus', 0.1), ...allocated },
+        { ...scalar('mem', 32), ...allocated },
+      ],
     },
     frameworkId: frameworkOf(owner).id,
   }));
@@ -117,7 +123,10 @@ function runWith(engine: 'native' | 'typescript'): Benchmark<FailoverSize> {
     });
     run.report('agents', next.state.agents.size);
     run.report('awaited', next.state.recoveredAgents.size);
-    run.report('tasks', [...next.state.frameworks.values()].reduce((sum, framework) => sum + framework.tasks.size, 0));
+    run.report(
+      'tasks',
+      [...next.state.frameworks.values()].reduce((sum, framework) => sum + framework.tasks.size, 0),
+    );
     run.report('writes of the registry', next.writes);
     run.reportCounters(next.state.allocator.counters());
     next.state.allocator.close();

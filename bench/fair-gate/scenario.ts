@@ -26,7 +26,8 @@ export default problem<{ jobs: number; tenants: number }>({
       const startCpu = process.cpuUsage();
       const startMs = performance.now();
       const all = Array.from({ length: jobs }, (_, i) =>
-        gate.run(names[i % tenants]!, { cpus: 1, memMb: 300 }, () => Promise.resolve(1)));
+        gate.run(names[i % tenants]!, { cpus: 1, memMb: 300 }, () => Promise.resolve(1)),
+      );
       const sum = (await Promise.all(all)).reduce((total, one) => total + one, 0);
       const wallMs = performance.now() - startMs;
       const { user, system } = process.cpuUsage(startCpu);

@@ -89,7 +89,10 @@ function contender(make: () => SortingSubject): Benchmark<Sorting> {
     const sorter = make();
     fill(run, sorter, names, agents);
     const used = createEach(agents, () => parseResources(USED));
-    run.reportNames('first sort', run.once('first sort', () => sorter.sort()));
+    run.reportNames(
+      'first sort',
+      run.once('first sort', () => sorter.sort()),
+    );
     run.repeat('no-op sort', () => sorter.sort());
     const changeOne = (): void => {
       sorter.unallocated(names[0]!, agentId(0), change);

@@ -37,5 +37,8 @@ export function playRound(allocator: HierarchicalAllocator, offers: OfferRows): 
 /** Reports the last offers of a run. */
 export function reportRows(run: Run, label: string, offers: OfferRows): void {
   const count = Math.min(offers.count, COMPARED_OFFERS);
-  run.reportOffers(`${label}, of ${offers.count}`, createEach(count, (i) => offers.offer(offers.count - count + i)));
+  run.reportOffers(
+    `${label}, of ${offers.count}`,
+    createEach(count, (i) => offers.offer(offers.count - count + i)),
+  );
 }

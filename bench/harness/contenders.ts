@@ -99,14 +99,16 @@ export type MakeAllocator = (options?: Omit<AllocatorOptions, 'engine'>) => Hier
 export function allocatorContenders<S extends Size>(
   benchmark: (run: Run, size: S, make: MakeAllocator) => void,
 ): Record<Exclude<EngineContender, 'objects'>, Benchmark<S>> {
-  const on = (contender: ContenderName): Benchmark<S> => (run, size) => {
-    const engine = engineFactory(contender);
-    benchmark(run, size, (options = {}) => {
-      const allocator = new HierarchicalAllocator({ ...options, engine });
-      run.allocator = allocator;
-      return allocator;
-    });
-  };
+  const on =
+    (contender: ContenderName): Benchmark<S> =>
+    (run, size) => {
+      const engine = engineFactory(contender);
+      benchmark(run, size, (options = {}) => {
+        const allocator = new HierarchicalAllocator({ ...options, engine });
+        run.allocator = allocator;
+        return allocator;
+      });
+    };
   return {
     native: on('native'),
     typescript: on('typescript'),

@@ -27,12 +27,7 @@ export type ContainerContender = 'agent' | 'runc';
 
 /** All contenders. */
 export type ContenderName =
-  | EngineContender
-  | TransportContender
-  | JobContender
-  | RegistryContender
-  | ImageContender
-  | ContainerContender;
+  EngineContender | TransportContender | JobContender | RegistryContender | ImageContender | ContainerContender;
 
 /** The two engines as used by mete. */
 export const ENGINES: readonly ContenderName[] = ['native', 'typescript'];

@@ -75,10 +75,10 @@ function rowOf(row: Row): Cell[] {
     const value = `${valueText(cell.medianMs, metric.unit)} (${times(cell.ratio)})`;
     return { value, hint, ...(cell.ratio === 1 ? { tone: 'best' } : {}) };
   });
-  const theirs = mesos === null ? [null, null] : [
-    { value: valueText(mesos.ms, metric.unit), hint: mesos.note },
-    times(mesos.ms / row.bestMs),
-  ];
+  const theirs =
+    mesos === null
+      ? [null, null]
+      : [{ value: valueText(mesos.ms, metric.unit), hint: mesos.note }, times(mesos.ms / row.bestMs)];
   return [{ value: row.name, hint: metric.title }, ...cells, ...theirs];
 }
 
@@ -133,7 +133,12 @@ function growthTable(problem: Problem, runs: readonly RunRecord[]): Table {
   const rows = [...new Set(runs.map((run) => run.case))].map((name): Cell[] => {
     const own = runs.filter((run) => run.case === name);
     const of = (contender: ContenderName, step: string): number => {
-      return medianOf(own.find((run) => run.contender === contender), step) ?? NaN;
+      return (
+        medianOf(
+          own.find((run) => run.contender === contender),
+          step,
+        ) ?? NaN
+      );
     };
     return [sizeText(own[0]!.size), ...steps.map((step) => times(of('typescript', step) / of('native', step)))];
   });
@@ -160,9 +165,11 @@ function sectionOf(problem: Problem, record: BenchRecord): Section {
   const faults = failed.map(({ reason }): Part => {
     return { kind: 'text', text: `Figures are invalid: ${reason}`, tone: 'bad' };
   });
-  const warnings = runs.flatMap((run) => run.warnings.map((warning): Part => {
-    return { kind: 'text', text: `Warning, ${run.contender}, ${run.case}: ${warning}`, tone: 'note' };
-  }));
+  const warnings = runs.flatMap((run) =>
+    run.warnings.map((warning): Part => {
+      return { kind: 'text', text: `Warning, ${run.contender}, ${run.case}: ${warning}`, tone: 'note' };
+    }),
+  );
   const parts = [...faults, ...(runs.length === 0 ? [] : figuresOf(problem, runs)), ...warnings];
   return { id: problem.name, title: problem.title, about: problem.shape, parts };
 }

@@ -102,11 +102,27 @@ async function reads(run: Run, state: MasterState): Promise<void> {
   const messages = () => views.viewStateMessages(state);
   const protobuf = () => answered((exchange) => respondMessages(exchange, 'GET_STATE', Object.values(messages())));
   for (let time = 0; time < 3; time++) {
-    await read(run, 'GET_STATE, JSON', texts(() => within(views.printMessages(messages()))));
+    await read(
+      run,
+      'GET_STATE, JSON',
+      texts(() => within(views.printMessages(messages()))),
+    );
     await read(run, 'GET_STATE, protobuf', protobuf);
-    await read(run, '/state', texts(() => views.printState(state)));
-    await read(run, '/tasks', texts(() => views.printTasks(state)));
-    await read(run, '/metrics/snapshot', texts(() => [JSON.stringify(views.viewMetrics(state, 0))]));
+    await read(
+      run,
+      '/state',
+      texts(() => views.printState(state)),
+    );
+    await read(
+      run,
+      '/tasks',
+      texts(() => views.printTasks(state)),
+    );
+    await read(
+      run,
+      '/metrics/snapshot',
+      texts(() => [JSON.stringify(views.viewMetrics(state, 0))]),
+    );
   }
 }
 
@@ -222,6 +238,6 @@ export default problem<Load>({
       else if (what === 'subscribe') await subscriptions(run, count);
       else if (what === 'tasks') for (const form of FORMS) await tasks(run, form, many);
       else await reads(run, largeMaster({ agents: count, tasks: many, frameworks: 20, engine: ENGINE }));
-      },
+    },
   },
 });

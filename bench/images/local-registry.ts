@@ -53,7 +53,13 @@ export async function withRegistry(
   writeFileSync(config, `version: 0.1\nstorage: ${storage}\nhttp: {addr: '${host}'}\n`);
   const server = spawn('docker-registry', ['serve', config], { stdio: 'ignore' });
   try {
-    while (!(await fetch(`http://${host}/v2/`).then(() => true, () => false))) await pause(20);
+    while (
+      !(await fetch(`http://${host}/v2/`).then(
+        () => true,
+        () => false,
+      ))
+    )
+      await pause(20);
     run('skopeo', 'copy', '-q', '--dest-tls-verify=false', `oci:${image}`, `docker://${host}/image:1`);
     await use(`${host}/image:1`);
   } finally {

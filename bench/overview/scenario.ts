@@ -33,7 +33,10 @@ function timeSorter(run: Run, contender: ContenderName, clients: number): void {
   });
   names.forEach((name, i) => sorter.allocated(name, agentId(0), portions[(i * i) % portions.length]!));
   sorter.settle();
-  run.reportNames('full sort', run.once('sort all clients', () => sorter.sort()));
+  run.reportNames(
+    'full sort',
+    run.once('sort all clients', () => sorter.sort()),
+  );
   const resort = (): void => {
     for (let i = 0; i < RESORTS; i++) {
       sorter.allocated(names[i % clients]!, agentId(0), portions[i % portions.length]!);

@@ -8,10 +8,17 @@ import type { AgentEvent, Message, SchedulerEvent } from '../../src/protocol/mes
 import { resourcesToMessages } from '../../src/resources/message-form.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 import {
-  type AgentOutlet, agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
+  type AgentOutlet,
+  agentReceives,
+  createSimulatedAgent,
+  onTaskTimer,
+  registration,
+  type SimulatedAgent,
 } from '../../src/sim/workloads/model/simulated-agent.js';
 import {
-  createSimulatedFramework, type FrameworkOutlet, type SimulatedFramework,
+  createSimulatedFramework,
+  type FrameworkOutlet,
+  type SimulatedFramework,
 } from '../../src/sim/workloads/model/framework-state.js';
 import { frameworkReceives, submit, subscription } from '../../src/sim/workloads/model/simulated-framework.js';
 import { DEFAULT_BEHAVIOR, type Need } from '../../src/sim/workloads/model/workload.js';

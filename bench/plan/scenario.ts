@@ -13,7 +13,12 @@ type Size = {
   roles: number;
 };
 
-const MACHINES = [[32, 131_072, 0], [64, 262_144, 0], [96, 524_288, 0], [64, 524_288, 8]].map(([cpus, mem, gpus]) => {
+const MACHINES = [
+  [32, 131_072, 0],
+  [64, 262_144, 0],
+  [96, 524_288, 0],
+  [64, 524_288, 8],
+].map(([cpus, mem, gpus]) => {
   return Resources.fromScalars({ cpus: cpus!, mem: mem!, gpus: gpus! });
 });
 const NOW_MS = 2 ** 30;
@@ -51,7 +56,7 @@ function addAgents(allocator: HierarchicalAllocator, { agents, tasks, roles }: S
   for (let i = 1; i <= agents; i++) {
     const [agentId, total] = [`s${i}`, random.pick(MACHINES)];
     const used: ExpectedEnd[] = [];
-    for (let free = total, failures = 0; failures < MOST_FAILURES && running.length + used.length < tasks; ) {
+    for (let free = total, failures = 0; failures < MOST_FAILURES && running.length + used.length < tasks;) {
       const resources = random.pick(sizes);
       if (!free.contains(resources)) {
         failures++;
@@ -102,7 +107,11 @@ export default problem<Size>({
     allocator.allocate(NOW_MS);
     run.repeat('unplanned', () => allocator.allocate(NOW_MS));
     for (const role of roles) {
-      allocator.setDemand(role, role, Array.from({ length: size.requests / size.roles }, () => anyRequest(random)));
+      allocator.setDemand(
+        role,
+        role,
+        Array.from({ length: size.requests / size.roles }, () => anyRequest(random)),
+      );
     }
     run.report('running tasks', running.length);
     const launched: ExpectedEnd[] = [];

@@ -3,7 +3,10 @@
  * that all are measured alike.
  */
 import {
-  createDurationHistogram, type Percentiles, percentilesOf, recordDuration,
+  createDurationHistogram,
+  type Percentiles,
+  percentilesOf,
+  recordDuration,
 } from '../../src/sim/workloads/model/duration-histogram.js';
 import { GPUS_PER_AGENT, type Job, tasksOf, WEEK_MS } from './philly-trace.js';
 import type { Run } from './runs.js';
@@ -116,7 +119,10 @@ export function measure(jobs: readonly Job[], capacity: number, runs: readonly R
   const belowMs: number[] = [];
   const lacking = { all: 0, large: 0 };
   replay(jobs, runs, (roles) => {
-    const level = fairLevel(roles.map((open) => sum(open.map(({ waiting, running }) => waiting + running))), capacity);
+    const level = fairLevel(
+      roles.map((open) => sum(open.map(({ waiting, running }) => waiting + running))),
+      capacity,
+    );
     roles.forEach((open, role) => {
       const sizes = fitting(open, level);
       lacking.all += sum(sizes);

@@ -17,7 +17,9 @@ function starvedRoles(state: MasterState, part: number): { ledger: Ledger; claim
   const waiting = waitingClaimants(state);
   const ledger = new Ledger(state, [], demandByRole(waiting));
   const claims = waiting.flatMap((one) => {
-    return openRequests(one).flatMap((request) => shareClaim(ledger, one, request, part) ?? []).slice(0, 1);
+    return openRequests(one)
+      .flatMap((request) => shareClaim(ledger, one, request, part) ?? [])
+      .slice(0, 1);
   });
   return { ledger, claims };
 }
@@ -45,7 +47,7 @@ export class Textbook {
     for (const claim of claims) {
       if (nowMs - this.sinceMs.get(claim.role)! < this.waitMs) continue;
       this.sinceMs.delete(claim.role);
-      for (let lacking = claim.tasks * claim.request.resources.get('gpus')!; lacking > 0; ) {
+      for (let lacking = claim.tasks * claim.request.resources.get('gpus')!; lacking > 0;) {
         const tasks = this.youngestOfLargest(master.state, ledger, claim);
         if (tasks === undefined) break;
         for (const { id: taskId, framework, role, resources } of tasks) {

@@ -41,9 +41,7 @@ export default problem<{ agents: number; frameworks: number; rounds: number }>({
   scales: {
     tiny: [{ name: 'large', size: { agents: 8, frameworks: 4, rounds: 5 } }],
     quick: [{ name: 'large', size: { agents: 500, frameworks: 50, rounds: 8 }, contenders: ENGINES }],
-    default: [
-      { name: 'large', size: { agents: 10_000, frameworks: 50, rounds: 28 }, contenders: ENGINES },
-    ],
+    default: [{ name: 'large', size: { agents: 10_000, frameworks: 50, rounds: 28 }, contenders: ENGINES }],
   },
   contenders: allocatorContenders((run, size, make) => {
     const allocator = make();

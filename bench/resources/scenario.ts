@@ -6,14 +6,7 @@ import { parseResources } from '../../src/resources/parse-text.js';
 import { addRanges, subtractRanges } from '../../src/resources/ranges.js';
 import { type Metric, ns, problem, us } from '../harness/problem.js';
 import type { Run } from '../harness/run.js';
-import {
-  FOUR_SCALARS,
-  manyScalars,
-  oddPorts,
-  reservedScalars,
-  stripes,
-  withSharedVolume,
-} from './values.js';
+import { FOUR_SCALARS, manyScalars, oddPorts, reservedScalars, stripes, withSharedVolume } from './values.js';
 
 /** Operations per sample, because short ones are below the timer resolution. */
 const BATCH = 1000;
@@ -99,7 +92,7 @@ export default problem<{ roles: number; ranges: number }>({
   title: 'Resources: arithmetic, filters, containment, parsing',
   shape:
     "The operands of Mesos' own benchmarks: 4 scalars; 4 scalars reserved for each of 1,000 roles with labels; a " +
-    "shared volume; ports in 8,000 ranges; lists of overlapping ranges; a text of 100 scalars.",
+    'shared volume; ports in 8,000 ranges; lists of overlapping ranges; a text of 100 scalars.',
   parameters: { roles: 'roles with reservations of four scalars', ranges: 'ranges of ports in containment' },
   metrics: {
     'a + b, 4 scalars': ns('sum with cpus, gpus, mem, disk'),

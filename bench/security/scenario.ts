@@ -23,9 +23,15 @@ interface LoadResult {
 const NOBODY_ELSE = { principals: { type: 'ANY' }, roles: { type: 'NONE' } };
 const LOAD = { principals: { values: ['load'] } };
 const ACLS = {
-  register_agents: [{ ...LOAD, agents: { type: 'ANY' } }, { principals: { type: 'ANY' }, agents: { type: 'NONE' } }],
+  register_agents: [
+    { ...LOAD, agents: { type: 'ANY' } },
+    { principals: { type: 'ANY' }, agents: { type: 'NONE' } },
+  ],
   register_frameworks: [{ ...LOAD, roles: { type: 'ANY' } }, NOBODY_ELSE],
-  run_tasks: [{ ...LOAD, users: { type: 'ANY' } }, { principals: { type: 'ANY' }, users: { type: 'NONE' } }],
+  run_tasks: [
+    { ...LOAD, users: { type: 'ANY' } },
+    { principals: { type: 'ANY' }, users: { type: 'NONE' } },
+  ],
 };
 
 const AUTHENTICATED = ['agents', 'frameworks', 'http-frameworks', 'http-readonly', 'http-readwrite'];
@@ -52,7 +58,10 @@ const run: Benchmark<SecuritySize> = async (bench, size) => {
   const problems: string[] = [];
   try {
     for (let i = 0; i < size.runs; i++) {
-      for (const [metric, flags] of [['clear text', []], ['secured', secured]] as const) {
+      for (const [metric, flags] of [
+        ['clear text', []],
+        ['secured', secured],
+      ] as const) {
         const result = await play(size, join(directory, 'result.json'), flags);
         bench.addSample(metric, result.steady.masterTaskMs);
         problems.push(...result.problems);

@@ -28,7 +28,9 @@ export function installSlurm(directory: string, accounting = false): string {
 }
 
 function linesOf(settings: Readonly<Record<string, string>>): string {
-  return Object.entries(settings).map(([name, value]) => `${name}=${value}\n`).join('');
+  return Object.entries(settings)
+    .map(([name, value]) => `${name}=${value}\n`)
+    .join('');
 }
 
 /** As Slurm's guide for high throughput recommends. */
@@ -60,8 +62,10 @@ function configuration(directory: string, { nodes, accounting = false, settings 
     ...(accounting ? storage : {}),
     ...settings,
   });
-  const machines = Object.entries(nodes).map(([name, fields], i) =>
-    `NodeName=${name} NodeHostname=${hostname()} NodeAddr=127.0.0.1 Port=${FIRST_NODE_PORT + i} ${fields}\n`);
+  const machines = Object.entries(nodes).map(
+    ([name, fields], i) =>
+      `NodeName=${name} NodeHostname=${hostname()} NodeAddr=127.0.0.1 Port=${FIRST_NODE_PORT + i} ${fields}\n`,
+  );
   return `${general}${machines.join('')}PartitionName=main Nodes=ALL Default=YES\n`;
 }
 

@@ -54,14 +54,23 @@ workflow { job(Channel.of(1..${WORKFLOW_JOBS})) }
 
 /** Both tools poll often, and submit as fast as they can. Otherwise their pauses would hide the scheduler. */
 const SNAKEMAKE_FLAGS = [
-  '--executor', 'slurm', '--jobs', '50', '--max-jobs-per-timespan', '1000/1s', '--seconds-between-status-checks', '2',
-  '--slurm-init-seconds-before-status-checks', '2',
+  '--executor',
+  'slurm',
+  '--jobs',
+  '50',
+  '--max-jobs-per-timespan',
+  '1000/1s',
+  '--seconds-between-status-checks',
+  '2',
+  '--slurm-init-seconds-before-status-checks',
+  '2',
 ];
 const NEXTFLOW_CONFIG = "process.executor = 'slurm'\nexecutor { queueSize = 50; pollInterval = '1 sec' }\n";
 
 const OPENED = ['lang', 'io', 'nio', 'net', 'util', 'util.concurrent.locks', 'util.concurrent.atomic', 'nio.file.spi'];
-const JAVA_FLAGS = [...OPENED.map((name) => `java.${name}`), 'sun.nio.ch', 'sun.nio.fs'].map((name) =>
-  `--add-opens=java.base/${name}=ALL-UNNAMED`);
+const JAVA_FLAGS = [...OPENED.map((name) => `java.${name}`), 'sun.nio.ch', 'sun.nio.fs'].map(
+  (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
+);
 
 export function installWorkflowTools(directory: string): string {
   if (WORKFLOW_JOBS === 0) return '';

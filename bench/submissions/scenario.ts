@@ -77,7 +77,10 @@ function runWith(engine: 'native' | 'typescript'): Benchmark<Size> {
     const { user, system } = process.cpuUsage(before);
     run.addSample('mean', (user + system) / 1000 / SUBMISSIONS);
     const queued = [...cluster.jobs!.state.jobs.values()].filter(({ ready }) => ready.size > 0);
-    run.reportNames('waiting jobs', queued.map(({ stored }) => stored.spec.name));
+    run.reportNames(
+      'waiting jobs',
+      queued.map(({ stored }) => stored.spec.name),
+    );
   };
 }
 
@@ -95,7 +98,10 @@ export default problem<Size>({
       { name: 'short', size: { waiting: 1000 }, contenders: ['typescript'] },
       { name: 'long', size: { waiting: 10_000 }, contenders: ['typescript'] },
     ],
-    default: [{ name: 'short', size: { waiting: 1000 } }, { name: 'long', size: { waiting: 50_000 } }],
+    default: [
+      { name: 'short', size: { waiting: 1000 } },
+      { name: 'long', size: { waiting: 50_000 } },
+    ],
   },
   contenders: { native: runWith('native'), typescript: runWith('typescript') },
   comparePeers,

@@ -47,7 +47,10 @@ class RecordingMaster extends BenchMaster {
 function sumByJob(history: TaskHistory): Promise<readonly [UsageReader, unknown]> {
   const all = { sinceMs: 0, untilMs: Infinity, isVisible: () => true, prices: undefined };
   const query = { ...all, by: 'job', limit: 1, slots: 0 } as const;
-  return history.read((now, begin) => new UsageReader(query, now, begin), () => true);
+  return history.read(
+    (now, begin) => new UsageReader(query, now, begin),
+    () => true,
+  );
 }
 
 function runWith(engine: 'native' | 'typescript'): Benchmark<HistorySize> {

@@ -9,7 +9,13 @@ import { LinkEnd, ownCopy, type Wire } from '../../src/platform/transport/link-e
 import { LinkTimeouts } from '../../src/platform/transport/link-timeouts.js';
 import { listenError } from '../../src/platform/transport/listen-error.js';
 import {
-  checkAddress, closeOnce, type ConnectOptions, limitsWith, type Listener, type ListenOptions, type Transport,
+  checkAddress,
+  closeOnce,
+  type ConnectOptions,
+  limitsWith,
+  type Listener,
+  type ListenOptions,
+  type Transport,
   type TransportLimits,
 } from '../../src/platform/transport/transport.js';
 import { checkedUrl, unreachable } from '../../src/platform/transport/ws-connect.js';

@@ -32,10 +32,13 @@ export function createWorkspace(copies: number): Workspace {
 
 /** The digest of a program's output with lines `count word`, in any order. */
 export function digestOfCounts(path: string): string {
-  const counts = readFileSync(path, 'latin1').trimEnd().split('\n').map((line) => {
-    const [, count = '', word = ''] = /^ *(\d+) (.*)$/.exec(line) ?? [];
-    return { word, count: Number(count) };
-  });
+  const counts = readFileSync(path, 'latin1')
+    .trimEnd()
+    .split('\n')
+    .map((line) => {
+      const [, count = '', word = ''] = /^ *(\d+) (.*)$/.exec(line) ?? [];
+      return { word, count: Number(count) };
+    });
   counts.sort((a, b) => (a.count !== b.count ? b.count - a.count : a.word < b.word ? -1 : 1));
   return digest(counts.map(({ word, count }) => `${word}\t${count}\n`).join(''));
 }

@@ -12,7 +12,7 @@ export function countByWorker({ text, out }: Workspace): void {
   const file = openSync(text, 'r');
   const buffer = new Uint8Array(CHUNK_BYTES);
   const read = function* (_input: number, from: number, to: number): Iterable<Uint8Array> {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const length = readSync(file, buffer, 0, Math.min(CHUNK_BYTES, to - at), at);
       if (length === 0) return;
       at += length;

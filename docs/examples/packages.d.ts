@@ -14,7 +14,11 @@ declare module 'express' {
   export interface Application {
     get(path: string, handler: Handler): void;
     post(path: string, ...handlers: Handler[]): void;
-    listen(port: number, host: string, listens: () => void): {
+    listen(
+      port: number,
+      host: string,
+      listens: () => void,
+    ): {
       address(): { readonly port: number };
       close(closed: () => void): void;
     };

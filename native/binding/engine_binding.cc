@@ -74,7 +74,9 @@ napi_value cycle(const Call& call, Slot& slot) {
 }
 
 /** fetch(grants: Int32Array, amounts: Float64Array): the grants of the last cycle, as `cycle` returned them. */
-napi_value fetch(const Call& call, Slot& slot) { return copyGrants(call, 0, slot.engine->grants()); }
+napi_value fetch(const Call& call, Slot& slot) {
+  return copyGrants(call, 0, slot.engine->grants());
+}
 
 /** amountCount(): how many amounts the grants of the last cycle have. */
 napi_value amountCount(const Call& call, Slot& slot) {
@@ -119,7 +121,9 @@ napi_value counters(const Call& call, Slot& slot) {
   return out;
 }
 
-Slot& slotOf(const Call& call) { return **static_cast<SlotRef*>(call.data()); }
+Slot& slotOf(const Call& call) {
+  return **static_cast<SlotRef*>(call.data());
+}
 
 using Method = napi_value (*)(const Call& call, Slot& slot);
 
@@ -152,7 +156,9 @@ napi_value close(napi_env env, napi_callback_info info) {
   return nullptr;
 }
 
-void release(napi_env, void* data, void*) { delete static_cast<SlotRef*>(data); }
+void release(napi_env, void* data, void*) {
+  delete static_cast<SlotRef*>(data);
+}
 
 struct Entry {
   const char* name;

@@ -101,23 +101,21 @@ void setExcluded(Operands& p) {
   if (!exclude) p.tables.agents.openAgent(agent);
 }
 
-void nameAgent(Operands& p) { p.tables.agents.nameAgent(p.agent()); }
+void nameAgent(Operands& p) {
+  p.tables.agents.nameAgent(p.agent());
+}
 
 constexpr Operation AGENT_OPERATIONS[] = {
-    {Op::SET_AGENT, setAgent},
-    {Op::REMOVE_AGENT, removeAgent},
-    {Op::SET_AVAILABLE, setAvailable},
-    {Op::COPY_AVAILABLE, copyAvailable},
-    {Op::ADD_REFUSAL, addRefusal},
-    {Op::REMOVE_REFUSAL, removeRefusal},
-    {Op::SET_REFUSED, setRefused},
-    {Op::SET_EXCLUDED, setExcluded},
-    {Op::NAME_AGENT, nameAgent},
+    {Op::SET_AGENT, setAgent},           {Op::REMOVE_AGENT, removeAgent}, {Op::SET_AVAILABLE, setAvailable},
+    {Op::COPY_AVAILABLE, copyAvailable}, {Op::ADD_REFUSAL, addRefusal},   {Op::REMOVE_REFUSAL, removeRefusal},
+    {Op::SET_REFUSED, setRefused},       {Op::SET_EXCLUDED, setExcluded}, {Op::NAME_AGENT, nameAgent},
     {Op::DEFINE_VALUE, defineValue},
 };
 
 }  // namespace
 
-std::span<const Operation> agentOperations() { return AGENT_OPERATIONS; }
+std::span<const Operation> agentOperations() {
+  return AGENT_OPERATIONS;
+}
 
 }  // namespace mete

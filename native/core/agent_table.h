@@ -44,7 +44,9 @@ struct EngineLot {
 };
 
 /** Whether a lot is an unreserved non-revocable scalar: the part that quota limits and headroom govern. */
-inline bool isQuotaLot(const EngineLot& lot) { return (lot.flags & OUTSIDE_QUOTA) == 0; }
+inline bool isQuotaLot(const EngineLot& lot) {
+  return (lot.flags & OUTSIDE_QUOTA) == 0;
+}
 
 using Lots = std::vector<EngineLot>;
 

@@ -18,9 +18,7 @@ struct CacheAligned {
   template <typename U>
   CacheAligned(const CacheAligned<U>&) {}
 
-  T* allocate(size_t count) {
-    return static_cast<T*>(::operator new(count * sizeof(T), std::align_val_t(CACHE_LINE)));
-  }
+  T* allocate(size_t count) { return static_cast<T*>(::operator new(count * sizeof(T), std::align_val_t(CACHE_LINE))); }
   void deallocate(T* first, size_t) { ::operator delete(first, std::align_val_t(CACHE_LINE)); }
 
   template <typename U>

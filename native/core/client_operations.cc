@@ -103,7 +103,9 @@ void setRoom(Operands& p) {
   p.tables.roles.setRoom(client, p.idOrNone());
 }
 
-void setMostGrants(Operands& p) { p.cycle.mostGrants = static_cast<size_t>(p.count()); }
+void setMostGrants(Operands& p) {
+  p.cycle.mostGrants = static_cast<size_t>(p.count());
+}
 
 void setMinimum(Operands& p) {
   RoleTable& roles = p.tables.roles;
@@ -206,6 +208,8 @@ constexpr Operation CLIENT_OPERATIONS[] = {
 
 }  // namespace
 
-std::span<const Operation> clientOperations() { return CLIENT_OPERATIONS; }
+std::span<const Operation> clientOperations() {
+  return CLIENT_OPERATIONS;
+}
 
 }  // namespace mete

@@ -63,7 +63,9 @@ bool HierarchicalShares::updateSaturated() {
   return moved;
 }
 
-bool HierarchicalShares::isInternal(int node) const { return forest_.state(node) == NodeState::INTERNAL; }
+bool HierarchicalShares::isInternal(int node) const {
+  return forest_.state(node) == NodeState::INTERNAL;
+}
 
 const double* HierarchicalShares::amountsOf(int node) const {
   return isInternal(node) ? sums_.data() + index(node) : forest_.allocation(node);

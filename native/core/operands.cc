@@ -21,11 +21,17 @@ METE_NOINLINE void Operands::fail(const std::string& reason) const {
   throw EngineError("operation " + jsNumber(ops_[opAt_]) + " at " + std::to_string(opAt_) + " " + reason);
 }
 
-METE_NOINLINE void Operands::failUnknown(const char* what) const { fail(std::string("names an unknown ") + what); }
+METE_NOINLINE void Operands::failUnknown(const char* what) const {
+  fail(std::string("names an unknown ") + what);
+}
 
-METE_NOINLINE void Operands::failCutOff() const { fail("is cut off"); }
+METE_NOINLINE void Operands::failCutOff() const {
+  fail("is cut off");
+}
 
-METE_NOINLINE void Operands::failOperand(double value) const { fail("has a bad operand " + jsNumber(value)); }
+METE_NOINLINE void Operands::failOperand(double value) const {
+  fail("has a bad operand " + jsNumber(value));
+}
 
 double Operands::number() {
   const double value = next();
@@ -45,7 +51,9 @@ double Operands::positive() {
   return value;
 }
 
-int Operands::freshId(int capacity) { return smallInteger(0, std::min(MAX_ID, 2 * capacity + FRESH_IDS)); }
+int Operands::freshId(int capacity) {
+  return smallInteger(0, std::min(MAX_ID, 2 * capacity + FRESH_IDS));
+}
 
 int Operands::node() {
   const int node = id();
@@ -77,9 +85,13 @@ int Operands::refusal() {
   return refusal;
 }
 
-const double* Operands::vector() { return checkedVector(MAX_NUMBER); }
+const double* Operands::vector() {
+  return checkedVector(MAX_NUMBER);
+}
 
-const double* Operands::limits() { return checkedVector(std::numeric_limits<double>::infinity()); }
+const double* Operands::limits() {
+  return checkedVector(std::numeric_limits<double>::infinity());
+}
 
 const double* Operands::checkedVector(double high) {
   const double* start = ops_ + at_;

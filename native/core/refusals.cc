@@ -52,8 +52,7 @@ bool RefusalTable::contains(int refusal, const double* plain, const std::vector<
   return true;
 }
 
-bool RefusalTable::containsLot(int refusal, const std::vector<EngineLot>& lots, const double* amounts,
-                               size_t l) const {
+bool RefusalTable::containsLot(int refusal, const std::vector<EngineLot>& lots, const double* amounts, size_t l) const {
   const EngineLot& lot = lots[l];
   const bool indivisible = (lot.flags & LotFlag::INDIVISIBLE) != 0;
   int before = 0;

@@ -6,9 +6,13 @@ namespace mete {
 
 namespace {
 
-void setTotals(Operands& p) { p.tables.forest.setTotals(p.vector()); }
+void setTotals(Operands& p) {
+  p.tables.forest.setTotals(p.vector());
+}
 
-void setUnfairKinds(Operands& p) { p.tables.forest.setUnfairKinds(p.vector()); }
+void setUnfairKinds(Operands& p) {
+  p.tables.forest.setUnfairKinds(p.vector());
+}
 
 uint8_t readState(Operands& p) {
   return static_cast<uint8_t>(p.smallInteger(NodeState::INTERNAL, NodeState::INACTIVE + 1));
@@ -117,6 +121,8 @@ constexpr Operation SORTER_OPERATIONS[] = {
 
 }  // namespace
 
-std::span<const Operation> sorterOperations() { return SORTER_OPERATIONS; }
+std::span<const Operation> sorterOperations() {
+  return SORTER_OPERATIONS;
+}
 
 }  // namespace mete

@@ -78,7 +78,9 @@ void Visit::walkRoles(int parent) {
 }
 
 /** Ends the inlining of the recursion. */
-METE_NOINLINE void Visit::walkSubroles(int parent) { walkRoles(parent); }
+METE_NOINLINE void Visit::walkSubroles(int parent) {
+  walkRoles(parent);
+}
 
 void Visit::visitRole(int role) {
   if (role < 0 || (static_cast<size_t>(role) < waitingOf.size() && waitingOf[role] == 0)) return;
@@ -203,8 +205,7 @@ bool Visit::offerTo(int role, int client) {
   counters_.clientChecks++;
   if ((tables_.agents.agents[agent_].bars & c.lacks) != 0 || isExcluded(client)) return true;
   if (hasNoRoom(client) || !tables_.demands.isWaiting(client)) return true;
-  const bool any =
-      stage_ == 1 ? offering_.shapeGuarantee(agent_, role, c.can) : offering_.shape(agent_, role, c.can);
+  const bool any = stage_ == 1 ? offering_.shapeGuarantee(agent_, role, c.can) : offering_.shape(agent_, role, c.can);
   if (!any || !offering_.reachesMinimum(agent_, c.minimum)) return true;
   if (!fitsDemand(client) || isRefused(client)) return true;
   grant(client);

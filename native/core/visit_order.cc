@@ -23,7 +23,7 @@ constexpr double KEYS = 4294967296.0;
 }  // namespace
 
 METE_FLATTEN void VisitOrder::start(const std::vector<int32_t>& candidates, const std::vector<int32_t>& others,
-                       const std::vector<Agent>& agents, uint32_t salt) {
+                                    const std::vector<Agent>& agents, uint32_t salt) {
   sorted_.clear();
   rest_.clear();
   last_.clear();

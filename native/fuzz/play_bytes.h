@@ -14,8 +14,7 @@ namespace mete {
 
 class BytePlayer {
  public:
-  BytePlayer(const uint8_t* data, size_t size)
-      : at_(data), end_(data + size), kinds_(below(5)), engine_(optionsOf()) {}
+  BytePlayer(const uint8_t* data, size_t size) : at_(data), end_(data + size), kinds_(below(5)), engine_(optionsOf()) {}
 
   /** Executes operations until the end of the input. */
   void play() {
@@ -114,7 +113,9 @@ class BytePlayer {
     write(opcode);
     switch (opcode) {
       case Op::SET_TOTALS:
-      case Op::SET_UNFAIR_KINDS: vector(); break;
+      case Op::SET_UNFAIR_KINDS:
+        vector();
+        break;
       case Op::ADD_NODE:
         writeNumbers(2, 1);
         write(1 + below(3));
@@ -126,13 +127,17 @@ class BytePlayer {
         break;
       case Op::SET_NODE_WEIGHT:
       case Op::SET_NODE_LABEL:
-      case Op::SET_NODE_USAGE: writeNumbers(1, 1); break;
+      case Op::SET_NODE_USAGE:
+        writeNumbers(1, 1);
+        break;
       case Op::ALLOCATE:
       case Op::ADJUST_NODE:
         writeNumbers(1, 1);
         vector();
         break;
-      case Op::SET_ROLE: writeNumbers(5, 0); break;
+      case Op::SET_ROLE:
+        writeNumbers(5, 0);
+        break;
       case Op::SET_QUOTA:
         writeNumbers(1, 0);
         vector();
@@ -154,14 +159,20 @@ class BytePlayer {
         write(below(8) > 0 ? 1 : 0);
         write(below(16));
         break;
-      case Op::SET_AVAILABLE: writeAvailable(); break;
-      case Op::ADD_REFUSAL: writeRefusal(); break;
+      case Op::SET_AVAILABLE:
+        writeAvailable();
+        break;
+      case Op::ADD_REFUSAL:
+        writeRefusal();
+        break;
       case Op::SET_REFUSED:
       case Op::SET_EXCLUDED:
         writeNumbers(2, 0);
         write(below(2));
         break;
-      case Op::SET_MINIMUM: writeMinimum(); break;
+      case Op::SET_MINIMUM:
+        writeMinimum();
+        break;
       case Op::HOLD_SHARED:
       case Op::HOLD_SHARED_NODE:
         writeNumbers(3, 0);
@@ -179,15 +190,23 @@ class BytePlayer {
         writeNumbers(2, 0);
         break;
       case Op::SET_ROOM:
-      case Op::COPY_NODE: writeNumbers(2, 0); break;
+      case Op::COPY_NODE:
+        writeNumbers(2, 0);
+        break;
       case Op::HOLD:
         writeNumbers(1, 1);
         vector();
         vector();
         break;
-      case Op::SET_DEMAND: writeDemand(); break;
-      case Op::DEFINE_VALUE: writeValue(); break;
-      default: writeNumbers(1, 0); break;
+      case Op::SET_DEMAND:
+        writeDemand();
+        break;
+      case Op::DEFINE_VALUE:
+        writeValue();
+        break;
+      default:
+        writeNumbers(1, 0);
+        break;
     }
   }
 

@@ -146,16 +146,20 @@ void Launcher::findUnobservedEnds() {
 }
 
 void Launcher::copyOutput(Command& command) {
-  if (command.isTakenOver) outputs_->drainAll();
-  else outputs_->drain(command.outputs);
+  if (command.isTakenOver)
+    outputs_->drainAll();
+  else
+    outputs_->drain(command.outputs);
   command.missing += outputs_->takeMissing(command.outputs);
 }
 
 void Launcher::settle(Command& command) {
   command.isGone = !members_.hasAny(command);
   if (!command.isEndSent || command.isGone) copyOutput(command);
-  if (!command.isEndSent) sendEnded(command);
-  else if (command.isGone) sendGone(command);
+  if (!command.isEndSent)
+    sendEnded(command);
+  else if (command.isGone)
+    sendGone(command);
   command.isEndSent = true;
   if (!command.isGone && command.isDestroyed) members_.kill(command);
 }

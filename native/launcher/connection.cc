@@ -14,7 +14,9 @@ constexpr size_t PART = 64U << 10;
 
 }  // namespace
 
-Connection::~Connection() { close(socket); }
+Connection::~Connection() {
+  close(socket);
+}
 
 bool Connection::receive() {
   input_.erase(0, at_);

@@ -75,7 +75,9 @@ FrameWriter::FrameWriter(std::string& out, Type type, uint32_t sequence) : out_(
   put(&out_[start_ + LENGTH_BYTES + 1], sequence);
 }
 
-FrameWriter::~FrameWriter() { put(&out_[start_], static_cast<uint32_t>(out_.size() - start_ - LENGTH_BYTES)); }
+FrameWriter::~FrameWriter() {
+  put(&out_[start_], static_cast<uint32_t>(out_.size() - start_ - LENGTH_BYTES));
+}
 
 void FrameWriter::field(Tag tag, uint32_t length) {
   char head[FIELD_HEAD_BYTES];
@@ -99,6 +101,8 @@ FrameWriter& FrameWriter::number(Tag tag, uint64_t value) {
   return *this;
 }
 
-void putNumber(char* at, uint64_t value) { put(at, value); }
+void putNumber(char* at, uint64_t value) {
+  put(at, value);
+}
 
 }  // namespace mete::launcher

@@ -41,27 +41,42 @@ bool take(const Field& field, const char*& into) {
 int readField(const Field& field, Launch& launch, const char*& program) {
   const auto check = [](bool valid) { return valid ? 0 : EINVAL; };
   switch (field.tag) {
-    case Tag::ID: return check(take(field, launch.id) && field.length > 1 && field.length <= MAX_ID + 1);
-    case Tag::MARK: return check(take(field, launch.mark));
-    case Tag::PROGRAM: return check(take(field, program) && field.length > 1);
-    case Tag::DIRECTORY: return check(take(field, launch.directory));
-    case Tag::ARGUMENT: return check(take(field, launch.arguments));
-    case Tag::VARIABLE: return check(take(field, launch.variables));
-    case Tag::STDIN: return check(take(field, launch.input));
-    case Tag::STDOUT: return check(take(field, launch.output[0]));
-    case Tag::STDERR: return check(take(field, launch.output[1]));
-    case Tag::PID_FILE: return check(take(field, launch.pidFile) && field.length > 1);
-    case Tag::OVERLAY: return check(take(field, launch.overlay));
-    case Tag::CONTROL_GROUP: return check(take(field, launch.controlGroups));
-    case Tag::OPEN_FILES: return check(take(field, launch.openFiles));
-    case Tag::GROUP: return check(take(field, launch.group));
+    case Tag::ID:
+      return check(take(field, launch.id) && field.length > 1 && field.length <= MAX_ID + 1);
+    case Tag::MARK:
+      return check(take(field, launch.mark));
+    case Tag::PROGRAM:
+      return check(take(field, program) && field.length > 1);
+    case Tag::DIRECTORY:
+      return check(take(field, launch.directory));
+    case Tag::ARGUMENT:
+      return check(take(field, launch.arguments));
+    case Tag::VARIABLE:
+      return check(take(field, launch.variables));
+    case Tag::STDIN:
+      return check(take(field, launch.input));
+    case Tag::STDOUT:
+      return check(take(field, launch.output[0]));
+    case Tag::STDERR:
+      return check(take(field, launch.output[1]));
+    case Tag::PID_FILE:
+      return check(take(field, launch.pidFile) && field.length > 1);
+    case Tag::OVERLAY:
+      return check(take(field, launch.overlay));
+    case Tag::CONTROL_GROUP:
+      return check(take(field, launch.controlGroups));
+    case Tag::OPEN_FILES:
+      return check(take(field, launch.openFiles));
+    case Tag::GROUP:
+      return check(take(field, launch.group));
     case Tag::USER:
       launch.switchesUser = true;
       return check(take(field, launch.user));
     case Tag::SUPPLEMENTARY_GROUP:
       launch.groups.push_back(0);
       return check(take(field, launch.groups.back()));
-    default: return field.tag >= Tag::FIRST_OPTIONAL ? 0 : ENOTSUP;
+    default:
+      return field.tag >= Tag::FIRST_OPTIONAL ? 0 : ENOTSUP;
   }
 }
 

@@ -15,11 +15,11 @@
 
 #include "launcher/command.h"
 #include "launcher/connection.h"
-#include "launcher/runtime_directory.h"
 #include "launcher/launch.h"
 #include "launcher/members.h"
 #include "launcher/notes.h"
 #include "launcher/outputs.h"
+#include "launcher/runtime_directory.h"
 #include "launcher/start.h"
 
 namespace mete::launcher {

@@ -22,8 +22,8 @@
 namespace {
 
 using mete::launcher::Exit;
-using mete::launcher::RuntimeDirectory;
 using mete::launcher::Launcher;
+using mete::launcher::RuntimeDirectory;
 
 constexpr std::chrono::milliseconds USUAL_IDLE{60'000};
 

@@ -93,8 +93,10 @@ const Members::Orphans& Members::orphansOf(const Command* command) {
   Orphans& orphans = isAdopted || !hasChildLists_ ? all_ : children_;
   if (orphans.isFresh) return orphans;
   std::vector<pid_t> candidates;
-  if (&orphans == &all_) candidates = allProcesses();
-  else appendChildren(getpid(), candidates);
+  if (&orphans == &all_)
+    candidates = allProcesses();
+  else
+    appendChildren(getpid(), candidates);
   list(orphans, candidates);
   return orphans;
 }

@@ -102,7 +102,9 @@ std::vector<Command> Notes::read() const {
   return commands;
 }
 
-void Notes::begin(std::string& text) { FrameWriter(text, Type::BOOT).text(Tag::ID, bootId()); }
+void Notes::begin(std::string& text) {
+  FrameWriter(text, Type::BOOT).text(Tag::ID, bootId());
+}
 
 void Notes::append(std::string& text, const Command& command) {
   {
@@ -146,7 +148,9 @@ std::string Notes::noteOfStart(const Command& command) {
   return text;
 }
 
-void Notes::addForgotten(const std::string& id) { FrameWriter(waiting_, Type::FORGOTTEN).text(Tag::ID, id); }
+void Notes::addForgotten(const std::string& id) {
+  FrameWriter(waiting_, Type::FORGOTTEN).text(Tag::ID, id);
+}
 
 void Notes::flush() {
   if (waiting_.empty()) return;
@@ -155,6 +159,8 @@ void Notes::flush() {
   waiting_.clear();
 }
 
-bool Notes::isLong(size_t commands) const { return size_ > SHORT + commands * USUAL_PER_COMMAND; }
+bool Notes::isLong(size_t commands) const {
+  return size_ > SHORT + commands * USUAL_PER_COMMAND;
+}
 
 }  // namespace mete::launcher

@@ -60,16 +60,24 @@ bool isScarce(int file) {
 
 /** An id is the number of a pipe, and above it a count of uses. That is 0 for the pipes of a former launcher. */
 constexpr int NUMBER_BITS = 32;
-uint64_t numberOf(uint64_t id) { return id & ((uint64_t{1} << NUMBER_BITS) - 1); }
+uint64_t numberOf(uint64_t id) {
+  return id & ((uint64_t{1} << NUMBER_BITS) - 1);
+}
 
 constexpr size_t MAX_FREE_PIPES = 256;
 /** Has the path of the file of each pipe, in PATH_MAX bytes for each number. */
 constexpr char TABLE[] = "output.paths";
-off_t placeInTable(uint64_t id) { return static_cast<off_t>((numberOf(id) - 1) * PATH_MAX); }
+off_t placeInTable(uint64_t id) {
+  return static_cast<off_t>((numberOf(id) - 1) * PATH_MAX);
+}
 
-std::string pipeName(uint64_t id) { return "output-" + std::to_string(numberOf(id)); }
+std::string pipeName(uint64_t id) {
+  return "output-" + std::to_string(numberOf(id));
+}
 /** A link to the file, which takes precedence over the table. Older launchers have only links. */
-std::string linkName(uint64_t id) { return "file-" + std::to_string(numberOf(id)); }
+std::string linkName(uint64_t id) {
+  return "file-" + std::to_string(numberOf(id));
+}
 
 /**
  * The holder: waits for the end of the launcher, then closes all files but pipes, as the lock and the socket, and waits
@@ -170,7 +178,9 @@ void Outputs::moveTo(int directory) {
   openTable();
 }
 
-void Outputs::openTable() { table_ = openat(directory_, TABLE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600); }
+void Outputs::openTable() {
+  table_ = openat(directory_, TABLE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+}
 
 std::string Outputs::pathOf(uint64_t id) const {
   char path[PATH_MAX];
@@ -190,7 +200,9 @@ void Outputs::handOver() {
   }
 }
 
-void Outputs::resume() { isRunning_ = pthread_create(&thread_, nullptr, run, this) == 0; }
+void Outputs::resume() {
+  isRunning_ = pthread_create(&thread_, nullptr, run, this) == 0;
+}
 
 void Outputs::stop() {
   if (!isRunning_) return;
@@ -381,8 +393,10 @@ void Outputs::remove(uint64_t id, Output& output) {
   output.isOver = true;
   epoll_ctl(poll_, EPOLL_CTL_DEL, output.pipe, nullptr);
   const Lock lock(lock_);
-  if (output.user) free_.push_back({numberOf(id), *output.user});
-  else removePipe(numberOf(id));
+  if (output.user)
+    free_.push_back({numberOf(id), *output.user});
+  else
+    removePipe(numberOf(id));
   if (free_.size() > MAX_FREE_PIPES) {
     removePipe(free_.front().number);
     free_.erase(free_.begin());

@@ -161,7 +161,9 @@ std::vector<pid_t> allProcesses() {
   return all;
 }
 
-std::string environmentOf(pid_t pid) { return readAll(ProcPath(pid, "environ").text()); }
+std::string environmentOf(pid_t pid) {
+  return readAll(ProcPath(pid, "environ").text());
+}
 
 int openProcess(pid_t pid) {
 #ifdef SYS_pidfd_open

@@ -40,7 +40,15 @@ constexpr int NOT_EXECUTED = 127;
 
 /** Positions in the arguments. */
 enum RangeArgument {
-  FIRST_INDEX = 2, LAST_INDEX, LIMIT_MS, ID_PREFIX, ID_SUFFIX, OOM_FILE, SKIP, RANGE_PROGRAM, RANGE_ARGV,
+  FIRST_INDEX = 2,
+  LAST_INDEX,
+  LIMIT_MS,
+  ID_PREFIX,
+  ID_SUFFIX,
+  OOM_FILE,
+  SKIP,
+  RANGE_PROGRAM,
+  RANGE_ARGV,
 };
 
 class OwnedFile {
@@ -265,16 +273,18 @@ class Range {
   /** Waits for output or signals. Returns whether signals are pending. */
   bool copyOutput(int timeoutMs) {
     IndexStream* const streams = run_->streams;
-    pollfd files[] = {{streams[0].reader.get(), POLLIN, 0}, {streams[1].reader.get(), POLLIN, 0},
-                      {signals_.get(), POLLIN, 0}};
+    pollfd files[] = {
+        {streams[0].reader.get(), POLLIN, 0}, {streams[1].reader.get(), POLLIN, 0}, {signals_.get(), POLLIN, 0}};
     if (poll(files, std::size(files), timeoutMs) <= 0) return false;
     for (size_t i = 0; i < 2; i++) {
       if (files[i].revents == 0) continue;
       char bytes[RANGE_BUFFER];
       const ssize_t length = (files[i].revents & POLLIN) == 0 ? 0 : read(files[i].fd, bytes, sizeof bytes);
       IndexStream& stream = streams[i];
-      if (length <= 0) stream.reader.reset();
-      else run_->missing += appendOutput(stream.file.get(), bytes, static_cast<size_t>(length), stream.unreported);
+      if (length <= 0)
+        stream.reader.reset();
+      else
+        run_->missing += appendOutput(stream.file.get(), bytes, static_cast<size_t>(length), stream.unreported);
     }
     return files[2].revents != 0;
   }

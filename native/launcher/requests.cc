@@ -42,13 +42,23 @@ bool Launcher::perform(Connection& connection, Frame& frame) {
   if (frame.type == Type::HELLO) return authenticate(connection, frame);
   if (&connection != client_) return false;
   switch (frame.type) {
-    case Type::START: start(frame); return true;
+    case Type::START:
+      start(frame);
+      return true;
     case Type::SIGNAL:
     case Type::DESTROY:
-    case Type::ACKNOWLEDGE: change(frame); return true;
-    case Type::UPGRADE: upgrade(frame); return true;
-    case Type::LEAVE: hasClientLeft_ = true; return false;
-    default: refuse(frame.sequence, ENOTSUP, "request"); return true;
+    case Type::ACKNOWLEDGE:
+      change(frame);
+      return true;
+    case Type::UPGRADE:
+      upgrade(frame);
+      return true;
+    case Type::LEAVE:
+      hasClientLeft_ = true;
+      return false;
+    default:
+      refuse(frame.sequence, ENOTSUP, "request");
+      return true;
   }
 }
 
@@ -156,7 +166,9 @@ void Launcher::upgrade(Frame& frame) {
   refuse(frame.sequence, error, "program");
 }
 
-void Launcher::respond(uint32_t sequence) { const FrameWriter response(client_->output, Type::DONE, sequence); }
+void Launcher::respond(uint32_t sequence) {
+  const FrameWriter response(client_->output, Type::DONE, sequence);
+}
 
 void Launcher::refuse(uint32_t sequence, int error, const char* step) {
   FrameWriter(client_->output, Type::REFUSED, sequence)

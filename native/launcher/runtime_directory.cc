@@ -124,6 +124,8 @@ bool RuntimeDirectory::renew() {
   return false;
 }
 
-void RuntimeDirectory::leave() const { unlinkat(directory, SOCKET, 0); }
+void RuntimeDirectory::leave() const {
+  unlinkat(directory, SOCKET, 0);
+}
 
 }  // namespace mete::launcher

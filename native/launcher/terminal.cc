@@ -84,9 +84,12 @@ class Input {
       const size_t size = number(at + 1);
       if (text_.size() < at + HEAD_BYTES + size) break;
       const size_t start = at + HEAD_BYTES;
-      if (text_[at] == SIZE_FRAME && size == 4) resize(terminal_, number(start), number(start + 2));
-      else if (text_[at] == DATA_FRAME) waiting_.append(text_, start, size);
-      else return false;
+      if (text_[at] == SIZE_FRAME && size == 4)
+        resize(terminal_, number(start), number(start + 2));
+      else if (text_[at] == DATA_FRAME)
+        waiting_.append(text_, start, size);
+      else
+        return false;
       at = start + size;
     }
     text_.erase(0, at);

@@ -33,7 +33,8 @@ Frame frameOf(std::string& bytes) {
 }
 
 /** A START request for a program, with the fields that `more` adds. */
-std::string startOf(const char* program, const std::function<void(FrameWriter&)>& more = [](FrameWriter&) {}) {
+std::string startOf(
+    const char* program, const std::function<void(FrameWriter&)>& more = [](FrameWriter&) {}) {
   std::string bytes;
   FrameWriter writer(bytes, Type::START, 7);
   writer.text(Tag::ID, "one").text(Tag::PROGRAM, program).text(Tag::DIRECTORY, "/").text(Tag::ARGUMENT, program);
@@ -207,9 +208,8 @@ TEST_F(LauncherNotes, ContainRequestsToKillAndToForgetCommands) {
 TEST_F(LauncherNotes, AreWrittenByTheStartedProcess) {
   Notes notes(directory_);
   notes.rewrite(std::unordered_map<std::string, Command>{});
-  std::string bytes = startOf("sh", [](FrameWriter& writer) {
-    writer.text(Tag::ARGUMENT, "-c").text(Tag::ARGUMENT, "exit 3");
-  });
+  std::string bytes =
+      startOf("sh", [](FrameWriter& writer) { writer.text(Tag::ARGUMENT, "-c").text(Tag::ARGUMENT, "exit 3"); });
   Frame frame = frameOf(bytes);
   Launch launch;
   ASSERT_EQ(readLaunch(frame, launch), 0);

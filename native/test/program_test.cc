@@ -24,7 +24,9 @@ namespace {
 constexpr size_t OPS_CAPACITY = 65536;
 
 /** The exact text of a number, also of -0. */
-std::string exact(double value) { return value == 0 && std::signbit(value) ? "-0" : jsNumber(value); }
+std::string exact(double value) {
+  return value == 0 && std::signbit(value) ? "-0" : jsNumber(value);
+}
 
 template <typename List>
 std::string join(const char* name, const List& list) {

@@ -10,7 +10,9 @@ namespace {
 
 using mete::SiblingOrder;
 
-std::vector<int32_t> listOf(const SiblingOrder& order) { return {order.nodes().begin(), order.nodes().end()}; }
+std::vector<int32_t> listOf(const SiblingOrder& order) {
+  return {order.nodes().begin(), order.nodes().end()};
+}
 
 TEST(SiblingOrder, IsEmptyAtFirst) {
   const SiblingOrder order;

@@ -56,13 +56,27 @@ class SorterForestTest : public testing::TestWithParam<int> {
       return;
     }
     switch (static_cast<int>(below(12))) {
-      case 0: forest.removeNode(node); break;
-      case 1: forest.setState(node, below(2) == 0 ? NodeState::ACTIVE : NodeState::INACTIVE); break;
-      case 2: forest.setWeight(node, 0.5 + below(4)); break;
-      case 3: forest.setLabel(node, below(10)); break;
-      case 4: forest.copy(0, node); break;
-      case 5: forest.addAmount(node, 1, below(9)); break;
-      default: forest.allocate(node, vector, below(2)); break;
+      case 0:
+        forest.removeNode(node);
+        break;
+      case 1:
+        forest.setState(node, below(2) == 0 ? NodeState::ACTIVE : NodeState::INACTIVE);
+        break;
+      case 2:
+        forest.setWeight(node, 0.5 + below(4));
+        break;
+      case 3:
+        forest.setLabel(node, below(10));
+        break;
+      case 4:
+        forest.copy(0, node);
+        break;
+      case 5:
+        forest.addAmount(node, 1, below(9));
+        break;
+      default:
+        forest.allocate(node, vector, below(2));
+        break;
     }
   }
 

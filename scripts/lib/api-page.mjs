@@ -115,7 +115,9 @@ function membersOf(node) {
 /** @param {string} name @param {Declared} node */
 function codeOf(name, node) {
   if (ts.isClassDeclaration(node)) {
-    const parts = membersOf(node).flatMap((member) => [commentOf(member), signatureOf(member)]).filter(Boolean);
+    const parts = membersOf(node)
+      .flatMap((member) => [commentOf(member), signatureOf(member)])
+      .filter(Boolean);
     return `class ${name} {\n${parts.map((part) => `  ${part}\n`).join('')}}`;
   }
   if (ts.isFunctionDeclaration(node)) return signatureOf(node);
@@ -126,7 +128,10 @@ function codeOf(name, node) {
 
 /** @param {string} name @param {Declared} node */
 function entryOf(name, node) {
-  const prose = commentOf(node).replace(/^\/\*\*|\*\/$/g, '').replace(/^ *\* ?/gm, '').trim();
+  const prose = commentOf(node)
+    .replace(/^\/\*\*|\*\/$/g, '')
+    .replace(/^ *\* ?/gm, '')
+    .trim();
   const code = codeOf(name, node);
   const isMessage = node.getSourceFile().fileName.startsWith('src/protocol/') && /\btypeof\b|MessageOf/.test(code);
   const body = isMessage ? 'Its fields are in [protocol.md](protocol.md#shared-types).' : `\`\`\`ts\n${code}\n\`\`\``;

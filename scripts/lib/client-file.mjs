@@ -39,8 +39,18 @@ const onDemand = {
 
 /** Modules that take a millisecond or more to load, and that most commands import but do not use. */
 const LAZY_BUILT_IN = [
-  'child_process', 'crypto', 'dns/promises', 'fs/promises', 'https', 'os', 'readline/promises', 'stream/promises',
-  'timers/promises', 'tls', 'tty', 'zlib',
+  'child_process',
+  'crypto',
+  'dns/promises',
+  'fs/promises',
+  'https',
+  'os',
+  'readline/promises',
+  'stream/promises',
+  'timers/promises',
+  'tls',
+  'tty',
+  'zlib',
 ];
 const LAZY = new RegExp(`^(?:(?:node:)?(?:${LAZY_BUILT_IN.join('|')})|log-update|cli-table3)$`);
 

@@ -12,8 +12,9 @@ import { ROOT, say } from './process.mjs';
 import { filesBelow, hashOf, readJson, writeJson } from './stamp.mjs';
 
 const BUNDLERS = ['client-file', 'server-files', 'executor-files', 'vendor-files', 'ui-files', 'uws-files'];
-const SCRIPTS = ['dist', 'node-bundle', 'licences', 'entry-points', ...BUNDLERS]
-  .map((name) => `scripts/lib/${name}.mjs`);
+const SCRIPTS = ['dist', 'node-bundle', 'licences', 'entry-points', ...BUNDLERS].map(
+  (name) => `scripts/lib/${name}.mjs`,
+);
 const INPUTS = ['src', 'bench', 'tsconfig.json', 'tsconfig.build.json', 'package-lock.json', ...SCRIPTS];
 const STAMP = 'dist/stamp.json';
 
@@ -52,7 +53,10 @@ export async function buildDist() {
   const hash = hashOf(INPUTS);
   const fresh = `build-dist-${process.pid}`;
   try {
-    const isTranslated = await translate(fresh).then(() => true, () => false);
+    const isTranslated = await translate(fresh).then(
+      () => true,
+      () => false,
+    );
     if (!isTranslated) return false;
     addBenchData(join(ROOT, fresh, 'bench'));
     const { buildClientFile, CLIENT_COMMANDS } = await import('./client-file.mjs');

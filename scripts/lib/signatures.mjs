@@ -39,7 +39,7 @@ export function signaturesOf(path, text) {
     ts.forEachChild(node, (child) => (child === body ? undefined : visit(child)));
   };
   const left = new Set(file.statements);
-  for (let size = -1; size !== left.size; ) {
+  for (let size = -1; size !== left.size;) {
     size = left.size;
     for (const statement of left) {
       if (optionalNames(statement)?.some((name) => used.has(name)) === false) continue;

@@ -11,8 +11,11 @@ import { ROOT } from './process.mjs';
 import { signaturesOf } from './signatures.mjs';
 
 const PRINTED =
-  ts.NodeBuilderFlags.NoTruncation | ts.NodeBuilderFlags.InTypeAlias | ts.NodeBuilderFlags.MultilineObjectLiterals |
-  ts.NodeBuilderFlags.UseAliasDefinedOutsideCurrentScope | ts.NodeBuilderFlags.IgnoreErrors;
+  ts.NodeBuilderFlags.NoTruncation |
+  ts.NodeBuilderFlags.InTypeAlias |
+  ts.NodeBuilderFlags.MultilineObjectLiterals |
+  ts.NodeBuilderFlags.UseAliasDefinedOutsideCurrentScope |
+  ts.NodeBuilderFlags.IgnoreErrors;
 const NOTICE = '/** The types of mete, collected from its modules when it was built. */\n';
 
 /** Modules whose declarations would be far larger than their sources. */
@@ -158,12 +161,15 @@ class Collector {
 
   /** The settings of a table as an object type, documented as in the table. @param {ts.TypeReferenceNode} node */
   settingsOf(node) {
-    const properties = this.checker.getTypeFromTypeNode(node).getProperties().map((property) => {
-      const type = this.checker.getTypeOfSymbol(property);
-      const text = this.checker.typeToString(type, node, ts.TypeFormatFlags.NoTruncation);
-      const doc = this.settingDocs.get(property.name);
-      return `${doc === undefined ? '' : `  /** ${doc} */\n`}  readonly ${property.name}?: ${text};\n`;
-    });
+    const properties = this.checker
+      .getTypeFromTypeNode(node)
+      .getProperties()
+      .map((property) => {
+        const type = this.checker.getTypeOfSymbol(property);
+        const text = this.checker.typeToString(type, node, ts.TypeFormatFlags.NoTruncation);
+        const doc = this.settingDocs.get(property.name);
+        return `${doc === undefined ? '' : `  /** ${doc} */\n`}  readonly ${property.name}?: ${text};\n`;
+      });
     return `{\n${properties.join('')}}`;
   }
 
@@ -197,26 +203,30 @@ class Collector {
 
   /** The declarations of a symbol as text. @param {ts.Symbol} symbol */
   write(symbol) {
-    return this.ownDeclarations(symbol).map((node) => {
-      const statement = ts.isVariableDeclaration(node) ? node.parent.parent : node;
-      const source = node.getSourceFile();
-      const documented = source.text.slice(statement.getStart(source, true), statement.getStart(source));
-      if (ts.isTypeAliasDeclaration(node) && node.typeParameters === undefined && this.isDerived(node)) {
-        const type = this.checker.getDeclaredTypeOfSymbol(symbol);
-        return `${documented}type ${this.nameOf(symbol)} = ${this.writtenOut(type, node.type)};\n`;
-      }
-      if (SCHEMAS.test(source.fileName) && ts.isVariableDeclaration(node)) {
-        const type = this.writtenOut(this.checker.getTypeOfSymbol(symbol), node);
-        return `${documented}declare const ${this.nameOf(symbol)}: ${type};\n`;
-      }
-      if (ts.isVariableDeclaration(node)) return `${documented}declare const ${this.textOf(node)};\n`;
-      let text = this.textOf(node).replace(/^export /, '').replace(/^(declare |default )+/, '');
-      // So a `Driver` is a `SchedulerDriver`, which callbacks got in released versions.
-      if (symbol.name === 'SchedulerDriver') text = text.replace(/^( +\/\*\*.*\*\/\n)? +private .*\n/gm, '');
-      const isType = ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node);
-      if (!isType && SCHEMAS.test(source.fileName)) throw new Error(`${symbol.name} has no declaration file`);
-      return `${documented}${isType ? '' : 'declare '}${text}\n`;
-    }).join('');
+    return this.ownDeclarations(symbol)
+      .map((node) => {
+        const statement = ts.isVariableDeclaration(node) ? node.parent.parent : node;
+        const source = node.getSourceFile();
+        const documented = source.text.slice(statement.getStart(source, true), statement.getStart(source));
+        if (ts.isTypeAliasDeclaration(node) && node.typeParameters === undefined && this.isDerived(node)) {
+          const type = this.checker.getDeclaredTypeOfSymbol(symbol);
+          return `${documented}type ${this.nameOf(symbol)} = ${this.writtenOut(type, node.type)};\n`;
+        }
+        if (SCHEMAS.test(source.fileName) && ts.isVariableDeclaration(node)) {
+          const type = this.writtenOut(this.checker.getTypeOfSymbol(symbol), node);
+          return `${documented}declare const ${this.nameOf(symbol)}: ${type};\n`;
+        }
+        if (ts.isVariableDeclaration(node)) return `${documented}declare const ${this.textOf(node)};\n`;
+        let text = this.textOf(node)
+          .replace(/^export /, '')
+          .replace(/^(declare |default )+/, '');
+        // So a `Driver` is a `SchedulerDriver`, which callbacks got in released versions.
+        if (symbol.name === 'SchedulerDriver') text = text.replace(/^( +\/\*\*.*\*\/\n)? +private .*\n/gm, '');
+        const isType = ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node);
+        if (!isType && SCHEMAS.test(source.fileName)) throw new Error(`${symbol.name} has no declaration file`);
+        return `${documented}${isType ? '' : 'declare '}${text}\n`;
+      })
+      .join('');
   }
 }
 
@@ -256,7 +266,10 @@ function declarationProgram(entries, folder) {
 export function buildTypesFiles(dist) {
   const pathOf = (/** @type {string} */ module) => join(ROOT, `${module}.ts`);
   const folder = `${join(ROOT, 'src').replaceAll('\\', '/')}/`;
-  const program = declarationProgram(Object.values(ENTRY_POINTS).map(({ module }) => pathOf(module)), folder);
+  const program = declarationProgram(
+    Object.values(ENTRY_POINTS).map(({ module }) => pathOf(module)),
+    folder,
+  );
   const collector = new Collector(program, folder);
   const { checker } = collector;
   // Exports get their names first.

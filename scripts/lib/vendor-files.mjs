@@ -19,9 +19,12 @@ const IMPORT = /^import ([^;"]+) from "(?!node:|\.)([^"]+)"|\bimport\("(?!node:|
  * bundles a program.
  */
 const LOADERS = new Map([
-  ['esbuild', `const esbuild = () => requireInPackage('esbuild');
+  [
+    'esbuild',
+    `const esbuild = () => requireInPackage('esbuild');
 export const build = (options) => esbuild().build(options);
-export const transform = (code, options) => esbuild().transform(code, options);`],
+export const transform = (code, options) => esbuild().transform(code, options);`,
+  ],
   // A package has a copy (lmdb-files.mjs). A clone, or a platform without a binary, needs the package lmdb.
   ['lmdb', "export const open = (...given) => requireInPackage('./dist/lmdb/index.cjs', 'lmdb').open(...given);"],
 ]);
@@ -34,7 +37,10 @@ export function vendorFile(name) {
 /** The exports that an import names. @param {string} clause as `zookeeper, { A as B }` */
 function namesIn(clause) {
   const [, first, list = ''] = /^(\w+)?,?\s*(?:\{([^}]*)\})?$/.exec(clause) ?? [];
-  const names = list.split(',').map((name) => name.trim().split(' ')[0] ?? '').filter(Boolean);
+  const names = list
+    .split(',')
+    .map((name) => name.trim().split(' ')[0] ?? '')
+    .filter(Boolean);
   if (first !== undefined) names.push('default');
   if (names.length === 0) throw new Error(`import ${clause}: name what is imported from a package`);
   return names;

@@ -11,7 +11,12 @@ import { invalid, MeteError } from '../base/errors.js';
 import type { Conversion, Operation } from '../resources/operations.js';
 import type { Resources } from '../resources/resources.js';
 import {
-  checkAgentBatch, checkAgentIds, checkAgentOptions, checkAgentUpdate, checkBatchUpdate, checkUses,
+  checkAgentBatch,
+  checkAgentIds,
+  checkAgentOptions,
+  checkAgentUpdate,
+  checkBatchUpdate,
+  checkUses,
 } from './checks/agent-checks.js';
 import * as agents from './agents/agents.js';
 import { addAgent, addAgents } from './agents/new-agents.js';
@@ -23,14 +28,39 @@ import type { Verdict } from './engine/explaining-visit.js';
 import { explainingEngine, type Explanation, nameVerdicts } from './explain/explain.js';
 import * as frameworks from './roles/frameworks.js';
 import {
-  checkConversions, checkFilters, checkFlag, checkForce, checkFrameworkOptions, checkFrameworkUpdate, checkOperations,
-  checkQuotas, checkQuotaShape, checkRequests, checkRoleUsages, checkText, checkUnavailability, checkWeights,
+  checkConversions,
+  checkFilters,
+  checkFlag,
+  checkForce,
+  checkFrameworkOptions,
+  checkFrameworkUpdate,
+  checkOperations,
+  checkQuotas,
+  checkQuotaShape,
+  checkRequests,
+  checkRoleUsages,
+  checkText,
+  checkUnavailability,
+  checkWeights,
   listOfHostnames,
 } from './checks/input-checks.js';
 import * as inverse from './offers/inverse-offers.js';
 import type {
-  AgentBatch, AgentOptions, AgentUpdate, Allocation, DemandRequest, ExpectedEnd, Filters, FrameworkOptions,
-  FrameworkUpdate, HeldResources, InverseOfferResponse, OfferRows, PlainDemandRequest, ReturnedOffer, Unavailability,
+  AgentBatch,
+  AgentOptions,
+  AgentUpdate,
+  Allocation,
+  DemandRequest,
+  ExpectedEnd,
+  Filters,
+  FrameworkOptions,
+  FrameworkUpdate,
+  HeldResources,
+  InverseOfferResponse,
+  OfferRows,
+  PlainDemandRequest,
+  ReturnedOffer,
+  Unavailability,
   Used,
 } from './model.js';
 import { checkEnd, checkExpectedEnds, checkHeld } from './planner/state/checks.js';

@@ -120,12 +120,7 @@ export function resume(state: AllocatorState): void {
 }
 
 /** Runs one cycle over all agents (`candidates` null) or some; afterwards there are no candidates. */
-function cycle(
-  state: AllocatorState,
-  candidates: AgentSet | null,
-  due: Due,
-  offers: OfferColumns,
-): void {
+function cycle(state: AllocatorState, candidates: AgentSet | null, due: Due, offers: OfferColumns): void {
   const { stopwatch } = state.settings;
   const startedMs = stopwatch?.();
   compactIfWorthwhile(state);

@@ -16,13 +16,30 @@ export type TimeZones = (name: string) => TimeZone | null;
  * Abbreviations that ICU accepts for compatibility with Java, and its zones for them. They are not IANA names, and
  * people mean other zones with them, such as British Summer Time.
  */
-const MISLEADING_ZONES: ReadonlyMap<string, string> = new Map(Object.entries({
-  ACT: 'Australia/Darwin', AGT: 'America/Buenos_Aires', ART: 'Africa/Cairo', AST: 'America/Anchorage',
-  BET: 'America/Sao_Paulo', BST: 'Asia/Dhaka', CNT: 'America/St_Johns', CST: 'America/Chicago', CTT: 'Asia/Shanghai',
-  ECT: 'Europe/Paris', IET: 'America/Indianapolis', IST: 'Asia/Kolkata', MIT: 'Pacific/Apia', NET: 'Asia/Yerevan',
-  NST: 'Pacific/Auckland', PLT: 'Asia/Karachi', PNT: 'America/Phoenix', PRT: 'America/Puerto_Rico',
-  SST: 'Pacific/Guadalcanal', VST: 'Asia/Ho_Chi_Minh',
-}));
+const MISLEADING_ZONES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    ACT: 'Australia/Darwin',
+    AGT: 'America/Buenos_Aires',
+    ART: 'Africa/Cairo',
+    AST: 'America/Anchorage',
+    BET: 'America/Sao_Paulo',
+    BST: 'Asia/Dhaka',
+    CNT: 'America/St_Johns',
+    CST: 'America/Chicago',
+    CTT: 'Asia/Shanghai',
+    ECT: 'Europe/Paris',
+    IET: 'America/Indianapolis',
+    IST: 'Asia/Kolkata',
+    MIT: 'Pacific/Apia',
+    NET: 'Asia/Yerevan',
+    NST: 'Pacific/Auckland',
+    PLT: 'Asia/Karachi',
+    PNT: 'America/Phoenix',
+    PRT: 'America/Puerto_Rico',
+    SST: 'Pacific/Guadalcanal',
+    VST: 'Asia/Ho_Chi_Minh',
+  }),
+);
 
 /** Throws MeteError (INVALID_ARGUMENT) for an ambiguous abbreviation. */
 export function checkZoneName(name: string): void {
@@ -115,7 +132,8 @@ export function parseCron(text: string): Cron {
     refuse('it does not have 5 fields', "write minute, hour, day, month and weekday, such as '0 2 * * *'");
   }
   const [minutes = [], hours = [], days = [], months = [], weekdays = []] = FIELDS.map((field, i) =>
-    [...new Set(parts[i]!.split(',').flatMap((item) => valuesOf(item, field, refuse)))].sort((a, b) => a - b));
+    [...new Set(parts[i]!.split(',').flatMap((item) => valuesOf(item, field, refuse)))].sort((a, b) => a - b),
+  );
   const [isAnyMinute, isAnyHour, isAnyDay, , isAnyWeekday] = parts.map((part) => part.startsWith('*'));
   const isEitherDay = !isAnyDay && !isAnyWeekday;
   if (!isEitherDay && months.every((month) => MONTH_DAYS[month - 1]! < days[0]!)) {

@@ -96,9 +96,9 @@ export function ensembleUrlText(url: EnsembleUrl): string {
 /** How to find the master: fixed addresses, or a leader election. */
 export type MasterLocator =
   | {
-    readonly type: 'addresses';
-    readonly addresses: readonly EnsembleServer[];
-    /** The addresses have `https://`. */
-    readonly isSecure?: boolean;
-  }
+      readonly type: 'addresses';
+      readonly addresses: readonly EnsembleServer[];
+      /** The addresses have `https://`. */
+      readonly isSecure?: boolean;
+    }
   | { readonly type: 'election'; readonly url: EnsembleUrl };

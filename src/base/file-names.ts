@@ -17,7 +17,7 @@ export function nameOf(bytes: Buffer | string): string {
   if (typeof bytes === 'string') return bytes;
   if (isUtf8(bytes)) return bytes.toString();
   let name = '';
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     let end = at + 1;
     while (end - at <= MAX_BYTES && end <= bytes.length && !isUtf8(bytes.subarray(at, end))) end++;
     const isCharacter = end - at <= MAX_BYTES && end <= bytes.length;

@@ -8,8 +8,9 @@ const leapYearsUntil = (year: number): number => Math.floor(year / 4) - Math.flo
 export function parseIsoTime(text: string): number | null {
   const found = TIME.exec(text);
   if (found === null) return null;
-  const [year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, zoneHours = 0, zoneMinutes = 0] =
-    found.slice(1).map((part) => Number(part ?? 0));
+  const [year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, zoneHours = 0, zoneMinutes = 0] = found
+    .slice(1)
+    .map((part) => Number(part ?? 0));
   const february = 28 + leapYearsUntil(year) - leapYearsUntil(year - 1);
   const lengths = [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
   if (day < 1 || day > (lengths[month - 1] ?? 0)) return null;

@@ -5,8 +5,18 @@
  * after any error the script is compiled.
  */
 import {
-  closeSync, constants, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, type Stats,
-  statSync, writeFileSync,
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  type Stats,
+  statSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -69,7 +79,9 @@ function createDirectory(path: string, levels: number): void {
 }
 
 function removeOldest(directory: string): void {
-  const paths = readdirSync(directory).filter((name) => name.includes(SUFFIX)).map((name) => join(directory, name));
+  const paths = readdirSync(directory)
+    .filter((name) => name.includes(SUFFIX))
+    .map((name) => join(directory, name));
   const files = paths.map((path) => ({ path, writtenMs: lstatSync(path).mtimeMs }));
   files.sort((a, b) => b.writtenMs - a.writtenMs);
   for (const { path } of files.slice(MAX_CACHE_FILES)) rmSync(path, { force: true });

@@ -24,7 +24,12 @@ import { openAuditLog } from '../platform/telemetry/audit-log.js';
 import type { Logger } from '../platform/telemetry/logger.js';
 import { tlsOfServer } from './settings/tls-settings.js';
 import {
-  type Tls, type TlsIdentity, usesCertificates, warnOfOtherNames, warnOfPurpose, watchExpiry,
+  type Tls,
+  type TlsIdentity,
+  usesCertificates,
+  warnOfOtherNames,
+  warnOfPurpose,
+  watchExpiry,
 } from '../platform/tls/tls.js';
 import { clientLimit } from '../platform/transport/client-limit.js';
 import { agentAccess, secretDirOf, transportToMaster } from './access-options.js';
@@ -38,11 +43,7 @@ import type { Daemon } from './lifecycle.js';
 import { workDirOf } from './work-dir.js';
 
 /** Watches the master of an agent. Throws MeteError INVALID_ARGUMENT for several addresses. */
-async function masterOf(
-  config: AgentConfiguration,
-  log: Logger['log'],
-  tls: TlsIdentity | null,
-): Promise<MasterWatch> {
+async function masterOf(config: AgentConfiguration, log: Logger['log'], tls: TlsIdentity | null): Promise<MasterWatch> {
   const { master: place, zkSessionTimeoutMs } = config;
   if (place === undefined) return watchAddress(DEFAULT_MASTER);
   if (place.type === 'election') return watchElection(place.url, zkSessionTimeoutMs, log, tls);

@@ -76,19 +76,21 @@ async function openMesos(
     directory: join(dirname(runtimeDir), 'networks', basename(runtimeDir)),
     warn: (text, error) => log('warn', text, { error: error.message }),
   });
-  return createMesosContainerizer(new OciContainers({
-    images,
-    networks,
-    runtime: runtime.program,
-    runtimeDirectory: join(dirname(runtimeDir), 'containers', basename(runtimeDir)),
-    workDir,
-    directory: join(workDir, 'provisioner', 'containers'),
-    sandboxDirectory: config.sandboxDirectory,
-    cgroupsDirectory: join(config.cgroupsRoot, basename(runtimeDir)),
-    capabilities: { effective: config.effectiveCapabilities, bounding: config.boundingCapabilities },
-    allowsPrivileged: config.allowPrivileged,
-    maxProcesses: config.containerMaxProcesses,
-  }));
+  return createMesosContainerizer(
+    new OciContainers({
+      images,
+      networks,
+      runtime: runtime.program,
+      runtimeDirectory: join(dirname(runtimeDir), 'containers', basename(runtimeDir)),
+      workDir,
+      directory: join(workDir, 'provisioner', 'containers'),
+      sandboxDirectory: config.sandboxDirectory,
+      cgroupsDirectory: join(config.cgroupsRoot, basename(runtimeDir)),
+      capabilities: { effective: config.effectiveCapabilities, bounding: config.boundingCapabilities },
+      allowsPrivileged: config.allowPrivileged,
+      maxProcesses: config.containerMaxProcesses,
+    }),
+  );
 }
 
 /** Rejects with MeteError if a containerizer does not work on this machine. */

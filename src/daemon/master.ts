@@ -15,7 +15,11 @@ import { openAuditLog } from '../platform/telemetry/audit-log.js';
 import type { Logger } from '../platform/telemetry/logger.js';
 import { tlsOfServer } from './settings/tls-settings.js';
 import {
-  type TlsIdentity, usesCertificates, warnOfOtherNames, warnOfPurpose, watchExpiry,
+  type TlsIdentity,
+  usesCertificates,
+  warnOfOtherNames,
+  warnOfPurpose,
+  watchExpiry,
 } from '../platform/tls/tls.js';
 import { clientLimit } from '../platform/transport/client-limit.js';
 import { masterAccess } from './access-options.js';

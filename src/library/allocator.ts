@@ -4,9 +4,15 @@
  */
 import { HierarchicalAllocator as Core } from '../allocator/hierarchical-allocator.js';
 import type {
-  AllocatorOffer, Client as OwnClient, FrameworkRecord as OwnFrameworkRecord, Gang as OwnGang,
-  InverseFilter as OwnInverseFilter, Maintenance as OwnMaintenance, RequestRecord as OwnRequestRecord,
-  RequestIdentity, RoleClients as OwnRoleClients,
+  AllocatorOffer,
+  Client as OwnClient,
+  FrameworkRecord as OwnFrameworkRecord,
+  Gang as OwnGang,
+  InverseFilter as OwnInverseFilter,
+  Maintenance as OwnMaintenance,
+  RequestRecord as OwnRequestRecord,
+  RequestIdentity,
+  RoleClients as OwnRoleClients,
 } from '../allocator/model.js';
 import type { AllocatorSnapshot } from '../allocator/snapshot/snapshot-format.js';
 import {

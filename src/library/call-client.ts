@@ -131,8 +131,9 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
     const limit = count('concurrency', concurrency, 1);
     let prepared: [RoleClient, CallSpec] | undefined;
     // It counts the cost of its own calls: the function may have been quick for others.
-    const ready = this.prepare(call as RemoteFunction, options).then(([client, spec]) =>
-      (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }]));
+    const ready = this.prepare(call as RemoteFunction, options).then(
+      ([client, spec]) => (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }]),
+    );
     // The sequence may fail before it awaits this.
     ready.catch(() => undefined);
     const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> => {

@@ -4,8 +4,14 @@ import { invalid } from '../base/errors.js';
 
 /** Names of other libraries, and of other parts of mete. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
-  ['attempts', 'retries'], ['maxRetries', 'retries'], ['memory', 'memMb'], ['memoryMb', 'memMb'], ['mem', 'memMb'],
-  ['abortSignal', 'signal'], ['maxQueue', 'maxWaiting'], ['retryDelay', 'backoff'],
+  ['attempts', 'retries'],
+  ['maxRetries', 'retries'],
+  ['memory', 'memMb'],
+  ['memoryMb', 'memMb'],
+  ['mem', 'memMb'],
+  ['abortSignal', 'signal'],
+  ['maxQueue', 'maxWaiting'],
+  ['retryDelay', 'backoff'],
 ]);
 
 /** Signals and listeners are used later, where a wrong one would fail obscurely or not at all. */

@@ -14,7 +14,13 @@ import { fromMilli } from '../resources/amount.js';
 import { milliEntries } from '../resources/quantities.js';
 import { checkNames } from './check-options.js';
 import {
-  amountsOf, DEFAULT_NAMES, type FairGateOptions, type GateResources, type Rules, rulesOf, TENANT_NAMES,
+  amountsOf,
+  DEFAULT_NAMES,
+  type FairGateOptions,
+  type GateResources,
+  type Rules,
+  rulesOf,
+  TENANT_NAMES,
   type TenantOptions,
 } from './gate-options.js';
 import { type Amounts, GateTenant, TenantOrder, type Waiting } from './gate-tenant.js';
@@ -97,8 +103,18 @@ export class FairGate {
       const amounts = this.shared(amountsOf(this.names, 'needs', needs, undefined, this.needs));
       const owner = this.tenants.get(tenant) ?? this.admit(tenant);
       const waiting: Waiting = {
-        owner, amounts, job, resolve: resolve as Waiting['resolve'], reject, signal, overtaken: 0, isWaiting: true,
-        context: new AsyncResource('FairGate'), previous: null, next: null, ignoreSignal: null,
+        owner,
+        amounts,
+        job,
+        resolve: resolve as Waiting['resolve'],
+        reject,
+        signal,
+        overtaken: 0,
+        isWaiting: true,
+        context: new AsyncResource('FairGate'),
+        previous: null,
+        next: null,
+        ignoreSignal: null,
       };
       const refusal = this.refusalOf(waiting);
       if (refusal !== null) {
@@ -154,10 +170,12 @@ export class FairGate {
 
   /** The tenants that have options, running jobs or waiting jobs. */
   use(): Map<string, TenantUse> {
-    return new Map([...this.tenants].map(([name, { running, waiting, used }]) => {
-      const amounts = used.map((milli, kind) => [this.names[kind]!, fromMilli(milli)]);
-      return [name, { running, waiting, used: Object.fromEntries(amounts) as GateResources }];
-    }));
+    return new Map(
+      [...this.tenants].map(([name, { running, waiting, used }]) => {
+        const amounts = used.map((milli, kind) => [this.names[kind]!, fromMilli(milli)]);
+        return [name, { running, waiting, used: Object.fromEntries(amounts) as GateResources }];
+      }),
+    );
   }
 
   /** Rejects the waiting jobs and further ones; resolves when the running ones have ended. */
@@ -277,7 +295,11 @@ export class FairGate {
 
   /** The first job in the order of the tenants that can start. */
   private next(): Waiting | null {
-    const { least, free, order: { tenants } } = this;
+    const {
+      least,
+      free,
+      order: { tenants },
+    } = this;
     for (let kind = 0; kind < least.length; kind++) if (free[kind]! < least[kind]!) return null;
     let held = this.nothing;
     for (let i = 0; i < tenants.length; i++) {

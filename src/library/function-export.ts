@@ -42,7 +42,10 @@ async function exportsOf({ url, file, isModule, source }: Script): Promise<unkno
   if (evaluated !== undefined) return evaluated;
   if (!isModule || !/\bexport\b/.test(source)) return null;
   // Only a top-level `await` cannot be translated to CommonJS.
-  const mayWait = await transform(source, { format: 'cjs', logLevel: 'silent' }).then(() => false, () => true);
+  const mayWait = await transform(source, { format: 'cjs', logLevel: 'silent' }).then(
+    () => false,
+    () => true,
+  );
   return Promise.race([import(url), ...(mayWait ? [delay(EVALUATION_MS, null)] : [])]);
 }
 
@@ -51,8 +54,10 @@ function keysOf(code: AnyFunction, value: unknown, depth: number): string[] | nu
   if (value === code) return [];
   if (depth === 0 || Object(value) !== value || ArrayBuffer.isView(value) || Array.isArray(value)) return null;
   for (const key of Object.getOwnPropertyNames(value)) {
-    const { value: member, enumerable } =
-      Object.getOwnPropertyDescriptor(value, key) as TypedPropertyDescriptor<unknown>;
+    const { value: member, enumerable } = Object.getOwnPropertyDescriptor(
+      value,
+      key,
+    ) as TypedPropertyDescriptor<unknown>;
     // Compilers export through getters. Those of other objects may do anything.
     const isRead = member === undefined && enumerable === true && (depth === 2 || key === code.name);
     const keys = keysOf(code, isRead ? (value as Fields)[key] : member, depth - 1);

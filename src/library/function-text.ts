@@ -13,7 +13,10 @@ export interface Expression {
 
 const FREE = '__meteFree_';
 const WORDS = /[\p{ID_Start}$_][\p{ID_Continue}$]*/gu;
-const FRAMES = [{ before: '(', after: ')' }, { before: 'Object.values({', after: '})[0]' }];
+const FRAMES = [
+  { before: '(', after: ')' },
+  { before: 'Object.values({', after: '})[0]' },
+];
 
 const NAMESPACE = '(module) { return module?.__esModule ? module : { ...module, default: module }; }';
 const COROUTINE = `(...given) {
@@ -25,8 +28,11 @@ const COROUTINE = `(...given) {
 /** The helpers that TypeScript, esbuild and Babel call in functions: parameters and body by name. */
 const HELPERS: ReadonlyMap<string, string> = new Map([
   ['__name', '(named) { return named; }'],
-  ['__importStar', NAMESPACE], ['__toESM', NAMESPACE], ['_interopRequireWildcard', NAMESPACE],
-  ['__awaiter', COROUTINE], ['__async', COROUTINE],
+  ['__importStar', NAMESPACE],
+  ['__toESM', NAMESPACE],
+  ['_interopRequireWildcard', NAMESPACE],
+  ['__awaiter', COROUTINE],
+  ['__async', COROUTINE],
 ]);
 /** The counters that Istanbul inserts for coverage. Those of agents are discarded. */
 const COUNTERS = /^cov_\w+$/;
@@ -36,9 +42,11 @@ const MODULE_VARIABLES = ['require', '__dirname', '__filename'];
 
 /** Words that esbuild cannot replace, since they are never variables. */
 const RESERVED: ReadonlySet<string> = new Set(
-  ('await break case catch class const continue debugger default delete do else enum export extends false finally ' +
+  (
+    'await break case catch class const continue debugger default delete do else enum export extends false finally ' +
     'for function if import in instanceof new null return super switch this throw true try typeof var void while ' +
-    'with yield let static async of arguments').split(' '),
+    'with yield let static async of arguments'
+  ).split(' '),
 );
 
 /** The variables of outer scopes that an expression uses, among `names`; null if it has another syntax. */
@@ -55,7 +63,8 @@ async function freeIn(expression: string, names: readonly string[]): Promise<str
 
 /** The text, without the traces of compilers that are in the way. */
 function textOf(code: object): string {
-  return Function.prototype.toString.call(code)
+  return Function.prototype.toString
+    .call(code)
     .replace(/\b(__awaiter|__async)\(this\b/g, '$1(null')
     .replace(/\b__vite_ssr_dynamic_import__\(/g, 'import(');
 }

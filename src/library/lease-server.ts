@@ -53,7 +53,10 @@ class SocketLink implements LeaseLink {
   send(batch: readonly Call[]): boolean {
     const frames: SentFrame[] = [];
     let needsLoad = false;
-    for (const { spec: { code }, argument } of batch) {
+    for (const {
+      spec: { code },
+      argument,
+    } of batch) {
       const number = this.numbers.get(code.sha256) ?? this.numbers.size;
       if (number === this.numbers.size) {
         const { sha256, packages } = code;
@@ -111,14 +114,16 @@ export class LeaseServer {
       const link = this.expected.get(path);
       return link && ((socket) => link.accept(socket));
     };
-    this.files = await startFileServer({ ...place, onUpgrade }, [{
-      method: 'GET',
-      path: '/worker',
-      handle: (exchange) => {
-        if (this.code === undefined) throw notServed('code', 'worker');
-        exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, this.code);
+    this.files = await startFileServer({ ...place, onUpgrade }, [
+      {
+        method: 'GET',
+        path: '/worker',
+        handle: (exchange) => {
+          if (this.code === undefined) throw notServed('code', 'worker');
+          exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, this.code);
+        },
       },
-    }]);
+    ]);
   }
 
   /** Needed before the first lease. A program that only runs commands does not start the bundler. */

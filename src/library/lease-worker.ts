@@ -8,7 +8,14 @@ import { request as httpRequest } from 'node:http';
 import type { Socket } from 'node:net';
 import type { RunContext } from '../modules/definition.js';
 import {
-  BATCH_MS, type Failure, Frame, frameReader, type SentCode, type SentFrame, STREAMS, writeFrames,
+  BATCH_MS,
+  type Failure,
+  Frame,
+  frameReader,
+  type SentCode,
+  type SentFrame,
+  STREAMS,
+  writeFrames,
 } from './lease-wire.js';
 import { loadedCodes, loadFunction } from './load-function.js';
 import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction, tapOutput } from './remote-function.js';

@@ -75,7 +75,10 @@ export async function* mapCalls<A, R>(
       hasFailed ||= 'error' in result;
       wake();
     };
-    call(item, stop.signal).then((value) => settle({ value }), (error: unknown) => settle({ error }));
+    call(item, stop.signal).then(
+      (value) => settle({ value }),
+      (error: unknown) => settle({ error }),
+    );
   };
   /** The next part with a result. */
   const next = (): Part<R> | undefined => {

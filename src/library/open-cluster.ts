@@ -11,7 +11,15 @@ import type { Cluster, ConnectOptions } from './cluster-types.js';
 import { openAgent, openMaster } from './open-services.js';
 
 const OPTIONS = [
-  'local', 'role', 'tls', 'credential', 'connectTimeoutMs', 'advertisedHost', 'port', 'external', 'onLog',
+  'local',
+  'role',
+  'tls',
+  'credential',
+  'connectTimeoutMs',
+  'advertisedHost',
+  'port',
+  'external',
+  'onLog',
 ];
 const PACKAGE_NAME = /^(@[\w.-]+\/)?\w[\w.-]*$/;
 

@@ -15,7 +15,11 @@ import type { OperatorEvent } from '../protocol/messages/operator.js';
 import { createLogger, type Logger, type LogOptions, shownFields } from '../platform/telemetry/logger.js';
 import { engineOfProgram } from './engine-of-program.js';
 import type {
-  AgentService, MasterService, RunningService, StartAgentOptions, StartMasterOptions,
+  AgentService,
+  MasterService,
+  RunningService,
+  StartAgentOptions,
+  StartMasterOptions,
 } from './service-types.js';
 
 const LOOPBACK = '127.0.0.1';

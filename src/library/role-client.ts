@@ -95,25 +95,30 @@ export class RoleClient implements LeaseOwner {
     this.executors = new RoleExecutors(({ info: { executorId }, agentId }) => {
       this.framework.driver.call({ type: 'SHUTDOWN', executorId, agentId });
     });
-    this.framework = new RoleFramework(role, host.connection, {
-      resourceOffers: (_driver, offers) => this.useOffers(offers),
-      statusUpdate: (_driver, status) => this.updated(status),
-      othersWait: (_driver, areWaiting) => {
-        this.terms.setContended(areWaiting, this.clock.now());
-        if (areWaiting) this.releaseIdle();
-        this.review();
+    this.framework = new RoleFramework(
+      role,
+      host.connection,
+      {
+        resourceOffers: (_driver, offers) => this.useOffers(offers),
+        statusUpdate: (_driver, status) => this.updated(status),
+        othersWait: (_driver, areWaiting) => {
+          this.terms.setContended(areWaiting, this.clock.now());
+          if (areWaiting) this.releaseIdle();
+          this.review();
+        },
+        connectionChanged: (isConnected) => {
+          this.confirmAlarm.clear();
+          this.unconfirmed = new Set([...this.leases.values()].map(({ taskId }) => taskId));
+          if (isConnected && this.refusal === null) this.confirmAlarm.set(this.clock.now() + CONFIRM_MS);
+        },
+        removed: (message) => {
+          for (const { taskId } of [...this.leases.values()]) this.updated({ taskId, state: 'TASK_LOST', message });
+          this.review();
+        },
+        failed: (error) => this.fail(error),
       },
-      connectionChanged: (isConnected) => {
-        this.confirmAlarm.clear();
-        this.unconfirmed = new Set([...this.leases.values()].map(({ taskId }) => taskId));
-        if (isConnected && this.refusal === null) this.confirmAlarm.set(this.clock.now() + CONFIRM_MS);
-      },
-      removed: (message) => {
-        for (const { taskId } of [...this.leases.values()]) this.updated({ taskId, state: 'TASK_LOST', message });
-        this.review();
-      },
-      failed: (error) => this.fail(error),
-    }, log);
+      log,
+    );
   }
 
   start(): Promise<void> {
@@ -231,7 +236,10 @@ export class RoleClient implements LeaseOwner {
   }
 
   kill(lease: Lease, gracePeriodMs?: number): void {
-    const { taskId, executor: { agentId } } = this.leases.get(lease)!;
+    const {
+      taskId,
+      executor: { agentId },
+    } = this.leases.get(lease)!;
     const policy = gracePeriodMs === undefined ? {} : { killPolicy: { gracePeriodMs } };
     this.framework.driver.call({ type: 'KILL', taskId, agentId, ...policy });
   }
@@ -307,8 +315,10 @@ export class RoleClient implements LeaseOwner {
     const waiting = this.waitingQueues(nowMs);
     for (const queue of waiting) this.feed(queue);
     this.framework.state(waiting, nowMs, isStale);
-    const waitedMs = waiting.reduce((most, { leases, isUnmet, servedMs }) =>
-      (leases.size > 0 || isUnmet ? most : Math.max(most, nowMs - servedMs)), 0);
+    const waitedMs = waiting.reduce(
+      (most, { leases, isUnmet, servedMs }) => (leases.size > 0 || isUnmet ? most : Math.max(most, nowMs - servedMs)),
+      0,
+    );
     terms.hasRivals = waitedMs >= REVIEW_MS || waiting.filter(({ isUnmet }) => !isUnmet).length > 1;
     if (waitedMs >= REVIEW_MS) this.releaseIdle();
     // Feeding has asked for a review soon, but this is one.

@@ -39,7 +39,10 @@ export class RoleExecutors {
   acquire(queue: CallQueue, agentId: AgentId): Executor {
     const key = keyOf(queue, agentId);
     const executor = this.all.get(key) ?? {
-      key, agentId, info: executorOf(queue.template, `functions-${++this.count}`, EXECUTOR_MEM_MB), leases: 0,
+      key,
+      agentId,
+      info: executorOf(queue.template, `functions-${++this.count}`, EXECUTOR_MEM_MB),
+      leases: 0,
       idleSinceMs: 0,
     };
     executor.leases++;

@@ -106,11 +106,14 @@ export class RoleFramework {
         events.removed(reason);
         await next;
       };
-      driver.run().then(ended).catch((thrown: unknown) => {
-        const error = thrown instanceof MeteError ? thrown : closed(thrown);
-        events.failed(error);
-        fail(error);
-      });
+      driver
+        .run()
+        .then(ended)
+        .catch((thrown: unknown) => {
+          const error = thrown instanceof MeteError ? thrown : closed(thrown);
+          events.failed(error);
+          fail(error);
+        });
     });
   }
 

@@ -86,17 +86,20 @@ class TestLink implements LeaseLink {
     const timer = timeoutMs === 0 ? undefined : startTimer(() => lease.timeOut(), timeoutMs);
     const undo: (() => void)[] = [];
     if (onOutput !== undefined) {
-      undo.push(tapOutput((index, bytes) => {
-        const isOwn = origin.getStore() === call;
-        if (isOwn) origin.exit(() => lease.received(Frame.OUTPUT, index, bytes));
-        return !isOwn;
-      }));
+      undo.push(
+        tapOutput((index, bytes) => {
+          const isOwn = origin.getStore() === call;
+          if (isOwn) origin.exit(() => lease.received(Frame.OUTPUT, index, bytes));
+          return !isOwn;
+        }),
+      );
     }
     lease.received(Frame.STARTED, 0, NO_BYTES);
     call.withdraw = () => this.close();
     const startMs = performance.now();
     const [ended, endVariables] = withVariables(shape.template.env ?? {}, () =>
-      origin.run(call, outcomeOfCall, call.spec.function, call.argument, context));
+      origin.run(call, outcomeOfCall, call.spec.function, call.argument, context),
+    );
     undo.push(endVariables);
     const outcome = await Promise.race([ended, closed]);
     clearTimeout(timer);
@@ -144,17 +147,21 @@ function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: 
       lease.attach(new TestLink(lease, time));
       lease.received(Frame.HELLO, 0, NO_BYTES);
     },
-    wait: (promise, call) => time.wait(promise, call).catch((error: unknown) => {
-      call?.settle(false, error);
-      throw error;
-    }),
+    wait: (promise, call) =>
+      time.wait(promise, call).catch((error: unknown) => {
+        call?.settle(false, error);
+        throw error;
+      }),
   };
 }
 
 export async function connectInTest(time: VirtualTime, options: TestConnectOptions): Promise<Cluster> {
   checkNames(options, ['role', 'onLog', 'exec', 'within']);
   const standIns = new WeakSet<RemoteFunction>();
-  const calls = new CallClient(hostIn(time, options, (call) => standIns.has(call)), options);
+  const calls = new CallClient(
+    hostIn(time, options, (call) => standIns.has(call)),
+    options,
+  );
   await calls.open();
   return {
     run: calls.run.bind(calls),
@@ -175,8 +182,12 @@ export async function connectInTest(time: VirtualTime, options: TestConnectOptio
       } catch (error) {
         warnOfRefusal(error as Error, options.onLog);
       }
-      const exec = async (): Promise<ExecResult> =>
-        ({ stdout: '', stderr: '', exitCode: 0, ...defined({ ...(await standIn(sent, copy)) }) });
+      const exec = async (): Promise<ExecResult> => ({
+        stdout: '',
+        stderr: '',
+        exitCode: 0,
+        ...defined({ ...(await standIn(sent, copy)) }),
+      });
       standIns.add(exec);
       const result = await calls.run(exec, null, rest);
       if (onOutput === undefined) return result;

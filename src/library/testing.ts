@@ -146,12 +146,13 @@ export class TestCluster {
         });
         return () => (isCancelled = true);
       },
-      wait: <T>(promise: Promise<T>, call?: Call) => new Promise<T>((done, fail) => {
-        const entry = { untilMs: this.world.nowMs + withinMs, fail, call };
-        this.awaited.add(entry);
-        promise.finally(() => this.awaited.delete(entry)).then(done, fail);
-        if (!this.isServing) void this.serve();
-      }),
+      wait: <T>(promise: Promise<T>, call?: Call) =>
+        new Promise<T>((done, fail) => {
+          const entry = { untilMs: this.world.nowMs + withinMs, fail, call };
+          this.awaited.add(entry);
+          promise.finally(() => this.awaited.delete(entry)).then(done, fail);
+          if (!this.isServing) void this.serve();
+        }),
       hold: (promise, key, realMs) => this.hold(promise, key, realMs),
       hasDuration: (taskId) => this.timed.delete(taskId),
     };

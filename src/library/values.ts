@@ -22,8 +22,20 @@ interface SentError {
 }
 
 const VIEWS = [
-  'Buffer', 'DataView', 'Uint8Array', 'Int8Array', 'Uint8ClampedArray', 'Int16Array', 'Uint16Array', 'Int32Array',
-  'Uint32Array', 'Float32Array', 'Float64Array', 'BigInt64Array', 'BigUint64Array', 'Float16Array',
+  'Buffer',
+  'DataView',
+  'Uint8Array',
+  'Int8Array',
+  'Uint8ClampedArray',
+  'Int16Array',
+  'Uint16Array',
+  'Int32Array',
+  'Uint32Array',
+  'Float32Array',
+  'Float64Array',
+  'BigInt64Array',
+  'BigUint64Array',
+  'Float16Array',
 ];
 const WHOLE = -1;
 /** Maximum number of keys in a printed path. */
@@ -49,7 +61,8 @@ class ValueReader extends Deserializer {
   _readHostObject(): unknown {
     const kind = this.readUint32();
     const bytes = this.readDouble();
-    const buffer = bytes === WHOLE ? this.readValue() as ArrayBuffer : new Uint8Array(this.readRawBytes(bytes)).buffer;
+    const buffer =
+      bytes === WHOLE ? (this.readValue() as ArrayBuffer) : new Uint8Array(this.readRawBytes(bytes)).buffer;
     if (kind === 0) return Buffer.from(buffer);
     return new ((globalThis as Fields)[VIEWS[kind]!] as new (of: ArrayBuffer) => unknown)(buffer);
   }
@@ -171,9 +184,11 @@ class Copy {
     }
     // The last four may be inherited, as in a DOMException.
     const keys = new Set([...Object.getOwnPropertyNames(error), 'stack', 'name', 'message', 'code']);
-    const fields = [...keys].filter((key) => key in error).map((key): Field => {
-      return [key, this.of(error[key as keyof Error], true), Object.prototype.propertyIsEnumerable.call(error, key)];
-    });
+    const fields = [...keys]
+      .filter((key) => key in error)
+      .map((key): Field => {
+        return [key, this.of(error[key as keyof Error], true), Object.prototype.propertyIsEnumerable.call(error, key)];
+      });
     this.errors.push({ target, classes: classes.slice(0, -2), fields: fields.filter(([, sent]) => sent !== OMITTED) });
     return target;
   }

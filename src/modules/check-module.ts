@@ -52,10 +52,13 @@ function checkTable(path: string, table: unknown): void {
   for (const [name, spec] of Object.entries(table as Fields)) {
     const { type, default: value } = (spec ?? {}) as Fields;
     const fits =
-      type === 'integer' ? Number.isSafeInteger(value)
-      : type === 'number' ? Number.isFinite(value)
-      : type === 'text' ? typeof value === 'string'
-      : type === 'flag' && value === false;
+      type === 'integer'
+        ? Number.isSafeInteger(value)
+        : type === 'number'
+          ? Number.isFinite(value)
+          : type === 'text'
+            ? typeof value === 'string'
+            : type === 'flag' && value === false;
     if (fits) continue;
     const hint = "write { type, default, about }; type: 'integer', 'number', 'text', or 'flag' with the default false";
     throw wrong(path, `options.${name}`, spec, 'its default does not match its type', hint);
@@ -71,10 +74,7 @@ function wrong(path: string, field: string, value: unknown, reason: string, hint
  * The values of a module's options: the given ones (strings from a command line, or values), else the defaults. Throws
  * MeteError INVALID_ARGUMENT for unknown options and invalid values.
  */
-export function readOptions(
-  table: OptionTable,
-  given: Readonly<Record<string, unknown>>,
-): Record<string, OptionValue> {
+export function readOptions(table: OptionTable, given: Readonly<Record<string, unknown>>): Record<string, OptionValue> {
   for (const name of Object.keys(given)) {
     if (Object.hasOwn(table, name)) continue;
     const known = Object.keys(table).map(flagOf).join(', ');

@@ -162,7 +162,11 @@ export function defineModule<const Table extends OptionTable, Piece, Part, Sum =
 
 /** @deprecated Use `ModuleDefinition`. */
 export type Job<
-  Table extends OptionTable = OptionTable, Piece = unknown, Part = unknown, Sum = Part, Result = Sum,
+  Table extends OptionTable = OptionTable,
+  Piece = unknown,
+  Part = unknown,
+  Sum = Part,
+  Result = Sum,
 > = ModuleDefinition<Table, Piece, Part, Sum, Result>;
 
 /** @deprecated Use `defineModule`. */

@@ -8,7 +8,14 @@ export type EndCause = (typeof END_CAUSES)[number];
 
 /** `failed-jobs`: a condition of `after` cannot be met any more. `larger-agents`: no agent could run it. */
 export type WaitReason =
-  | 'permission' | 'release' | 'time' | 'jobs' | 'failed-jobs' | 'larger-agents' | 'resources' | 'parallelism'
+  | 'permission'
+  | 'release'
+  | 'time'
+  | 'jobs'
+  | 'failed-jobs'
+  | 'larger-agents'
+  | 'resources'
+  | 'parallelism'
   | 'backoff';
 
 /** An instance that has started. While it has no task, the fields are those of its last one. */
@@ -18,7 +25,7 @@ export interface InstanceRecord {
   readonly number: number;
   /** WAITING: it starts again. */
   readonly state:
-    | 'WAITING' | 'STARTING' | 'RUNNING' | 'UNREACHABLE' | 'STOPPING' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED';
+    'WAITING' | 'STARTING' | 'RUNNING' | 'UNREACHABLE' | 'STOPPING' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED';
   readonly cause: EndCause | null;
   /** Null if a signal has ended the command, or if it is not known. */
   readonly exit_code: number | null;

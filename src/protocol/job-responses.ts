@@ -3,7 +3,7 @@ import type { JobSpec } from './messages/job.js';
 
 /** SCHEDULED: it waits for its next run. */
 export type JobState =
-  | 'WAITING' | 'SCHEDULED' | 'STARTING' | 'RUNNING' | 'UPDATING' | 'STOPPING' | 'STOPPED' | 'SUCCEEDED' | 'FAILED';
+  'WAITING' | 'SCHEDULED' | 'STARTING' | 'RUNNING' | 'UPDATING' | 'STOPPING' | 'STOPPED' | 'SUCCEEDED' | 'FAILED';
 
 /** SKIPPED: the run before was still running. MISSED: it was too late, as no master was leading. */
 export const RUN_STATES = ['RUNNING', 'SUCCEEDED', 'FAILED', 'STOPPED', 'REPLACED', 'SKIPPED', 'MISSED'] as const;

@@ -24,14 +24,17 @@ export interface VersionLimits {
 
 /** Former limits, by the last version that had them. */
 const FORMER_LIMITS: ReadonlyMap<number, VersionLimits> = new Map([
-  [1, {
-    frameBytes: 16_777_216,
-    textLength: 65_536,
-    keyLength: 1024,
-    listLength: 100_000,
-    byteLength: 8_388_608,
-    mapEntries: 10_000,
-  }],
+  [
+    1,
+    {
+      frameBytes: 16_777_216,
+      textLength: 65_536,
+      keyLength: 1024,
+      listLength: 100_000,
+      byteLength: 8_388_608,
+      mapEntries: 10_000,
+    },
+  ],
 ]);
 
 export function limitsAt(version: number): VersionLimits {

@@ -46,7 +46,7 @@ export function parseAttributes(text: string, field = 'attributes'): Attribute[]
   }
   const source: Source = { text, field, code: CODE };
   const out: Attribute[] = [];
-  for (let start = 0; start <= text.length; ) {
+  for (let start = 0; start <= text.length;) {
     let end = start;
     while (end < text.length && text[end] !== ';' && text[end] !== '\n') end++;
     const from = skipBlanks(text, start, end);

@@ -5,13 +5,23 @@
  */
 import { invalid } from '../base/errors.js';
 import type {
-  AttributeMessage, DiskInfo as DiskMessage, Range, Reservation as ReservationMessage, Resource,
+  AttributeMessage,
+  DiskInfo as DiskMessage,
+  Range,
+  Reservation as ReservationMessage,
+  Resource,
 } from '../protocol/messages/common.js';
 import type { ResourceProviderId } from '../protocol/schema/schema.js';
 import { fromMilli, MAX_MILLI } from './amount.js';
 import type { Attribute } from './attributes.js';
 import {
-  describe, describeBare, type Descriptor, type DiskInfo, type DiskSource, type DiskVolume, type Label,
+  describe,
+  describeBare,
+  type Descriptor,
+  type DiskInfo,
+  type DiskSource,
+  type DiskVolume,
+  type Label,
   type Reservation,
 } from './descriptor.js';
 import { type Lot, makeLot, scalarLot } from './lot.js';

@@ -92,7 +92,7 @@ function parseLots(source: Source, first: number, defaultRole: string): Lot[] {
   if (text.slice(first).trimEnd() === '{}') return lots; // the printed empty value
   const places: number[] = [];
   let mixed = false;
-  for (let start = first; start < text.length; ) {
+  for (let start = first; start < text.length;) {
     let end = text.indexOf(';', start);
     if (end < 0) end = text.length;
     const from = skipBlanks(text, start, end);

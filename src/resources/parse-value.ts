@@ -81,7 +81,7 @@ export function readRanges(source: Source, start: number, end: number): Ranges {
   const close = closing(source, start, end, ']');
   if (skipBlanks(text, start + 1, close) === close) return NO_RANGES;
   const pairs: number[] = [];
-  for (let i = start + 1; i <= close; ) {
+  for (let i = start + 1; i <= close;) {
     let next = text.indexOf(',', i);
     if (next < 0 || next > close) next = close;
     const from = skipBlanks(text, i, next);
@@ -123,11 +123,11 @@ export function readItems(source: Source, start: number, end: number): Items {
   if (skipBlanks(text, start + 1, close) === close) return NO_ITEMS;
   const items: string[] = [];
   const seen = new Set<string>();
-  for (let i = start + 1; i <= close; ) {
+  for (let i = start + 1; i <= close;) {
     let next = text.indexOf(',', i);
     if (next < 0 || next > close) next = close;
     const item = text.slice(i, next).replace(/\s+/g, '');
-    const hint = "write the items once each, separated by commas, e.g. {sda,sdb}";
+    const hint = 'write the items once each, separated by commas, e.g. {sda,sdb}';
     if (item === '') refusePart(source, i, next + 1, 'an item of the set is empty', hint);
     if (seen.has(item)) refusePart(source, skipBlanks(text, i, next), next, 'the item is in the set already', hint);
     seen.add(item);

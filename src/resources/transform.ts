@@ -51,11 +51,13 @@ export function toUnreserved(resources: Resources): Resources {
  * the dynamic part of each stack.
  */
 export function plainOf(checkpointed: Resources): Resources {
-  return Resources.of(checkpointed.lots.map((lot) => {
-    let plain = lot.descriptor.disk?.persistence === undefined ? lot : toPlainDisk(lot);
-    while (plain.descriptor.reservations.at(-1)?.type === 'DYNAMIC') plain = popLot(plain);
-    return plain;
-  }));
+  return Resources.of(
+    checkpointed.lots.map((lot) => {
+      let plain = lot.descriptor.disk?.persistence === undefined ? lot : toPlainDisk(lot);
+      while (plain.descriptor.reservations.at(-1)?.type === 'DYNAMIC') plain = popLot(plain);
+      return plain;
+    }),
+  );
 }
 
 /** The disk of a persistent volume: the same size without persistence, volume and sharing. */

@@ -33,11 +33,10 @@ scenario('objects that described an agent can be changed afterwards', (make) => 
   update.domain.zone = '2';
   assert.equal(JSON.stringify(allocator.snapshot()), before);
   allocator.addAgent({ ...options, id: 's3' });
-  assert.deepEqual(allocator.snapshot().agents.map((agent) => agent.capabilities), [
-    ['MULTI_ROLE'],
-    ['MULTI_ROLE'],
-    ['MULTI_ROLE', 'HIERARCHICAL_ROLE'],
-  ]);
+  assert.deepEqual(
+    allocator.snapshot().agents.map((agent) => agent.capabilities),
+    [['MULTI_ROLE'], ['MULTI_ROLE'], ['MULTI_ROLE', 'HIERARCHICAL_ROLE']],
+  );
 });
 
 scenario('the checks reject what the calls would reject, and change nothing', (make) => {
@@ -52,10 +51,25 @@ scenario('the checks reject what the calls would reject, and change nothing', (m
   checks.quotas(new Map([['r', quota({ cpus: 1 })]]));
   const many = quantities(Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`kind${i}`, 1])));
   const offerFilters = { r: { minAllocatable: [many] } };
-  assert.throws(() => { checks.agent('s2', { total }); }, { code: 'LIMIT_EXCEEDED' });
-  assert.throws(() => { checks.framework({ roles: ['r'], offerFilters }); }, { code: 'LIMIT_EXCEEDED' });
+  assert.throws(
+    () => {
+      checks.agent('s2', { total });
+    },
+    { code: 'LIMIT_EXCEEDED' },
+  );
+  assert.throws(
+    () => {
+      checks.framework({ roles: ['r'], offerFilters });
+    },
+    { code: 'LIMIT_EXCEEDED' },
+  );
   const quotas = new Map([['r', { guarantees: many, limits: NO_LIMITS }]]);
-  assert.throws(() => { checks.quotas(quotas); }, { code: 'LIMIT_EXCEEDED' });
+  assert.throws(
+    () => {
+      checks.quotas(quotas);
+    },
+    { code: 'LIMIT_EXCEEDED' },
+  );
   assert.equal(JSON.stringify(allocator.snapshot()), before);
 });
 

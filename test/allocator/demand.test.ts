@@ -43,7 +43,10 @@ function cluster(
 }
 
 function wanted(allocator: HierarchicalAllocator): number[] {
-  return allocator.framework('f').demand.get('r')!.map((request) => request.wanted);
+  return allocator
+    .framework('f')
+    .demand.get('r')!
+    .map((request) => request.wanted);
 }
 
 for (const { name, factory } of ENGINES) {
@@ -155,7 +158,13 @@ for (const { name, factory } of ENGINES) {
     const reasons = (): string[] => [...allocator.explainWaiting('f', 0)].flat().map(({ reason }) => reason);
     assert.deepEqual(reasons(), ['demand', 'next']);
     const { asked } = allocator.explain(0, true);
-    assert.deepEqual(asked.map(({ agentId, reason }) => [agentId, reason]), [['a1', 'demand'], ['a2', 'offered']]);
+    assert.deepEqual(
+      asked.map(({ agentId, reason }) => [agentId, reason]),
+      [
+        ['a1', 'demand'],
+        ['a2', 'offered'],
+      ],
+    );
     allocator.run(0);
     assert.deepEqual(reasons(), ['met', 'met']);
   });
@@ -174,10 +183,22 @@ test('invalid demands are rejected with the field, the value and a fix', () => {
     [[{ resources: new Map([['cpus', 0.5]]), count: 1 }], /requests\[0\]\.resources\.cpus.*thousandths/],
     [[{ resources: cpus, count: 0 }], /requests\[0\]\.count.*0.*1 to 1000000/],
     [[{ resources: cpus, count: 2_000_000 }], /requests\[0\]\.count.*1 to 1000000/],
-    [[{ resources: cpus, count: 1 }, { resources: cpus, count: 1, near: 'rack' }], /requests\[1\]\.near.*not a gang/],
+    [
+      [
+        { resources: cpus, count: 1 },
+        { resources: cpus, count: 1, near: 'rack' },
+      ],
+      /requests\[1\]\.near.*not a gang/,
+    ],
     [[{ resources: cpus, count: 1, priority: 0.5 }], /requests\[0\]\.priority.*0\.5.*not a priority/],
     [[{ resources: cpus, count: 1, durationMs: 0 }], /requests\[0\]\.durationMs.*not a duration/],
-    [[{ resources: cpus, count: 1 }, { resources: cpus, count: 1, priority: 1 }], /requests\[1\]\.priority.*first/],
+    [
+      [
+        { resources: cpus, count: 1 },
+        { resources: cpus, count: 1, priority: 1 },
+      ],
+      /requests\[1\]\.priority.*first/,
+    ],
     [[{ resources: cpus, count: 1, constraint: {} }], /requests\[0\]\.constraint.*no such field/],
     [[{ resources: cpus, count: 1, constraints: {} }], /requests\[0\]\.constraints\.groups.*missing/],
     [racks.map((rack) => ({ resources: cpus, count: 1, constraints: inRack(rack) })), /more than 10 different con/],

@@ -29,7 +29,13 @@ function reasonsOf(allocator: HierarchicalAllocator, atMs: number): string[] {
 test('an explanation has the reason for each framework that was considered', () => {
   const allocator = new HierarchicalAllocator({ engine: 'typescript' });
   allocator.addAgent({ id: 'a1', total: parseResources('cpus:4;mem:4096') });
-  allocator.updateQuota('capped', { guarantees: new Map(), limits: new Map([['cpus', 0], ['mem', 0]]) });
+  allocator.updateQuota('capped', {
+    guarantees: new Map(),
+    limits: new Map([
+      ['cpus', 0],
+      ['mem', 0],
+    ]),
+  });
   allocator.addFramework({ id: 'capped', roles: ['capped'], capabilities: CAPABILITIES });
   const offerFilters = { large: { minAllocatable: [quantitiesFromRecord({ cpus: 8 })] } };
   allocator.addFramework({ id: 'large', roles: ['large'], capabilities: CAPABILITIES, offerFilters });

@@ -31,7 +31,7 @@ scenario('[A5] events trigger a run immediately', (make) => {
     'agent total': () => allocator.updateAgent('s1', { total: res('cpus:5;mem:1024') }),
     'agent capabilities': () => allocator.updateAgent('s1', { capabilities: ['MULTI_ROLE'] }),
     'agent attributes': () => allocator.updateAgent('s1', { attributes: parseAttributes('rack:a') }),
-    'unavailability': () => allocator.updateUnavailability('s1', { startMs: 5000 }),
+    unavailability: () => allocator.updateUnavailability('s1', { startMs: 5000 }),
     'offers revived': () => allocator.reviveOffers('f'),
   };
   for (const [name, act] of Object.entries(asking)) assert.equal(c.runsAsked(act), 1, name);
@@ -40,9 +40,15 @@ scenario('[A5] events trigger a run immediately', (make) => {
 scenario('[A5] an inactive framework or an update without a change triggers no run', (make) => {
   const c = make();
   c.agent('s1', 'cpus:4', { capabilities: ['MULTI_ROLE'], attributes: parseAttributes('rack:a') });
-  assert.equal(c.runsAsked(() => c.framework('f', 'r', { active: false })), 0);
+  assert.equal(
+    c.runsAsked(() => c.framework('f', 'r', { active: false })),
+    0,
+  );
   const same = { total: res('cpus:4'), capabilities: ['MULTI_ROLE'], attributes: parseAttributes('rack:a') };
-  assert.equal(c.runsAsked(() => c.allocator.updateAgent('s1', same)), 0);
+  assert.equal(
+    c.runsAsked(() => c.allocator.updateAgent('s1', same)),
+    0,
+  );
 });
 
 scenario('[A6] changes that trigger no run take effect in the next batch', (make) => {
@@ -160,7 +166,10 @@ scenario('[A13] a framework in two roles gets an offer for each of them from one
   c.framework('f', 'a b');
   c.agent('s1', 'cpus(a):1;cpus(b):2;cpus:4');
   sameLines(c.now(), ['f a s1 cpus:4;cpus(a):1', 'f b s1 cpus(b):2']);
-  assert.deepEqual(c.out.map((offer) => offer.role), ['a', 'b']);
+  assert.deepEqual(
+    c.out.map((offer) => offer.role),
+    ['a', 'b'],
+  );
 });
 
 scenario('[A14] resources below all alternative minimums are not offered', (make) => {

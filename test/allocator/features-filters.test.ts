@@ -37,7 +37,10 @@ scenario('[A66] a filter applies to one framework, one role and one agent', (mak
   c.framework('g', 'c');
   c.agent('s', 'cpus:1');
   c.now();
-  assert.deepEqual(c.out.map((offer) => offer.role), ['a']);
+  assert.deepEqual(
+    c.out.map((offer) => offer.role),
+    ['a'],
+  );
   c.recoverOffers(LONG);
   assert.deepEqual(c.after(INTERVAL), ['f b s cpus:1']);
   c.recoverOffers(LONG);
@@ -121,7 +124,10 @@ scenario('[A71] REVIVE drops the filters of all or given roles, ends suppression
   const asked = c.runsAsked(() => c.allocator.reviveOffers('f', ['b']));
   assert.equal(asked, 1);
   // Two of these agents were declined in role b; the others still have filters in role a.
-  assert.deepEqual(c.out.map((offer) => offer.role), ['b', 'b', 'b', 'b']);
+  assert.deepEqual(
+    c.out.map((offer) => offer.role),
+    ['b', 'b', 'b', 'b'],
+  );
   c.recoverOffers(LONG);
   assert.deepEqual(c.after(INTERVAL), []);
   c.allocator.reviveOffers('f');

@@ -199,7 +199,10 @@ scenario('[A24] requests are accepted and ignored', (make) => {
   c.now();
   c.recoverOffers(LONG);
   const before = JSON.stringify(c.allocator.snapshot());
-  assert.equal(c.runsAsked(() => c.allocator.requestResources('f', [{ agentId: 's' }, {}])), 0);
+  assert.equal(
+    c.runsAsked(() => c.allocator.requestResources('f', [{ agentId: 's' }, {}])),
+    0,
+  );
   assert.equal(JSON.stringify(c.allocator.snapshot()), before);
   assert.deepEqual(c.after(INTERVAL), []);
 });

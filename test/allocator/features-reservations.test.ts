@@ -80,7 +80,10 @@ scenario('[A82] a refined reservation belongs to the last role of its stack, and
   c.framework('f', 'eng/ads', { capabilities });
   c.agent('s', stack);
   c.now();
-  assert.deepEqual(c.out.map((offer) => offer.frameworkId), ['f']);
+  assert.deepEqual(
+    c.out.map((offer) => offer.frameworkId),
+    ['f'],
+  );
   assert.ok(heldBy(c, 'f').equals(stack));
   assert.deepEqual(quantitiesToRecord(c.allocator.role('eng').reserved), { cpus: 2 });
   // UNRESERVE removes the last reservation; the rest belongs to the parent role.
@@ -105,7 +108,9 @@ scenario('[A84] a volume outlives its framework, and becomes plain disk when it 
   c.now();
   const made = volume('r', 'data', 60);
   accept(c, { type: 'CREATE', volumes: made });
-  const whole = res('cpus:1;cpus(r):1').plus(made).plus(reserved('disk', 40, 'r'));
+  const whole = res('cpus:1;cpus(r):1')
+    .plus(made)
+    .plus(reserved('disk', 40, 'r'));
   assert.ok(heldBy(c, 'f').equals(whole));
   release(c, 'f');
   c.allocator.removeFramework('f');

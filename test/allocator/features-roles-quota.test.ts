@@ -87,7 +87,13 @@ scenario('[A50] roles with unmet guarantees come first, and only get resources t
   c.agent('c3', 'cpus:1');
   const lines = c.now();
   // By name and share f would be first, but memory does not help to meet the guarantee.
-  assert.deepEqual(lines.slice(0, 2).map((line) => [line[0], line.split(' ')[3]]), [['q', 'cpus:1'], ['q', 'cpus:1']]);
+  assert.deepEqual(
+    lines.slice(0, 2).map((line) => [line[0], line.split(' ')[3]]),
+    [
+      ['q', 'cpus:1'],
+      ['q', 'cpus:1'],
+    ],
+  );
   // The guarantee is met, so q has no precedence any more.
   assert.equal(lines[2]![0], 'f');
 });
@@ -245,5 +251,8 @@ scenario('[A65] metrics have guarantee, limit and consumption of each role and r
   assert.equal(metric('q', 'mem/limit'), 100);
   assert.equal(metric('q', 'mem/offered_or_allocated'), 50);
   c.allocator.updateQuota('q', quota({}));
-  assert.deepEqual(Object.keys(c.allocator.metrics()).filter((name) => name.includes('/quota/')), []);
+  assert.deepEqual(
+    Object.keys(c.allocator.metrics()).filter((name) => name.includes('/quota/')),
+    [],
+  );
 });

@@ -325,8 +325,8 @@ onEngines('[A40] chances to be first are the products of relative weights on the
   };
   const all = firsts();
   near(all['a'], 3 / 4);
-  near(all['b/x'], 1 / 4 * (1 / 5));
-  near(all['b/y'], 1 / 4 * (4 / 5));
+  near(all['b/x'], (1 / 4) * (1 / 5));
+  near(all['b/y'], (1 / 4) * (4 / 5));
   // Only active subtrees take part.
   sorter.deactivate('b/y');
   near(firsts()['b/x'], 1 / 4);

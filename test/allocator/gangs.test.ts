@@ -14,9 +14,11 @@ function gang(count: number, cpus: number, near?: string): DemandRequest {
 }
 
 function textOf({ offers }: Allocation): string[] {
-  return offers.map(({ frameworkId, agentId, resources, gang: number }) => {
-    return `${frameworkId} ${agentId} ${resources.toString()} ${number}`;
-  }).sort();
+  return offers
+    .map(({ frameworkId, agentId, resources, gang: number }) => {
+      return `${frameworkId} ${agentId} ${resources.toString()} ${number}`;
+    })
+    .sort();
 }
 
 /** Agents with two cpus each, in racks r1, r1, r2, r2 …; `busy` of them are held by another framework. */
@@ -43,7 +45,10 @@ for (const { name, factory } of ENGINES) {
     allocator.addFramework({ id: 'f', roles: ['r'], demand: { r: [gang(3, 2)] } });
     const offers = textOf(allocator.run(0));
     assert.equal(offers.length, 3);
-    assert.ok(offers.every((offer) => offer.endsWith('cpus:2 1')), offers.join());
+    assert.ok(
+      offers.every((offer) => offer.endsWith('cpus:2 1')),
+      offers.join(),
+    );
     assert.deepEqual(textOf(allocator.allocate(1000)), []);
   });
 
@@ -104,9 +109,18 @@ for (const { name, factory } of ENGINES) {
     const single = { resources: quantitiesFromRecord({ cpus: 1 }), count: 1 };
     allocator.addFramework({ id: 'f', roles: ['r'], demand: { r: [single, gang(2, 2), single] } });
     const first = allocator.run(0);
-    assert.deepEqual(first.offers.map((offer) => offer.gang), [undefined]);
-    assert.deepEqual(allocator.run(0).offers.map((offer) => offer.gang), [1, 1]);
-    assert.deepEqual(allocator.run(0).offers.map((offer) => offer.gang), [undefined]);
+    assert.deepEqual(
+      first.offers.map((offer) => offer.gang),
+      [undefined],
+    );
+    assert.deepEqual(
+      allocator.run(0).offers.map((offer) => offer.gang),
+      [1, 1],
+    );
+    assert.deepEqual(
+      allocator.run(0).offers.map((offer) => offer.gang),
+      [undefined],
+    );
   });
 
   test(`a gathering gang survives a snapshot (${name})`, () => {

@@ -40,9 +40,11 @@ function playUnder(engine: EngineFactory, options: PlainOptions, steps: readonly
     for (const call of callsOf(world, step)) {
       made.push(call);
       const kept = heldBack(allocator);
-      const before = new Map(world.agents.map((id) => {
-        return [id, world.available(id).plus(kept.get(id) ?? Resources.EMPTY)] as const;
-      }));
+      const before = new Map(
+        world.agents.map((id) => {
+          return [id, world.available(id).plus(kept.get(id) ?? Resources.EMPTY)] as const;
+        }),
+      );
       try {
         const { offered } = apply(subject, call);
         for (const id of world.agents) assert.equal(imbalance(subject, id), null, `books of agent ${id}`);

@@ -182,7 +182,10 @@ function assertDrfProperties(engine: EngineFactory, draw: Draw): void {
       assert.ok(tasks[user]! >= fits(demand, withoutLast), 'envy-freeness: no other part is better');
     });
     const lie: Demand = [demand[0] + draw.int(3), demand[1] + draw.int(5)];
-    const granted = fill(engine, demands.map((d, i) => (i === user ? lie : d)))[user]!;
+    const granted = fill(
+      engine,
+      demands.map((d, i) => (i === user ? lie : d)),
+    )[user]!;
     const gained = fits(demand, [lie[0] * granted, lie[1] * granted]);
     assert.ok(gained <= tasks[user]! + slack, 'strategy-proofness: asking for more does not give more');
   });

@@ -70,7 +70,11 @@ test('amounts that are taken over equal new ones, and the search finds the first
       const work = { need, lengthMs: random.whole(1, 50) * STEP_MS, isGang: false, excluded: null, places: null };
       const expected = firstFit(free, work);
       const slots = space.place(work, 1, false);
-      assert.deepEqual(slots.flatMap((slot) => [slot.agent, slot.startMs]), expected, `round ${round}`);
+      assert.deepEqual(
+        slots.flatMap((slot) => [slot.agent, slot.startMs]),
+        expected,
+        `round ${round}`,
+      );
       found += slots.length;
       return { work, slots };
     });

@@ -5,7 +5,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type {
-  Plan, PlanInput, PlannedStart, PlanOptions, PlanQuota, PlanRequest, RunningWork, Slot,
+  Plan,
+  PlanInput,
+  PlannedStart,
+  PlanOptions,
+  PlanQuota,
+  PlanRequest,
+  RunningWork,
+  Slot,
 } from '../../src/allocator/planner/search/plan-model.js';
 import { makePlan, waitingOf } from '../../src/allocator/planner/search/planner.js';
 import { TimeLine } from '../../src/allocator/planner/search/time-line.js';
@@ -118,7 +125,10 @@ class Cluster {
 /** With exact times instead of steps: running and planned tasks never need more than an agent has. */
 function checkAmounts({ nowMs, totals, running }: PlanInput, { due, later }: Plan): void {
   const uses = running.map(({ agent, need, count, endMs }) => ({ agent, need, count, fromMs: nowMs, endMs }));
-  for (const { request: { work }, slots } of [...due, ...later]) {
+  for (const {
+    request: { work },
+    slots,
+  } of [...due, ...later]) {
     for (const { agent, count, startMs } of slots) {
       uses.push({ agent, need: work.need, count, fromMs: startMs, endMs: startMs + work.lengthMs });
     }
@@ -143,7 +153,10 @@ function checkPromises(input: PlanInput, options: PlanOptions, { due, later }: P
   const { requests, promises } = input;
   const { roles } = waitingOf(input, options);
   let compared = 0;
-  for (const { request: { id, role }, slots } of promises) {
+  for (const {
+    request: { id, role },
+    slots,
+  } of promises) {
     const waiting = requests.find((request) => request.id === id);
     if (waiting === undefined || roles[role]!.queue[0] !== waiting) continue;
     const planned = [...due, ...later].filter((start) => start.isPromised && start.request.id === id);

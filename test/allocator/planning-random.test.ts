@@ -112,7 +112,13 @@ class World {
   private state(role: string): void {
     const jobs = this.jobs.filter((job) => job.role === role && job.waiting > 0);
     const requests = jobs.map(({ request, waiting }) => ({ ...request, count: waiting }));
-    this.each((one) => one.setDemand(role, role, requests.sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0))));
+    this.each((one) =>
+      one.setDemand(
+        role,
+        role,
+        requests.sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0)),
+      ),
+    );
   }
 
   private arrive(): void {
@@ -282,7 +288,12 @@ class World {
     }
     if (!this.hasQuota) return;
     const left = Math.max(0, 1000 * LIMIT - (this.subjects[0]!.role('c').reserved.get('cpus') ?? 0));
-    assert.ok(sumOf(({ role }) => topLevelRole(role) === 'c').unreserved().get('cpus') <= left, `${place}: limit`);
+    assert.ok(
+      sumOf(({ role }) => topLevelRole(role) === 'c')
+        .unreserved()
+        .get('cpus') <= left,
+      `${place}: limit`,
+    );
     assert.ok(this.isCalm || free >= 1000 * GUARANTEE, `${place}: headroom`);
   }
 

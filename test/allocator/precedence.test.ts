@@ -29,11 +29,7 @@ const CYCLE_MS = 10_000;
 const SORTERS = ['drf', 'usage', 'hdrf'] as const;
 
 /** Frameworks that hold random resources on full agents, and an agent that is free. */
-function randomCluster(
-  { factory }: NamedEngine,
-  seed: number,
-  roleSorter: (typeof SORTERS)[number] = 'drf',
-): Cluster {
+function randomCluster({ factory }: NamedEngine, seed: number, roleSorter: (typeof SORTERS)[number] = 'drf'): Cluster {
   const random = createRandom(seed);
   const allocator = new HierarchicalAllocator({ engine: factory, seed, roleSorter });
   const weights = ROLES.map((role) => ({ role, weight: random.whole(1, 3) }));
@@ -43,10 +39,13 @@ function randomCluster(
   });
   for (const { frameworkId, role } of clients) allocator.addFramework({ id: frameworkId, roles: [role] });
   if (roleSorter === 'usage') {
-    allocator.recoverRoleUsages(0, ROLES.map((role) => {
-      const usage = random.whole(0, 100) / 100;
-      return { role, usage, ownUsage: usage };
-    }));
+    allocator.recoverRoleUsages(
+      0,
+      ROLES.map((role) => {
+        const usage = random.whole(0, 100) / 100;
+        return { role, usage, ownUsage: usage };
+      }),
+    );
   }
   for (const { frameworkId, role, cpus, mem } of clients) {
     const resources = parseResources(`cpus:${cpus};mem:${mem}`);
@@ -59,7 +58,10 @@ function randomCluster(
 /** The framework that gets the free agent, which is free again afterwards. */
 function nextOffered({ allocator }: Cluster, atMs = 0): string {
   const { offers } = allocator.run(atMs);
-  assert.deepEqual(offers.map(({ agentId }) => agentId), ['free']);
+  assert.deepEqual(
+    offers.map(({ agentId }) => agentId),
+    ['free'],
+  );
   const [{ frameworkId, agentId, role, resources }] = offers as [(typeof offers)[number]];
   allocator.recoverResources(frameworkId, agentId, role, resources);
   return frameworkId;
@@ -84,7 +86,11 @@ for (const engine of ENGINES) {
           else if (role === nextRole) assert.equal(frameworks[0]?.frameworkId, next, what);
           // The order of roles depends on the exhausted resources, so it is not told.
           else if (sorter === 'hdrf') assert.deepEqual(roles, [], what);
-          else assert.ok(roles.some((one) => one.role === nextRole), what);
+          else
+            assert.ok(
+              roles.some((one) => one.role === nextRole),
+              what,
+            );
         });
       }
     });

@@ -14,7 +14,12 @@ const CAPABILITIES = ['MULTI_ROLE', 'SHARED_RESOURCES'];
 function mixedCluster(engine: EngineFactory): Cluster {
   const c = new Cluster(engine, { seed: 7 });
   c.allocator.updateQuota('c', quota({ cpus: 6 }, { cpus: 9 }));
-  for (const [id, roles] of [['f', 'a'], ['g', 'a b'], ['h', 'b'], ['i', 'c']] as const) {
+  for (const [id, roles] of [
+    ['f', 'a'],
+    ['g', 'a b'],
+    ['h', 'b'],
+    ['i', 'c'],
+  ] as const) {
     c.framework(id, roles, { capabilities: CAPABILITIES });
   }
   c.agents(12, 'cpus:4;mem:1024;ports:[1-9]');
@@ -102,12 +107,20 @@ scenario('a list with an offer that is not held changes nothing', (make) => {
   const before = c.allocator.snapshot();
   const [first, second] = c.out;
   const more = { ...second!, resources: res('cpus:5') };
-  for (const list of [[first, more], [first, second, first], [first, { ...second, role: 'none' }]]) {
+  for (const list of [
+    [first, more],
+    [first, second, first],
+    [first, { ...second, role: 'none' }],
+  ]) {
     const attempt = (): void => c.allocator.recoverOffers(list as Offer[], {});
     assert.throws(attempt, (error) => error instanceof MeteError && error.code === 'NOT_HELD');
     assert.deepEqual(c.allocator.snapshot(), before);
   }
-  for (const [list, field] of [['f', 'offers'], [[first, null], 'offers[1]'], [[first, {}], 'offers[1].frameworkId']]) {
+  for (const [list, field] of [
+    ['f', 'offers'],
+    [[first, null], 'offers[1]'],
+    [[first, {}], 'offers[1].frameworkId'],
+  ]) {
     const attempt = (): void => c.allocator.recoverOffers(list as Offer[]);
     assert.throws(attempt, (error) => error instanceof MeteError && error.field === field);
     assert.deepEqual(c.allocator.snapshot(), before);

@@ -16,7 +16,12 @@ const TOTALS = [
 ];
 const TASK = res('cpus:1;mem:64');
 const FILTERS: readonly (Filters | null)[] = [null, {}, { refuseSeconds: 0 }, { refuseSeconds: 2 }];
-const FRAMEWORKS = [['f', 'a'], ['g', 'a'], ['h', 'b'], ['i', 'c']] as const;
+const FRAMEWORKS = [
+  ['f', 'a'],
+  ['g', 'a'],
+  ['h', 'b'],
+  ['i', 'c'],
+] as const;
 
 function rowsOf({ count }: OfferRows): number[] {
   return Array.from({ length: count }, (_, row) => row);
@@ -178,7 +183,10 @@ scenario('a table whose agents were offered again in part is not recovered', (ma
   assert.throws(() => allocator.recoverRows(first, null, {}), { code: 'NOT_HELD' });
   assert.deepEqual(allocator.snapshot(), before);
   allocator.recoverRows(second, null, {});
-  assert.deepEqual([0, 1, 2].map((row) => allocator.agent(first.agentId(row)).available.isEmpty), [true, false, true]);
+  assert.deepEqual(
+    [0, 1, 2].map((row) => allocator.agent(first.agentId(row)).available.isEmpty),
+    [true, false, true],
+  );
 });
 
 scenario('a table is recovered without the offers of other runs, also to a suppressed framework', (make) => {
@@ -192,7 +200,10 @@ scenario('a table is recovered without the offers of other runs, also to a suppr
     assert.equal(allocator.runRows(0).count, 1);
     if (isSuppressed) allocator.suppressOffers('f');
     allocator.recoverRows(first, null, {});
-    assert.deepEqual(['s1', 's2', 's3'].map((id) => allocator.agent(id).available.isEmpty), [false, false, true]);
+    assert.deepEqual(
+      ['s1', 's2', 's3'].map((id) => allocator.agent(id).available.isEmpty),
+      [false, false, true],
+    );
     assert.equal(c.metric('offer_filters/roles/a/active'), 2);
   }
 });

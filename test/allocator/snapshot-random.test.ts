@@ -95,7 +95,7 @@ const RUBBISH: readonly unknown[] = [undefined, null, -1, 0.5, 1e300, '', 'x', t
 /** Replaces or removes a random value at any depth; returns its path. */
 function tear(snapshot: AllocatorSnapshot, decide: Decisions): string {
   let at = snapshot as unknown as Record<string, unknown>;
-  for (let path = 'snapshot'; ; ) {
+  for (let path = 'snapshot'; ;) {
     const key = decide.pick(Object.keys(at));
     const value = at[key];
     path += `.${key}`;

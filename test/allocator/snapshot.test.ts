@@ -50,7 +50,10 @@ class Drive {
       this.allocator.addFramework({ id: `f${i}`, roles: [role], capabilities: ['MULTI_ROLE', 'GPU_RESOURCES'] });
     }
     for (let i = 0; i < 8; i++) this.allocator.addAgent({ id: `a${i}`, total: TOTALS[this.int(TOTALS.length)]! });
-    this.allocator.updateWeights([{ role: 'eng', weight: 2 }, { role: 'eng/web', weight: 3 }]);
+    this.allocator.updateWeights([
+      { role: 'eng', weight: 2 },
+      { role: 'eng/web', weight: 3 },
+    ]);
     const guarantees = quantitiesFromRecord({ cpus: 6 });
     this.allocator.updateQuota('batch', { guarantees, limits: limitsFromRecord({ cpus: 9 }) });
   }
@@ -118,7 +121,10 @@ for (const from of engines) {
     const fork = original.continuedOn(original.allocator.fork());
     const seen = Array.from({ length: 10 }, () => fork.step());
     assert.equal(JSON.stringify(original.allocator.snapshot()), before, 'the original has not moved');
-    assert.deepEqual(Array.from({ length: 10 }, () => original.step()), seen);
+    assert.deepEqual(
+      Array.from({ length: 10 }, () => original.step()),
+      seen,
+    );
   });
 }
 
@@ -131,7 +137,10 @@ test('an agent that lost kinds of resources in use can be restored', () => {
       allocator.addAgent({ id, total: parseResources(`cpus:1;mem:100;${kinds(id)}`) });
     }
     const { offers } = allocator.run(0);
-    allocator.recoverOffers(offers.filter(({ agentId }) => agentId === 'declined'), {});
+    allocator.recoverOffers(
+      offers.filter(({ agentId }) => agentId === 'declined'),
+      {},
+    );
     for (const id of ['held', 'declined']) allocator.updateAgent(id, { total: parseResources('cpus:1;mem:100') });
     assert.deepEqual(allocator.fork().snapshot(), allocator.snapshot());
   }

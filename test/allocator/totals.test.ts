@@ -6,16 +6,35 @@ import { ClusterTotals } from '../../src/allocator/agents/totals.js';
 import { MAX_MILLI } from '../../src/resources/amount.js';
 import { NO_QUANTITIES, type Quantities } from '../../src/resources/quantities.js';
 
-const SMALL: Quantities = new Map([['cpus', 4000], ['mem', 1000]]);
-const GROWN: Quantities = new Map([['cpus', 6000], ['disk', 5]]);
+const SMALL: Quantities = new Map([
+  ['cpus', 4000],
+  ['mem', 1000],
+]);
+const GROWN: Quantities = new Map([
+  ['cpus', 6000],
+  ['disk', 5],
+]);
 
 test('equal agents that come, change and go add up', () => {
   const totals = new ClusterTotals();
   for (let i = 0; i < 5; i++) totals.change(NO_QUANTITIES, SMALL);
-  assert.deepEqual([...totals.amounts()], [['cpus', 20_000], ['mem', 5000]]);
+  assert.deepEqual(
+    [...totals.amounts()],
+    [
+      ['cpus', 20_000],
+      ['mem', 5000],
+    ],
+  );
   for (let i = 0; i < 3; i++) totals.change(SMALL, GROWN);
   totals.change(NO_QUANTITIES, SMALL);
-  assert.deepEqual([...totals.amounts()], [['cpus', 30_000], ['mem', 3000], ['disk', 15]]);
+  assert.deepEqual(
+    [...totals.amounts()],
+    [
+      ['cpus', 30_000],
+      ['mem', 3000],
+      ['disk', 15],
+    ],
+  );
   for (let i = 0; i < 3; i++) totals.change(GROWN, NO_QUANTITIES);
   for (let i = 0; i < 3; i++) totals.change(SMALL, NO_QUANTITIES);
   assert.deepEqual([...totals.amounts()], []);

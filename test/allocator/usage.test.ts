@@ -45,10 +45,16 @@ scenario('a role that used the cluster all week does not start the next one leve
 scenario('weights divide past use, too', (make) => {
   const c = make(USAGE);
   c.allocator.updateWeights([{ role: 'a', weight: 3 }]);
-  const halves = [{ role: 'a', usage: 0.6, ownUsage: 0.6 }, { role: 'b', usage: 0.2, ownUsage: 0.2 }];
+  const halves = [
+    { role: 'a', usage: 0.6, ownUsage: 0.6 },
+    { role: 'b', usage: 0.2, ownUsage: 0.2 },
+  ];
   c.allocator.recoverRoleUsages(0, halves);
   for (const role of ['a', 'b']) c.framework(`f-${role}`, role);
-  assert.deepEqual(['a', 'b'].map((role) => c.allocator.role(role).share.toFixed(6)), ['0.200000', '0.200000']);
+  assert.deepEqual(
+    ['a', 'b'].map((role) => c.allocator.role(role).share.toFixed(6)),
+    ['0.200000', '0.200000'],
+  );
   c.agents(40, 'cpus:1;mem:64');
   assert.deepEqual(countByFirst(c.now()), { 'f-a': 30, 'f-b': 10 });
 });
@@ -67,9 +73,15 @@ scenario('a role keeps its past use while it has no frameworks, until little is 
   assert.deepEqual(percents(c, 'a', 'b'), [25, 50]);
   c.allocator.removeFramework('f1');
   c.after(11 * DAY);
-  assert.deepEqual(c.allocator.roleUsages().map(({ role }) => role), ['a', 'b']);
+  assert.deepEqual(
+    c.allocator.roleUsages().map(({ role }) => role),
+    ['a', 'b'],
+  );
   c.after(2 * DAY);
-  assert.deepEqual(c.allocator.roleUsages().map(({ role }) => role), ['b']);
+  assert.deepEqual(
+    c.allocator.roleUsages().map(({ role }) => role),
+    ['b'],
+  );
 });
 
 scenario('past use counts for the roles above, and apart from it for the role itself', (make) => {
@@ -80,7 +92,10 @@ scenario('past use counts for the roles above, and apart from it for the role it
   c.after(DAY);
   c.framework('f2', 'eng');
   assert.deepEqual(percents(c, 'eng', 'eng/ads'), [50, 50]);
-  assert.deepEqual(c.allocator.roleUsages().map(({ ownUsage }) => Math.round(100 * ownUsage)), [0, 50]);
+  assert.deepEqual(
+    c.allocator.roleUsages().map(({ ownUsage }) => Math.round(100 * ownUsage)),
+    [0, 50],
+  );
   c.recoverOffers();
   assert.deepEqual(countByFirst(c.after(1000)), { f2: 2, f1: 1 }, 'the role itself has used nothing');
   c.allocator.removeFramework('f1');
@@ -128,7 +143,10 @@ onEngines('with equal past use the order is that of DRF', (engine) => {
       const offers = (['drf', 'usage'] as const).map((roleSorter) => {
         const allocator = new HierarchicalAllocator({ engine, seed, roleSorter });
         const roles = ['a', 'b', 'c'];
-        allocator.recoverRoleUsages(0, roles.map((role) => ({ role, usage, ownUsage: usage })));
+        allocator.recoverRoleUsages(
+          0,
+          roles.map((role) => ({ role, usage, ownUsage: usage })),
+        );
         for (const role of roles) allocator.addFramework({ id: role, roles: [role], capabilities: ['MULTI_ROLE'] });
         totals.forEach(({ cpus, mem }, i) => {
           allocator.addAgent({ id: `s${i}`, total: res(`cpus:${cpus};mem:${mem}`) });
@@ -145,9 +163,11 @@ scenario('rejects half-lives and usages that are out of range', (make) => {
   refuses('INVALID_ARGUMENT', () => make({ usageHalfLifeMs: 1000 }), 'usageHalfLifeMs');
   refuses('INVALID_ARGUMENT', () => make({ usageHalfLifeMs: Infinity }), 'usageHalfLifeMs');
   const { allocator } = make(USAGE);
-  const recover = (usage: number, role = 'a') => () => {
-    allocator.recoverRoleUsages(0, [{ role, usage, ownUsage: 0 }]);
-  };
+  const recover =
+    (usage: number, role = 'a') =>
+    () => {
+      allocator.recoverRoleUsages(0, [{ role, usage, ownUsage: 0 }]);
+    };
   refuses('INVALID_ARGUMENT', recover(-1), 'usages');
   refuses('INVALID_ARGUMENT', recover(NaN), 'usages');
   refuses('INVALID_ROLE', recover(1, 'a//b'), 'role');

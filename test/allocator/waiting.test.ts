@@ -5,7 +5,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  type DemandRequest, HierarchicalAllocator, parseResources, quantitiesFromRecord, type Resources,
+  type DemandRequest,
+  HierarchicalAllocator,
+  parseResources,
+  quantitiesFromRecord,
+  type Resources,
 } from '../../src/index.js';
 import type { AllocatorSnapshot } from '../../src/allocator/snapshot/snapshot-format.js';
 import { WAIT_REASONS, type WaitReason, type WaitVerdict } from '../../src/allocator/explain/why.js';
@@ -114,14 +118,15 @@ function remove(allocator: HierarchicalAllocator, id: string, verdict: WaitVerdi
   };
   const fork = allocator.fork();
   const removals: Readonly<Record<Exclude<WaitReason, 'next' | 'gang' | 'planned'>, Removal>> = {
-    refused: () => changed(fork, (snapshot) => {
-      const isCause = (one: AllocatorSnapshot['filters'][0]): boolean => {
-        return one.frameworkId === id && one.agentId === agentId && one.role === role;
-      };
-      const latestMs = Math.max(...snapshot.filters.filter(isCause).map((one) => one.deadlineMs));
-      assert.ok(verdict.untilMs !== null && verdict.untilMs <= latestMs);
-      snapshot.filters = snapshot.filters.filter((one) => !isCause(one));
-    }),
+    refused: () =>
+      changed(fork, (snapshot) => {
+        const isCause = (one: AllocatorSnapshot['filters'][0]): boolean => {
+          return one.frameworkId === id && one.agentId === agentId && one.role === role;
+        };
+        const latestMs = Math.max(...snapshot.filters.filter(isCause).map((one) => one.deadlineMs));
+        assert.ok(verdict.untilMs !== null && verdict.untilMs <= latestMs);
+        snapshot.filters = snapshot.filters.filter((one) => !isCause(one));
+      }),
     minimum: () => changed(fork, (snapshot) => void (framework(snapshot).minimums[role] = [])),
     demand: () => fork.setDemand(id, role, null),
     met: () => fork.setDemand(id, role, null),
@@ -162,7 +167,10 @@ test('each reason is an obstacle: without all that are named the agent is offere
       const before = JSON.stringify(allocator.snapshot());
       const all = verdictsOf(allocator, id);
       assert.equal(JSON.stringify(allocator.snapshot()), before, 'the allocator is unchanged');
-      assert.deepEqual(all.map(({ agentId }) => agentId), allocator.list().agents);
+      assert.deepEqual(
+        all.map(({ agentId }) => agentId),
+        allocator.list().agents,
+      );
       for (const { agentId, role } of all) {
         let fork = allocator;
         const removed: string[] = [];
@@ -189,5 +197,8 @@ test('each reason is an obstacle: without all that are named the agent is offere
   }
   // No request here states a duration; test/master/plan.test.ts has `planned`.
   const obstacles = WAIT_REASONS.filter((reason) => !['next', 'gang', 'planned'].includes(reason));
-  assert.deepEqual(obstacles.filter((reason) => (seen.get(reason) ?? 0) < 3), []);
+  assert.deepEqual(
+    obstacles.filter((reason) => (seen.get(reason) ?? 0) < 3),
+    [],
+  );
 });

@@ -38,7 +38,13 @@ scenario('after REVIVE a framework is offered a few agents first, and more every
   const c = make({ firstOffers: 4 });
   idle(c, 1000);
   c.allocator.reviveOffers('f');
-  assert.deepEqual(offersInTurn(c, 900), [[0, 4], [20, 16], [40, 64], [60, 256], [80, 660]]);
+  assert.deepEqual(offersInTurn(c, 900), [
+    [0, 4],
+    [20, 16],
+    [40, 64],
+    [60, 256],
+    [80, 660],
+  ]);
   assert.equal(new Set(c.out.map(({ agentId }) => agentId)).size, 1000);
 });
 
@@ -111,7 +117,10 @@ scenario('an explanation reports that more offers will follow', (make) => {
   c.now();
   c.framework('g', 's', { offerFilters: { s: { minAllocatable: [quantities({ cpus: 8 })] } } });
   const { asked } = c.allocator.explain(c.allocator.clockMs);
-  assert.deepEqual(asked.map(({ frameworkId, reason }) => `${frameworkId} ${reason}`), ['g minimum', 'f later']);
+  assert.deepEqual(
+    asked.map(({ frameworkId, reason }) => `${frameworkId} ${reason}`),
+    ['g minimum', 'f later'],
+  );
 });
 
 onEngines('a number of first offers that is none is refused', (engine) => {
@@ -130,7 +139,10 @@ scenario('a run over the limit of offers leaves other agents to the next run, an
   c.now();
   c.agents(35, 'cpus:4;mem:1024');
   const runs = [c.now(), c.now(), c.now(), c.now(), c.now()];
-  assert.deepEqual(runs.map((offers) => offers.length), [10, 10, 10, 5, 0]);
+  assert.deepEqual(
+    runs.map((offers) => offers.length),
+    [10, 10, 10, 5, 0],
+  );
   assert.deepEqual(countByFirst(runs.flat()), { f: 18, g: 17 });
 });
 

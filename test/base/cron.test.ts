@@ -18,7 +18,10 @@ function next(text: string, zone: string, after: string, count: number): string[
 
 test('reads lists, ranges, steps, names and macros', () => {
   const from = '2026-01-01T00:00';
-  assert.deepEqual(next('10-50/20 3 * * *', 'UTC', from, 3).map((time) => time.slice(11)), ['03:10', '03:30', '03:50']);
+  assert.deepEqual(
+    next('10-50/20 3 * * *', 'UTC', from, 3).map((time) => time.slice(11)),
+    ['03:10', '03:30', '03:50'],
+  );
   assert.deepEqual(next('0 0 * FEB sat-sun', 'UTC', from, 2), ['2026-02-01T00:00', '2026-02-07T00:00']);
   for (const weekend of ['6-0', 'sat-0', '6-7']) {
     assert.deepEqual(parseCron(`0 3 * * ${weekend}`).weekdays, new Set([6, 0]));
@@ -53,7 +56,8 @@ test('errors name the part of a schedule and a fix', () => {
     ['0 0 31 4,6 *', 'none of its months has a day 31'],
     ['0 0 ? * *', "'?' is not a day"],
     ['@reboot', '@hourly'],
-  ] as const) refuses('INVALID_ARGUMENT', () => parseCron(text), wanted);
+  ] as const)
+    refuses('INVALID_ARGUMENT', () => parseCron(text), wanted);
   assert.equal(timeZones('Europe/Bonn'), null);
 });
 
@@ -66,9 +70,14 @@ function matches({ minutesOfDay, days, months, weekdays, isEitherDay }: Cron, lo
 
 /** Changes by an hour, by half an hour, at midnight, back over midnight, and by a whole day. */
 const CHANGES = [
-  ['Europe/Berlin', '2026-03-29'], ['America/New_York', '2026-11-01'], ['Australia/Lord_Howe', '2026-04-05'],
-  ['Australia/Lord_Howe', '2026-10-04'], ['America/Sao_Paulo', '2017-10-15'], ['America/Sao_Paulo', '2018-02-18'],
-  ['America/St_Johns', '2010-11-07'], ['Pacific/Apia', '2011-12-30'],
+  ['Europe/Berlin', '2026-03-29'],
+  ['America/New_York', '2026-11-01'],
+  ['Australia/Lord_Howe', '2026-04-05'],
+  ['Australia/Lord_Howe', '2026-10-04'],
+  ['America/Sao_Paulo', '2017-10-15'],
+  ['America/Sao_Paulo', '2018-02-18'],
+  ['America/St_Johns', '2010-11-07'],
+  ['Pacific/Apia', '2011-12-30'],
 ] as const;
 
 test('random schedules are due when a daemon that looks at the clock every minute would run them', () => {
@@ -94,7 +103,11 @@ test('random schedules are due when a daemon that looks at the clock every minut
         return isDue;
       });
       const times = timesAfter(cron, zone, fromMs);
-      assert.deepEqual(wanted.map(() => times.next().value), wanted, `${text} in ${name}`);
+      assert.deepEqual(
+        wanted.map(() => times.next().value),
+        wanted,
+        `${text} in ${name}`,
+      );
       assert.ok(times.next().value > moments.at(-1)!, `${text} in ${name}`);
     }
   }

@@ -38,7 +38,10 @@ test('printed durations parse to the same value; long invalid text is rejected q
   fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 4 }), (parts) => {
       const text = parts.map(([amount, [unit]]) => `${amount}${unit}`).join(' ');
-      assert.equal(parseDuration(text), parts.reduce((sum, [amount, [, ms]]) => sum + amount * ms, 0));
+      assert.equal(
+        parseDuration(text),
+        parts.reduce((sum, [amount, [, ms]]) => sum + amount * ms, 0),
+      );
     }),
     { seed: 1 },
   );

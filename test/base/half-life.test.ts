@@ -4,7 +4,10 @@ import { test } from 'node:test';
 import { decayOver, stepsAt, STEPS_PER_HALF_LIFE } from '../../src/base/half-life.js';
 
 test('half is left after a half-life, and what is left follows the exponential function in between', () => {
-  assert.deepEqual([0, 1, 2, 3].map((lives) => decayOver(lives * STEPS_PER_HALF_LIFE)), [1, 0.5, 0.25, 0.125]);
+  assert.deepEqual(
+    [0, 1, 2, 3].map((lives) => decayOver(lives * STEPS_PER_HALF_LIFE)),
+    [1, 0.5, 0.25, 0.125],
+  );
   for (let steps = 0; steps < 3 * STEPS_PER_HALF_LIFE; steps += 7) {
     const exact = 2 ** (-steps / STEPS_PER_HALF_LIFE);
     assert.ok(Math.abs(decayOver(steps) / exact - 1) < 1e-14, `${steps} steps`);

@@ -15,7 +15,10 @@ test('items come out in order, also after a reset', () => {
       for (const item of pushed) heap.push(item);
       const wanted = [...kept, ...pushed].sort((a, b) => a - b);
       assert.equal(heap.size, wanted.length);
-      assert.deepEqual([...heap.values()].sort((a, b) => a - b), wanted);
+      assert.deepEqual(
+        [...heap.values()].sort((a, b) => a - b),
+        wanted,
+      );
       const taken = wanted.map(() => {
         const first = heap.first();
         assert.equal(heap.pop(), first);

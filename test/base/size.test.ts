@@ -10,8 +10,17 @@ import { parseResources } from '../../src/resources/parse-text.js';
 
 test('sizes have the units that people write', () => {
   const sizes: [text: string, megabytes: number][] = [
-    ['1G', 1024], ['64m', 64], ['64MiB', 64], ['4GB', 4096], ['1.5g', 1536], ['.5Gi', 512], ['2 TB', 2 * MIB],
-    ['1024k', 1], [`${MIB}`, 1], [`${MIB}B`, 1], [' 8M ', 8],
+    ['1G', 1024],
+    ['64m', 64],
+    ['64MiB', 64],
+    ['4GB', 4096],
+    ['1.5g', 1536],
+    ['.5Gi', 512],
+    ['2 TB', 2 * MIB],
+    ['1024k', 1],
+    [`${MIB}`, 1],
+    [`${MIB}B`, 1],
+    [' 8M ', 8],
   ];
   for (const [text, expected] of sizes) assert.equal(parseSize(text), expected * MIB, text);
   for (const text of ['', 'G', '1X', '-1G', '1 G B', '1e3', '1GG', '0x10', 'NaN', '1,5G', '1.2.3M']) {

@@ -12,7 +12,10 @@ export const toy: Problem = problem<{ things: number }>({
   metrics: { count: ms('count them'), again: ms('count them again') },
   scales: {
     tiny: [{ name: 'large', size: { things: 1 } }],
-    quick: [{ name: 'small', size: { things: 2 } }, { name: 'large', size: { things: 20 }, contenders: ['native'] }],
+    quick: [
+      { name: 'small', size: { things: 2 } },
+      { name: 'large', size: { things: 20 }, contenders: ['native'] },
+    ],
     default: [{ name: 'large', size: { things: 1000 } }],
   },
   contenders: {

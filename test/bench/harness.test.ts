@@ -37,7 +37,10 @@ test('a session runs all contenders and keeps the figures of those that agree', 
     return { outcome: outcomeOf(1, '1000') };
   });
   assert.deepEqual(jobs, ['typescript 1000 default 1', 'objects 1000 default 1']);
-  assert.deepEqual(runs.map((run) => run.engine), ['typescript', 'none']);
+  assert.deepEqual(
+    runs.map((run) => run.engine),
+    ['typescript', 'none'],
+  );
   assert.deepEqual(failures, []);
   assert.deepEqual(shown, ['toy large 2']);
 });
@@ -76,7 +79,10 @@ test('warm-ups run first, and are neither timed nor compared', async () => {
     },
   };
   const { measurements, results } = await measureCase(slowAtFirst, { things: 1 }, 'typescript', 'tiny', 2, 2);
-  assert.deepEqual(measurements.map(({ samples }) => samples), [[3, 4]]);
+  assert.deepEqual(
+    measurements.map(({ samples }) => samples),
+    [[3, 4]],
+  );
   assert.deepEqual(results, [{ label: 'is warm', value: 'true' }]);
 });
 
@@ -121,7 +127,10 @@ test('with --budgets alone, only cases with budgets run', async () => {
   }
   const jobs: string[] = [];
   await runSession(
-    optionsOf('--quick --budgets', PROBLEMS.filter(({ name }) => name === 'task-life')),
+    optionsOf(
+      '--quick --budgets',
+      PROBLEMS.filter(({ name }) => name === 'task-life'),
+    ),
     ({ contender }) => {
       jobs.push(contender);
       return Promise.resolve({ outcome: outcomeOf(1, '1') });
@@ -192,12 +201,24 @@ test('the command line accepts problems, engines and a grid of sizes, and report
   assert.equal(optionsOf('--quick').requiresAll, false);
   assert.deepEqual(
     casesOf(toy, optionsOf('toy --size things=3,4')).map(({ name, size }) => [name, size['things']]),
-    [['custom-1', 3], ['custom-2', 4]],
+    [
+      ['custom-1', 3],
+      ['custom-2', 4],
+    ],
   );
-  assert.deepEqual(gridOf({ a: 1, b: 'x' }, new Map([['a', ['2', '3']], ['b', ['y']]])), [
-    { a: 2, b: 'y' },
-    { a: 3, b: 'y' },
-  ]);
+  assert.deepEqual(
+    gridOf(
+      { a: 1, b: 'x' },
+      new Map([
+        ['a', ['2', '3']],
+        ['b', ['y']],
+      ]),
+    ),
+    [
+      { a: 2, b: 'y' },
+      { a: 3, b: 'y' },
+    ],
+  );
   assert.deepEqual(optionsOf('toy --size things=3 --size things=4').values.get('things'), ['3', '4']);
   assert.match(wrong('--contender', 'lmdb'), /nothing to run/);
   assert.match(wrong('--engine', 'native', '--contender', 'typescript'), /nothing to run/);

@@ -65,5 +65,8 @@ test('the report draws the cold and the warm steps, and the growth to a million 
   for (const part of [', cold', ', warm', '>1,000,000 agents<']) assert.ok(html.includes(part), part);
   // The tables have the figures of the charts, not medians of both phases.
   const tables = html.split('<section id="growth">')[0]!.match(/<table>.*?<\/table>/gs) ?? [];
-  assert.deepEqual(tables.map((table) => /(\d+) ms \(1x\)/.exec(table)?.[1]), ['8', '4']);
+  assert.deepEqual(
+    tables.map((table) => /(\d+) ms \(1x\)/.exec(table)?.[1]),
+    ['8', '4'],
+  );
 });

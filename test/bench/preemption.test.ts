@@ -30,7 +30,10 @@ test('measures lost work from the start of a run, and a lack only while the next
   assert.deepEqual([preempted, lostGpuHours, lackingGpuHours], [2, 4 * 16, 2 * 8]);
   assert.deepEqual([belowShareMs.count, minutes(belowShareMs.max)], [1, 120]);
   const perRole = [...roles.values()].map(({ usedGpuHours, waitingMs }) => [usedGpuHours, waitingMs.count]);
-  assert.deepEqual(perRole, [[13 * 16, 0], [8, 1]]);
+  assert.deepEqual(perRole, [
+    [13 * 16, 0],
+    [8, 1],
+  ]);
   assert.equal(minutes(roles.get('b')!.waitingMs.max), 120);
 });
 

@@ -29,7 +29,10 @@ test('one problem runs in child processes, and gives a table, a record and a rep
     assert.match(out, /decline-offers custom: 8 agents, 3 frameworks, 4 rounds/);
     const record = JSON.parse(readFileSync(json, 'utf8')) as BenchRecord;
     assert.deepEqual(recordFaults(record), []);
-    assert.deepEqual(record.runs.map((run) => run.contender), ['typescript']);
+    assert.deepEqual(
+      record.runs.map((run) => run.contender),
+      ['typescript'],
+    );
     assert.equal(record.runs[0]!.measurements.find((one) => one.metric === 'cycle')!.count, 4);
     assert.match(readFileSync(html, 'utf8'), /<section id="decline-offers">/);
   } finally {
@@ -51,7 +54,10 @@ test('after Ctrl-C the record has the finished cases, with the memory of the chi
   assert.deepEqual(await once(child, 'close'), [130, null]);
   const record = JSON.parse(readFileSync(json, 'utf8')) as BenchRecord;
   assert.deepEqual(recordFaults(record), []);
-  assert.deepEqual(record.runs.map((run) => run.case), ['custom-1']);
+  assert.deepEqual(
+    record.runs.map((run) => run.case),
+    ['custom-1'],
+  );
   assert.deepEqual(record.failures, [{ problem: 'decline-offers', case: 'custom-2', reason: 'interrupted by SIGINT' }]);
   assert.ok(record.runs[0]!.peakRssMb < ballastMb);
 });

@@ -1,7 +1,15 @@
 /** The cache of bytecode: what it returns, and which files and directories it rejects. */
 import assert from 'node:assert/strict';
 import {
-  chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync,
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -28,12 +36,17 @@ test('a cache is private to its user; a changed or truncated file is ignored', P
   assert.deepEqual(readCache(directory, 'run'), DATA);
   assert.deepEqual([statSync(directory).mode & 0o777, statSync(path).mode & 0o777], [0o700, 0o600]);
   const whole = readFileSync(path);
-  fc.assert(fc.property(fc.nat(whole.length - 1), fc.nat(7), (at, bit) => {
-    writeFileSync(path, whole.map((byte, i) => (i === at ? byte ^ (1 << bit) : byte)));
-    assert.equal(readCache(directory, 'run'), undefined);
-    writeFileSync(path, whole.subarray(0, at));
-    assert.equal(readCache(directory, 'run'), undefined);
-  }));
+  fc.assert(
+    fc.property(fc.nat(whole.length - 1), fc.nat(7), (at, bit) => {
+      writeFileSync(
+        path,
+        whole.map((byte, i) => (i === at ? byte ^ (1 << bit) : byte)),
+      );
+      assert.equal(readCache(directory, 'run'), undefined);
+      writeFileSync(path, whole.subarray(0, at));
+      assert.equal(readCache(directory, 'run'), undefined);
+    }),
+  );
 });
 
 test('files and directories that others may write, and links, are not used', POSIX, (t) => {

@@ -33,16 +33,23 @@ async function loadedBy(...args: string[]): Promise<{ builtIn: string[]; files: 
 /** `fetch`, the loader of ES modules, TLS and child processes. */
 const SLOW = /undici|esm\/module_job|^tls$|^https$|^child_process$/;
 
-for (const [args, unused, most] of [[['agents'], /^crypto$/, 60], [['run', '--', 'true'], /^$/, 90]] as const) {
+for (const [args, unused, most] of [
+  [['agents'], /^crypto$/, 60],
+  [['run', '--', 'true'], /^$/, 90],
+] as const) {
   test(`mete ${args.join(' ')} loads one bundle and few modules of Node, and caches its bytecode`, async (t) => {
     const { builtIn, files } = await loadedBy(...args);
     t.diagnostic(`${builtIn.length} modules`);
-    assert.deepEqual(builtIn.filter((name) => SLOW.test(name) || unused.test(name)), []);
+    assert.deepEqual(
+      builtIn.filter((name) => SLOW.test(name) || unused.test(name)),
+      [],
+    );
     // Other versions of Node divide their modules differently.
     if (process.version.startsWith('v20.')) assert.ok(builtIn.length <= most, builtIn.join(' '));
-    assert.deepEqual(files.map((path) => path.replace(/.*\//, '')).filter((name) => name !== 'package.json'), [
-      'recorder.cjs', 'mete.js', 'start.cjs',
-    ]);
+    assert.deepEqual(
+      files.map((path) => path.replace(/.*\//, '')).filter((name) => name !== 'package.json'),
+      ['recorder.cjs', 'mete.js', 'start.cjs'],
+    );
     const caches = join(ground.directory, 'mete');
     const [name = ''] = readdirSync(caches).filter((file) => file.startsWith(`${args[0]}-`));
     const first = statSync(join(caches, name)).ino;

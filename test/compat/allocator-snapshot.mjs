@@ -32,7 +32,10 @@ function make() {
   const capabilities = /** @type {const} */ (['MULTI_ROLE', 'RESERVATION_REFINEMENT']);
   const frameworks = { f1: ['ads'], f2: ['eng/web', 'eng'], f3: ['*'] };
   for (const [id, roles] of Object.entries(frameworks)) allocator.addFramework({ id, roles, capabilities });
-  allocator.updateWeights([{ role: 'ads', weight: 2 }, { role: 'eng/web', weight: 3 }]);
+  allocator.updateWeights([
+    { role: 'ads', weight: 2 },
+    { role: 'eng/web', weight: 3 },
+  ]);
   const limits = limitsFromRecord({ cpus: 12 });
   allocator.updateQuota('ads', { guarantees: quantitiesFromRecord({ cpus: 4 }), limits });
   for (let i = 0; i < 12; i++) {

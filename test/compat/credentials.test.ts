@@ -23,8 +23,10 @@ for (const commit of RELEASES) {
       writeFileSync(path, JSON.stringify(content), { mode: 0o600 });
       return path;
     };
-    const credential = (principal: keyof typeof SECRETS): string[] =>
-      ['--credential', write(principal, { principal, secret: SECRETS[principal] })];
+    const credential = (principal: keyof typeof SECRETS): string[] => [
+      '--credential',
+      write(principal, { principal, secret: SECRETS[principal] }),
+    ];
 
     before(async () => {
       ground = await openGround();

@@ -62,10 +62,14 @@ export class MixedCluster {
 
   /** Waits for the leading master. */
   leader(): Promise<MasterProcess> {
-    return waitFor('a master to lead', async () => {
-      for (const master of this.masters) if ((await askDirectly(master, '/state-summary')) !== null) return master;
-      return null;
-    }, () => this.logs());
+    return waitFor(
+      'a master to lead',
+      async () => {
+        for (const master of this.masters) if ((await askDirectly(master, '/state-summary')) !== null) return master;
+        return null;
+      },
+      () => this.logs(),
+    );
   }
 
   /** Waits until the agent is registered with the leader. */
@@ -92,10 +96,11 @@ export class MixedCluster {
   }
 
   private async hasPrinted(line: RegExp): Promise<void> {
-    await waitFor(`the driver to print ${line}`, () => line.test(this.driver!.output.stdout), () => [
-      this.driver!.output,
-      this.logs(),
-    ]);
+    await waitFor(
+      `the driver to print ${line}`,
+      () => line.test(this.driver!.output.stdout),
+      () => [this.driver!.output, this.logs()],
+    );
   }
 
   /** Launches a task, which runs until `finish`. */
@@ -111,7 +116,10 @@ export class MixedCluster {
     writeFileSync(join(this.taskDirectory, 'stop'), '');
     const { stdout } = await endOf(this.driver!, 'the driver');
     for (const name of names) {
-      const states = stdout.split('\n').filter((line) => line.startsWith(`${name} `)).map((line) => line.split(' ')[1]);
+      const states = stdout
+        .split('\n')
+        .filter((line) => line.startsWith(`${name} `))
+        .map((line) => line.split(' ')[1]);
       const seen = [...new Set(states)].filter((state) => state !== 'TASK_STARTING');
       assert.deepEqual(seen, ['TASK_RUNNING', 'TASK_FINISHED'], stdout);
       assert.equal(readFileSync(join(this.taskDirectory, `log-${name}`), 'utf8'), 'started\n');

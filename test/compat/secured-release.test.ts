@@ -41,7 +41,9 @@ test('a master can be downgraded until it has stored a job; after that, with a b
 
   await restartAs(RELEASED);
   await submit({ name: 'old', command: 'exec sleep 600', restart: 'always' });
-  const { instances: [first] } = await jobWhen('old', ({ running }) => running === 1);
+  const {
+    instances: [first],
+  } = await jobWhen('old', ({ running }) => running === 1);
   await ground.succeed(['registry', 'backup', 'backup.json', ...workDir]);
 
   await restartAs();

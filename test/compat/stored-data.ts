@@ -78,7 +78,10 @@ async function configure(address: string): Promise<void> {
   const quota = { role: 'ads', guarantees: { cpus: { value: 1 } }, limits };
   const unavailability = { start: { nanoseconds: 1_893_456_000_000_000_000 }, duration: { nanoseconds: 3.6e12 } };
   const windows = [{ machine_ids: [{ hostname: 'later.example', ip: '10.1.2.3' }], unavailability }];
-  await change(address, 'PUT', '/weights', [{ role: 'ads', weight: 2.5 }, { role: 'eng/web', weight: 3 }]);
+  await change(address, 'PUT', '/weights', [
+    { role: 'ads', weight: 2.5 },
+    { role: 'eng/web', weight: 3 },
+  ]);
   const calls = [
     { type: 'UPDATE_QUOTA', update_quota: { quota_configs: [quota] } },
     { type: 'RESERVE_RESOURCES', reserve_resources: { agent_id: agentId, resources: [disk(512)] } },
@@ -112,7 +115,9 @@ async function snapshot(ground: Ground, program: string, folder: string, action:
 
 /** The parts of an agent's state that must not change. */
 function lasting({ id, attributes, resources, reserved_resources_full: reserved }: AgentAnswer): unknown {
-  const reservations = Object.values(reserved).flat().map((resource) => JSON.stringify(resource));
+  const reservations = Object.values(reserved)
+    .flat()
+    .map((resource) => JSON.stringify(resource));
   return { id, attributes, resources, reservations: reservations.sort() };
 }
 

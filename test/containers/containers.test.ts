@@ -2,7 +2,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import {
-  chownSync, existsSync, linkSync, lstatSync, mkdtempSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync,
+  chownSync,
+  existsSync,
+  linkSync,
+  lstatSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -83,7 +92,10 @@ test('programs get exactly their arguments and environment', async () => {
   assert.equal(line, 'zero/a b/x y');
   const names = rest.map((entry) => entry.split('=')[0]).filter((name) => name !== '_');
   assert.deepEqual(names.sort(), ['A', 'METE_CONTAINER_ID', 'PATH', 'PWD'].sort());
-  assert.throws(() => commandOf({}), (error) => error instanceof MeteError && error.field === 'command.value');
+  assert.throws(
+    () => commandOf({}),
+    (error) => error instanceof MeteError && error.field === 'command.value',
+  );
 });
 
 test('exits are wait statuses with the texts of Mesos', async () => {
@@ -250,7 +262,10 @@ test('a container runs as the given user, who owns its files', forRoot, async ()
   assert.equal(statSync(join(container.directory, 'stdout')).uid, nobody.uid);
   assert.equal(statSync(join(container.directory, 'mine')).uid, nobody.uid);
   for (const name of ['no-such-user', '-x', 'a b', '0', `${nobody.uid}`, '']) {
-    assert.throws(() => userToRunAs(name, true), (error) => error instanceof MeteError && error.field === 'user');
+    assert.throws(
+      () => userToRunAs(name, true),
+      (error) => error instanceof MeteError && error.field === 'user',
+    );
   }
   assert.equal(userToRunAs('no-such-user', false), null);
   assert.equal(userToRunAs(undefined, true), null);

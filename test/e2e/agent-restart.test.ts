@@ -82,7 +82,11 @@ test('[C62] a command of mete run continues while its agent restarts, and its ou
   const script = 'echo one; while ! [ -e "$0" ]; do sleep 0.1; done; echo two; exit 5';
   const go = join(ground.directory, 'go');
   const command = ground.start(['run', '--master', cluster.master, '--transport', 'ws', '--', 'sh', '-c', script, go]);
-  await waitFor('its output', () => command.output.stdout === 'one\n', () => command.output);
+  await waitFor(
+    'its output',
+    () => command.output.stdout === 'one\n',
+    () => command.output,
+  );
   const [agent] = cluster.agents;
   process.kill(agent!.running.pid, 'SIGKILL');
   const again = await cluster.restart(agent!);
@@ -106,7 +110,11 @@ function startCat(name: string): { readonly command: Running; readonly text: str
 
 test('standard input of mete run is complete although the agent restarts', async () => {
   const { command, text, go } = startCat('input');
-  await waitFor('its output', () => command.output.stdout !== '', () => command.output);
+  await waitFor(
+    'its output',
+    () => command.output.stdout !== '',
+    () => command.output,
+  );
   const [agent] = cluster.agents;
   process.kill(agent!.running.pid, 'SIGKILL');
   go();
@@ -120,7 +128,11 @@ test('standard input of mete run is complete although the agent restarts', async
 
 test('mete run fails with the reason if its standard input was lost in a crash of the command host', async () => {
   const { command, text, go } = startCat('lost');
-  await waitFor('its output', () => command.output.stdout === text, () => command.output.stderr);
+  await waitFor(
+    'its output',
+    () => command.output.stdout === text,
+    () => command.output.stderr,
+  );
   const host = ground.processes().find(({ environment }) => environment.includes(`${HOST_VARIABLE}=`));
   process.kill(host!.pid, 'SIGKILL');
   go();

@@ -60,7 +60,11 @@ async function agents(): Promise<number> {
 test('[B87] [C12] [C13] an agent with a wrong secret is rejected with a reason', async () => {
   const wrong = await cluster.addAgent(['--credential', write('wrong', { principal: 'agent', secret: 'no' })]);
   const attempts = (): number => wrong.running.output.stderr.split('wrong principal or secret').length - 1;
-  await waitFor('three refusals', () => attempts() >= 3, () => wrong.running.output);
+  await waitFor(
+    'three refusals',
+    () => attempts() >= 3,
+    () => wrong.running.output,
+  );
   assert.ok(!wrong.running.output.stderr.includes(SECRETS.agent));
   const jobs = await cluster.addAgent(['--credential', write('jobs', { principal: 'jobs', secret: SECRETS.jobs })]);
   const forbidden = (): boolean => jobs.running.output.stderr.includes('Not authorized to register agent');
@@ -69,7 +73,11 @@ test('[B87] [C12] [C13] an agent with a wrong secret is rejected with a reason',
   wrong.running.child.kill();
   jobs.running.child.kill();
   const right = await cluster.addAgent(['--credential', write('agent', { principal: 'agent', secret: SECRETS.agent })]);
-  await waitFor('the agent to register', async () => (await agents()) === 1, () => right.running.output);
+  await waitFor(
+    'the agent to register',
+    async () => (await agents()) === 1,
+    () => right.running.output,
+  );
 });
 
 test('[B87] [B89] an authenticated framework runs a job on authenticated executors', async () => {
@@ -103,7 +111,9 @@ test('[B88] [B93] operators authenticate; tables show only authorized objects', 
 
 /** The entries of an audit log in short. */
 function entriesOf(process: 'master' | 'agent'): string[] {
-  const lines = readFileSync(join(ground.directory, `${process}-audit.log`), 'utf8').trim().split('\n');
+  const lines = readFileSync(join(ground.directory, `${process}-audit.log`), 'utf8')
+    .trim()
+    .split('\n');
   return lines.map((line) => {
     const { action, principal, result, user } = JSON.parse(line) as Record<string, string | null>;
     return [action, principal, result, ...(user === undefined ? [] : [user])].join(' ');
@@ -120,8 +130,12 @@ test('the audit logs say who signed in, changed something or started a command, 
   assert.equal((await call(cluster.master, '/weights', 'ops', SECRETS.ops, weights)).status, 200);
   const master = entriesOf('master');
   const expected = [
-    'AUTHENTICATE agent denied', 'AUTHENTICATE agent ok', 'AUTHENTICATE jobs ok', 'AUTHENTICATE ops denied',
-    'AUTHENTICATE ops ok', 'UPDATE_WEIGHTS ops ok',
+    'AUTHENTICATE agent denied',
+    'AUTHENTICATE agent ok',
+    'AUTHENTICATE jobs ok',
+    'AUTHENTICATE ops denied',
+    'AUTHENTICATE ops ok',
+    'UPDATE_WEIGHTS ops ok',
   ];
   for (const entry of expected) assert.ok(master.includes(entry), `${entry} in ${master.join('; ')}`);
   const agent = cluster.agents.at(-1)!;
@@ -137,7 +151,10 @@ test('the audit logs say who signed in, changed something or started a command, 
   for (const entry of [`LAUNCH_CONTAINER ops ok ${username}`, read]) {
     assert.ok(agentEntries.includes(entry), `${entry} in ${agentEntries.join('; ')}`);
   }
-  assert.ok(agentEntries.some((entry) => /^LAUNCH_(TASK|EXECUTOR) jobs ok \S/.test(entry)), agentEntries.join('; '));
+  assert.ok(
+    agentEntries.some((entry) => /^LAUNCH_(TASK|EXECUTOR) jobs ok \S/.test(entry)),
+    agentEntries.join('; '),
+  );
   for (const process of ['master', 'agent']) {
     const text = readFileSync(join(ground.directory, `${process}-audit.log`), 'utf8');
     for (const secret of [...Object.values(SECRETS), 'hunter2']) assert.ok(!text.includes(secret), process);

@@ -1,7 +1,14 @@
 /** Batch jobs with the real program: directories, output files, scripts, signals, and the records of ended jobs. */
 import assert from 'node:assert/strict';
 import {
-  chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
 } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -61,10 +68,10 @@ forEachSetup((setup) => {
     const script = join(directory, 'job.sh');
     writeFileSync(script, '#!/usr/bin/env bash\necho "$PWD $1 $RUN $(greet) $METE_INDEX"; id -u >&2\n');
     const env = { 'BASH_FUNC_greet%%': '() { echo hello\n}', METE_INDEX: '99' };
-    const flags = ['--chdir', directory, '--inherit-env', '--indices', '7,20', '--display-name', 'it\'s $(x)'];
+    const flags = ['--chdir', directory, '--inherit-env', '--indices', '7,20', '--display-name', "it's $(x)"];
     const output = ['--stdout', '%x-%3a.log', '--env-pattern', 'RUN=%A+%j'];
     await mete('run', [...flags, ...output, '--script', '--', script, 'a b'], env);
-    const { number, name } = (await records(`name=${encodeURIComponent('it\'s $(x)')}`))[0]!;
+    const { number, name } = (await records(`name=${encodeURIComponent("it's $(x)")}`))[0]!;
     for (const [i, index] of ['007', '020'].entries()) {
       const path = join(directory, `it's $(x)-${index}.log`);
       const line = `${directory} a b ${number}+${number + i} hello ${Number(index)}`;

@@ -146,7 +146,9 @@ export async function startCluster(ground: Ground, kind: Kind, options: ClusterO
   const inSandboxesOf = ({ workDir }: AgentProcess): LivingProcess[] =>
     ground.processes().filter(({ environment }) => environment.includes(`MESOS_DIRECTORY=${workDir}/`));
   const executorsOf = (agent: AgentProcess): number[] =>
-    inSandboxesOf(agent).filter(({ command }) => / executor( --jobs)?$/.test(command)).map(({ pid }) => pid);
+    inSandboxesOf(agent)
+      .filter(({ command }) => / executor( --jobs)?$/.test(command))
+      .map(({ pid }) => pid);
   const workDirs: string[] = [];
   const startAgent = async (
     workDir: string,

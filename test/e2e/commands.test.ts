@@ -95,11 +95,15 @@ describe(`command tasks on ${KIND.engine} and ${KIND.transport}`, () => {
     readFileSync(join(sandbox(task.taskId, task.agentId!), name), 'utf8');
   /** Processes of this test with a word in their command line. */
   const living = (word: string): number[] =>
-    ground.processes().filter(({ command }) => command.includes(word)).map(({ pid }) => pid);
+    ground
+      .processes()
+      .filter(({ command }) => command.includes(word))
+      .map(({ pid }) => pid);
   const killExecutor = (executorId: string): void => {
     const mark = `MESOS_EXECUTOR_ID=${executorId}\0`;
-    const own = ground.processes().find(({ command, environment }) =>
-      / executor( --jobs)?$/.test(command) && environment.includes(mark));
+    const own = ground
+      .processes()
+      .find(({ command, environment }) => / executor( --jobs)?$/.test(command) && environment.includes(mark));
     process.kill(own!.pid, 'SIGKILL');
   };
 
@@ -120,7 +124,7 @@ describe(`command tasks on ${KIND.engine} and ${KIND.transport}`, () => {
     const ends = {
       'exit-0': ['exit 0', 'TASK_FINISHED', 'Command exited with status 0'],
       'exit-7': ['exit 7', 'TASK_FAILED', 'Command exited with status 7'],
-      'signalled': ['kill -SEGV $$', 'TASK_FAILED', 'Command terminated with signal Segmentation fault'],
+      signalled: ['kill -SEGV $$', 'TASK_FAILED', 'Command terminated with signal Segmentation fault'],
       'no-program': ['', 'TASK_FAILED', ''],
     } as const;
     for (const [taskId, [value]] of Object.entries(ends)) {
@@ -176,7 +180,11 @@ describe(`command tasks on ${KIND.engine} and ${KIND.transport}`, () => {
     process.kill(containerStatus!.executorPid!, 'SIGKILL');
     const task = await tasks.ended('orphaned');
     assert.deepEqual([task.state, task.message], ['TASK_FAILED', 'Command terminated with signal Killed']);
-    await waitFor('the sleepers to be gone', () => living('sleep 8640').length === 0, () => living('sleep 8640'));
+    await waitFor(
+      'the sleepers to be gone',
+      () => living('sleep 8640').length === 0,
+      () => living('sleep 8640'),
+    );
   });
 
   test('[C32] a custom executor keeps its resources while it runs; all executors end with the framework', async () => {

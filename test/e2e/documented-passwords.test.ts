@@ -31,9 +31,18 @@ test('[B88] a cluster with passwords, as in the documentation, rejects clients w
     }
     const { output } = ground.start([command, ...args.slice(0, -1), '--port', '0', '--work-dir', command]);
     const serving = /mete \w+ on (?:http:\/\/)?([\d.]+:\d+)/;
-    const [, found = ''] = await waitFor(line, () => serving.exec(output.stdout), () => output);
+    const [, found = ''] = await waitFor(
+      line,
+      () => serving.exec(output.stdout),
+      () => output,
+    );
     addresses.set(command, found);
-    if (command === 'agent') await waitFor(line, () => /"registered"/.test(output.stderr), () => output);
+    if (command === 'agent')
+      await waitFor(
+        line,
+        () => /"registered"/.test(output.stderr),
+        () => output,
+      );
   }
   const [pi = '', agents = '', state = ''] = outputs.filter((text) => text !== '');
   assert.match(pi, /π ≈ 3\.14/);

@@ -37,7 +37,11 @@ describe('a cluster with images', { skip: SKIP || lacks('umoci') }, () => {
     assert.equal(missing.code, 127, missing.stderr);
     assert.match(missing.stderr, /no-such-program.*not found/);
     const running = ground.start(['execute', ...inImage, '--name', 'long', '--command', 'busybox sleep 1000']);
-    await waitFor('the task to run', () => /TASK_RUNNING/.test(running.output.stdout), () => running.output);
+    await waitFor(
+      'the task to run',
+      () => /TASK_RUNNING/.test(running.output.stdout),
+      () => running.output,
+    );
     assert.equal((await ground.run(['exec', ...where, 'long', '--', 'no-such-program'])).code, 127);
     assert.equal((await ground.run(['exec', ...where, 'long', '--', 'busybox', 'false'])).code, 1);
     running.child.kill('SIGINT');

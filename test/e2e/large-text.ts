@@ -12,7 +12,12 @@ const PARAGRAPH_WORDS = 640;
 const SALT = 20_261_120;
 
 /** Alphabets with characters of one to four bytes. */
-const ALPHABETS = ['abcdefghijklmnopqrstuvwxyz', 'αβγδεζηθικλμνξοπρστυφχψω', '一二三四五六七八九十百千万', '😀😁😂🙂🚀🌍'];
+const ALPHABETS = [
+  'abcdefghijklmnopqrstuvwxyz',
+  'αβγδεζηθικλμνξοπρστυφχψω',
+  '一二三四五六七八九十百千万',
+  '😀😁😂🙂🚀🌍',
+];
 const SPACES = [' ', ' ', ' ', ' ', ' ', ' ', '\n', '  ', '\t', '\r\n', '\n\n', ' \v ', '\f'];
 
 export interface LargeText {

@@ -62,8 +62,14 @@ test('nginx serves every request while a service is updated and moved', { skip: 
   const mete = (...args: string[]): Promise<string> => ground.succeed([...args, '--master', cluster.master]);
   const apply = async (version: string): Promise<void> => {
     const spec = {
-      name: 'web', args: [process.execPath, '-e', SERVER], count: 2, restart: 'always', ports: ['http'],
-      resources: { cpus: 0.1 }, env: { VERSION: version }, update: { maxSurge: 2 },
+      name: 'web',
+      args: [process.execPath, '-e', SERVER],
+      count: 2,
+      restart: 'always',
+      ports: ['http'],
+      resources: { cpus: 0.1 },
+      env: { VERSION: version },
+      update: { maxSurge: 2 },
       health: { type: 'tcp', interval: '200ms', timeout: '1mins' },
       // A busy machine may be slow to reload nginx.
       shutdownDelay: '6secs',
@@ -82,13 +88,15 @@ test('nginx serves every request while a service is updated and moved', { skip: 
   ground.start(['services', '--master', cluster.master, ...watch]);
 
   const responses = new Map<string, number>();
-  const load = Promise.all(Array.from({ length: CLIENTS }, async () => {
-    while (isLoading) {
-      const response = await ask(port);
-      responses.set(response, (responses.get(response) ?? 0) + 1);
-      await sleep(20);
-    }
-  }));
+  const load = Promise.all(
+    Array.from({ length: CLIENTS }, async () => {
+      while (isLoading) {
+        const response = await ask(port);
+        responses.set(response, (responses.get(response) ?? 0) + 1);
+        await sleep(20);
+      }
+    }),
+  );
   await waitFor('a response', () => responses.size > 0);
   await apply('2');
   await cluster.restartMaster();

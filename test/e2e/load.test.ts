@@ -58,11 +58,7 @@ test('plays a trace in real time, until its last task has ended', async () => {
 });
 
 /** What must be back after a failover, in any order. */
-const BACK = [
-  'a task submitted at the kill runs',
-  'all agents have reconnected',
-  'all frameworks have reconnected',
-];
+const BACK = ['a task submitted at the kill runs', 'all agents have reconnected', 'all frameworks have reconnected'];
 
 function steps(marks: LoadResult['marks']): string[] {
   const texts = marks.map(({ text }) => text);
@@ -86,28 +82,32 @@ test('agents and frameworks are replaced, and lost tasks are run again', async (
   }
 });
 
-test('one of three masters is killed: another is elected, all agents come back, no task is lost', {
-  skip: NO_ZOOKEEPER,
-}, async () => {
-  const zooKeeper = await startZooKeeper(1);
-  try {
-    const elected = ['--zk', zooKeeper.url('/tests'), '--zk-session-timeout', '8secs', '--masters', '3'];
-    const kill = ['--restart-at', '1secs', '--duration', '2secs', '--warm-up', '0'];
-    const some = ['--agents', '20', '--rate', '100', '--job-tasks', '5', '--task-length', '300ms'];
-    for (const api of ['native', 'json']) {
-      const flags = ['failover', ...elected, ...some, ...kill, '--api', api];
-      const { marks, master } = await resultOf(`elected-${api}`, flags);
-      assert.deepEqual(steps(marks), ['master killed', 'new leader elected', 'new leader serves', ...BACK]);
-      assert.deepEqual(master.elected, { from: 3, sessionTimeoutMs: 8000 });
+test(
+  'one of three masters is killed: another is elected, all agents come back, no task is lost',
+  {
+    skip: NO_ZOOKEEPER,
+  },
+  async () => {
+    const zooKeeper = await startZooKeeper(1);
+    try {
+      const elected = ['--zk', zooKeeper.url('/tests'), '--zk-session-timeout', '8secs', '--masters', '3'];
+      const kill = ['--restart-at', '1secs', '--duration', '2secs', '--warm-up', '0'];
+      const some = ['--agents', '20', '--rate', '100', '--job-tasks', '5', '--task-length', '300ms'];
+      for (const api of ['native', 'json']) {
+        const flags = ['failover', ...elected, ...some, ...kill, '--api', api];
+        const { marks, master } = await resultOf(`elected-${api}`, flags);
+        assert.deepEqual(steps(marks), ['master killed', 'new leader elected', 'new leader serves', ...BACK]);
+        assert.deepEqual(master.elected, { from: 3, sessionTimeoutMs: 8000 });
+      }
+      await ground.nothingButLives([zooKeeper.servers[0]!.pid]);
+      const zk = new ZooKeeperSession({ url: parseEnsembleUrl(zooKeeper.url('/tests'), 'url'), timeoutMs: 1000 });
+      const left = await zk.children('/tests').finally(() => zk.close());
+      assert.deepEqual(left, [], 'nothing of the masters stays with ZooKeeper');
+    } finally {
+      await zooKeeper.close();
     }
-    await ground.nothingButLives([zooKeeper.servers[0]!.pid]);
-    const zk = new ZooKeeperSession({ url: parseEnsembleUrl(zooKeeper.url('/tests'), 'url'), timeoutMs: 1000 });
-    const left = await zk.children('/tests').finally(() => zk.close());
-    assert.deepEqual(left, [], 'nothing of the masters stays with ZooKeeper');
-  } finally {
-    await zooKeeper.close();
-  }
-});
+  },
+);
 
 test('an interrupted test reports its measurements and stops all its processes', async () => {
   const running = ground.start(['load', '--agents', '10', '--rate', '100', '--duration', '1mins']);
@@ -129,7 +129,10 @@ async function startMaster(flags: readonly string[]): Promise<string> {
 test('without required credentials the test fails early with the reason', async () => {
   const secrets = join(ground.directory, 'others');
   writeFileSync(secrets, JSON.stringify({ credentials: [{ principal: 'other', secret: 'x' }] }), { mode: 0o600 });
-  for (const [flag, word] of [['agents', 'the agent'], ['frameworks', 'Framework at .*']] as const) {
+  for (const [flag, word] of [
+    ['agents', 'the agent'],
+    ['frameworks', 'Framework at .*'],
+  ] as const) {
     const master = await startMaster([`--authenticate-${flag}`, '--credentials', secrets]);
     const { code, stderr } = await ground.run(['load', '--master', master, ...SMALL]);
     assert.notEqual(code, 0);
@@ -163,7 +166,11 @@ test('a master with authentication accepts tests with credentials, one at a time
   // These tasks keep running, soon also on agents of the second test, which must not count them as its own.
   const lasting = ['--agents', '5', '--mix', 'service:2', '--job-tasks', '1', '--rate', '20', '--duration', '2mins'];
   const first = ground.start(['load', ...known, ...lasting]);
-  await waitFor('the first test', () => /steady/.test(first.output.stderr), () => first.output);
+  await waitFor(
+    'the first test',
+    () => /steady/.test(first.output.stderr),
+    () => first.output,
+  );
   const second = await ground.run(['load', ...known, ...SMALL]);
   assert.notEqual(second.code, 0);
   assert.match(second.stderr, /it is in use: 5 agents and 2 frameworks are active\..*--shared-master/);

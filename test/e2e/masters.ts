@@ -72,12 +72,16 @@ export async function startMasters(ground: Ground, options: MastersOptions): Pro
   };
   const seen = (): unknown => all.map(({ running }) => running.output.stderr.split('\n').slice(-8));
   const leader: Masters['leader'] = (...but) =>
-    waitFor('a master to lead', async () => {
-      for (const master of all) {
-        if (!but.includes(master) && (await askDirectly(master, '/state-summary')) !== null) return master;
-      }
-      return null;
-    }, seen);
+    waitFor(
+      'a master to lead',
+      async () => {
+        for (const master of all) {
+          if (!but.includes(master) && (await askDirectly(master, '/state-summary')) !== null) return master;
+        }
+        return null;
+      },
+      seen,
+    );
   const state: Masters['state'] = (master) =>
     waitFor('the state', () => askDirectly<StateView>(master, '/state'), seen);
   await Promise.all(Array.from({ length: options.masters ?? 3 }, add));

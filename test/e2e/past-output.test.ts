@@ -56,7 +56,9 @@ test('output and files are found after many other tasks, and after restarts of m
   await waitFor('the agent', async () => (await cluster.agentViews()).some(({ active }) => active));
   await check(join(sharedDirectory(ground), 'after'));
   if (setup !== SECURED) return;
-  const { tasks: [task] } = await cluster.ask<{ tasks: Record<string, string>[] }>('/history/tasks?name=sweep.1');
+  const {
+    tasks: [task],
+  } = await cluster.ask<{ tasks: Record<string, string>[] }>('/history/tasks?name=sweep.1');
   const path = `/files/browse?path=/frameworks/${task!['framework_id']}/executors/${task!['id']}/runs/latest`;
   assert.equal((await cluster.request('bob', path, undefined, cluster.agents[0])).status, 403);
 });
@@ -66,30 +68,43 @@ test('SIGINT and SIGTERM end every command that waits, without a stack trace', a
   t.after(() => ground.close());
   const job = { name: 'a', state: 'STOPPING', count: 1, created: 1, changed: 1, framework_id: null, spec: {} };
   const commands = [
-    ['wait', 'a'], ['stop', 'a'], ['logs', '-f', 'a'], ['services', '--watch'], ['agents', '--watch'], ['kill', 'b'],
-    ['agent', 'drain', 'S0'], ['history'], ['files', 'a', '--download', ground.directory],
+    ['wait', 'a'],
+    ['stop', 'a'],
+    ['logs', '-f', 'a'],
+    ['services', '--watch'],
+    ['agents', '--watch'],
+    ['kill', 'b'],
+    ['agent', 'drain', 'S0'],
+    ['history'],
+    ['files', 'a', '--download', ground.directory],
     ['run', '--count', '2', '--', 'true'],
   ];
   for (const args of commands) {
-    await Promise.all((['SIGINT', 'SIGTERM'] as const).map(async (signal) => {
-      // A master whose job never ends, and which is silent about all else, and after a few requests.
-      let isWaiting = false;
-      let polls = 0;
-      const server = createServer(({ url = '' }, response) => {
-        const isJob = /^\/jobs\/a\b/.test(url) && (signal === 'SIGINT' || polls < 2);
-        if (isJob) response.end(JSON.stringify(job));
-        isWaiting = !isJob || ++polls > 2;
-      });
-      await once(server.listen(0, '127.0.0.1'), 'listening');
-      t.after(() => server.close().closeAllConnections());
-      const master = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const running = ground.start(args, { env: { METE_MASTER: master } });
-      await waitFor(`mete ${args[0]} to wait`, () => isWaiting, () => running.output);
-      running.child.kill(signal);
-      const ended = await endOf(running, `mete ${args[0]}`);
-      const status = ended.signal === signal ? 130 : ended.code;
-      assert.equal(status, args.includes('--watch') ? 0 : 130, `${args.join(' ')}: ${ended.stderr}`);
-      assert.doesNotMatch(ended.stderr, /^ {4}at |Error/m);
-    }));
+    await Promise.all(
+      (['SIGINT', 'SIGTERM'] as const).map(async (signal) => {
+        // A master whose job never ends, and which is silent about all else, and after a few requests.
+        let isWaiting = false;
+        let polls = 0;
+        const server = createServer(({ url = '' }, response) => {
+          const isJob = /^\/jobs\/a\b/.test(url) && (signal === 'SIGINT' || polls < 2);
+          if (isJob) response.end(JSON.stringify(job));
+          isWaiting = !isJob || ++polls > 2;
+        });
+        await once(server.listen(0, '127.0.0.1'), 'listening');
+        t.after(() => server.close().closeAllConnections());
+        const master = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+        const running = ground.start(args, { env: { METE_MASTER: master } });
+        await waitFor(
+          `mete ${args[0]} to wait`,
+          () => isWaiting,
+          () => running.output,
+        );
+        running.child.kill(signal);
+        const ended = await endOf(running, `mete ${args[0]}`);
+        const status = ended.signal === signal ? 130 : ended.code;
+        assert.equal(status, args.includes('--watch') ? 0 : 130, `${args.join(' ')}: ${ended.stderr}`);
+        assert.doesNotMatch(ended.stderr, /^ {4}at |Error/m);
+      }),
+    );
   }
 });

@@ -81,7 +81,10 @@ test('[F1] health, version and metrics over HTTP, of masters and agents', async 
     assert.equal(metrics['slave/registered'], 1);
     return metrics['slave/tasks_finished']!;
   });
-  assert.equal((await Promise.all(ofAgents)).reduce((sum, count) => sum + count), 3);
+  assert.equal(
+    (await Promise.all(ofAgents)).reduce((sum, count) => sum + count),
+    3,
+  );
 });
 
 test('a command on an agent has its output and exit status here', async () => {
@@ -165,7 +168,12 @@ test('Ctrl-C on a job: exit code 130, the framework is removed and its executors
   assert.match(stderr, /cancelled/);
   await cluster.isIdle();
   assert.ok((await cluster.state()).completed_frameworks.some((framework) => framework.id === id));
-  await ground.nothingButLives(ground.processes().map(({ pid }) => pid).filter((pid) => pid !== job.pid));
+  await ground.nothingButLives(
+    ground
+      .processes()
+      .map(({ pid }) => pid)
+      .filter((pid) => pid !== job.pid),
+  );
 });
 
 test('the resources of a killed job are released at once, and its executors exit', async () => {
@@ -177,7 +185,11 @@ test('the resources of a killed job are released at once, and its executors exit
   assert.ok((await cluster.state()).completed_frameworks.some((framework) => framework.id === id));
   assert.equal((await cluster.ask<Record<string, number>>('/metrics/snapshot'))['master/cpus_used'], 0);
   const left = (): number => cluster.agents.flatMap((agent) => cluster.executorsOf(agent)).length;
-  await waitFor('the executors to end', () => left() === 0, () => ground.processes());
+  await waitFor(
+    'the executors to end',
+    () => left() === 0,
+    () => ground.processes(),
+  );
 });
 
 test('exit codes: 64 usage error, 70 internal error, 75 temporary failure', async () => {
@@ -207,7 +219,13 @@ test('exit codes: 64 usage error, 70 internal error, 75 temporary failure', asyn
       const ended = await ground.run(args, { env: { METE_ADDON: '/no/such/addon.node' } });
       assert.equal(ended.code, code, `mete ${args.join(' ')}: ${ended.stderr}`);
       assert.match(ended.stderr, says);
-      assert.equal(ended.stderr.trimEnd().split('\n').filter((line) => line.startsWith('    at ')).length, 0);
+      assert.equal(
+        ended.stderr
+          .trimEnd()
+          .split('\n')
+          .filter((line) => line.startsWith('    at ')).length,
+        0,
+      );
     }),
   );
   busy.close();

@@ -23,7 +23,15 @@ after(() => ground.close());
 const mete = (...args: string[]): Promise<string> => ground.succeed(args, { env: { METE_MASTER: cluster.master } });
 const jobOf = (name: string): Promise<JobView> => cluster.ask<JobView>(`/jobs/${name}`);
 const until = (name: string, what: string, holds: (job: JobView) => boolean): Promise<JobView> =>
-  waitFor(what, () => jobOf(name).then((job) => (holds(job) ? job : null), () => null), () => jobOf(name));
+  waitFor(
+    what,
+    () =>
+      jobOf(name).then(
+        (job) => (holds(job) ? job : null),
+        () => null,
+      ),
+    () => jobOf(name),
+  );
 
 /** Submits an array whose script begins by recording its index. Returns a function that reads the records. */
 async function submit(name: string, count: number, text: string, ...flags: string[]): Promise<() => number[]> {
@@ -38,8 +46,12 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) =
 
 test('each index has its status, output, files, kill, retry and history', native, async () => {
   const fixed = join(ground.directory, 'fixed');
-  const starts = await submit('each', 300, `echo out $METE_INDEX; echo $METE_INDEX > result
-    [ -e ${fixed} ] || case $METE_INDEX in 150) exit 3;; 170) exec sleep 1000;; esac`);
+  const starts = await submit(
+    'each',
+    300,
+    `echo out $METE_INDEX; echo $METE_INDEX > result
+    [ -e ${fixed} ] || case $METE_INDEX in 150) exit 3;; 170) exec sleep 1000;; esac`,
+  );
   const { instances } = await until('each', 'all but the long index', (job) => job.succeeded === 298 && job.failed > 0);
   const inRange = instances.find(({ state, task_id: id }) => state === 'SUCCEEDED' && id?.includes('@'));
   const index = inRange?.index ?? assert.fail('no index ran in a range');
@@ -56,7 +68,11 @@ test('each index has its status, output, files, kill, retry and history', native
   await mete('wait', 'each');
   const expected = sorted([...upTo(300), 150, 170]);
   assert.deepEqual(sorted(starts()), expected);
-  const rows = (await mete('history', 'each', '--all')).trim().split('\n').slice(1).map((row) => row.split('\t'));
+  const rows = (await mete('history', 'each', '--all'))
+    .trim()
+    .split('\n')
+    .slice(1)
+    .map((row) => row.split('\t'));
   assert.deepEqual(sorted(rows.map(([, name]) => Number(name!.slice('each.'.length)))), expected);
   await cluster.isIdle();
 });

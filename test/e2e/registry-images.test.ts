@@ -14,7 +14,11 @@ import type { TaskId } from '../../src/protocol/schema/schema.js';
 import { NO_CGROUPS } from '../containers/cgroups/no-cgroups.js';
 import { SKIP } from '../containers/oci/busybox.js';
 import {
-  type DockerRegistry, loginFor, NO_REGISTRY, pushImage, startDockerRegistry,
+  type DockerRegistry,
+  loginFor,
+  NO_REGISTRY,
+  pushImage,
+  startDockerRegistry,
 } from '../containers/images/docker-registry.js';
 import { buildBusybox } from '../containers/images/fixtures.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
@@ -103,13 +107,19 @@ describe('an image in a registry with a password', { skip: SKIP || NO_REGISTRY }
     const volumes = [{ mode: 'RO', containerPath: '/run/token', source } as const];
     launch('survivor', `${look}; ${wait}`, stored('registry'), { volumes });
     const { agentId, message } = await status('survivor', 'TASK_RUNNING', 'TASK_FAILED');
-    const { frameworks: [framework] } = await cluster.state();
+    const {
+      frameworks: [framework],
+    } = await cluster.state();
     const [agent] = cluster.agents;
     const executors = join(agent!.workDir, 'slaves', agentId!, 'frameworks', framework!.id, 'executors');
     const sandbox = join(executors, 'survivor/runs/latest');
     const output = (): string => readFileSync(join(sandbox, 'stdout'), 'utf8');
     const lines = NO_CGROUPS === false ? ['1000', 'a token', String(LIMIT_BYTES)] : ['1000', 'a token'];
-    await waitFor('the output', () => output().startsWith(`${lines.join('\n')}\n`), () => [message, output()]);
+    await waitFor(
+      'the output',
+      () => output().startsWith(`${lines.join('\n')}\n`),
+      () => [message, output()],
+    );
     process.kill(agent!.running.pid, 'SIGKILL');
     await cluster.restart(agent!);
     writeFileSync(join(sandbox, 'go'), '');

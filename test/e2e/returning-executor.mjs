@@ -58,7 +58,7 @@ async function listen(stream) {
   }
 }
 
-for (let subscriptions = 0; ; ) {
+for (let subscriptions = 0; ;) {
   const known = { unacknowledged_tasks: [...tasks.values()], unacknowledged_updates: [...updates.values()] };
   const answer = await post({ type: 'SUBSCRIBE', subscribe: known }).catch(() => null);
   if (answer?.status === 200 && answer.body !== null) {

@@ -43,7 +43,10 @@ test('[C28] [D61] an executor over HTTP resubscribes with unacknowledged tasks a
         const [offer] = offers;
         if (offer === undefined || launched) return;
         launched = true;
-        own.launchTasks([offer.id], NAMES.map((name) => taskOf(name, offer.agentId)));
+        own.launchTasks(
+          [offer.id],
+          NAMES.map((name) => taskOf(name, offer.agentId)),
+        );
       },
       statusUpdate: (_own, status) => void statuses.push(status),
     },

@@ -115,7 +115,8 @@ describe('secrets of tasks', () => {
       [cluster.master, cluster.agents[0]!.address].flatMap((address) =>
         ['/state', '/tasks', '/metrics/snapshot'].map(async (path) => {
           return (await fetch(`http://${address}${path}`)).text();
-        })),
+        }),
+      ),
     );
     assert.ok(shown.some((text) => text.includes('"task"')));
     for (const text of shown) assert.ok(!text.includes('qZ7'));

@@ -32,19 +32,23 @@ forEachSetup((setup) => {
   test('Redis keeps its data through an update and restarts of agent and master', { skip: NO_REDIS }, async () => {
     const file = join(ground.directory, 'db.json');
     const deploy = async (version: string): Promise<void> => {
-      writeFileSync(file, JSON.stringify({
-        name: 'db',
-        command: 'exec redis-server --bind 127.0.0.1 --port $PORT_REDIS --dir data --appendonly yes',
-        env: { VERSION: version },
-        restart: 'always',
-        ports: ['redis'],
-        hostPorts: { redis: 31044 },
-        health: { type: 'tcp', interval: '200ms' },
-        shutdownDelay: '0s',
-        role: 'ads',
-        volume: { path: 'data', size: '60MB' },
-        suspend: false,
-      }), { mode: 0o644 });
+      writeFileSync(
+        file,
+        JSON.stringify({
+          name: 'db',
+          command: 'exec redis-server --bind 127.0.0.1 --port $PORT_REDIS --dir data --appendonly yes',
+          env: { VERSION: version },
+          restart: 'always',
+          ports: ['redis'],
+          hostPorts: { redis: 31044 },
+          health: { type: 'tcp', interval: '200ms' },
+          shutdownDelay: '0s',
+          role: 'ads',
+          volume: { path: 'data', size: '60MB' },
+          suspend: false,
+        }),
+        { mode: 0o644 },
+      );
       await mete('apply', '--yes', file);
       await mete('wait', 'db');
     };
@@ -81,7 +85,10 @@ forEachSetup((setup) => {
     await mete('run', ...flags, '--', 'sleep', '600');
     await mete('wait', 'web');
     const { instances } = await cluster.ask<ServiceView>('/services/web');
-    assert.deepEqual(instances.map(({ ports }) => ports), [{ http: 31041 }]);
+    assert.deepEqual(
+      instances.map(({ ports }) => ports),
+      [{ http: 31041 }],
+    );
     await mete('run', ...flags, '--', 'sleep', '700');
     assert.deepEqual((await read('web')).spec.args, ['sleep', '700']);
     await mete('delete', 'web');

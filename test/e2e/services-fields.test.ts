@@ -80,7 +80,10 @@ forEachSetup((setup) => {
     await apply(serving('test "$PORT_HTTP" -ge 31020'));
     await until('web', 'a healthy instance', ({ healthy }) => healthy === 1);
     const listed = await cluster.ask<ServiceView>('/services/web');
-    assert.deepEqual(listed.instances.map(({ ports }) => ports), [{ http: 31020 }]);
+    assert.deepEqual(
+      listed.instances.map(({ ports }) => ports),
+      [{ http: 31020 }],
+    );
     await apply(serving('exit 7'));
     await until('web', 'the rollback', ({ state, version }) => state === 'RUNNING' && version === 3);
     const { message } = await cluster.ask<JobView>('/jobs/web');

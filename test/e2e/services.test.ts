@@ -103,7 +103,9 @@ forEachSetup((setup) => {
       const args = ['run', '--master', cluster.master, '--cpus', '0.1', '--file', 'words', ...flags, '--', './sort.sh'];
       return (await ground.succeed(args, { through: ['sh', '-c', 'printf "c\\na\\n" | "$@"', 'sh'] })).trim();
     };
-    const { slaves: [agent] } = await cluster.ask<{ slaves: { hostname: string }[] }>('/slaves');
+    const {
+      slaves: [agent],
+    } = await cluster.ask<{ slaves: { hostname: string }[] }>('/slaves');
     assert.equal(await piped('--constraint', `hostname=${agent!.hostname}`, '--duration', '1h'), 'a\tb\tc');
     assert.equal(await piped('--count', '2'), 'a\tb\tc\na\tb\tc');
     assert.equal(await succeeds('logs', '-f', await piped('--detach')), 'a\tb\tc');
@@ -117,7 +119,9 @@ forEachSetup((setup) => {
 
   test('the driver of a detached module with a large input starts again when its agent is lost', async () => {
     const ready = join(ground.directory, 'may-finish');
-    writeFileSync(join(ground.directory, 'patient.mjs'), `
+    writeFileSync(
+      join(ground.directory, 'patient.mjs'),
+      `
       import { existsSync } from 'node:fs';
       import { setTimeout } from 'node:timers/promises';
       import { defineJob } from 'mete';
@@ -133,7 +137,8 @@ forEachSetup((setup) => {
           while (!existsSync(${JSON.stringify(ready)})) await setTimeout(50);
           return result;
         },
-      });`);
+      });`,
+    );
     writeFileSync(join(ground.directory, 'large'), randomBytes(300_000));
     // With a credential, the master runs only modules that have a flag of jobs.
     const flags = ['--detach', '--failover-timeout', '1s', ...(setup.name === 'secured' ? ['--count', '1'] : [])];

@@ -4,7 +4,14 @@
  * are docs/examples/acls.json. Commands run as alice of the team `ads`, unless they get `as('bob')`.
  */
 import {
-  chmodSync, chownSync, cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync,
+  chmodSync,
+  chownSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';

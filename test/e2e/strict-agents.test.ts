@@ -73,7 +73,7 @@ describe('an agent with umask 077 below a private directory', { skip: whyNot() }
     assert.equal(await ground.succeed(['run', ...where, '--', ...command]), '1000\n/bin\n');
   });
 
-  test("variables of a task are passed to its command, not to its executor", async () => {
+  test('variables of a task are passed to its command, not to its executor', async () => {
     const variables = {
       NODE_OPTIONS: '--require ./none.js',
       MESOS_AGENT_ENDPOINT: '127.0.0.1:1',

@@ -74,7 +74,11 @@ function startFramework(master: string): Pods {
     },
     states: (taskId) => of(taskId).map(({ state }) => state),
     status: (taskId, state) =>
-      waitFor(`${taskId} to be ${state}`, () => of(taskId).find((status) => status.state === state), () => statuses),
+      waitFor(
+        `${taskId} to be ${state}`,
+        () => of(taskId).find((status) => status.state === state),
+        () => statuses,
+      ),
   };
 }
 

@@ -109,10 +109,18 @@ describe('two teams', { skip: SECURED.missing }, () => {
     await waitFor('the output', async () => (await mete('alice', 'logs', 'shop')).stdout === 'up\n');
     for (const path of ['/jobs', '/jobs/shop', '/services', '/services/shop', '/tasks', '/history/tasks', '/state']) {
       const seen = await Promise.all((['alice', 'ops', 'bob'] as const).map((person) => read(person, path)));
-      assert.deepEqual(seen.map((text) => /"name":"shop/.test(text)), [true, true, false], path);
+      assert.deepEqual(
+        seen.map((text) => /"name":"shop/.test(text)),
+        [true, true, false],
+        path,
+      );
     }
     const whys = [await mete('alice', 'why', 'huge'), await mete('bob', 'why', frameworkId!)];
-    assert.deepEqual(whys.map(({ code }) => code === 0), [true, false], whys.map(({ stderr }) => stderr).join());
+    assert.deepEqual(
+      whys.map(({ code }) => code === 0),
+      [true, false],
+      whys.map(({ stderr }) => stderr).join(),
+    );
     const [agent] = cluster.agents;
     const sandbox = `/frameworks/${frameworkId}/executors/${instances[0]!.task_id}/runs/latest/stdout`;
     const path = `/files/read?offset=0&path=${encodeURIComponent(sandbox)}`;
@@ -134,7 +142,11 @@ describe('two teams', { skip: SECURED.missing }, () => {
   });
 
   test('forbidden frameworks and tasks exit with 64, and are in the audit log', async () => {
-    const refused = [['--role', 'ads', '--', 'id'], ['--role', 'ads', 'pi'], ['--user', 'daemon', '--', 'id']];
+    const refused = [
+      ['--role', 'ads', '--', 'id'],
+      ['--role', 'ads', 'pi'],
+      ['--user', 'daemon', '--', 'id'],
+    ];
     for (const args of refused) assert.equal((await mete('bob', 'run', ...args)).code, 64, args.join(' '));
     const detached = await mete('bob', 'run', '-d', '--user', 'daemon', '--', 'id');
     assert.deepEqual([detached.code, detached.stderr.includes('as user daemon (ACL run_tasks)')], [64, true]);
@@ -196,7 +208,10 @@ describe('two teams', { skip: SECURED.missing }, () => {
   });
 
   test('the calls of the web UI kill the tasks of a job only for those who may stop it', async () => {
-    const { framework_id: frameworkId, instances: [first] } = await jobWhen('shop', ({ running }) => running === 1);
+    const {
+      framework_id: frameworkId,
+      instances: [first],
+    } = await jobWhen('shop', ({ running }) => running === 1);
     const form = new URLSearchParams({ frameworkId: frameworkId!, taskId: first!.task_id! });
     for (const path of ['/teardown', '/tasks/kill']) assert.match(await post('bob', path, form), /^403/);
     assert.equal(await post('ops', '/tasks/kill', form), 'ok');

@@ -9,7 +9,10 @@ import { blocksOf } from './page.js';
 /** The commands of a section, with continued lines joined. */
 function commandsOf(heading: string): string[] {
   const text = blocksOf('operate/deploy.md', heading).join('');
-  return text.replaceAll('\\\n', ' ').split('\n').filter((line) => line !== '');
+  return text
+    .replaceAll('\\\n', ' ')
+    .split('\n')
+    .filter((line) => line !== '');
 }
 
 test('[B95] a cluster of three machines with TLS, as in the documentation', async (t) => {
@@ -40,9 +43,18 @@ test('[B95] a cluster of three machines with TLS, as in the documentation', asyn
     }
     const { output } = ground.start([...args.slice(0, -1), '--port', '0']);
     const serving = /mete \w+ on https:\/\/127\.0\.0\.\d:(\d+)/;
-    const [, found] = await waitFor(line, () => serving.exec(output.stdout), () => output);
+    const [, found] = await waitFor(
+      line,
+      () => serving.exec(output.stdout),
+      () => output,
+    );
     if (args[0] === 'master') port = found!;
-    else await waitFor('registration', () => /"registered"/.test(output.stderr), () => output);
+    else
+      await waitFor(
+        'registration',
+        () => /"registered"/.test(output.stderr),
+        () => output,
+      );
   }
   const [agents = '', pi = '', words = ''] = outputs.slice(-3);
   assert.match(agents, /127\.0\.0\.2.*active[^]*127\.0\.0\.3.*active|127\.0\.0\.3.*active[^]*127\.0\.0\.2.*active/);

@@ -65,6 +65,10 @@ for (const path of TUTORIALS) {
       steps.push(`$ ${command}\n${printed === '' ? '' : `${printed}\n`}`);
     }
     assert.ok(steps.length > 5, 'the page has a session');
-    if (IS_RECORDING) writeFileSync(join(ROOT, path), page.replace(STEP, () => steps.shift()!));
+    if (IS_RECORDING)
+      writeFileSync(
+        join(ROOT, path),
+        page.replace(STEP, () => steps.shift()!),
+      );
   });
 }

@@ -54,7 +54,10 @@ test('simulates additional agents, frameworks and quotas for a running cluster',
   const newcomer = ['--add-framework', 'ads=100*cpus:1;mem:64'];
   const crowded = await whatIf(...newcomer);
   const held = crowded.changed!.map((outlook) => [outlook.role, Math.round(outlook.later.cpus)]);
-  assert.deepEqual(held, [['*', 1], ['ads', 3]]);
+  assert.deepEqual(held, [
+    ['*', 1],
+    ['ads', 3],
+  ]);
   const larger = await whatIf(...newcomer, '--add-agents', '2*cpus:8;mem:4096');
   assert.equal(Math.round(larger.changed![1]!.later.cpus), 19);
   const reserved = await whatIf(...newcomer, '--quota', 'other=cpus:2');

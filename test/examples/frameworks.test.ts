@@ -40,7 +40,10 @@ test("a framework on mete's own driver runs its commands", async () => {
 test('a framework that states its demand runs its tasks, and uses every offer', async () => {
   const lines = (await printed('demand.ts', ['--import', 'tsx'])).split('\n');
   assert.equal(lines.filter((line) => line.includes(' TASK_FINISHED')).length, 12);
-  assert.ok(lines.every((line) => !line.startsWith('0 tasks')), lines.join('\n'));
+  assert.ok(
+    lines.every((line) => !line.startsWith('0 tasks')),
+    lines.join('\n'),
+  );
 });
 
 test('a framework on mesos-framework runs its tasks', async () => {

@@ -33,7 +33,11 @@ function serverOn(port: string): number {
       return false;
     }
   };
-  return Number(readdirSync('/proc').filter((name) => /^\d+$/.test(name)).find(isServer));
+  return Number(
+    readdirSync('/proc')
+      .filter((name) => /^\d+$/.test(name))
+      .find(isServer),
+  );
 }
 
 test('[F33] the example keeps three web servers running, and replaces one that was killed', { skip }, async () => {

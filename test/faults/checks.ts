@@ -30,7 +30,11 @@ export function runningLong(witness: Witness): Map<string, string> {
 
 /** Waits until so many long tasks run. */
 export async function longTasksRun(witness: Witness, count: number): Promise<void> {
-  await waitFor('the long tasks to run', () => runningLong(witness).size === count, () => textOf(witness.open()));
+  await waitFor(
+    'the long tasks to run',
+    () => runningLong(witness).size === count,
+    () => textOf(witness.open()),
+  );
 }
 
 /** Each task has at most one terminal status, and none after it. */

@@ -92,7 +92,11 @@ export async function startFaultCluster(): Promise<FaultCluster> {
   const agents = Array.from({ length: AGENTS }, (_, i) => service(`agent-${i + 1}`, agentArgs, 5051));
   const services = [...masters, ...agents];
   const leader = (): Promise<Service> =>
-    waitFor('a leader', () => leaderAmong(masters), () => masters.map((master) => master.words()));
+    waitFor(
+      'a leader',
+      () => leaderAmong(masters),
+      () => masters.map((master) => master.words()),
+    );
   const askLeader = async <T extends object>(path: string): Promise<T> =>
     waitFor<T | null>(`an answer to ${path}`, async () => ask<T>((await leader()).address, path));
   const state: FaultCluster['state'] = () => askLeader('/state');

@@ -108,7 +108,9 @@ async function electWith(t: TestContext, heading: string, service: string, scrip
 }
 
 test('[B95] etcd with TLS and users, as in the documentation', { skip: NO_ETCD || NO_NETWORK }, (t) =>
-  electWith(t, 'etcd', 'systemctl', SYSTEMCTL));
+  electWith(t, 'etcd', 'systemctl', SYSTEMCTL),
+);
 
 test('[B95] ZooKeeper with TLS, as in the documentation', { skip: NO_ZOOKEEPER || NO_NETWORK }, (t) =>
-  electWith(t, 'ZooKeeper', 'service', SERVICE));
+  electWith(t, 'ZooKeeper', 'service', SERVICE),
+);

@@ -86,7 +86,10 @@ describe('docs/operate/high-availability.md', { skip }, () => {
 
   test('[B17] the registry is shown, checked, saved and restored, with ZooKeeper and in a directory', async () => {
     const commands = linesOf(blocksOf('operate/backup.md', 'Registry and backup')[0]);
-    assert.deepEqual(commands.map((line) => line.split(/\s+/)[2]), ['show', 'check', 'backup', 'restore']);
+    assert.deepEqual(
+      commands.map((line) => line.split(/\s+/)[2]),
+      ['show', 'check', 'backup', 'restore'],
+    );
     const [somewhere, other] = terminals as [Terminal, Terminal];
     for (const line of commands) {
       assert.match(line, / --work-dir \/var\/lib\/mete\b/);

@@ -76,8 +76,10 @@ export async function startPlay(seed: number): Promise<Play> {
       },
     };
   };
-  const jobRuns = async (): Promise<boolean> => (await cluster.state()).frameworks.some(({ name, tasks }) =>
-    name !== 'witness' && tasks.some(({ state }) => state === 'TASK_RUNNING'));
+  const jobRuns = async (): Promise<boolean> =>
+    (await cluster.state()).frameworks.some(
+      ({ name, tasks }) => name !== 'witness' && tasks.some(({ state }) => state === 'TASK_RUNNING'),
+    );
 
   let turn = 0;
   return {

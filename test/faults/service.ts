@@ -73,7 +73,11 @@ export function createService(options: ServiceOptions): Service {
     const child = runs.at(-1)?.child;
     return child !== undefined && child.exitCode === null && child.signalCode === null;
   };
-  const words = (): string => runs.map(({ output }) => output.stderr).join('\n').slice(-4000);
+  const words = (): string =>
+    runs
+      .map(({ output }) => output.stderr)
+      .join('\n')
+      .slice(-4000);
   const address = `${host.address}:${port}`;
   const answers = async (): Promise<boolean> => {
     if (!isRunning()) throw new Error(`${name} ended: ${words()}`);
@@ -109,7 +113,10 @@ export function createService(options: ServiceOptions): Service {
     freeze: () => void current().child.kill('SIGSTOP'),
     thaw: () => void current().child.kill('SIGCONT'),
     ended: async () => (await endOf(current(), name, TIMEOUT_MS)).code,
-    log: () => readFileSync(logFile, 'utf8').split('\n').flatMap((line) => parse(line) ?? []),
+    log: () =>
+      readFileSync(logFile, 'utf8')
+        .split('\n')
+        .flatMap((line) => parse(line) ?? []),
     words,
   };
 }

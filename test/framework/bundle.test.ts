@@ -44,17 +44,20 @@ test('a module with named exports gets a default export; its imports are bundled
 });
 
 test('TypeScript modules work, and the import of mete adds only the API for jobs', async () => {
-  const job = module('typed.ts', `import { defineJob, byteWork } from 'mete';
+  const job = module(
+    'typed.ts',
+    `import { defineJob, byteWork } from 'mete';
     interface Piece { ranges: readonly number[] }
     export default defineJob({ name: 'typed', needs: { cpus: 1, memMb: 1 }, split: (inputs) => byteWork(inputs),
-      run: (piece: Piece): number => piece.ranges.length, merge: (a, b: number) => a + b });`);
+      run: (piece: Piece): number => piece.ranges.length, merge: (a, b: number) => a + b });`,
+  );
   const bundle = await bundleModule(job, root);
   assert.equal(bundle.module.name, 'typed');
   assert.ok(bundle.code.length < 20_000);
 });
 
 test('modules and their imports are read in the encodings in which they are saved', async () => {
-  const text = `import { word } from './word.js';\n${PARTS.replace('helper()', "`zählt ${word}`")}`;
+  const text = `import { word } from './word.js';\n${PARTS.replace('helper()', '`zählt ${word}`')}`;
   const saved = { ...SAVED_FORMS, 'Windows-1252': WINDOWS_1252 };
   for (const [form, save] of Object.entries(saved)) {
     writeFileSync(join(root, 'word.js'), save("export const word = 'größer';"));

@@ -27,7 +27,10 @@ function rescinding(launched: Message, stated: unknown[] = []): ReturnType<typeo
   return scripted((call) => {
     if (call.type === 'SUBSCRIBE') {
       stated.push(call.demand);
-      return [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }, { type: 'OFFERS', offers: [offer('O1')] }];
+      return [
+        { type: 'SUBSCRIBED', frameworkId: 'F' as never },
+        { type: 'OFFERS', offers: [offer('O1')] },
+      ];
     }
     if (call.type === 'REVIVE') return [{ type: 'OFFERS', offers: [offer('O2')] }];
     if (call.type !== 'ACCEPT') return [];
@@ -73,7 +76,10 @@ test('without HEALTHCHECK of its image, a task has a health check of its own tha
   const checks: TaskInfo['healthCheck'][] = [];
   const master = await scripted((call) => {
     if (call.type === 'SUBSCRIBE') {
-      return [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }, { type: 'OFFERS', offers: [offer('O1')] }];
+      return [
+        { type: 'SUBSCRIBED', frameworkId: 'F' as never },
+        { type: 'OFFERS', offers: [offer('O1')] },
+      ];
     }
     if (call.type !== 'ACCEPT') return [];
     for (const { launch } of call.operations ?? []) checks.push(...launch!.taskInfos.map((task) => task.healthCheck));

@@ -14,13 +14,27 @@ import type { ModuleEffect, ModuleEnd, ModuleInput } from '../../src/framework/m
 import type { ModuleState } from '../../src/framework/modules/core/module-state.js';
 import { reduceModule } from '../../src/framework/modules/core/reduce-module.js';
 import {
-  type AgentRun, EXECUTOR_MEM, type FakeAgent, type FakeJob, fakeJob, type Faults, type RunningTask, type Tally,
+  type AgentRun,
+  EXECUTOR_MEM,
+  type FakeAgent,
+  type FakeJob,
+  fakeJob,
+  type Faults,
+  type RunningTask,
+  type Tally,
 } from './fake-setup.js';
 
 export class FakeCluster {
   readonly state: ModuleState;
   readonly tally: Tally = {
-    offers: 0, accepted: 0, declined: 0, launched: 0, calls: new Map(), merged: 0, pieces: [], most: 0,
+    offers: 0,
+    accepted: 0,
+    declined: 0,
+    launched: 0,
+    calls: new Map(),
+    merged: 0,
+    pieces: [],
+    most: 0,
   };
   end: ModuleEnd | null = null;
   nowMs = 1_000_000;
@@ -46,7 +60,12 @@ export class FakeCluster {
     private readonly seed = 1,
   ) {
     this.agents = agents.map((agent) => ({
-      ...agent, here: true, usedCpus: 0, usedMem: 0, executor: false, offered: null,
+      ...agent,
+      here: true,
+      usedCpus: 0,
+      usedMem: 0,
+      executor: false,
+      offered: null,
     }));
     this.state = fakeJob(config, seed);
   }

@@ -12,7 +12,10 @@ import { pack, unpack } from '../../src/protocol/codec/pack.js';
 import { sendable } from '../../src/protocol/codec/sendable.js';
 import type { AnyModule } from '../../src/modules/definition.js';
 import {
-  checkModuleTask, INLINE_RESULT_BYTES, type ModuleTask, type TaskInput,
+  checkModuleTask,
+  INLINE_RESULT_BYTES,
+  type ModuleTask,
+  type TaskInput,
 } from '../../src/modules/module-task.js';
 import { decodeFrame, encodeFrame } from '../../src/protocol/codec/codec.js';
 import type { Message, SchedulerCall } from '../../src/protocol/messages/messages.js';

@@ -11,12 +11,20 @@ const root = mkdtempSync(join(tmpdir(), 'mete-inputs-'));
 after(() => rmSync(root, { recursive: true, force: true }));
 for (const folder of ['a', 'a/deep', 'b']) mkdirSync(join(root, folder));
 const files = {
-  'a/2.txt': '22', 'a/1.txt': '1', 'a/deep/3.log': '333', 'a/.hidden': 'h', 'b/empty.txt': '', 'b/ä.txt': 'ä',
+  'a/2.txt': '22',
+  'a/1.txt': '1',
+  'a/deep/3.log': '333',
+  'a/.hidden': 'h',
+  'b/empty.txt': '',
+  'b/ä.txt': 'ä',
 };
 for (const [path, text] of Object.entries(files)) writeFileSync(join(root, path), text);
 
 async function names(words: string[], copies?: number): Promise<string[]> {
-  const inputs = await gatherInputs(words.map((word) => join(root, word)), copies);
+  const inputs = await gatherInputs(
+    words.map((word) => join(root, word)),
+    copies,
+  );
   inputs.forEach((input, i) => assert.equal(input.index, i));
   return inputs.map(({ path, bytes }) => `${path.slice(root.length + 1)}:${bytes}`);
 }
@@ -56,7 +64,10 @@ test('archives are detected by their content, tar also within gzip', async () =>
   };
   for (const [name, bytes] of Object.entries(contents)) writeFileSync(join(root, 'archives', name), bytes);
   const inputs = await gatherInputs([join(root, 'archives')]);
-  assert.deepEqual(inputs.map(({ archive }) => archive), [undefined, 'zip', 'zip', 'tar', 'tar', undefined, undefined]);
+  assert.deepEqual(
+    inputs.map(({ archive }) => archive),
+    [undefined, 'zip', 'zip', 'tar', 'tar', undefined, undefined],
+  );
   rmSync(join(root, 'archives'), { recursive: true });
 });
 

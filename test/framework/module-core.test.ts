@@ -80,13 +80,17 @@ test('the measured speed corrects a wrong estimate of the job', () => {
 
 test('pieces respect stepUnits, exact and maxUnits', () => {
   const exact = new FakeCluster(
-    { task: TASK, work: { units: 95, unit: 'items', stepUnits: 10, exact: true } }, agents(1));
+    { task: TASK, work: { units: 95, unit: 'items', stepUnits: 10, exact: true } },
+    agents(1),
+  );
   exact.run();
   assertCovered(exact, 95);
   const sizes = exact.tally.pieces.map(({ from, to }) => to - from).sort((a, b) => b - a);
   assert.deepEqual(sizes, [10, 10, 10, 10, 10, 10, 10, 10, 10, 5]);
   const bounded = new FakeCluster(
-    { task: TASK, work: { units: 10_007, unit: 'bytes', stepUnits: 8, maxUnits: 100 } }, agents(2));
+    { task: TASK, work: { units: 10_007, unit: 'bytes', stepUnits: 8, maxUnits: 100 } },
+    agents(2),
+  );
   bounded.run();
   assertCovered(bounded, 10_007);
   for (const { from, to } of bounded.tally.pieces) {
@@ -130,7 +134,10 @@ test('a piece that fails three times on different agents fails the job with the 
 
 test('with a single agent a failed piece is retried there', () => {
   const cluster = new FakeCluster(
-    { task: TASK, work: { units: 10, unit: 'items', stepUnits: 10, exact: true } }, agents(1), { taskFails: 1 });
+    { task: TASK, work: { units: 10, unit: 'items', stepUnits: 10, exact: true } },
+    agents(1),
+    { taskFails: 1 },
+  );
   assert.equal(cluster.run()?.type, 'failed');
   assert.equal(cluster.tally.launched, 3);
 });
@@ -254,8 +261,14 @@ test('a job without a master fails as unavailable after the timeout', () => {
 test('with random faults each unit is merged once and the job ends', () => {
   const share = fc.constantFrom(0, 0, 0.02, 0.1);
   const faults: fc.Arbitrary<Faults> = fc.record({
-    taskFails: fc.constantFrom(0, 0.02, 0.05), executorDies: share, agentGoes: share, linkBreaks: share,
-    offerIsVoid: share, resultIsBroken: fc.constantFrom(0, 0.02), statusComesTwice: share, taskHangs: share,
+    taskFails: fc.constantFrom(0, 0.02, 0.05),
+    executorDies: share,
+    agentGoes: share,
+    linkBreaks: share,
+    offerIsVoid: share,
+    resultIsBroken: fc.constantFrom(0, 0.02),
+    statusComesTwice: share,
+    taskHangs: share,
   });
   const agent = fc.record({ cpus: fc.constantFrom(1, 2, 3.5, 8), mem: fc.constantFrom(150, 400, 4096) });
   const setting = fc.record({
@@ -286,7 +299,10 @@ test('the work of a preempted task is split again, however often, and is no fail
   reduceModule(state, { type: 'Started', at: 1000 }, []);
   reduceModule(state, { type: 'MasterLinkOpened', at: 1000, link: 1 }, []);
   receive({ type: 'SUBSCRIBED', frameworkId: 'F' });
-  const resources = [{ name: 'cpus', type: 'SCALAR', scalar: 4 }, { name: 'mem', type: 'SCALAR', scalar: 4096 }];
+  const resources = [
+    { name: 'cpus', type: 'SCALAR', scalar: 4 },
+    { name: 'mem', type: 'SCALAR', scalar: 4096 },
+  ];
   const preempted = { agentId: 'a', state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' };
   for (let round = 0; round < 30; round++) {
     receive({ type: 'OFFERS', offers: [{ id: `O${round}`, agentId: 'a', resources }] });

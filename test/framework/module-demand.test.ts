@@ -32,15 +32,24 @@ test('a job states its GPUs and constraints, and launches only on offers that ha
   const state = fakeJob({ task, work: { units: 100, unit: 'bytes', stepUnits: 1 } }, 1);
   const attributeConstraints = [{ selector: { attributeName: 'rack' }, predicate: { textEquals: { value: 'r1' } } }];
   assert.deepEqual(moduleDemand(state)['*']![1], {
-    resources: { cpus: 1, mem: 64, gpus: 1 }, count: 100, constraints: { groups: [{ attributeConstraints }] },
+    resources: { cpus: 1, mem: 64, gpus: 1 },
+    count: 100,
+    constraints: { groups: [{ attributeConstraints }] },
   });
 
-  const offerOf = (id: string, rack: string, gpus: number): OfferMessage => ({
-    id, agentId: id, hostname: id, attributes: [{ name: 'rack', type: 'TEXT', text: rack }],
-    resources: resourcesToMessages(parseResources(`cpus:8;mem:4096;gpus:${gpus}`)),
-  }) as OfferMessage;
+  const offerOf = (id: string, rack: string, gpus: number): OfferMessage =>
+    ({
+      id,
+      agentId: id,
+      hostname: id,
+      attributes: [{ name: 'rack', type: 'TEXT', text: rack }],
+      resources: resourcesToMessages(parseResources(`cpus:8;mem:4096;gpus:${gpus}`)),
+    }) as OfferMessage;
   const offers = [offerOf('a', 'r2', 2), offerOf('b', 'r1', 0), offerOf('c', 'r1', 2)];
   Object.assign(state.scheduler, { phase: 'SUBSCRIBED', link: 1, frameworkId: 'f' });
   matchOffers(state, offers, []);
-  assert.deepEqual([...state.attempts.values()].map(({ agentId }) => agentId), ['c', 'c']);
+  assert.deepEqual(
+    [...state.attempts.values()].map(({ agentId }) => agentId),
+    ['c', 'c'],
+  );
 });

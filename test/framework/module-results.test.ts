@@ -94,7 +94,10 @@ test('a Map is printed as pairs if its keys collide as strings', async () => {
   const merge = 'export const merge = (sum) => sum;';
   const printed = async (run: string): Promise<unknown> => JSON.parse(textOf(await outcomeOf(`${run} ${merge}`)));
   assert.deepEqual(await printed('export const run = () => new Map([[1, 2]]);'), { 1: 2 });
-  assert.deepEqual(await printed("export const run = () => new Map([[1, 'a'], ['1', 'b']]);"), [[1, 'a'], ['1', 'b']]);
+  assert.deepEqual(await printed("export const run = () => new Map([[1, 'a'], ['1', 'b']]);"), [
+    [1, 'a'],
+    ['1', 'b'],
+  ]);
 });
 
 test('errors name the source file and line, not those of the bundle, once with a count', async () => {
@@ -122,9 +125,12 @@ test('errors in split and format name the source file and line, too', async () =
   const merge = `${RUN} export const merge = (sum) => sum;`;
   const job = join(directory, 'split.mjs');
   const message = 'a long message '.repeat(10);
-  writeFileSync(job, `export const name = 'count', needs = { cpus: 0.5, memMb: 64 };
+  writeFileSync(
+    job,
+    `export const name = 'count', needs = { cpus: 0.5, memMb: 64 };
     ${merge}
-    export const split = () => { throw new Error('${message}'); };`);
+    export const split = () => { throw new Error('${message}'); };`,
+  );
   const place = (file: string): RegExp => new RegExp(`it threw \\w*Error: [^]*\\n {4}at .*${file}.*; fix the module$`);
   const running = runModule({ module: job, masters: ['127.0.0.1:9'] });
   await assert.rejects(running, { name: 'MeteError', message: place('split.mjs:3') });

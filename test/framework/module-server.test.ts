@@ -59,8 +59,10 @@ test('serves only the code and the inputs, and nothing without the secret', asyn
     assert.equal((await fetch(origin + open)).status, 401, open);
   }
   const others = [
-    server.inputUrl(1), `${server.inputUrl(0)}x`,
-    `${origin}${pathname.replace(/blobs.*/, 'inputs/..%2F..%2Fetc%2Fpasswd')}`, `${server.codeUrl.slice(0, -1)}0`,
+    server.inputUrl(1),
+    `${server.inputUrl(0)}x`,
+    `${origin}${pathname.replace(/blobs.*/, 'inputs/..%2F..%2Fetc%2Fpasswd')}`,
+    `${server.codeUrl.slice(0, -1)}0`,
   ];
   for (const url of others) assert.equal((await fetch(url)).status, 404, url);
 });

@@ -59,14 +59,17 @@ test('pi: twenty tasks on two agents, the estimate of its seed, and a teardown',
   assert.equal(agents, 2);
   assert.equal(result.points, 200_000);
   assert.ok(Math.abs(result.estimate - Math.PI) < 5 * result.standardError);
-  const again =
-    finished((await onCluster({ module: 'pi', options }, { agents: 1, cpus: 1 })).outcome).result as PiResult;
+  const again = finished((await onCluster({ module: 'pi', options }, { agents: 1, cpus: 1 })).outcome)
+    .result as PiResult;
   assert.equal(again.inside, result.inside);
   assert.ok(calls.includes('TEARDOWN'));
   assert.ok(calls.includes('SUPPRESS'));
 });
 
-for (const [transport, skip] of [['ws', false], ['uws', await whyNoUws()]] as const) {
+for (const [transport, skip] of [
+  ['ws', false],
+  ['uws', await whyNoUws()],
+] as const) {
   test(`word count of the novel in copies, code and text over HTTP (${transport})`, { skip }, async () => {
     const out = join(directory, `${transport}.tsv`);
     const job = { module: 'wordcount', inputs: [NOVEL], copies: 3, out, options: { top: 5 }, transport };
@@ -76,11 +79,16 @@ for (const [transport, skip] of [['ws', false], ['uws', await whyNoUws()]] as co
     assert.equal(readFileSync(out, 'latin1'), expected);
     assert.equal(printed(outcome), expected.split('\n').slice(0, 5).join('\n') + '\n');
     assert.ok(tasks > 2);
-    assert.deepEqual(readdirSync(directory).filter((name) => name.endsWith('.partial')), []);
+    assert.deepEqual(
+      readdirSync(directory).filter((name) => name.endsWith('.partial')),
+      [],
+    );
   });
 }
 
-const hasIPv6 = Object.values(networkInterfaces()).flat().some((own) => own?.address === '::1');
+const hasIPv6 = Object.values(networkInterfaces())
+  .flat()
+  .some((own) => own?.address === '::1');
 
 test('agents reach the job over IPv6', { skip: !hasIPv6 && 'this machine has no ::1' }, async () => {
   // ::1, written as an address that is not recognized as that of this machine.
@@ -169,7 +177,11 @@ test('the name of the framework and the attempts of a piece are options', async 
   try {
     const options = { tasks: 1, points: 10 };
     const outcome = await runModule({
-      module: 'pi', masters: [pocket.address], options, name: 'my pi', maxAttempts: 5,
+      module: 'pi',
+      masters: [pocket.address],
+      options,
+      name: 'my pi',
+      maxAttempts: 5,
     });
     assert.match(outcome.status === 'failed' ? outcome.reasons.join('\n') : '', /^5 times, last task 1\.5 on /);
     assert.equal(pocket.frameworkName, 'my pi');
@@ -181,8 +193,11 @@ test('the name of the framework and the attempts of a piece are options', async 
 test('a job does not run if its result would overwrite its input or its code', async () => {
   const job = join(directory, 'own.mjs');
   const input = join(directory, 'own.txt');
-  writeFileSync(job, `export const name = 'own', needs = { cpus: 1, memMb: 1 }, run = () => 1, merge = () => 1;
-    export const split = () => ({ units: 1, unit: 'pieces', piece: () => 0 });`);
+  writeFileSync(
+    job,
+    `export const name = 'own', needs = { cpus: 1, memMb: 1 }, run = () => 1, merge = () => 1;
+    export const split = () => ({ units: 1, unit: 'pieces', piece: () => 0 });`,
+  );
   writeFileSync(input, 'text');
   for (const out of [job, input]) {
     const running = runModule({ module: job, inputs: [input], out, masters: ['127.0.0.1:9'] });

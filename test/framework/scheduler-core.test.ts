@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import type { SchedulerEffect, SchedulerInput } from '../../src/framework/driver/core/events.js';
 import { reduceScheduler } from '../../src/framework/driver/core/reduce-scheduler.js';
 import {
-  createScheduler, type SchedulerConfig, type SchedulerState,
+  createScheduler,
+  type SchedulerConfig,
+  type SchedulerState,
 } from '../../src/framework/driver/core/scheduler-state.js';
 import type { FrameworkInfo } from '../../src/protocol/messages/framework.js';
 import type { SchedulerCall, SchedulerEvent } from '../../src/protocol/messages/messages.js';
@@ -78,7 +80,10 @@ function launch(bench: Bench): void {
 
 test('it connects, subscribes and is notified', () => {
   const bench = new Bench().give({ type: 'Started', at: 1000 });
-  assert.deepEqual(bench.of('ConnectMaster').map((effect) => effect.address), ['m1:1']);
+  assert.deepEqual(
+    bench.of('ConnectMaster').map((effect) => effect.address),
+    ['m1:1'],
+  );
   bench.give({ type: 'MasterLinkOpened', at: 1000, link: 7 });
   assert.deepEqual(bench.sent(), [{ type: 'SUBSCRIBE', frameworkInfo: INFO }]);
   bench.receive({ type: 'SUBSCRIBED', frameworkId: 'F' as never, heartbeatIntervalSeconds: 15 });
@@ -210,20 +215,29 @@ test('changes between SUBSCRIBE and SUBSCRIBED are sent when it is subscribed', 
 });
 
 test('tasks that are launched without a master get a status, so that they can be launched again', () => {
-  for (const [type, state] of [['MULTI_ROLE', 'TASK_LOST'], ['PARTITION_AWARE', 'TASK_DROPPED']] as const) {
+  for (const [type, state] of [
+    ['MULTI_ROLE', 'TASK_LOST'],
+    ['PARTITION_AWARE', 'TASK_DROPPED'],
+  ] as const) {
     const bench = new Bench({ frameworkInfo: { ...INFO, capabilities: [{ type }] } }).subscribe();
     bench.give({ type: 'LinkClosed', at: 2000, link: 1, reason: 'gone' });
     const launchGroup = { executor: EXECUTOR, taskGroup: { tasks: [taskInfo('t2')] } };
     const call: SchedulerCall = {
       type: 'ACCEPT',
       offerIds: [OFFER.id],
-      operations: [{ type: 'LAUNCH', launch: { taskInfos: [TASK] } }, { type: 'LAUNCH_GROUP', launchGroup }],
+      operations: [
+        { type: 'LAUNCH', launch: { taskInfos: [TASK] } },
+        { type: 'LAUNCH_GROUP', launchGroup },
+      ],
     };
     bench.give({ type: 'CallMade', at: 3000, call });
     const common = { agentId: 'a1', state, source: 'SOURCE_MASTER', reason: 'REASON_MASTER_DISCONNECTED' };
     const expected = { ...common, message: 'Master disconnected', timestamp: 3 };
     const statuses = bench.of('Notify').map(({ notice }) => (notice.type === 'UPDATE' ? notice.status : null));
-    assert.deepEqual(statuses, [{ taskId: 't1', ...expected }, { taskId: 't2', ...expected }]);
+    assert.deepEqual(statuses, [
+      { taskId: 't1', ...expected },
+      { taskId: 't2', ...expected },
+    ]);
     // They are not reconciled later.
     assert.equal(bench.state.tasks.size, 0);
     bench.give({ type: 'StopRequested', at: 4000, failover: true }).give({ type: 'CallMade', at: 5000, call });

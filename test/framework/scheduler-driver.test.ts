@@ -26,7 +26,10 @@ test('callbacks come in order, statuses are acknowledged after them, stop tears 
   const status = { ...ids, state: 'TASK_FINISHED', uuid: new Uint8Array(16) } as const;
   const master = await scripted((call) => {
     if (call.type === 'SUBSCRIBE') {
-      return [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }, { type: 'OFFERS', offers: [OFFER] }];
+      return [
+        { type: 'SUBSCRIBED', frameworkId: 'F' as never },
+        { type: 'OFFERS', offers: [OFFER] },
+      ];
     }
     return call.type === 'ACCEPT' ? [{ type: 'UPDATE', status }] : [];
   });
@@ -98,8 +101,12 @@ test('an error of the master ends the driver; join rejects with the exception of
   await refusing.close();
   const offering = await scripted((call) =>
     call.type === 'SUBSCRIBE'
-      ? [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }, { type: 'OFFERS', offers: [OFFER] }]
-      : []);
+      ? [
+          { type: 'SUBSCRIBED', frameworkId: 'F' as never },
+          { type: 'OFFERS', offers: [OFFER] },
+        ]
+      : [],
+  );
   const throwing: Scheduler = {
     resourceOffers: () => {
       throw new Error('a defect');
@@ -117,11 +124,12 @@ test('callbacks may be async: statuses are acknowledged after them, a rejection 
   const master = await scripted((call) =>
     call.type === 'SUBSCRIBE'
       ? [
-        { type: 'SUBSCRIBED', frameworkId: 'F' as never },
-        { type: 'UPDATE', status: taskStatus('t1', 'TASK_RUNNING', { uuid }) },
-        { type: 'UPDATE', status: taskStatus('t2', 'TASK_FAILED', { uuid }) },
-      ]
-      : []);
+          { type: 'SUBSCRIBED', frameworkId: 'F' as never },
+          { type: 'UPDATE', status: taskStatus('t1', 'TASK_RUNNING', { uuid }) },
+          { type: 'UPDATE', status: taskStatus('t2', 'TASK_FAILED', { uuid }) },
+        ]
+      : [],
+  );
   const acknowledged = (): string[] =>
     master.calls.flatMap((call) => (call.type === 'ACKNOWLEDGE' ? [call.taskId] : []));
   const store = async (_driver: SchedulerDriver, { taskId }: TaskStatus): Promise<void> => {
@@ -189,8 +197,12 @@ test('an UPDATE_FRAMEWORK before the start has no effect', () => {
 test('an invalid call throws before it is sent, and its offers are declined', async () => {
   const master = await scripted((call) =>
     call.type === 'SUBSCRIBE'
-      ? [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }, { type: 'OFFERS', offers: [OFFER] }]
-      : []);
+      ? [
+          { type: 'SUBSCRIBED', frameworkId: 'F' as never },
+          { type: 'OFFERS', offers: [OFFER] },
+        ]
+      : [],
+  );
   const task = { name: 't', taskId: 't1', agentId: 'a1' };
   /** An instance of a class with an extra field. */
   class Own {
@@ -222,7 +234,8 @@ test('an invalid call throws before it is sent, and its offers are declined', as
 
 test('an invalid demand throws where it is stated, and the driver continues', async () => {
   const master = await scripted((call) =>
-    call.type === 'SUBSCRIBE' ? [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }] : []);
+    call.type === 'SUBSCRIBE' ? [{ type: 'SUBSCRIBED', frameworkId: 'F' as never }] : [],
+  );
   const frameworkInfo = { ...FRAMEWORK, capabilities: [{ type: 'DEMAND' as const }] };
   const options = { masters: [master.address], frameworkInfo };
   const request: DemandRequestMessage = { resources: { cpus: 1 } };
@@ -231,11 +244,14 @@ test('an invalid demand throws where it is stated, and the driver continues', as
   const scheduler: Scheduler = {
     resourceOffers: () => undefined,
     registered: (driver) => {
-      const stating = (demand: Demand, roles: string[] = []) => () => driver.reviveOffers({ demand, roles });
+      const stating =
+        (demand: Demand, roles: string[] = []) =>
+        () =>
+          driver.reviveOffers({ demand, roles });
       const many = Array.from({ length: 101 }, () => request);
       refuses('LIMIT_EXCEEDED', stating(many), 'demand.* 101: it has more than 100 requests; combine equal tasks');
       refuses('INVALID_ARGUMENT', stating([{ ...request, count: 0 }]), 'demand.*[0].count 0: it is not a number');
-      refuses('INVALID_ARGUMENT', stating({ b: [request] }), "demand.b \"b\": it is not one of the framework's roles");
+      refuses('INVALID_ARGUMENT', stating({ b: [request] }), 'demand.b "b": it is not one of the framework\'s roles');
       refuses('INVALID_ARGUMENT', stating([request], ['b']), 'demand.* "*": it is not one of the revived roles');
       const requests = [{ labels: [{ key: 'count', value: 'x' }] }];
       refuses('INVALID_ARGUMENT', () => driver.call({ type: 'REQUEST', requests }), 'requests[0].labels.count "x"');

@@ -96,7 +96,10 @@ async function startAgents(t: TestContext, master: string, end: End): Promise<{ 
       if (++launches > 1) return relaunch(AGAIN);
       isSilent = end.state === 'TASK_UNREACHABLE';
       if (isSilent) return;
-      const { task: { taskId, agentId }, frameworkInfo: { id } } = message;
+      const {
+        task: { taskId, agentId },
+        frameworkInfo: { id },
+      } = message;
       const common = { agentId, uuid: randomBytes(16), timestamp: Date.now() / 1000 };
       const status = { ...end, ...common, taskId, source: 'SOURCE_AGENT' } as const;
       send({ type: 'STATUS_UPDATE', update: { ...common, frameworkId: id!, status, latestState: end.state } });
@@ -122,18 +125,20 @@ for (const [name, end] of Object.entries(ENDS)) {
   const [outcome, expected] = EXPECTED[name as keyof typeof ENDS];
   test(`${name} is ${outcome} for all schedulers, and each applies its policy`, async (t) => {
     assert.equal(outcomeOf(end), outcome);
-    const results = await Promise.all(Object.entries(SCHEDULERS).map(async ([scheduler, run]) => {
-      const pings = outcome === 'unreachable' ? { agentPingTimeoutMs: 1000, maxAgentPingTimeouts: 3 } : {};
-      const master = await startMaster({ port: 0, ...pings });
-      const { relaunched } = await startAgents(t, master.address, end);
-      const stop = new AbortController();
-      const reported = run(master.address, stop.signal).catch((error: MeteError) => error.code);
-      const result = await Promise.race([relaunched, reported]);
-      stop.abort();
-      await reported;
-      await master.close();
-      return [scheduler, result];
-    }));
+    const results = await Promise.all(
+      Object.entries(SCHEDULERS).map(async ([scheduler, run]) => {
+        const pings = outcome === 'unreachable' ? { agentPingTimeoutMs: 1000, maxAgentPingTimeouts: 3 } : {};
+        const master = await startMaster({ port: 0, ...pings });
+        const { relaunched } = await startAgents(t, master.address, end);
+        const stop = new AbortController();
+        const reported = run(master.address, stop.signal).catch((error: MeteError) => error.code);
+        const result = await Promise.race([relaunched, reported]);
+        stop.abort();
+        await reported;
+        await master.close();
+        return [scheduler, result];
+      }),
+    );
     assert.deepEqual(Object.fromEntries(results), expected);
   });
 }

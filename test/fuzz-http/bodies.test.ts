@@ -109,8 +109,16 @@ const JSON_TEXTS: Readonly<Record<string, string>> = {
 };
 
 const TYPES = [
-  'text/plain', 'application/recordio', 'application/x-protobuf;q=0', 'application/json; charset=utf-16', '*/*', ';',
-  'application/', 'multipart/form-data; boundary=x', 'application/x-www-form-urlencoded', 'a'.repeat(5000),
+  'text/plain',
+  'application/recordio',
+  'application/x-protobuf;q=0',
+  'application/json; charset=utf-16',
+  '*/*',
+  ';',
+  'application/',
+  'multipart/form-data; boundary=x',
+  'application/x-www-form-urlencoded',
+  'a'.repeat(5000),
 ];
 
 test('bodies', async (suite) => {
@@ -170,7 +178,7 @@ test('bodies', async (suite) => {
       const head = `POST ${path} HTTP/1.1\r\nHost: x\r\n${typeLine('application/json')}\r\n`;
       const announced = `${head}Content-Length: ${LIMITS.messageBytes + 1}\r\n\r\n{`;
       assert.equal((await outcomeOf(port, announced)).status, 413, name);
-      const chunk = `${(MIB).toString(16)}\r\n${' '.repeat(MIB)}\r\n`;
+      const chunk = `${MIB.toString(16)}\r\n${' '.repeat(MIB)}\r\n`;
       const chunked = `${head}Transfer-Encoding: chunked\r\n\r\n${chunk.repeat(LIMITS.messageBytes / MIB + 1)}`;
       assert.equal((await outcomeOf(port, chunked)).status, 413, name);
     }

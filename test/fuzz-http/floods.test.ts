@@ -75,7 +75,9 @@ test(`${HALF_OPEN} half-open connections: others get responses, existing ones st
   await waitFor('a subscription', () => framework.received.includes('"SUBSCRIBED"'));
   const watch = watchMemory(t);
   const starts = [
-    '', 'POST /api/v1/scheduler HT', 'POST /api/v1/scheduler HTTP/1.1\r\nHost: x\r\nContent-Le',
+    '',
+    'POST /api/v1/scheduler HT',
+    'POST /api/v1/scheduler HTTP/1.1\r\nHost: x\r\nContent-Le',
     `GET /state HTTP/1.1\r\nX: ${'y'.repeat(8000)}`,
   ];
   const attackers: Attacker[] = [];

@@ -33,8 +33,8 @@ function requests(path: string): Readonly<Record<string, string>> {
     'a percent sign of nothing': 'GET /%zz HTTP/1.1\r\nHost: x\r\n\r\n',
     'a way up': 'GET /../../etc/passwd HTTP/1.1\r\nHost: x\r\n\r\n',
     'a link that is none': `GET /link HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n`,
-    'TLS': '\x16\x03\x01\x02\0\x01\0\x01\xfc\x03\x03',
-    'RecordIO': '2\n{}2\n{}',
+    TLS: '\x16\x03\x01\x02\0\x01\0\x01\xfc\x03\x03',
+    RecordIO: '2\n{}2\n{}',
   };
 }
 

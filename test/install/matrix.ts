@@ -88,7 +88,10 @@ for (const [name, check] of Object.entries(TYPE_CHECKS)) quick(`types: ${name}`,
 
 /** The only line of the product on standard error; Node adds one about --trace-warnings. */
 function assertWarning(stderr: string, reason: RegExp): void {
-  const lines = stderr.trimEnd().split('\n').filter((line) => !line.includes('--trace-warnings'));
+  const lines = stderr
+    .trimEnd()
+    .split('\n')
+    .filter((line) => !line.includes('--trace-warnings'));
   assert.equal(lines.length, 1, stderr);
   assert.match(lines[0]!, /mete uses its slower TypeScript engine: /);
   assert.match(lines[0]!, reason);
@@ -104,7 +107,10 @@ quick('without a binary for the platform, the TypeScript engine runs, with one w
   assertWarning(stderr, /no prebuilt one for /);
 });
 
-for (const [format, extension] of [['cjs', 'cjs'], ['esm', 'mjs']] as const) {
+for (const [format, extension] of [
+  ['cjs', 'cjs'],
+  ['esm', 'mjs'],
+] as const) {
   quick(`bundled as ${format}, beside the package and without it`, (t) => {
     const project = installed(t);
     const { warnings } = buildSync({

@@ -31,13 +31,24 @@ async function tour() {
 
 /** What a tour returns. */
 export const SEEN = {
-  engine: 'native', shared: true, gate: 'ran', offers: 3, page: 200, exported: 'd077f244', inline: 42,
-  command: 'hello\n', stored: true,
+  engine: 'native',
+  shared: true,
+  gate: 'ran',
+  offers: 3,
+  page: 200,
+  exported: 'd077f244',
+  inline: 42,
+  command: 'hello\n',
+  stored: true,
 };
 
 const MODULES = { fs: 'node:fs', mete: 'mete', allocator: 'mete/allocator', testing: 'mete/testing' };
-const IMPORTS = Object.entries(MODULES).map(([name, from]) => `import * as ${name} from '${from}';`).join('\n');
-const REQUIRES = Object.entries(MODULES).map(([name, from]) => `const ${name} = require('${from}');`).join('\n');
+const IMPORTS = Object.entries(MODULES)
+  .map(([name, from]) => `import * as ${name} from '${from}';`)
+  .join('\n');
+const REQUIRES = Object.entries(MODULES)
+  .map(([name, from]) => `const ${name} = require('${from}');`)
+  .join('\n');
 const PRINT = 'tour().then((seen) => console.log(JSON.stringify(seen)));';
 const DIGEST = "function digest(text) { return createHash('md5').update(text).digest('hex').slice(0, 8); }";
 

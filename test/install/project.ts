@@ -11,7 +11,10 @@ const TIMEOUT_MS = 900_000;
 const OURS = /^(METE_|NODE_TEST_|npm_(package|lifecycle|command|config_(local_prefix|strict_allow_scripts)))/;
 const ENVIRONMENT = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OURS.test(name))),
-  PATH: (process.env['PATH'] ?? '').split(delimiter).filter((path) => !path.includes('node_modules')).join(delimiter),
+  PATH: (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((path) => !path.includes('node_modules'))
+    .join(delimiter),
   npm_config_audit: 'false',
   npm_config_fund: 'false',
   npm_config_prefer_offline: 'true',

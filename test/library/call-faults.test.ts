@@ -56,7 +56,14 @@ test('a flood runs each call once, and a call that blocks its thread does not ho
   await Promise.all(calls.filter((_, i) => i !== 1500));
   writeFileSync(flag, '');
   assert.deepEqual(await Promise.all(calls), numbers);
-  assert.deepEqual(readFileSync(log, 'utf8').trim().split('\n').map(Number).sort((a, b) => a - b), numbers);
+  assert.deepEqual(
+    readFileSync(log, 'utf8')
+      .trim()
+      .split('\n')
+      .map(Number)
+      .sort((a, b) => a - b),
+    numbers,
+  );
 });
 
 test('another role gets resources during an endless flood', async () => {
@@ -71,11 +78,17 @@ test('another role gets resources during an endless flood', async () => {
 });
 
 test('a call that ends its thread or its executor fails with CRASHED; its neighbour succeeds', async () => {
-  await assert.rejects(cluster.run(() => process.exit(3)), { code: 'CRASHED', message: /process.exit\(3\)/ });
+  await assert.rejects(
+    cluster.run(() => process.exit(3)),
+    { code: 'CRASHED', message: /process.exit\(3\)/ },
+  );
   const throwsLater = (): Promise<void> => new Promise(() => setTimeout(() => void JSON.parse('{')));
   await assert.rejects(cluster.run(throwsLater), { code: 'CRASHED', message: /uncaught exception: SyntaxError/ });
   const neighbour = cluster.run(() => new Promise((done) => setTimeout(done, 1000, 'fine')));
-  await assert.rejects(cluster.run(() => process.kill(process.pid, 'SIGKILL')), { code: 'CRASHED' });
+  await assert.rejects(
+    cluster.run(() => process.kill(process.pid, 'SIGKILL')),
+    { code: 'CRASHED' },
+  );
   assert.equal(await neighbour, 'fine');
 });
 
@@ -106,7 +119,10 @@ test('the processes of a cancelled call end, also one that blocks its thread', a
 });
 
 test('calls fail with the reason if no executor starts', async () => {
-  await assert.rejects(cluster.run(() => 1, null, { user: 'no-such-user' }), /UNAVAILABLE.*no-such-user/);
+  await assert.rejects(
+    cluster.run(() => 1, null, { user: 'no-such-user' }),
+    /UNAVAILABLE.*no-such-user/,
+  );
 });
 
 test('wrapped functions, CommonJS, class names, optional and native packages', async () => {
@@ -152,11 +168,29 @@ test('after a package has failed to load, the next call loads it again', async (
 });
 
 test('this, and source that changed on disk, are refused', async () => {
-  const prices = { rate: 3, of(n: number) { return n * this.rate; }, arrow() { return () => this?.rate; } };
+  const prices = {
+    rate: 3,
+    of(n: number) {
+      return n * this.rate;
+    },
+    arrow() {
+      return () => this?.rate;
+    },
+  };
   for (const call of [Reflect.get(prices, 'of'), prices.arrow()]) {
     await assert.rejects(cluster.run(call, 1), /uses this/);
   }
-  assert.equal(await cluster.run(() => new (class { a = 1; b(): number { return this.a; } })().b()), 1);
+  assert.equal(
+    await cluster.run(() =>
+      new (class {
+        a = 1;
+        b(): number {
+          return this.a;
+        }
+      })().b(),
+    ),
+    1,
+  );
   const { price } = await load({ 'price.mjs': 'export const price = (cents) => cents / 100;' });
   writeFileSync(join(directory, 'price.mjs'), 'export const price = (euros) => euros;');
   await assert.rejects(cluster.run(price!, 250), /price.mjs has changed since this process loaded it/);
@@ -187,7 +221,7 @@ test('an export that is reassigned or chosen does not run as another function', 
   const results = await Promise.all(['late', 'inline', 'same', 'fixed'].map((key) => cluster.run(chosen[key]!)));
   assert.deepEqual(results, ['new', 'here', '//', true]);
   await assert.rejects(cluster.run(chosen['named']!), { code: 'IMPORT_FAILED', message: /is here in the program/ });
-  const common = await load({ 'chosen.cjs': "exports.f = () => 1; exports.renew = () => { exports.f = () => 2; };" });
+  const common = await load({ 'chosen.cjs': 'exports.f = () => 1; exports.renew = () => { exports.f = () => 2; };' });
   const exported = common['default'] as unknown as Module;
   exported['renew']!();
   assert.equal(await cluster.run(exported['f']!), 2);

@@ -40,7 +40,10 @@ function valueTests(kind: string, cluster: () => Cluster): void {
       assert.deepEqual([error.cause, error.issues], [{ status: 5 }, [{ path: 'name' }]]);
       return error instanceof RangeError;
     });
-    await assert.rejects(cluster().run(() => ({ f: () => 1 })), { code: 'UNSENDABLE_RESULT', message: /result\.f/ });
+    await assert.rejects(
+      cluster().run(() => ({ f: () => 1 })),
+      { code: 'UNSENDABLE_RESULT', message: /result\.f/ },
+    );
     await assert.rejects(cluster().run(echo, [new URL('http://a')]), /argument\[0\].*instance of URL/);
   });
 
@@ -60,7 +63,11 @@ function valueTests(kind: string, cluster: () => Cluster): void {
 
   test(`${kind}: a listener of output that throws rejects its call, also one that returns at once`, async () => {
     const onOutput = (): never => assert.fail('disk full');
-    for (let i = 0; i < 5; i++) await assert.rejects(cluster().run(() => console.log(1), null, { onOutput }), /full/);
+    for (let i = 0; i < 5; i++)
+      await assert.rejects(
+        cluster().run(() => console.log(1), null, { onOutput }),
+        /full/,
+      );
   });
 }
 
@@ -90,11 +97,13 @@ function endTests(kind: string, cluster: () => Cluster): void {
   test(`${kind}: the first and the last progress of each call arrive before its result`, async () => {
     const counts: RemoteCall<number, void> = (from, call) => [1, 2, 3].forEach((n) => call.progress(from + n));
     const starts = Array.from({ length: 30 }, (_, i) => 10 * i);
-    await Promise.all(starts.map(async (from) => {
-      const seen: number[] = [];
-      await cluster().run(counts, from, { onProgress: (done) => seen.push(done) });
-      assert.deepEqual([seen[0], seen.at(-1)], [from + 1, from + 3]);
-    }));
+    await Promise.all(
+      starts.map(async (from) => {
+        const seen: number[] = [];
+        await cluster().run(counts, from, { onProgress: (done) => seen.push(done) });
+        assert.deepEqual([seen[0], seen.at(-1)], [from + 1, from + 3]);
+      }),
+    );
   });
 
   test(`${kind}: a map ends at once when its reader leaves, and destroys its stream of items`, async () => {
@@ -135,7 +144,12 @@ function endTests(kind: string, cluster: () => Cluster): void {
     await assert.rejects(cluster().run(fails, null, { retries: 2, backoff: 5, onOutput }), /always/);
     assert.equal(attempts, 3);
     await assert.rejects(cluster().run(square, 1, { timeoutMs: 1 } as never), /"timeoutMs".*did you mean timeout\?/);
-    await assert.rejects(cluster().map(square, [], { attempts: 1 } as never).next(), /did you mean retries/);
+    await assert.rejects(
+      cluster()
+        .map(square, [], { attempts: 1 } as never)
+        .next(),
+      /did you mean retries/,
+    );
     await assert.rejects(cluster().exec('true', { retries: 1 } as never), /no such option/);
   });
 }
@@ -166,12 +180,16 @@ function sourceTests(kind: string, cluster: () => Cluster): void {
       console.log('hello');
       call.progress(1);
     };
-    await Promise.all(['ann', 'bob'].map((name) => user.run(name, async () => {
-      const seen: unknown[] = [];
-      const see = (): void => void seen.push(user.getStore());
-      await cluster().run(talks, null, { onOutput: see, onProgress: see });
-      assert.deepEqual(seen, [name, name]);
-    })));
+    await Promise.all(
+      ['ann', 'bob'].map((name) =>
+        user.run(name, async () => {
+          const seen: unknown[] = [];
+          const see = (): void => void seen.push(user.getStore());
+          await cluster().run(talks, null, { onOutput: see, onProgress: see });
+          assert.deepEqual(seen, [name, name]);
+        }),
+      ),
+    );
   });
 }
 

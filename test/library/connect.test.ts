@@ -46,10 +46,18 @@ test('errors are those that the function threw, with file and line', async () =>
 
 test('a function that uses variables around it is refused at once, with their name', async () => {
   const factor = 5;
-  await assert.rejects(cluster.run((value: number) => value * factor, 1), /it uses the variable factor/);
+  await assert.rejects(
+    cluster.run((value: number) => value * factor, 1),
+    /it uses the variable factor/,
+  );
   await assert.rejects(cluster.run(square.bind(null), 1), /built in or bound/);
   await assert.rejects(cluster.run('square' as never, 1), /"square": it is not a function/);
-  const methods = { double: (value: number) => ({ value }).value * 2, half(value: number) { return value / 2; } };
+  const methods = {
+    double: (value: number) => ({ value }).value * 2,
+    half(value: number) {
+      return value / 2;
+    },
+  };
   const results: number[] = [];
   for (const method of Object.values(methods)) results.push(await cluster.run(method, 2));
   assert.deepEqual(results, [4, 1]);
@@ -94,7 +102,10 @@ test('without a master connect fails in time; a closed client says so', async ()
 
 test('a variable that hides a global one is named, too', async () => {
   const performance = { now: (): number => 5 };
-  await assert.rejects(cluster.run(() => performance.now()), /it uses the variable performance/);
+  await assert.rejects(
+    cluster.run(() => performance.now()),
+    /it uses the variable performance/,
+  );
   assert.equal(await cluster.run(() => new URL('http://a/b').pathname), '/b');
 });
 

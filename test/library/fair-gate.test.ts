@@ -16,10 +16,15 @@ class Ground {
   }
 
   add(tenant: string, needs: GateResources, signal?: AbortSignal): Promise<void> {
-    return this.gate.run(tenant, needs, () => {
-      this.started.push(tenant);
-      return new Promise<void>((end) => this.ends.push({ tenant, end }));
-    }, { signal });
+    return this.gate.run(
+      tenant,
+      needs,
+      () => {
+        this.started.push(tenant);
+        return new Promise<void>((end) => this.ends.push({ tenant, end }));
+      },
+      { signal },
+    );
   }
 
   /** Ends the oldest running job, of a tenant if one is named, and returns what has started by then. */
@@ -97,7 +102,10 @@ test('jobs that can never start are rejected at once, with the reason', async ()
     { tenants: { vip: { guarantee: { cpus: 2 } }, capped: { limit: { memMb: 10 }, maxWaiting: 0 } } },
   );
   const fails = (tenant: string, needs: object, message: RegExp): Promise<void> =>
-    assert.rejects(gate.run(tenant, needs as GateResources, () => assert.fail('it ran')), message);
+    assert.rejects(
+      gate.run(tenant, needs as GateResources, () => assert.fail('it ran')),
+      message,
+    );
   await fails('a', { cpus: 3 }, /needs\.cpus 3: the job can never start: for a the gate has 2/);
   await fails('capped', { memMb: 11 }, /OVERLOADED|the limit of capped is 10/);
   await fails('a', { gpus: 1 }, /gpus.*no such resource; use cpus, memMb/);
@@ -114,8 +122,16 @@ test('results and errors are those of the job; an aborted job does not start', a
   const gate = new FairGate({ cpus: 1 });
   assert.equal(await gate.run('a', { cpus: 1 }, () => 5), 5);
   const error = new Error('of the job');
-  await assert.rejects(gate.run('a', { cpus: 1 }, () => Promise.reject(error)), error);
-  await assert.rejects(gate.run('a', { cpus: 1 }, () => { throw error; }), error);
+  await assert.rejects(
+    gate.run('a', { cpus: 1 }, () => Promise.reject(error)),
+    error,
+  );
+  await assert.rejects(
+    gate.run('a', { cpus: 1 }, () => {
+      throw error;
+    }),
+    error,
+  );
   const abort = new AbortController();
   let end = (): void => undefined;
   const first = gate.run('a', { cpus: 1 }, () => new Promise<void>((done) => (end = done)));
@@ -123,7 +139,10 @@ test('results and errors are those of the job; an aborted job does not start', a
   const third = gate.run('b', { cpus: 1 }, () => 'third');
   abort.abort(new Error('not wanted'));
   await assert.rejects(second, /not wanted/);
-  await assert.rejects(gate.run('a', { cpus: 1 }, () => 1, { signal: abort.signal }), /not wanted/);
+  await assert.rejects(
+    gate.run('a', { cpus: 1 }, () => 1, { signal: abort.signal }),
+    /not wanted/,
+  );
   end();
   assert.deepEqual([await first, await third], [undefined, 'third']);
   assert.equal(gate.use().size, 0);
@@ -144,23 +163,26 @@ test('random jobs never use more than there is, and all of them run', async () =
   const names = fc.constantFrom('a', 'b', 'c');
   const job = fc.record({ tenant: names, cpus: fc.integer({ min: 1, max: 4 }), ends: fc.nat(2) });
   const options: FairGateOptions = { tenants: { a: { weight: 3, limit: { cpus: 4 } }, b: { guarantee: { cpus: 1 } } } };
-  await fc.assert(fc.asyncProperty(fc.array(job, { maxLength: 60 }), async (jobs) => {
-    const ground = new Ground({ cpus: 5 }, options);
-    const all: Promise<void>[] = [];
-    const check = (): void => {
-      const use = ground.gate.use();
-      const used = (tenant: string): number => use.get(tenant)?.used['cpus'] ?? 0;
-      assert.ok(used('a') <= 4 && used('a') + Math.max(1, used('b')) + used('c') <= 5);
-    };
-    for (const { tenant, cpus, ends } of jobs) {
-      all.push(ground.add(tenant, { cpus }));
-      for (let i = 0; i < ends && ground.running > 0; i++) await ground.end();
-      check();
-    }
-    while (ground.running > 0) await ground.end();
-    await Promise.all(all);
-    assert.equal(ground.started.length, jobs.length);
-  }), { numRuns: 50, seed: 33 });
+  await fc.assert(
+    fc.asyncProperty(fc.array(job, { maxLength: 60 }), async (jobs) => {
+      const ground = new Ground({ cpus: 5 }, options);
+      const all: Promise<void>[] = [];
+      const check = (): void => {
+        const use = ground.gate.use();
+        const used = (tenant: string): number => use.get(tenant)?.used['cpus'] ?? 0;
+        assert.ok(used('a') <= 4 && used('a') + Math.max(1, used('b')) + used('c') <= 5);
+      };
+      for (const { tenant, cpus, ends } of jobs) {
+        all.push(ground.add(tenant, { cpus }));
+        for (let i = 0; i < ends && ground.running > 0; i++) await ground.end();
+        check();
+      }
+      while (ground.running > 0) await ground.end();
+      await Promise.all(all);
+      assert.equal(ground.started.length, jobs.length);
+    }),
+    { numRuns: 50, seed: 33 },
+  );
 });
 
 test('jobs that have waited leave no listener on their signal', async () => {

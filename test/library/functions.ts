@@ -24,7 +24,10 @@ export function fill(megabytes: number): number {
   return Array.from({ length: megabytes }, () => new Uint8Array(2 ** 20).fill(1)).length;
 }
 
-const times = (factor: number) => (value: number): number => value * factor;
+const times =
+  (factor: number) =>
+  (value: number): number =>
+    value * factor;
 export const double = times(2);
 export const triple = times(3);
 

@@ -117,7 +117,11 @@ test('a gate in an Express handler', { skip }, async (t) => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/photos/${photo}`;
     return fetch(url, { headers: { 'x-api-key': tenant } });
   };
-  await assertFair(async (tenant, photo) => (await get(tenant, photo)).text(), () => arrived, release);
+  await assertFair(
+    async (tenant, photo) => (await get(tenant, photo)).text(),
+    () => arrived,
+    release,
+  );
   // 2 run and 100 wait.
   const answers = Array.from({ length: 103 }, () => get('crowd', 'after-crowd'));
   assert.equal((await Promise.race(answers)).status, 429);
@@ -149,8 +153,14 @@ test('the ten lines with BullMQ and those with mete print the same', { skip: noR
 
 test('the photo service makes the right thumbnails with each backend', { skip: noRedis }, async () => {
   const printed = await outputOf('photo-service/compare.mjs', '--seconds', '0.5', '--backlog', '10', '--json');
-  const rows = printed.trim().split('\n').map((line) => JSON.parse(line) as { name: string; requests: number });
+  const rows = printed
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { name: string; requests: number });
   const page = readFileSync(join(ROOT, 'docs/comparisons.md'), 'utf8');
-  assert.deepEqual(rows.map(({ requests }) => requests), [5, 5, 5, 5, 5]);
+  assert.deepEqual(
+    rows.map(({ requests }) => requests),
+    [5, 5, 5, 5, 5],
+  );
   for (const { name } of rows) assert.ok(page.includes(`| ${name} |`), name);
 });

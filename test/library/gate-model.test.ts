@@ -48,61 +48,75 @@ class Model {
 }
 
 test('a job starts once, in order, if and only if it fits; every job settles and nothing is left', async () => {
-  await fc.assert(fc.asyncProperty(fc.array(STEP, { maxLength: 80, size: 'max' }), async (steps) => {
-    const [gate, model] = [new FairGate({ cpus: CPUS }), new Model()];
-    const stops = Array.from({ length: 4 }, () => new AbortController());
-    const wrong: string[] = [];
-    const start = (job: Job): Promise<void> => {
-      const [first] = model.of('waiting', job.tenant).filter(({ signal }) => !signal.aborted);
-      if (!model.fits(job) || job.signal.aborted) wrong.push('it must not start');
-      // Jobs before it may have been rejected in this turn.
-      if (first !== job) void turn().then(() => first?.state === 'waiting' && wrong.push('out of order'));
-      job.state = 'running';
-      return new Promise((done) => (job.end = () => {
-        job.state = 'over';
-        done();
-      }));
-    };
-    for (const step of steps) {
-      if ('cpus' in step) {
-        const job: Job = { ...step, signal: stops[step.signal]!.signal, state: 'waiting', end: () => undefined };
-        model.jobs.push(job);
-        gate.run(job.tenant, { cpus: job.cpus }, () => start(job), { signal: job.signal }).catch(() => {
-          job.state = 'over';
-        });
-      } else if ('end' in step) model.of('running')[step.end % model.of('running').length]?.end();
-      else if ('abort' in step) stops.splice(step.abort, 1, new AbortController())[0]!.abort();
-      else {
-        const { weight, guarantee, limit } = step;
-        model.rules.set(step.tenant, step);
-        gate.configure(step.tenant, { weight, guarantee: { cpus: guarantee }, limit: { cpus: limit } });
+  await fc.assert(
+    fc.asyncProperty(fc.array(STEP, { maxLength: 80, size: 'max' }), async (steps) => {
+      const [gate, model] = [new FairGate({ cpus: CPUS }), new Model()];
+      const stops = Array.from({ length: 4 }, () => new AbortController());
+      const wrong: string[] = [];
+      const start = (job: Job): Promise<void> => {
+        const [first] = model.of('waiting', job.tenant).filter(({ signal }) => !signal.aborted);
+        if (!model.fits(job) || job.signal.aborted) wrong.push('it must not start');
+        // Jobs before it may have been rejected in this turn.
+        if (first !== job) void turn().then(() => first?.state === 'waiting' && wrong.push('out of order'));
+        job.state = 'running';
+        return new Promise(
+          (done) =>
+            (job.end = () => {
+              job.state = 'over';
+              done();
+            }),
+        );
+      };
+      for (const step of steps) {
+        if ('cpus' in step) {
+          const job: Job = { ...step, signal: stops[step.signal]!.signal, state: 'waiting', end: () => undefined };
+          model.jobs.push(job);
+          gate
+            .run(job.tenant, { cpus: job.cpus }, () => start(job), { signal: job.signal })
+            .catch(() => {
+              job.state = 'over';
+            });
+        } else if ('end' in step) model.of('running')[step.end % model.of('running').length]?.end();
+        else if ('abort' in step) stops.splice(step.abort, 1, new AbortController())[0]!.abort();
+        else {
+          const { weight, guarantee, limit } = step;
+          model.rules.set(step.tenant, step);
+          gate.configure(step.tenant, { weight, guarantee: { cpus: guarantee }, limit: { cpus: limit } });
+        }
+        await turn();
+        for (const [first] of NAMES.map((name) => model.of('waiting', name))) assert.ok(!first || !model.fits(first));
       }
-      await turn();
-      for (const [first] of NAMES.map((name) => model.of('waiting', name))) assert.ok(!first || !model.fits(first));
-    }
-    for (; model.used() > 0; await turn()) model.of('running')[0]!.end();
-    assert.deepEqual([wrong, model.of('waiting')], [[], []]);
-    for (const { running, waiting } of gate.use().values()) assert.equal(running + waiting, 0);
-  }), { numRuns: 200 });
+      for (; model.used() > 0; await turn()) model.of('running')[0]!.end();
+      assert.deepEqual([wrong, model.of('waiting')], [[], []]);
+      for (const { running, waiting } of gate.use().values()) assert.equal(running + waiting, 0);
+    }),
+    { numRuns: 200 },
+  );
 });
 
 test('in a gate for one job, starts follow the weights, whatever the tenants did before', async () => {
   const one = fc.record({ weight: fc.integer({ min: 1, max: 5 }), earlier: fc.nat(50) });
   const tenants = fc.array(one, { minLength: 2 });
-  await fc.assert(fc.asyncProperty(tenants, async (given) => {
-    const gate = new FairGate(ONE);
-    for (const [name, { weight, earlier }] of given.entries()) {
-      gate.configure(`${name}`, { weight });
-      for (let i = 0; i < earlier; i++) await gate.run(`${name}`, ONE, () => undefined);
-    }
-    const started: number[] = [];
-    await Promise.all(given.flatMap((_, name) =>
-      Array.from({ length: 120 }, () => gate.run(`${name}`, ONE, () => Promise.resolve(started.push(name))))));
-    const rounds = started.slice(0, 20 * given.reduce((sum, { weight }) => sum + weight, 0));
-    for (const [name, { weight }] of given.entries()) {
-      assert.ok(Math.abs(rounds.filter((other) => other === name).length - 20 * weight) <= weight + 1);
-    }
-  }), { numRuns: 30 });
+  await fc.assert(
+    fc.asyncProperty(tenants, async (given) => {
+      const gate = new FairGate(ONE);
+      for (const [name, { weight, earlier }] of given.entries()) {
+        gate.configure(`${name}`, { weight });
+        for (let i = 0; i < earlier; i++) await gate.run(`${name}`, ONE, () => undefined);
+      }
+      const started: number[] = [];
+      await Promise.all(
+        given.flatMap((_, name) =>
+          Array.from({ length: 120 }, () => gate.run(`${name}`, ONE, () => Promise.resolve(started.push(name)))),
+        ),
+      );
+      const rounds = started.slice(0, 20 * given.reduce((sum, { weight }) => sum + weight, 0));
+      for (const [name, { weight }] of given.entries()) {
+        assert.ok(Math.abs(rounds.filter((other) => other === name).length - 20 * weight) <= weight + 1);
+      }
+    }),
+    { numRuns: 30 },
+  );
 });
 
 test('a stream of one-time tenants blocks neither small nor large jobs', async () => {
@@ -140,7 +154,10 @@ test('a job runs in the async context of its caller', async () => {
 test('maxWaiting: 0 rejects only jobs that would wait; unknown options are refused', async () => {
   const gate = new FairGate(ONE, { defaults: { maxWaiting: 0 } });
   const first = gate.run('a', ONE, () => turn('ran'));
-  await assert.rejects(gate.run('a', ONE, () => 0), { code: 'OVERLOADED' });
+  await assert.rejects(
+    gate.run('a', ONE, () => 0),
+    { code: 'OVERLOADED' },
+  );
   assert.equal(await first, 'ran');
   assert.throws(() => gate.configure('a', { wieght: 2 } as never), /did you mean weight/);
   assert.throws(() => new FairGate(ONE, { defaults: { weight: 0 } }), /weight of other tenants 0/);

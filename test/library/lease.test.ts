@@ -21,7 +21,11 @@ function after(minutes: number, needsLoad: boolean, frames: readonly number[] = 
       },
     },
     limits: () => ({ ageMs: 2000, idleMs: 100 }),
-    ready: nothing, answered: nothing, giveBack: nothing, warn: nothing, ended: nothing,
+    ready: nothing,
+    answered: nothing,
+    giveBack: nothing,
+    warn: nothing,
+    ended: nothing,
     kill: () => void events.push('killed'),
   });
   lease.attach({ data: new Uint8Array(), send: () => needsLoad, updated: nothing, close: nothing });

@@ -33,14 +33,15 @@ test('many items are read only as their results are used', async () => {
 
 test('an error, a break and the signal cancel the other calls', async () => {
   let aborted = 0;
-  const call = (item: number, signal: AbortSignal): Promise<number> => new Promise((done, failed) => {
-    if (item === 0) setImmediate(done, item);
-    if (item === 3) setImmediate(failed, new Error('third'));
-    signal.addEventListener('abort', () => {
-      aborted++;
-      failed(signal.reason as Error);
+  const call = (item: number, signal: AbortSignal): Promise<number> =>
+    new Promise((done, failed) => {
+      if (item === 0) setImmediate(done, item);
+      if (item === 3) setImmediate(failed, new Error('third'));
+      signal.addEventListener('abort', () => {
+        aborted++;
+        failed(signal.reason as Error);
+      });
     });
-  });
   for await (const result of mapCalls([0, 1, 2], call, limits)) {
     assert.equal(result, 0);
     break;

@@ -19,20 +19,27 @@ const listeners = (): number[] => SIGNALS.map((name) => process.listenerCount(na
 test('two clusters in one process run jobs, and leave nothing behind', async () => {
   const before = listeners();
   const umask = process.umask();
-  const clusters = await Promise.all([1, 2].map(async (cpus) => {
-    const master = await startMaster({ port: 0 });
-    const agent = await startAgent({ master: master.url, resources: parseResources(`cpus:${cpus};mem:1024`) });
-    return { master, agent, cpus };
-  }));
+  const clusters = await Promise.all(
+    [1, 2].map(async (cpus) => {
+      const master = await startMaster({ port: 0 });
+      const agent = await startAgent({ master: master.url, resources: parseResources(`cpus:${cpus};mem:1024`) });
+      return { master, agent, cpus };
+    }),
+  );
   for (const { master, agent, cpus } of clusters) {
     const { status } = await runModule({
-      module: 'pi', masters: [master.address], options: { tasks: 2, points: 1000 },
+      module: 'pi',
+      masters: [master.address],
+      options: { tasks: 2, points: 1000 },
     });
     assert.equal(status, 'finished');
     const { slaves } = (await (await fetch(`${master.url}/slaves`)).json()) as {
       slaves: { resources: { cpus: number } }[];
     };
-    assert.deepEqual(slaves.map(({ resources }) => resources.cpus), [cpus]);
+    assert.deepEqual(
+      slaves.map(({ resources }) => resources.cpus),
+      [cpus],
+    );
     assert.deepEqual(listeners(), before);
     await agent.close();
     await master.close();
@@ -54,7 +61,10 @@ test('settings have the spellings of configuration files; errors name the settin
   await master.close();
   assert.ok(lines.includes('master listening'));
   const written = readFileSync(file, 'utf8').trimEnd().split('\n');
-  assert.deepEqual(written.map((line) => (JSON.parse(line) as { text: string }).text), lines);
+  assert.deepEqual(
+    written.map((line) => (JSON.parse(line) as { text: string }).text),
+    lines,
+  );
   const fails = (settings_: object, text: RegExp): Promise<void> =>
     assert.rejects(startMaster(settings_), (error) => error instanceof MeteError && text.test(error.message));
   await fails({ port: 70_000 }, /port 70000: it is out of range/);

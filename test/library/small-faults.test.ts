@@ -58,5 +58,8 @@ test('calls before the start of a driver are reported', () => {
   const driver = new SchedulerDriver({ ...scheduler, log }, { masters: '127.0.0.1:9', frameworkInfo });
   driver.suppressOffers();
   driver.stop();
-  assert.deepEqual(logged, ['SUPPRESS', 'stop()'].map((call) => `${call} is ignored: the driver is not started`));
+  assert.deepEqual(
+    logged,
+    ['SUPPRESS', 'stop()'].map((call) => `${call} is ignored: the driver is not started`),
+  );
 });

@@ -16,7 +16,10 @@ test('calls wait for resources in virtual time, which passes by itself', async (
   const startMs = cluster.nowMs;
   const squares: number[] = [];
   for await (const result of client.map(square, Array(12).keys())) squares.push(result);
-  assert.deepEqual(squares, Array.from({ length: 12 }, (_, i) => i * i));
+  assert.deepEqual(
+    squares,
+    Array.from({ length: 12 }, (_, i) => i * i),
+  );
   assert.equal(Math.floor((cluster.nowMs - startMs) / 60_000), 3);
   await client.close();
   await assert.rejects(client.run(square, 1), /closed/);
@@ -38,7 +41,10 @@ test('after a restart of the master, only the call of the agent that does not re
   masters.start(name);
   assert.deepEqual(await squares, [1, 4, 9]);
   // It starts when another agent is free.
-  assert.deepEqual(launchesMs.map((ms) => Math.floor(ms / 60_000)), [0, 0, 0, 3]);
+  assert.deepEqual(
+    launchesMs.map((ms) => Math.floor(ms / 60_000)),
+    [0, 0, 0, 3],
+  );
   await client.close();
 });
 
@@ -51,7 +57,10 @@ test('values and errors are copied as between processes; time waits for an async
   assert.ok(copy !== value && cluster.nowMs - startMs < 2000);
   assert.deepEqual(copy, value);
   await assert.rejects(client.run(fail, 'cat.jpg'), { name: 'TypeError', code: 'ENOPHOTO' });
-  await assert.rejects(client.run(() => square), /result/);
+  await assert.rejects(
+    client.run(() => square),
+    /result/,
+  );
 });
 
 test('a call that is lost with its agent runs again on another one', async () => {
@@ -90,7 +99,10 @@ test('a stand-in and a condition may be async', async () => {
   const cluster = await testCluster();
   const client = await cluster.connect({ exec: () => Promise.resolve({ exitCode: 3 }) });
   assert.equal((await client.exec('false')).exitCode, 3);
-  await assert.rejects(cluster.until(() => Promise.resolve(false), { within: '10s' }), { code: 'TIMED_OUT' });
+  await assert.rejects(
+    cluster.until(() => Promise.resolve(false), { within: '10s' }),
+    { code: 'TIMED_OUT' },
+  );
   let asked = 0;
   await cluster.until(async () => (await client.run(square, ++asked)) === 9);
   assert.equal(asked, 3);
@@ -181,23 +193,27 @@ test('retries back off; a call that crashes its executor fails alone', async () 
 test('every call settles with its own result, whatever agents are lost and calls cancelled', async () => {
   const call = fc.record({ cpus: fc.constantFrom(0.5, 1, 2), role: fc.constantFrom('a', 'b'), abortMs: fc.nat(9000) });
   const losses = fc.array(fc.record({ agent: fc.nat(1), ms: fc.nat(8000) }), { maxLength: 1 });
-  await fc.assert(fc.asyncProperty(fc.array(call, { maxLength: 30, size: 'max' }), losses, async (calls, lost) => {
-    const cluster = await testCluster({ agents: 2, resources: 'cpus:2;mem:400' });
-    const client = await cluster.connect({ onLog: () => undefined });
-    for (const { agent, ms } of lost) cluster.loseAgent(agent, { after: ms });
-    const stops = calls.map(() => new AbortController());
-    const results = calls.map(({ cpus, role }, i) =>
-      client.run(square, i, { cpus, role, signal: stops[i]!.signal }).catch(({ name }: Error) => name));
-    for (let ms = 0; ms < 5000; ms += 500) {
-      calls.forEach(({ abortMs }, i) => abortMs < ms && stops[i]!.abort());
-      await cluster.run(500);
-    }
-    for (const [i, result] of (await Promise.all(results)).entries()) {
-      assert.ok(result === i * i || (result === 'AbortError' && stops[i]!.signal.aborted), `${result}`);
-    }
-    // Nothing is left: a call that needs a whole agent runs.
-    assert.equal(await (await cluster.connect()).run(square, 2, { cpus: 2, memMb: 368 }), 4);
-  }), { numRuns: 15 });
+  await fc.assert(
+    fc.asyncProperty(fc.array(call, { maxLength: 30, size: 'max' }), losses, async (calls, lost) => {
+      const cluster = await testCluster({ agents: 2, resources: 'cpus:2;mem:400' });
+      const client = await cluster.connect({ onLog: () => undefined });
+      for (const { agent, ms } of lost) cluster.loseAgent(agent, { after: ms });
+      const stops = calls.map(() => new AbortController());
+      const results = calls.map(({ cpus, role }, i) =>
+        client.run(square, i, { cpus, role, signal: stops[i]!.signal }).catch(({ name }: Error) => name),
+      );
+      for (let ms = 0; ms < 5000; ms += 500) {
+        calls.forEach(({ abortMs }, i) => abortMs < ms && stops[i]!.abort());
+        await cluster.run(500);
+      }
+      for (const [i, result] of (await Promise.all(results)).entries()) {
+        assert.ok(result === i * i || (result === 'AbortError' && stops[i]!.signal.aborted), `${result}`);
+      }
+      // Nothing is left: a call that needs a whole agent runs.
+      assert.equal(await (await cluster.connect()).run(square, 2, { cpus: 2, memMb: 368 }), 4);
+    }),
+    { numRuns: 15 },
+  );
 });
 
 test('a listener of progress that fails, and progress that is no number, are warnings', async () => {
@@ -234,7 +250,10 @@ test('functions that run at the same time have their own variables, and leave no
   };
   const tenants = ['a', 'b', undefined, 'c'];
   const calls = tenants.map((name) => client.run(read, null, name === undefined ? {} : { env: { TENANT: name } }));
-  assert.deepEqual(await Promise.all(calls), tenants.map((name) => [name, name]));
+  assert.deepEqual(
+    await Promise.all(calls),
+    tenants.map((name) => [name, name]),
+  );
   assert.equal(env['TENANT'], undefined);
   const nested = async (): Promise<unknown[]> => [await client.run(() => env['TENANT']), env['TENANT']];
   assert.deepEqual(await client.run(nested, null, { env: { TENANT: 'a' } }), [undefined, 'a']);

@@ -48,9 +48,10 @@ test('tasks run and end as the test says, in virtual time', async () => {
   const ends = { t1: { runs: '1h' }, t2: { runs: '2m', end: 'fail' } } as const;
   const task = ({ taskId }: TaskInfo): object => ends[taskId as string as keyof typeof ends];
   const seen = await play({ agents: 2, task }, (cluster) => cluster.run('2h'));
-  assert.deepEqual(seen.map((line) => line.replace(/^\d+ /, '')), [
-    't1 TASK_RUNNING', 't2 TASK_RUNNING', 't2 TASK_FAILED', 't1 TASK_FINISHED',
-  ]);
+  assert.deepEqual(
+    seen.map((line) => line.replace(/^\d+ /, '')),
+    ['t1 TASK_RUNNING', 't2 TASK_RUNNING', 't2 TASK_FAILED', 't1 TASK_FINISHED'],
+  );
   const [, , failed, finished] = seen.map((line) => Number(line.split(' ')[0]));
   assert.ok(failed! >= 120 && failed! < 130 && finished! >= 3600 && finished! < 3610);
   assert.deepEqual(await play({ agents: 2, task }, (cluster) => cluster.run('2h')), seen);
@@ -62,7 +63,10 @@ test('a lost agent loses its tasks', async () => {
     await cluster.run('10m');
     assert.throws(() => cluster.loseAgent(1), /agent 1: there is no such agent; give a number from 0 to 0/);
     assert.throws(() => cluster.loseAgent(0, { after: 'soon' }), /after "soon"/);
-    await assert.rejects(cluster.until(() => false, { within: '1s' }), { code: 'TIMED_OUT' });
+    await assert.rejects(
+      cluster.until(() => false, { within: '1s' }),
+      { code: 'TIMED_OUT' },
+    );
   });
   assert.match(seen.at(-1)!, /t1 TASK_LOST$/);
 });

@@ -8,19 +8,28 @@ import { decodeValue, encodeValue } from '../../src/library/values.js';
 
 const sent = <T>(value: T): T => decodeValue(encodeValue(value, 'value')) as T;
 const ANYTHING = fc.anything({
-  withBigInt: true, withBoxedValues: true, withMap: true, withSet: true, withNullPrototype: true, withSparseArray: true,
-  withTypedArray: true, withUnicodeString: true,
+  withBigInt: true,
+  withBoxedValues: true,
+  withMap: true,
+  withSet: true,
+  withNullPrototype: true,
+  withSparseArray: true,
+  withTypedArray: true,
+  withUnicodeString: true,
   key: fc.oneof(fc.string(), fc.constantFrom('__proto__', 'toJSON', 'constructor', 'then')),
 });
 
 test('values arrive as structuredClone copies them, also beside an error and as its fields', () => {
-  fc.assert(fc.property(ANYTHING, fc.date({ noInvalidDate: true }), (value, date) => {
-    const expected = structuredClone({ value, date });
-    assert.deepEqual(sent({ value, date }), expected);
-    const [beside, error] = sent([{ value, date }, Object.assign(new Error('e'), { value, date })] as const);
-    assert.deepEqual([beside, { ...error }], [expected, expected]);
-    assert.ok(Object.is(beside.value, error.value));
-  }), { numRuns: 300 });
+  fc.assert(
+    fc.property(ANYTHING, fc.date({ noInvalidDate: true }), (value, date) => {
+      const expected = structuredClone({ value, date });
+      assert.deepEqual(sent({ value, date }), expected);
+      const [beside, error] = sent([{ value, date }, Object.assign(new Error('e'), { value, date })] as const);
+      assert.deepEqual([beside, { ...error }], [expected, expected]);
+      assert.ok(Object.is(beside.value, error.value));
+    }),
+    { numRuns: 300 },
+  );
 });
 
 test('cycles and shared buffers are kept; a part of a buffer is sent without the rest', () => {
@@ -59,13 +68,16 @@ test('what cannot be sent is refused with its path', () => {
 test('frames arrive whole and in order, however the bytes are split', () => {
   const frame = fc.tuple(fc.nat(12), fc.nat(), fc.oneof(fc.nat(30), fc.integer({ min: 65_530, max: 65_540 })));
   const cuts = fc.array(fc.oneof(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 1e5 })), { minLength: 1 });
-  fc.assert(fc.property(fc.array(frame), cuts, (given, sizes) => {
-    const frames = given.map(([type, number, size]) => [type, number, Buffer.alloc(size, `${number},`)] as const);
-    const parts: Uint8Array[] = [];
-    writeFrames({ write: (part) => parts.push(part as Uint8Array) > 0 }, frames);
-    const [bytes, received] = [Buffer.concat(parts), [] as unknown[]];
-    const read = frameReader((...got) => received.push(got));
-    for (let at = 0, i = 0; at < bytes.length; i++) read(bytes.subarray(at, (at += sizes[i % sizes.length]!)));
-    assert.deepEqual(received, frames);
-  }), { numRuns: 50 });
+  fc.assert(
+    fc.property(fc.array(frame), cuts, (given, sizes) => {
+      const frames = given.map(([type, number, size]) => [type, number, Buffer.alloc(size, `${number},`)] as const);
+      const parts: Uint8Array[] = [];
+      writeFrames({ write: (part) => parts.push(part as Uint8Array) > 0 }, frames);
+      const [bytes, received] = [Buffer.concat(parts), [] as unknown[]];
+      const read = frameReader((...got) => received.push(got));
+      for (let at = 0, i = 0; at < bytes.length; i++) read(bytes.subarray(at, (at += sizes[i % sizes.length]!)));
+      assert.deepEqual(received, frames);
+    }),
+    { numRuns: 50 },
+  );
 });

@@ -58,7 +58,10 @@ test('[B65] operations see the results of previous operations', () => {
   framework.accept([offer], [reserve(reserved('disk:20')), create(volume('v')), launch(one)], 0);
   const messages = agent.take();
   const sent = messages.map((message) => [message.type, 'operation' in message ? message.operation.type : undefined]);
-  const applied = [['APPLY_OPERATION', 'RESERVE'], ['APPLY_OPERATION', 'CREATE']];
+  const applied = [
+    ['APPLY_OPERATION', 'RESERVE'],
+    ['APPLY_OPERATION', 'CREATE'],
+  ];
   assert.deepEqual(sent, [...applied, ['RUN_TASK', undefined]]);
   const { checkpointed } = world.state.agents.get(agent.id)!;
   assert.deepEqual(special({ resources: resourcesToMessages(checkpointed) }), ['v 10', 'disk 10']);
@@ -165,7 +168,10 @@ test('[B67][B158] an invalid task gets TASK_ERROR with the reason, the others ru
     { ...task('bare', offer), resources: [] },
   ];
   framework.accept([offer], [launch(...wrong, task('good', offer), task('good', offer))]);
-  assert.deepEqual(agent.take('RUN_TASK').map((run) => run.task.taskId), ['good']);
+  assert.deepEqual(
+    agent.take('RUN_TASK').map((run) => run.task.taskId),
+    ['good'],
+  );
   const statuses = framework.statuses();
   assert.deepEqual(
     new Set(statuses.map(({ state, reason, source }) => `${state} ${reason!} ${source!}`)),
@@ -190,7 +196,11 @@ test('[B67] a launch with an id or a malformed task fails as a whole', () => {
   const invalid = messages[0]?.[1];
   assert.match(invalid ?? '', /Invalid scalar resource/);
   const id = 'The `id` field cannot be set on LAUNCH operations';
-  assert.deepEqual(messages, [['n', invalid], ['fine', invalid], ['with', id]]);
+  assert.deepEqual(messages, [
+    ['n', invalid],
+    ['fine', invalid],
+    ['with', id],
+  ]);
 });
 
 test('executor data on an agent is limited to what fits in a reregistration', () => {
@@ -201,7 +211,10 @@ test('executor data on an agent is limited to what fits in a reregistration', ()
   };
   const tasks = ['e1', 'e2'].map((id) => task(`of-${id}`, offer, 'cpus:0.1;mem:32', { executor: executor(id) }));
   framework.accept([offer], [launch(...tasks)]);
-  assert.deepEqual(agent.take('RUN_TASK').map((run) => run.task.taskId), ['of-e1']);
+  assert.deepEqual(
+    agent.take('RUN_TASK').map((run) => run.task.taskId),
+    ['of-e1'],
+  );
   const [refused] = framework.statuses();
   assert.deepEqual([refused?.taskId, refused?.state], ['of-e2', 'TASK_ERROR']);
   assert.match(refused!.message!, /exceeds the limit of 12582912 bytes .*: 14680064 bytes/);
@@ -214,21 +227,33 @@ test('[B69] the resources of an executor are allocated once, until it exits', ()
   const tasks = ['t1', 't2'].map((id) => task(id, offer, 'cpus:1;mem:50', { executor }));
   framework.accept([offer], [launch(...tasks)], 0);
   const runs = agent.take('RUN_TASK');
-  assert.deepEqual(runs.map((run) => run.launchExecutor), [true, false]);
+  assert.deepEqual(
+    runs.map((run) => run.launchExecutor),
+    [true, false],
+  );
   assert.equal(runs[1]?.task.executor?.frameworkId, framework.id, 'filled in by the master');
   assert.deepEqual(runs[0]?.task.executor?.resources?.[0]?.allocationInfo, { role: 'a' });
   world.advance(1_000);
   const [rest] = framework.offers();
-  assert.deepEqual(rest?.resources.map((one) => one.scalar), [1.5, 824]);
+  assert.deepEqual(
+    rest?.resources.map((one) => one.scalar),
+    [1.5, 824],
+  );
   assert.deepEqual(rest.executorIds, ['e']);
   for (const one of tasks) agent.update(framework.id, agent.status(one.taskId, 'TASK_FINISHED'));
   framework.send({ type: 'DECLINE', offerIds: [rest.id], filters: { refuseSeconds: 0 } });
   world.advance(1_000);
-  assert.deepEqual(framework.offers()[0]?.resources.map((one) => one.scalar), [3.5, 924]);
+  assert.deepEqual(
+    framework.offers()[0]?.resources.map((one) => one.scalar),
+    [3.5, 924],
+  );
   const ids = { agentId: agent.id, frameworkId: framework.id, executorId: executor.executorId };
   agent.send({ type: 'EXITED_EXECUTOR', ...ids, status: 256 });
   world.advance(1_000);
-  assert.deepEqual(framework.offers()[0]?.resources.map((one) => one.scalar), [0.5, 100]);
+  assert.deepEqual(
+    framework.offers()[0]?.resources.map((one) => one.scalar),
+    [0.5, 100],
+  );
 });
 
 test('[B70] an executor id with a different description is rejected', () => {
@@ -237,7 +262,10 @@ test('[B70] an executor id with a different description is rejected', () => {
   const other = { ...executor, command: { value: 'walk' } };
   const tasks = [task('t1', offer, 'cpus:1', { executor }), task('t2', offer, 'cpus:1', { executor: other })];
   framework.accept([offer], [launch(...tasks)]);
-  assert.deepEqual(agent.take('RUN_TASK').map((run) => run.task.taskId), ['t1']);
+  assert.deepEqual(
+    agent.take('RUN_TASK').map((run) => run.task.taskId),
+    ['t1'],
+  );
   const text = 'ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID';
   assert.ok(framework.statuses()[0]?.message?.startsWith(text));
 });
@@ -254,17 +282,23 @@ test('[B71] a task group is launched as a whole or not at all', () => {
   };
   framework.accept([offer], [group(task('a', offer, 'cpus:1;mem:64'), task('b', offer, 'cpus:9'))], 0);
   const refused = framework.statuses();
-  assert.deepEqual(refused.map(({ taskId, state, reason }) => [taskId, state, reason]), [
-    ['a', 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID'],
-    ['b', 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID'],
-  ]);
+  assert.deepEqual(
+    refused.map(({ taskId, state, reason }) => [taskId, state, reason]),
+    [
+      ['a', 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID'],
+      ['b', 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID'],
+    ],
+  );
   assert.deepEqual(agent.take(), []);
   world.advance(1_000);
   const [second] = framework.offers();
   framework.accept([second!], [group(task('a', offer, 'cpus:1;mem:64'), task('b', offer, 'cpus:1'))], 0);
   const run = agent.takeOne('RUN_TASK_GROUP');
   const members = run.taskGroup.tasks.map((one) => [one.taskId, one.executor?.executorId]);
-  assert.deepEqual(members, [['a', 'pod'], ['b', 'pod']]);
+  assert.deepEqual(members, [
+    ['a', 'pod'],
+    ['b', 'pod'],
+  ]);
   assert.equal(run.launchExecutor, true);
   assert.equal(run.executor.frameworkId, framework.id);
   assert.equal(world.state.frameworks.get(framework.id)!.tasks.size, 2);

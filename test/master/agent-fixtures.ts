@@ -37,7 +37,10 @@ export function running(
 
 export function launched(world: World, framework: FrameworkPeer, agent: AgentPeer, ...ids: string[]): void {
   world.advance(10_000);
-  const offer = framework.offers().filter((one) => one.agentId === agent.id && world.state.offers.has(one.id)).at(-1);
+  const offer = framework
+    .offers()
+    .filter((one) => one.agentId === agent.id && world.state.offers.has(one.id))
+    .at(-1);
   assert.ok(offer !== undefined, 'the agent is offered');
   framework.launch(offer, ...ids.map((id) => task(id, offer)));
   assert.equal(agent.take('RUN_TASK').length, ids.length);

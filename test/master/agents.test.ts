@@ -163,7 +163,10 @@ test('[B31] an agent that misses five consecutive pings is unreachable', () => {
   const { plain } = world.state.counters;
   assert.equal(plain.slave_unreachable_completed, 1);
   assert.equal(plain['slave_removals/reason_unhealthy'], 1);
-  assert.equal([...world.timers.keys()].some((timer) => timer.startsWith('ping/')), false);
+  assert.equal(
+    [...world.timers.keys()].some((timer) => timer.startsWith('ping/')),
+    false,
+  );
 });
 
 test('[B32] the ping timeout and the number of pings are limited', () => {
@@ -207,7 +210,10 @@ test('[B35] a disconnect rescinds offers and keeps only tasks of frameworks with
   assert.equal(status.message, `Agent host${agent.link} disconnected`);
   assert.deepEqual(keeping.statuses(), []);
   assert.deepEqual(keeping.take('FAILURE'), []);
-  assert.deepEqual([...world.state.agents.get(agent.id)!.tasks].map((one) => one.id), ['kept']);
+  assert.deepEqual(
+    [...world.state.agents.get(agent.id)!.tasks].map((one) => one.id),
+    ['kept'],
+  );
   world.advance(5_000);
   assert.deepEqual(losing.offers(), []);
 });
@@ -300,7 +306,13 @@ test('the drain of an agent ends with its removal', () => {
   agent.send({ type: 'UNREGISTER_AGENT', agentId: agent.id });
   world.feed({ type: 'OperatorCalled', request: 8, call: { type: 'DEACTIVATE_AGENT', agentId: agent.id } });
   world.releaseRegistry();
-  assert.deepEqual(world.answers.map(({ request, status }) => [request, status]), [[7, 200], [8, 409]]);
+  assert.deepEqual(
+    world.answers.map(({ request, status }) => [request, status]),
+    [
+      [7, 200],
+      [8, 409],
+    ],
+  );
   const { agents, deactivatedAgents, draining } = world.state;
   assert.deepEqual([agents.size, deactivatedAgents.size, draining.size], [0, 0, 0]);
   assert.deepEqual([world.registry.deactivated.size, world.registry.draining.size], [0, 0]);
@@ -314,7 +326,10 @@ test('[B36] a task that terminated before its agent was lost keeps its terminal 
   agent.update(framework.id, agent.status('t', 'TASK_FAILED'));
   agent.answersPings = false;
   world.advance(100_000);
-  assert.deepEqual(framework.statuses().map((status) => status.state), ['TASK_FAILED', 'TASK_FAILED']);
+  assert.deepEqual(
+    framework.statuses().map((status) => status.state),
+    ['TASK_FAILED', 'TASK_FAILED'],
+  );
   const record = world.state.frameworks.get(framework.id)!;
   assert.equal(record.unreachableTasks.size, 0);
   assert.equal(record.completedTasks.size, 1);
@@ -333,7 +348,11 @@ test('a changed total takes effect, and earlier offers are rescinded', () => {
   world.advance(1_000);
   const [next] = framework.offers();
   const amounts = next?.resources.map(({ name, scalar, revocable }) => [name, scalar, revocable === true]);
-  assert.deepEqual(amounts, [['cpus', 8, false], ['cpus', 2, true], ['mem', 64, false]]);
+  assert.deepEqual(amounts, [
+    ['cpus', 8, false],
+    ['cpus', 2, true],
+    ['mem', 64, false],
+  ]);
   agent.send({ type: 'UPDATE_AGENT', agentId: agent.id, ...totals });
   assert.deepEqual(framework.take('RESCIND'), [], 'no change');
 });

@@ -18,7 +18,12 @@ function worldWith(acls: object, more: ConstructorParameters<typeof World>[0] = 
   return new World({ acls: readAcls(acls), ...more });
 }
 
-const USERS = { run_tasks: [{ principals: only('ops'), users: only('nobody') }, { principals: ALL, users: NONE }] };
+const USERS = {
+  run_tasks: [
+    { principals: only('ops'), users: only('nobody') },
+    { principals: ALL, users: NONE },
+  ],
+};
 
 /** The results of tasks that a framework launches together. */
 function launchAll(world: World, framework: FrameworkPeer, tasks: (text: string) => TaskInfo[]): string[] {
@@ -43,7 +48,7 @@ test("[B68] a task is authorized for its user: its own, else its executor's, els
     task('default', { agentId: '' as never }, 'cpus:1;mem:64', command()),
     task('executor', { agentId: '' as never }, 'cpus:1;mem:64', { executor }),
   ]);
-  const start = 'TASK_ERROR SOURCE_MASTER REASON_TASK_UNAUTHORIZED Principal \'ops\' no authorized to launch task';
+  const start = "TASK_ERROR SOURCE_MASTER REASON_TASK_UNAUTHORIZED Principal 'ops' no authorized to launch task";
   assert.deepEqual(outcome, [
     `other ${start} other of framework ${framework.id} under user 'root'`,
     `executor ${start} executor of framework ${framework.id} under user 'root'`,
@@ -68,7 +73,12 @@ test('[B68] a task of root is authorized for the first permitted user that its a
   const [refusal] = resultsOf(USERS, 'eve');
   assert.match(String(refusal), /under user 'root'; permit mete-task or nobody in run_tasks, .* \(mete run --user\)$/);
   // Who may run tasks as root may run them as these users.
-  const root = { run_tasks: [{ principals: only('ops'), users: only('root') }, { principals: ALL, users: NONE }] };
+  const root = {
+    run_tasks: [
+      { principals: only('ops'), users: only('root') },
+      { principals: ALL, users: NONE },
+    ],
+  };
   assert.deepEqual(resultsOf(root, 'ops'), [undefined]);
   const image = { container: { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name: 'nginx' } } } } };
   assert.deepEqual(resultsOf({}, 'ops', image), ['root'], 'the image has a user of its own');
@@ -97,7 +107,10 @@ test('[B68] one unauthorized task rejects its task group', () => {
   const launchGroup = { executor: { ...executor, frameworkId: framework.id }, taskGroup: { tasks } };
   framework.accept([offer!], [{ type: 'LAUNCH_GROUP', launchGroup }]);
   const statuses = framework.statuses();
-  assert.deepEqual(statuses.map(({ reason }) => reason), new Array(2).fill('REASON_TASK_GROUP_UNAUTHORIZED'));
+  assert.deepEqual(
+    statuses.map(({ reason }) => reason),
+    new Array(2).fill('REASON_TASK_GROUP_UNAUTHORIZED'),
+  );
   const text = `Task 'b' is not authorized tolaunch task b of framework ${framework.id} under user 'root'`;
   assert.equal(statuses[0]!.message, text);
   assert.equal(agent.take('RUN_TASK_GROUP').length, 0);
@@ -144,7 +157,10 @@ const MULTI = [{ type: 'MULTI_ROLE' }];
 
 test('[B92] register_frameworks: all roles of a framework must be authorized, also in updates', () => {
   const world = worldWith({
-    register_frameworks: [{ principals: only('ops'), roles: only('web', 'eng/%') }, { principals: ALL, roles: NONE }],
+    register_frameworks: [
+      { principals: only('ops'), roles: only('web', 'eng/%') },
+      { principals: ALL, roles: NONE },
+    ],
   });
   const many = (...roles: string[]): object => ({ capabilities: MULTI, roles });
   assert.equal(subscribe(world, { principal: 'ops', ...many('web', 'eng/a') }), 'subscribed as ops');
@@ -242,8 +258,14 @@ test('[B87] with --authenticate-agents only authenticated agents can register', 
 
 test("[B92] register_agents, and reserve_resources for the roles of an agent's reservations", () => {
   const world = worldWith({
-    register_agents: [{ principals: only('agent'), agents: ALL }, { principals: ALL, agents: NONE }],
-    reserve_resources: [{ principals: only('agent'), roles: only('*', 'web') }, { principals: ALL, roles: NONE }],
+    register_agents: [
+      { principals: only('agent'), agents: ALL },
+      { principals: ALL, agents: NONE },
+    ],
+    reserve_resources: [
+      { principals: only('agent'), roles: only('*', 'web') },
+      { principals: ALL, roles: NONE },
+    ],
   });
   assert.equal(register(world, 'cpus:1', 'agent'), 'AGENT_REGISTERED');
   assert.equal(register(world, 'cpus:1;cpus(web):1', 'agent'), 'AGENT_REGISTERED');
@@ -279,16 +301,24 @@ function operate(world: World, framework: FrameworkPeer, ...operations: Operatio
 test('[B92] operations on resources are authorized by role, reserver or creator', () => {
   const owners = [{ principals: only('ops'), reserver_principals: only('ops') }];
   const world = worldWith({
-    reserve_resources: [{ principals: only('ops'), roles: only('web') }, { principals: ALL, roles: NONE }],
+    reserve_resources: [
+      { principals: only('ops'), roles: only('web') },
+      { principals: ALL, roles: NONE },
+    ],
     unreserve_resources: [...owners, { principals: ALL, reserver_principals: NONE }],
-    create_volumes: [{ principals: only('ops'), roles: only('web') }, { principals: ALL, roles: NONE }],
+    create_volumes: [
+      { principals: only('ops'), roles: only('web') },
+      { principals: ALL, roles: NONE },
+    ],
     destroy_volumes: [{ principals: ALL, creator_principals: NONE }],
   });
   world.agent('cpus:4;mem:4096;disk:4096');
   const capabilities = [...MULTI, { type: 'RESERVATION_REFINEMENT' }];
   const framework = world.framework({ principal: 'ops', capabilities, roles: ['web'] });
-  const reserve = (role: string): OperationMessage =>
-    ({ type: 'RESERVE', reserve: { resources: reserved('disk:64', role, 'ops') } });
+  const reserve = (role: string): OperationMessage => ({
+    type: 'RESERVE',
+    reserve: { resources: reserved('disk:64', role, 'ops') },
+  });
   assert.deepEqual(operate(world, framework, reserve('web')), []);
   const volume = { ...reserved('disk:64', 'web', 'ops')[0]!, disk: VOLUME };
   assert.deepEqual(operate(world, framework, { type: 'CREATE', create: { volumes: [volume] } }), []);

@@ -51,20 +51,29 @@ function play(all: readonly Step[], usesColumns: boolean): { seen: unknown; with
     if (step.kind === 'update') {
       const { latestState, namesExecutor } = step;
       const common = { ...(latestState && { latestState }), ...(namesExecutor && { executorId: asExecutor('e') }) };
-      send(agent, step.ids.map((id, timestamp) => {
-        const status = agent.status(id, step.state, { ...step.extra, timestamp });
-        const { uuid, ...plain } = status;
-        if (step.isSentOnce && step.state === 'TASK_RUNNING') {
-          return { type: 'STATUS_UPDATE', update: { ...common, frameworkId: framework.id, status: plain, timestamp } };
-        }
-        uuids.set(id, uuid!);
-        const update = { ...common, frameworkId: framework.id, status, timestamp, uuid: uuid! };
-        return { type: 'STATUS_UPDATE', update };
-      }));
+      send(
+        agent,
+        step.ids.map((id, timestamp) => {
+          const status = agent.status(id, step.state, { ...step.extra, timestamp });
+          const { uuid, ...plain } = status;
+          if (step.isSentOnce && step.state === 'TASK_RUNNING') {
+            return {
+              type: 'STATUS_UPDATE',
+              update: { ...common, frameworkId: framework.id, status: plain, timestamp },
+            };
+          }
+          uuids.set(id, uuid!);
+          const update = { ...common, frameworkId: framework.id, status, timestamp, uuid: uuid! };
+          return { type: 'STATUS_UPDATE', update };
+        }),
+      );
     } else if (step.kind === 'acknowledge') {
-      send(framework, step.ids.map((id) => {
-        return { type: 'ACKNOWLEDGE', agentId: agent.id, taskId: asTask(id), uuid: uuids.get(id) ?? agent.uuid() };
-      }));
+      send(
+        framework,
+        step.ids.map((id) => {
+          return { type: 'ACKNOWLEDGE', agentId: agent.id, taskId: asTask(id), uuid: uuids.get(id) ?? agent.uuid() };
+        }),
+      );
     } else if (step.kind === 'watch') world.operator({ type: 'WATCH', watching: true });
     else if (step.kind === 'drain') world.operator({ type: 'DRAIN_AGENT', agentId: agent.id });
     else framework.close();

@@ -35,7 +35,10 @@ test('[B57] requests completed tasks when the reregistrations pause, an equal sh
   world.advance(900);
   assert.deepEqual(first.take('LIST_COMPLETED_TASKS'), []);
   world.advance(100);
-  assert.deepEqual([first, second].map((agent) => agent.takeOne('LIST_COMPLETED_TASKS').limit), [25, 25]);
+  assert.deepEqual(
+    [first, second].map((agent) => agent.takeOne('LIST_COMPLETED_TASKS').limit),
+    [25, 25],
+  );
 });
 
 test('requests a limited number of tasks at a time, and none without the setting or from older agents', () => {
@@ -78,7 +81,10 @@ for (const afterMs of [0, 100]) {
     world.framework(OLD);
     world.advance(100);
     const framework = world.state.frameworks.get(OLD.id)!;
-    assert.deepEqual(framework.completedTasks.toArray().map((task) => task.framework === framework), [true]);
+    assert.deepEqual(
+      framework.completedTasks.toArray().map((task) => task.framework === framework),
+      [true],
+    );
     assert.equal(world.state.completedFrameworks.size, 0);
   });
 }
@@ -111,8 +117,12 @@ test('hands each task to the history once, with its origin and plausible times',
   for (const id of ['runs', 'unacknowledged', 'new']) agent.update(OLD.id, agent.status(id, 'TASK_FINISHED'));
   world.advance(500);
   for (const status of framework.statuses()) framework.acknowledge(status);
-  const recorded = world.state.endedTasks.map(({ task: { id, startedMs, endedMs }, origin }) =>
-    [id, origin, startedMs - START_MS, endedMs - START_MS]);
+  const recorded = world.state.endedTasks.map(({ task: { id, startedMs, endedMs }, origin }) => [
+    id,
+    origin,
+    startedMs - START_MS,
+    endedMs - START_MS,
+  ]);
   assert.deepEqual(recorded, [
     ['unacknowledged', 'reportedEnded', -1010, -10],
     ['completed', 'reportedEnded', -1020, -20],

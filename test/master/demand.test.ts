@@ -108,12 +108,24 @@ test('REVIVE changes only the roles that it names', () => {
   const [request] = stated(1)['*']!;
   const framework = world.framework(info, { demand: { a: [request!], b: [] } });
   world.settle();
-  assert.deepEqual(framework.offers().map(({ allocationInfo }) => allocationInfo?.role), ['a']);
+  assert.deepEqual(
+    framework.offers().map(({ allocationInfo }) => allocationInfo?.role),
+    ['a'],
+  );
   framework.send({ type: 'REVIVE', demand: { b: [{ ...request!, count: 2 }] } });
   world.settle();
-  assert.deepEqual(framework.offers().map(({ allocationInfo }) => allocationInfo?.role), ['b']);
+  assert.deepEqual(
+    framework.offers().map(({ allocationInfo }) => allocationInfo?.role),
+    ['b'],
+  );
   const { demand } = (stateOf(world)['frameworks'] as { demand: { role: string; waiting: number }[] }[])[0]!;
-  assert.deepEqual(demand.map(({ role, waiting }) => [role, waiting]), [['a', 0], ['b', 0]]);
+  assert.deepEqual(
+    demand.map(({ role, waiting }) => [role, waiting]),
+    [
+      ['a', 0],
+      ['b', 0],
+    ],
+  );
 });
 
 test('an invalid demand is rejected with the field, and the earlier one stays', () => {
@@ -157,7 +169,10 @@ test('a framework learns at once, and once, that no agent can meet a request', (
   const answer = (demand: DemandMessage): string | undefined => {
     framework.send({ type: 'REVIVE', demand });
     world.advance(1_000);
-    return framework.take('DEMAND_UNMET')[0]?.requests.map(({ message }) => message).join();
+    return framework
+      .take('DEMAND_UNMET')[0]
+      ?.requests.map(({ message }) => message)
+      .join();
   };
   world.advance(1_000);
   const [unmet] = framework.take('DEMAND_UNMET');
@@ -185,10 +200,12 @@ test('REQUEST states the demand of frameworks with the capability DEMAND, and is
   world.agent('cpus:8;mem:4096');
   const call = {
     type: 'REQUEST' as const,
-    requests: [{
-      resources: [{ name: 'cpus', type: 'SCALAR' as const, scalar: 2 }],
-      labels: [{ key: 'count', value: '3' }],
-    }],
+    requests: [
+      {
+        resources: [{ name: 'cpus', type: 'SCALAR' as const, scalar: 2 }],
+        labels: [{ key: 'count', value: '3' }],
+      },
+    ],
   };
   const able = world.framework({ capabilities: [{ type: 'DEMAND' }] }, { suppressedRoles: ['*'] });
   world.settle();

@@ -42,7 +42,8 @@ function play(all: Runs, isShared: boolean, isWatched: boolean): { seen: unknown
     Array.from({ length: count }, (_, i) => {
       const own = { name: differs === 'name' ? `n${i}` : 'n', ...(differs === 'data' && { data: Uint8Array.of(i) }) };
       return structuredClone(task((i === 2 ? third : null) ?? `${run}.${i}`, offer!, needs, { ...more, ...own }));
-    }));
+    }),
+  );
   const operation = { type: 'LAUNCH' as const, launch: { taskInfos } };
   framework.accept([offer!], [isShared ? shareEqualTasks(operation) : operation], 0);
   world.settle();
@@ -70,10 +71,12 @@ test('equal tasks are launched like single ones', () => {
 });
 
 test('a frame has the description of equal tasks once, and every version reads the same tasks', () => {
-  const taskInfos = Array.from({ length: 100 }, (_, i) => task(`t${i}`, { agentId: asAgent('S0') }, 'cpus:1', {
-    name: 'job',
-    command: { value: 'serve', environment: { variables: [{ name: 'MODE', value: 'x'.repeat(100) }] } },
-  }));
+  const taskInfos = Array.from({ length: 100 }, (_, i) =>
+    task(`t${i}`, { agentId: asAgent('S0') }, 'cpus:1', {
+      name: 'job',
+      command: { value: 'serve', environment: { variables: [{ name: 'MODE', value: 'x'.repeat(100) }] } },
+    }),
+  );
   const operations = [{ type: 'LAUNCH' as const, launch: { taskInfos } }];
   const given: MessageOf<'ACCEPT'> = { type: 'ACCEPT', offerIds: [], operations };
   const shared = { ...given, operations: operations.map(shareEqualTasks) };
@@ -97,5 +100,8 @@ test('instances of classes are not taken for equal', () => {
   const agentId = asAgent('S0');
   const taskInfos = ['a', 'b'].map((id) => task(id, { agentId }, 'cpus:1', { command: new Command(id) }));
   const { launch } = shareEqualTasks({ type: 'LAUNCH', launch: { taskInfos } });
-  assert.deepEqual(launch!.taskInfos.map(({ command }) => command!.value), ['a', 'b']);
+  assert.deepEqual(
+    launch!.taskInfos.map(({ command }) => command!.value),
+    ['a', 'b'],
+  );
 });

@@ -39,12 +39,14 @@ function subscribe(world: World, id: FrameworkId = ID): FrameworkPeer {
 test('[B26][B27] a framework known only from an agent keeps its resources, is shown, and can subscribe', () => {
   const { world, agent } = scene(['t']);
   const shown = stateOf(world)['frameworks'] as Record<string, unknown>[];
-  assert.deepEqual(shown.map(({ id, recovered, connected, active }) => [id, recovered, connected, active]), [
-    [ID, true, false, false],
-  ]);
-  assert.deepEqual((shown[0]!['tasks'] as { id: string; state: string }[]).map(({ id, state }) => [id, state]), [
-    ['t', 'TASK_RUNNING'],
-  ]);
+  assert.deepEqual(
+    shown.map(({ id, recovered, connected, active }) => [id, recovered, connected, active]),
+    [[ID, true, false, false]],
+  );
+  assert.deepEqual(
+    (shown[0]!['tasks'] as { id: string; state: string }[]).map(({ id, state }) => [id, state]),
+    [['t', 'TASK_RUNNING']],
+  );
   assert.equal(world.state.allocator.agent(agent.id).available.toString(), 'cpus:3; mem:4032');
   world.advance(5_000);
   assert.equal(world.state.offers.size, 0, 'no framework can get offers');
@@ -67,7 +69,10 @@ test('[B26] a framework that resubscribes before its agents gets their tasks wit
   reregisterAgent(world, known, { frameworks: FRAMEWORKS, tasks: [running({ id: ID }, known, 't')] });
   assert.deepEqual(framework.statuses(), []);
   framework.send({ type: 'RECONCILE' });
-  assert.deepEqual(framework.statuses().map(({ taskId, state }) => [taskId, state]), [['t', 'TASK_RUNNING']]);
+  assert.deepEqual(
+    framework.statuses().map(({ taskId, state }) => [taskId, state]),
+    [['t', 'TASK_RUNNING']],
+  );
 });
 
 test('[B48] a framework known only from agents is removed after its failover timeout, at least that of agents', () => {
@@ -158,7 +163,10 @@ test('[B163][B169] agents marked gone stay gone after a failover', () => {
   const aware = subscribe(world);
   const plain = world.framework();
   for (const id of ids) {
-    for (const [framework, state] of [[aware, 'TASK_GONE_BY_OPERATOR'], [plain, 'TASK_LOST']] as const) {
+    for (const [framework, state] of [
+      [aware, 'TASK_GONE_BY_OPERATOR'],
+      [plain, 'TASK_LOST'],
+    ] as const) {
       framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t'), agentId: id }] });
       assert.equal(framework.statuses()[0]?.state, state);
     }

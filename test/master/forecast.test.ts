@@ -89,10 +89,13 @@ function crowdedWorld(seed: number, roleSorter: 'drf' | 'usage'): [World, Framew
     weights: roles.map((role) => ({ role, weight: random.whole(1, 3) })),
     allocator: { engine: (options) => new TypeScriptEngine(options), roleSorter },
   });
-  world.state.allocator.recoverRoleUsages(world.nowMs, roles.map((role) => {
-    const [usage, ownUsage] = [random.whole(0, 100) / 100, random.whole(0, 100) / 100];
-    return { role, usage, ownUsage };
-  }));
+  world.state.allocator.recoverRoleUsages(
+    world.nowMs,
+    roles.map((role) => {
+      const [usage, ownUsage] = [random.whole(0, 100) / 100, random.whole(0, 100) / 100];
+      return { role, usage, ownUsage };
+    }),
+  );
   const waiting = Array.from({ length: random.whole(2, 7) }, (_, n) => {
     const role = random.pick(roles);
     const capabilities = [{ type: 'MULTI_ROLE' }, { type: 'DEMAND' }];
@@ -116,10 +119,18 @@ for (const sorter of ['drf', 'usage'] as const) {
       const [world, frameworks] = crowdedWorld(seed, sorter);
       world.agent('cpus:1;mem:100');
       const first = frameworks.filter((one) => forecastOf(world, one).to === world.nowMs / 1000);
-      assert.deepEqual(frameworks.flatMap((one) => one.offers()), [], 'the agent is not offered yet');
+      assert.deepEqual(
+        frameworks.flatMap((one) => one.offers()),
+        [],
+        'the agent is not offered yet',
+      );
       world.advance(1_000);
       const offered = frameworks.filter((one) => one.offers().length > 0);
-      assert.deepEqual(first.map(({ id }) => id), offered.map(({ id }) => id), `seed ${seed}`);
+      assert.deepEqual(
+        first.map(({ id }) => id),
+        offered.map(({ id }) => id),
+        `seed ${seed}`,
+      );
       assert.equal(offered.length, 1);
     }
   });

@@ -58,7 +58,10 @@ test('[B46] roles may be named twice, and filters for other roles have no effect
   assert.deepEqual(framework.offers(), []);
   framework.send({ type: 'REVIVE', roles: ['a', 'a'] });
   world.advance(1_000);
-  assert.deepEqual(framework.offers().map(({ allocationInfo }) => allocationInfo?.role), ['a']);
+  assert.deepEqual(
+    framework.offers().map(({ allocationInfo }) => allocationInfo?.role),
+    ['a'],
+  );
 });
 
 test('[B46] what the allocator rejects is refused: amounts out of range, expressions beyond the limit', () => {
@@ -95,7 +98,10 @@ test('a repeated role in SUBSCRIBE, SUPPRESS and REVIVE counts once', () => {
   assert.deepEqual(framework.offers(), []);
   framework.send({ type: 'REVIVE', roles: ['b', 'b'] });
   world.settle();
-  assert.deepEqual(framework.offers().map((offer) => offer.allocationInfo?.role), ['b']);
+  assert.deepEqual(
+    framework.offers().map((offer) => offer.allocationInfo?.role),
+    ['b'],
+  );
 });
 
 test("[B46] suppressed roles and offer constraints must refer to the framework's roles", () => {
@@ -330,7 +336,10 @@ test('SUPPRESS and REVIVE; a role of another framework drops the whole call', ()
   const framework = world.framework({ capabilities: MULTI, roles: ['a', 'b'] }, { suppressedRoles: ['a'] });
   world.agent();
   world.settle();
-  assert.deepEqual(framework.offers().map((offer) => offer.allocationInfo?.role), ['b']);
+  assert.deepEqual(
+    framework.offers().map((offer) => offer.allocationInfo?.role),
+    ['b'],
+  );
   framework.send({ type: 'SUPPRESS', roles: ['b', 'z'] });
   assert.deepEqual([...world.state.frameworks.get(framework.id)!.suppressedRoles], ['a']);
   framework.send({ type: 'SUPPRESS' });
@@ -342,7 +351,10 @@ test('SUPPRESS and REVIVE; a role of another framework drops the whole call', ()
   assert.deepEqual(framework.offers(), []);
   framework.send({ type: 'REVIVE', roles: ['a'] });
   world.settle();
-  assert.deepEqual(framework.offers().map((offer) => offer.allocationInfo?.role), ['a']);
+  assert.deepEqual(
+    framework.offers().map((offer) => offer.allocationInfo?.role),
+    ['a'],
+  );
   framework.send({ type: 'REVIVE' });
   assert.equal(world.state.frameworks.get(framework.id)!.suppressedRoles.size, 0);
 });
@@ -373,8 +385,14 @@ test('[B57] the number of completed tasks is limited, the oldest are evicted', (
     framework.acknowledge(framework.statuses()[0]!);
   }
   const completed = world.state.frameworks.get(framework.id)!.completedTasks.toArray();
-  assert.deepEqual(completed.map((one) => one.id), ['t2', 't3', 't4']);
-  assert.deepEqual(completed[0]?.statuses.map((status) => 'uuid' in status || 'data' in status), [false]);
+  assert.deepEqual(
+    completed.map((one) => one.id),
+    ['t2', 't3', 't4'],
+  );
+  assert.deepEqual(
+    completed[0]?.statuses.map((status) => 'uuid' in status || 'data' in status),
+    [false],
+  );
 });
 
 test('a call on a connection without a subscription is dropped, counted and answered', () => {

@@ -60,7 +60,10 @@ test('a part of a gang, or one with an invalid task, launches nothing', () => {
   assert.equal(part.framework.take('RESCIND').length, 1, 'the missing one');
   const invalid = withGang();
   accept(invalid.framework, invalid.offers, tasksOn(invalid.offers, 3));
-  assert.deepEqual(invalid.framework.statuses().map(({ state }) => state), new Array(5).fill('TASK_ERROR'));
+  assert.deepEqual(
+    invalid.framework.statuses().map(({ state }) => state),
+    new Array(5).fill('TASK_ERROR'),
+  );
   for (const { world } of [part, invalid]) {
     assert.equal(world.state.offers.size, 0);
     assert.ok([...world.state.frameworks.values()].every(({ tasks }) => tasks.size === 0));
@@ -82,5 +85,8 @@ test('if one offer of a gang is declined or its agent is lost, the others are re
   world.agent('cpus:8;mem:512');
   world.advance(2_000);
   const cpus = framework.offers().flatMap(({ resources }) => resources.map(({ name, scalar }) => [name, scalar]));
-  assert.equal(cpus.reduce((sum, [name, scalar]) => (name === 'cpus' ? sum + Number(scalar) : sum), 0), 5);
+  assert.equal(
+    cpus.reduce((sum, [name, scalar]) => (name === 'cpus' ? sum + Number(scalar) : sum), 0),
+    5,
+  );
 });

@@ -203,7 +203,10 @@ test('[B65] unused resources are declined with the filters of the call', () => {
   world.advance(19_000);
   assert.deepEqual(framework.offers(), []);
   world.advance(2_000);
-  assert.deepEqual(framework.offers()[0]?.resources.map((one) => one.scalar), [3, 900]);
+  assert.deepEqual(
+    framework.offers()[0]?.resources.map((one) => one.scalar),
+    [3, 900],
+  );
 });
 
 test('[B61] inverse offers are sent for maintenance windows, answered, rescinded and timed out', () => {

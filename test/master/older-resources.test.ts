@@ -49,7 +49,10 @@ test('[B65] a framework with a principal performs every operation on resources i
   const run = agent.takeOne('RUN_TASK').task;
   const stack = [{ type: 'DYNAMIC', role: 'a', principal: 'ops' }];
   const found = [...run.resources!, ...run.executor!.resources!];
-  assert.deepEqual(found.map(({ role, reservation }) => role ?? reservation), found.map(() => undefined));
+  assert.deepEqual(
+    found.map(({ role, reservation }) => role ?? reservation),
+    found.map(() => undefined),
+  );
   const stacks = Object.fromEntries(found.map(({ name, scalar, reservations }) => [`${name} ${scalar}`, reservations]));
   assert.deepEqual(stacks, { 'cpus 1': undefined, 'mem 64': undefined, 'disk 20': stack, 'cpus 0.5': stack });
   agent.update(framework.id, agent.status('t', 'TASK_FINISHED'));
@@ -60,7 +63,10 @@ test('[B65] a framework with a principal performs every operation on resources i
   perform({ type: 'UNRESERVE', unreserve: { resources: older('disk:50') } });
   const { operationsFinished: done, operationsRefused: refused } = world.state.counters;
   const types = ['RESERVE', 'CREATE', 'GROW_VOLUME', 'SHRINK_VOLUME', 'DESTROY', 'UNRESERVE'] as const;
-  assert.deepEqual(types.map((type) => [type, done[type], refused[type]]), types.map((type) => [type, 1, 0]));
+  assert.deepEqual(
+    types.map((type) => [type, done[type], refused[type]]),
+    types.map((type) => [type, 1, 0]),
+  );
 });
 
 test('[B65] a framework without a principal reserves resources in the older format, too', () => {
@@ -85,7 +91,10 @@ test('[B110] [B111] an operator with a principal performs every operation in the
     world.operator({ type: 'DESTROY_VOLUMES', agentId, volumes: [volume] }),
     world.operator({ type: 'UNRESERVE_RESOURCES', agentId, resources: reserved }),
   ];
-  assert.deepEqual(results.map(({ status, body }) => [status, body]), results.map(() => [202, undefined]));
+  assert.deepEqual(
+    results.map(({ status, body }) => [status, body]),
+    results.map(() => [202, undefined]),
+  );
 });
 
 test('[B110] an invalid resource in the older format is reported, not converted', () => {

@@ -56,14 +56,20 @@ test('[B81] [D42] [D29] an operation status is forwarded and acknowledged, then 
   assert.equal(asked.frameworkId, framework.id);
   assert.deepEqual([asked.operation.id, asked.operation.type, asked.operationUuid!.length], [ID, 'RESERVE', 16]);
   assert.deepEqual(statusesOf(framework), []);
-  assert.deepEqual(viewOperations(world.state).map(({ latestStatus }) => latestStatus.state), ['OPERATION_PENDING']);
+  assert.deepEqual(
+    viewOperations(world.state).map(({ latestStatus }) => latestStatus.state),
+    ['OPERATION_PENDING'],
+  );
   const blind = visibilityOf({ approves: (_subject, action) => action !== 'VIEW_ROLE' }, 'somebody');
   assert.deepEqual(viewOperations(world.state, blind), [], 'its visibility requires authorization too');
   const status = finished(all);
   assert.deepEqual(statusesOf(framework), [status]);
   finished(all);
   assert.deepEqual(statusesOf(framework), [status], 'repeated acknowledgements are forwarded');
-  assert.deepEqual(viewOperations(world.state).map(({ statuses }) => statuses), [[status]]);
+  assert.deepEqual(
+    viewOperations(world.state).map(({ statuses }) => statuses),
+    [[status]],
+  );
   const acknowledge = { type: 'ACKNOWLEDGE_OPERATION_STATUS', agentId: agent.id, operationId: ID } as const;
   framework.send({ ...acknowledge, uuid: new Uint8Array(16) });
   framework.send({ ...acknowledge, operationId: 'other' as OperationId, uuid: UUID });
@@ -93,7 +99,10 @@ test('[B82] [D31] reconciliation reports one or all operations without a uuid', 
   assert.deepEqual(statusesOf(framework), [known]);
   const other = { operationId: 'x' as OperationId, agentId: agent.id };
   framework.send({ type: 'RECONCILE_OPERATIONS', operations: [other] });
-  assert.deepEqual(statusesOf(framework).map(({ state }) => state), ['OPERATION_UNKNOWN']);
+  assert.deepEqual(
+    statusesOf(framework).map(({ state }) => state),
+    ['OPERATION_UNKNOWN'],
+  );
 });
 
 test('[B82] operations become unreachable or gone with their agent', () => {
@@ -111,7 +120,10 @@ test('[B82] operations become unreachable or gone with their agent', () => {
   assert.equal(lost.world.state.frameworks.get(lost.framework.id)!.operations.size, 0);
   const gone = scene();
   gone.world.operator({ type: 'MARK_AGENT_GONE', agentId: gone.agent.id });
-  assert.deepEqual(statusesOf(gone.framework).map(({ state }) => state), ['OPERATION_GONE_BY_OPERATOR']);
+  assert.deepEqual(
+    statusesOf(gone.framework).map(({ state }) => state),
+    ['OPERATION_GONE_BY_OPERATOR'],
+  );
 });
 
 test('[B82] an agent without operation feedback and a duplicate id are errors', () => {
@@ -148,7 +160,10 @@ test('[B81] a reregistered agent reports its operations, and gets those that it 
   const operation = { operationUuid: operationUuid!, info, frameworkId: framework.id, latestStatus };
   const frameworkInfo = { user: 'nobody', name: 'test', id: framework.id, role: 'dev' };
   later.send({ ...call, capabilities: [...CAPABILITIES], frameworks: [frameworkInfo], operations: [operation] });
-  assert.deepEqual(viewOperations(other.state).map(({ uuid }) => uuid), [operationUuid]);
+  assert.deepEqual(
+    viewOperations(other.state).map(({ uuid }) => uuid),
+    [operationUuid],
+  );
   // Operations of removed frameworks are acknowledged by the master.
   other.operator({ type: 'TEARDOWN', frameworkId: framework.id });
   later.send({ type: 'OPERATION_STATUS_UPDATE', agentId: agent.id, operation });

@@ -3,13 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperatorCall } from '../../src/master/core/events.js';
 import type { MasterState } from '../../src/master/core/state.js';
-import {
-  printOffers,
-  printRoles,
-  printTasks,
-  type TaskQuery,
-  viewMetrics,
-} from '../../src/master/core/views/index.js';
+import { printOffers, printRoles, printTasks, type TaskQuery, viewMetrics } from '../../src/master/core/views/index.js';
 import type { AgentId, FrameworkId, TaskId } from '../../src/protocol/schema/schema.js';
 import { ABLE, asExecutor, asTask, MASTER_ID, resources, START_MS, stateOf, task, World } from './harness.js';
 
@@ -65,7 +59,10 @@ test('[A48][A49] new weights change shares; all offers are rescinded if a framew
   assert.deepEqual([a.take('RESCIND').length, b.take('RESCIND').length], [2, 2]);
   world.advance(1_000);
   assert.deepEqual([a.offers().length, b.offers().length], [3, 1]);
-  const weights = [{ role: 'b', weight: 9 }, { role: 'a', weight: 0 }];
+  const weights = [
+    { role: 'b', weight: 9 },
+    { role: 'a', weight: 0 },
+  ];
   const refused = world.operator({ type: 'UPDATE_WEIGHTS', weights });
   assert.equal(refused.status, 400);
   assert.match(refused.body ?? '', /^Failed to validate update weights request JSON for role 'a': Invalid weight '0'/);
@@ -141,7 +138,10 @@ test('[A80] a reservation by an operator rescinds offers as needed, updates the 
   assert.deepEqual(agent.takeOne('APPLY_OPERATION').operation.reserve?.resources, list);
   world.advance(1_000);
   const [rest] = framework.offers();
-  assert.deepEqual(rest?.resources.map(({ name, scalar }) => `${name} ${scalar!}`), ['cpus 1', 'disk 30', 'mem 100']);
+  assert.deepEqual(
+    rest?.resources.map(({ name, scalar }) => `${name} ${scalar!}`),
+    ['cpus 1', 'disk 30', 'mem 100'],
+  );
   const disk = { persistence: { id: 'v', principal: 'ops' }, volume: { mode: 'RW', containerPath: 'v' } } as const;
   const volume = { ...list[1]!, disk };
   assert.equal(world.operator({ type: 'CREATE_VOLUMES', agentId, volumes: [volume] }).status, 202);
@@ -165,19 +165,31 @@ test('only agents on the whitelist are offered', () => {
   const framework = world.framework();
   assert.equal(world.operator({ type: 'UPDATE_WHITELIST', hostnames: [`host${agents[1]!.link}`] }).status, 200);
   world.settle();
-  assert.deepEqual(framework.offers().map((offer) => offer.agentId), [agents[1]!.id]);
-  assert.deepEqual(world.logs.filter(({ text }) => text.includes('whitelist')), []);
+  assert.deepEqual(
+    framework.offers().map((offer) => offer.agentId),
+    [agents[1]!.id],
+  );
+  assert.deepEqual(
+    world.logs.filter(({ text }) => text.includes('whitelist')),
+    [],
+  );
   world.operator({ type: 'UPDATE_WHITELIST', hostnames: ['other'] });
   const late = world.agent();
   const logs = world.logs.filter(({ text }) => text.includes('whitelist'));
-  assert.deepEqual(logs.map(({ text, fields }) => [text, fields]), [
-    ['no agent is on the whitelist', { hostname: `host${agents[0]!.link}` }],
-    ['agent is not on the whitelist', { agent: late.id, hostname: `host${late.link}` }],
-  ]);
+  assert.deepEqual(
+    logs.map(({ text, fields }) => [text, fields]),
+    [
+      ['no agent is on the whitelist', { hostname: `host${agents[0]!.link}` }],
+      ['agent is not on the whitelist', { agent: late.id, hostname: `host${late.link}` }],
+    ],
+  );
   late.close();
   world.operator({ type: 'UPDATE_WHITELIST', hostnames: null });
   world.advance(1_000);
-  assert.deepEqual(framework.offers().map((offer) => offer.agentId), [agents[0]!.id]);
+  assert.deepEqual(
+    framework.offers().map((offer) => offer.agentId),
+    [agents[0]!.id],
+  );
 });
 
 /** A cluster with one of everything. */
@@ -243,7 +255,10 @@ test('[B54] /slaves, /frameworks and /tasks have the fields of Mesos', () => {
   assert.equal((framework['executors'] as { executor_id: string; slave_id: string }[])[0]?.slave_id, agentId);
   const [offer] = framework['offers'] as Record<string, unknown>[];
   assert.deepEqual(offer?.['allocation_info'], { role: 'a' });
-  assert.deepEqual((view['completed_frameworks'] as { role: string }[]).map((one) => one.role), ['b']);
+  assert.deepEqual(
+    (view['completed_frameworks'] as { role: string }[]).map((one) => one.role),
+    ['b'],
+  );
   const [one] = tasksOf(world) as Record<string, unknown>[];
   const { statuses, ...rest } = one as { statuses: Record<string, unknown>[] };
   assert.deepEqual(rest, {
@@ -318,7 +333,10 @@ test('/roles shows weights, quotas and allocations', () => {
   world.operator({ type: 'UPDATE_WEIGHTS', weights: [{ role: 'q', weight: 2.5 }] });
   world.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'a', guarantees: { cpus: 1 }, limits: { cpus: 4 } }] });
   const { roles } = JSON.parse([...printRoles(world.state)].join('')) as { roles: Record<string, unknown>[] };
-  assert.deepEqual(roles.map((role) => role['name']), ['a', 'q', 'r']);
+  assert.deepEqual(
+    roles.map((role) => role['name']),
+    ['a', 'q', 'r'],
+  );
   const allocated = { cpus: 1.5, mem: 100 };
   const offered = { cpus: 2.5, mem: 900 };
   assert.deepEqual(roles[0], {

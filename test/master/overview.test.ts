@@ -48,7 +48,9 @@ test('the master searches tasks with their total, agents and failures, and lists
   assert.deepEqual([completed({ since: atSeconds }), completed({ since: atSeconds + 1 })], [1, 0]);
 
   const executors = JSON.parse([...printExecutors(world.state, framework.id)].join('')) as unknown;
-  const { executors: [only, ...others] } = executors as { executors: { executor_id: string; hostname: string }[] };
+  const {
+    executors: [only, ...others],
+  } = executors as { executors: { executor_id: string; hostname: string }[] };
   assert.deepEqual([only?.executor_id, only?.hostname, others.length], ['e', offer!.hostname, 0]);
 });
 

@@ -107,11 +107,18 @@ test('tasks get the stated duration as their limit, unless their own is shorter;
     cluster.launch(framework, one!, 'one', 4, { maxCompletionTimeMs: 1000 }),
     cluster.launch(framework, two!, 'two', 3, { maxCompletionTimeMs: 2 * MINUTE }),
   ];
-  assert.deepEqual(tasks.map(({ maxCompletionTimeMs }) => maxCompletionTimeMs), [1000, MINUTE]);
-  const ends = (): unknown[] => cluster.world.state.allocator.snapshot().plan!.ends.map(({ resources, endMs }) => {
-    return [resources, endMs - cluster.world.nowMs];
-  });
-  assert.deepEqual(ends(), [[{ cpus: 4 }, 1000], [{ cpus: 3 }, MINUTE]]);
+  assert.deepEqual(
+    tasks.map(({ maxCompletionTimeMs }) => maxCompletionTimeMs),
+    [1000, MINUTE],
+  );
+  const ends = (): unknown[] =>
+    cluster.world.state.allocator.snapshot().plan!.ends.map(({ resources, endMs }) => {
+      return [resources, endMs - cluster.world.nowMs];
+    });
+  assert.deepEqual(ends(), [
+    [{ cpus: 4 }, 1000],
+    [{ cpus: 3 }, MINUTE],
+  ]);
   cluster.report(framework, tasks[1]!, 'TASK_FINISHED');
   assert.deepEqual(ends(), [[{ cpus: 4 }, 1000]]);
 });
@@ -121,7 +128,10 @@ test('offers count for their own request when a demand is stated again, and when
   const requests = ['a', 'b'].map((id) => ({ id, resources: { cpus: 4 }, durationMs: MINUTE }));
   const framework = cluster.framework('r', ...requests);
   const offers = framework.offers();
-  assert.deepEqual(offers.map(({ request }) => request), ['a', 'b']);
+  assert.deepEqual(
+    offers.map(({ request }) => request),
+    ['a', 'b'],
+  );
   framework.send({ type: 'REVIVE', demand: { r: [{ ...requests[0]!, id: 'c' }, ...requests] } });
   const wanted = (): number[] => {
     return cluster.world.state.allocator.demand(framework.id, 'r').requests!.map((request) => request.wanted);
@@ -132,16 +142,21 @@ test('offers count for their own request when a demand is stated again, and when
   cluster.world.advance(4000);
   assert.deepEqual(framework.offers(), [], 'its filter holds');
   cluster.world.advance(3000);
-  assert.deepEqual(framework.offers().map(({ request }) => request), ['b'], 'the older request is first');
+  assert.deepEqual(
+    framework.offers().map(({ request }) => request),
+    ['b'],
+    'the older request is first',
+  );
 });
 
 test('behind tasks without a limit, a start is planned by observed lengths, but not promised', () => {
   const cluster = new Planned();
   const { world } = cluster;
   const batch = cluster.framework('batch', { resources: { cpus: 1 }, count: 100 });
-  const fill = (round: number): TaskInfo[] => batch.offers().map((offer, i) => {
-    return cluster.launch(batch, offer, `t${round}-${i}`, 4);
-  });
+  const fill = (round: number): TaskInfo[] =>
+    batch.offers().map((offer, i) => {
+      return cluster.launch(batch, offer, `t${round}-${i}`, 4);
+    });
   let running = fill(0);
   for (let round = 1; round <= 3; round++) {
     world.advance(MINUTE);

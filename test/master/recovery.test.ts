@@ -139,9 +139,18 @@ test('[B23] missing agents are marked unreachable, in the registry first', () =>
   assert.deepEqual([...world.state.unreachableAgents.keys()], [ids[0], ids[2]]);
   assert.deepEqual([...world.registry.unreachable.keys()], [ids[0], ids[2]]);
   const named = JSON.parse(`[${[...printUnreachable(world.state)].join('')}]`) as Record<string, unknown>[];
-  assert.deepEqual(named.map(({ id, hostname }) => [id, hostname]), [[ids[0], 'host1'], [ids[2], 'host3']]);
+  assert.deepEqual(
+    named.map(({ id, hostname }) => [id, hostname]),
+    [
+      [ids[0], 'host1'],
+      [ids[2], 'host3'],
+    ],
+  );
   assert.deepEqual([...world.registry.agents.keys()], [ids[1]]);
-  assert.deepEqual(framework.take('FAILURE').map(({ agentId }) => agentId), [ids[0], ids[2]]);
+  assert.deepEqual(
+    framework.take('FAILURE').map(({ agentId }) => agentId),
+    [ids[0], ids[2]],
+  );
   const { plain } = world.state.counters;
   assert.deepEqual([plain.recovery_slave_removals, plain.slave_unreachable_completed], [2, 2]);
 });
@@ -228,7 +237,10 @@ test('[B40][B39][C51] agents stay deactivated and drained after a failover', () 
   assert.deepEqual(drained.take('KILL_TASK'), [], 'the agent kills the tasks');
   back(world, ids[2]!, 3);
   world.advance(2_000);
-  assert.deepEqual(framework.offers().map(({ agentId }) => agentId), [ids[2]]);
+  assert.deepEqual(
+    framework.offers().map(({ agentId }) => agentId),
+    [ids[2]],
+  );
   drained.update(framework.id, drained.status('t', 'TASK_KILLED'));
   const [status] = framework.statuses();
   assert.equal(status?.reason, 'REASON_AGENT_DRAINING');
@@ -274,7 +286,11 @@ test('[B45] an agent with the maximum number of executors is not offered', () =>
   world.advance(10_000);
   assert.deepEqual(framework.offers(), []);
   agent.send({
-    type: 'EXITED_EXECUTOR', agentId: agent.id, frameworkId: framework.id, executorId: 'e' as never, status: 0,
+    type: 'EXITED_EXECUTOR',
+    agentId: agent.id,
+    frameworkId: framework.id,
+    executorId: 'e' as never,
+    status: 0,
   });
   agent.update(framework.id, agent.status('t', 'TASK_LOST'));
   world.advance(10_000);
@@ -292,4 +308,3 @@ test('a registry is restored from its snapshot', () => {
   before.operator({ type: 'UPDATE_QUOTA', configs: [{ role: 'a' }] });
   assert.deepEqual([...before.registry.minimumCapabilities], []);
 });
-

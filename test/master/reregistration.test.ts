@@ -3,7 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reregisterAgent, launched, running, TOTAL } from './agent-fixtures.js';
 import {
-  ABLE, asAgent, asExecutor, asFramework, asTask, resources, START_MS, stateOf, task, World,
+  ABLE,
+  asAgent,
+  asExecutor,
+  asFramework,
+  asTask,
+  resources,
+  START_MS,
+  stateOf,
+  task,
+  World,
 } from './harness.js';
 
 test('[B29][B35] when an agent reregisters, missing tasks are reconciled and kills are resent', () => {
@@ -48,14 +57,23 @@ test('[B29] a terminated task keeps its state when its agent has lost the status
   const agent = world.agent();
   launched(world, framework, agent, 'failed', 'running');
   agent.update(framework.id, agent.status('failed', 'TASK_FAILED'));
-  assert.deepEqual(framework.statuses().map(({ state }) => state), ['TASK_FAILED']);
+  assert.deepEqual(
+    framework.statuses().map(({ state }) => state),
+    ['TASK_FAILED'],
+  );
   agent.close();
   const record = world.state.frameworks.get(framework.id)!;
   const back = reregisterAgent(world, agent, { frameworks: [record.info] });
   const { reconciliations } = back.takeOne('AGENT_REREGISTERED');
   assert.deepEqual(reconciliations, [{ frameworkId: framework.id, tasks: [{ taskId: 'running' }] }]);
-  assert.deepEqual(framework.statuses().map(({ taskId, state }) => [taskId, state]), [['failed', 'TASK_FAILED']]);
-  assert.deepEqual(record.completedTasks.toArray().map(({ id, state }) => [id, state]), [['failed', 'TASK_FAILED']]);
+  assert.deepEqual(
+    framework.statuses().map(({ taskId, state }) => [taskId, state]),
+    [['failed', 'TASK_FAILED']],
+  );
+  assert.deepEqual(
+    record.completedTasks.toArray().map(({ id, state }) => [id, state]),
+    [['failed', 'TASK_FAILED']],
+  );
 });
 
 test('[B29] unreported executors are removed, those of a removed framework are shut down', () => {
@@ -120,7 +138,10 @@ test('reconciliation reports the pending status of a task that ended while its a
   framework.statuses();
   reregisterAgent(world, agent, { tasks: [ended], frameworks: [info] });
   framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t'), agentId: agent.id }] });
-  assert.deepEqual(framework.statuses().map(({ state }) => state), ['TASK_RUNNING']);
+  assert.deepEqual(
+    framework.statuses().map(({ state }) => state),
+    ['TASK_RUNNING'],
+  );
 });
 
 test('[B29][B36] an unreachable agent is marked reachable in the registry, then its tasks are restored', () => {
@@ -131,7 +152,10 @@ test('[B29][B36] an unreachable agent is marked reachable in the registry, then 
   agent.answersPings = false;
   world.advance(100_000);
   const unreachable = aware.statuses();
-  assert.deepEqual(unreachable.map((status) => status.state), Array(3).fill('TASK_UNREACHABLE'));
+  assert.deepEqual(
+    unreachable.map((status) => status.state),
+    Array(3).fill('TASK_UNREACHABLE'),
+  );
   const [{ unreachableTimeMs, reason, source, uuid }] = unreachable as [(typeof unreachable)[0]];
   assert.ok(unreachableTimeMs! > START_MS);
   assert.deepEqual([reason, source, uuid], ['REASON_AGENT_REMOVED', 'SOURCE_MASTER', undefined]);
@@ -152,7 +176,10 @@ test('[B29][B36] an unreachable agent is marked reachable in the registry, then 
   assert.equal(world.registry.unreachable.has(agent.id), false);
   const received = aware.statuses();
   const states = received.map(({ taskId, state }) => [taskId, state]);
-  assert.deepEqual(states, [['here', 'TASK_RUNNING'], ['over', 'TASK_FINISHED']]);
+  assert.deepEqual(states, [
+    ['here', 'TASK_RUNNING'],
+    ['over', 'TASK_FINISHED'],
+  ]);
   assert.deepEqual(new Set(received.map((status) => status.reason)), new Set(['REASON_AGENT_REREGISTERED']));
   assert.equal(record.unreachableTasks.size, 0);
   assert.equal(record.tasks.size, 3);
@@ -169,21 +196,33 @@ test('an unreachable task that its agent does not report gets one terminal statu
   for (let times = 0; times < 2; times++) {
     agent.answersPings = false;
     world.advance(100_000);
-    assert.deepEqual(framework.statuses().map((status) => status.state), ['TASK_UNREACHABLE']);
+    assert.deepEqual(
+      framework.statuses().map((status) => status.state),
+      ['TASK_UNREACHABLE'],
+    );
     // The first response of the master is lost with the connection: the reconciliation is repeated.
     const back = reregisterAgent(world, agent, { frameworks: [record.info] });
     assert.equal(back.takeOne('AGENT_REREGISTERED').reconciliations?.[0]?.tasks[0]?.taskId, 'dropped');
     back.answersPings = false;
     framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('dropped') }] });
-    assert.deepEqual(framework.statuses().map((status) => status.state), ['TASK_UNREACHABLE']);
+    assert.deepEqual(
+      framework.statuses().map((status) => status.state),
+      ['TASK_UNREACHABLE'],
+    );
     if (times === 0) continue;
     const end = back.status('dropped', 'TASK_DROPPED');
     back.update(framework.id, end);
-    assert.deepEqual(framework.statuses().map((status) => status.state), ['TASK_DROPPED']);
+    assert.deepEqual(
+      framework.statuses().map((status) => status.state),
+      ['TASK_DROPPED'],
+    );
     framework.acknowledge(end);
   }
   assert.deepEqual([record.tasks.size, record.unreachableTasks.size], [0, 0]);
-  assert.deepEqual(record.completedTasks.toArray().map(({ id, state }) => [id, state]), [['dropped', 'TASK_DROPPED']]);
+  assert.deepEqual(
+    record.completedTasks.toArray().map(({ id, state }) => [id, state]),
+    [['dropped', 'TASK_DROPPED']],
+  );
 });
 
 test("[B29] a reregistered agent's task is reported with the state that its framework has yet to receive", () => {
@@ -216,7 +255,10 @@ test('a task keeps its 64 newest statuses, also if its agent reports more', () =
   });
   for (const i of [70, 71]) back.update(framework.id, back.status('t', stateAt(i), { message: `${i}` }));
   const kept = record.tasks.get('t' as never)!.statuses.map(({ message }) => Number(message));
-  assert.deepEqual(kept, Array.from({ length: 64 }, (_, i) => i + 8));
+  assert.deepEqual(
+    kept,
+    Array.from({ length: 64 }, (_, i) => i + 8),
+  );
 });
 
 test('[B29] frameworks known only from an agent are recovered, keep their resources, and can subscribe', () => {
@@ -238,7 +280,11 @@ test('[B29] frameworks known only from an agent are recovered, keep their resour
   assert.equal(record.executors.size, 1);
   const other = world.framework();
   world.settle();
-  assert.deepEqual(other.offers()[0]?.resources.map((one) => one.scalar), [2, 4032], 'its resources are not offered');
+  assert.deepEqual(
+    other.offers()[0]?.resources.map((one) => one.scalar),
+    [2, 4032],
+    'its resources are not offered',
+  );
   const peer = world.frameworkLink();
   peer.send({ type: 'SUBSCRIBE', frameworkId: id, frameworkInfo });
   assert.equal(peer.takeOne('SUBSCRIBED').frameworkId, id);
@@ -316,7 +362,6 @@ test('[B29] a changed AgentInfo is written to the registry first', () => {
   assert.deepEqual(world.registry.agents.get(agent.id), agentInfo);
   assert.equal(String(world.state.agents.get(agent.id)!.total), 'cpus:9');
 });
-
 
 test('[B29][B70] a recovered executor matches the description of its framework', () => {
   const world = new World();

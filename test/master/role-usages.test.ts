@@ -30,7 +30,10 @@ function usagesIn(world: World): (number | undefined)[] {
 test('a new leader continues with the past use of roles', () => {
   const before = busy(USAGE);
   const stored = before.registry.roleUsages!;
-  assert.deepEqual(stored.roles.map(({ role }) => role), ['ads']);
+  assert.deepEqual(
+    stored.roles.map(({ role }) => role),
+    ['ads'],
+  );
   assert.ok(Math.abs(stored.roles[0]!.usage - 0.5) < 0.01 && stored.atMs > START_MS + HOUR - 120_000);
   assert.ok(usagesIn(before)[0]! > 0.49);
   const after = nextMaster(before, { ...USAGE, startMs: START_MS + 2 * HOUR });

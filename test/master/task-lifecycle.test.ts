@@ -31,7 +31,10 @@ test('[B28][B46][B60][B77][B78] an agent, a framework, an offer, a task, its sta
   assert.equal(world.state.frameworks.get(framework.id)!.tasks.size, 0);
   world.advance(10_000);
   const [whole] = framework.offers().slice(-1);
-  assert.deepEqual(whole?.resources.map((r) => r.scalar), [4, 4096]);
+  assert.deepEqual(
+    whole?.resources.map((r) => r.scalar),
+    [4, 4096],
+  );
 });
 
 test('[B139] operators are sent each new state of a task, and each result of a check', () => {

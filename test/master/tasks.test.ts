@@ -3,7 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskState, TaskStatus } from '../../src/protocol/messages/task.js';
 import {
-  type AgentPeer, asAgent, asExecutor, asFramework, asTask, type FrameworkPeer, resources, START_MS, task, World,
+  type AgentPeer,
+  asAgent,
+  asExecutor,
+  asFramework,
+  asTask,
+  type FrameworkPeer,
+  resources,
+  START_MS,
+  task,
+  World,
 } from './harness.js';
 
 const AWARE = [{ type: 'PARTITION_AWARE' }];
@@ -258,7 +267,10 @@ test('[B80] implicit reconciliation reports all tasks that are not completed', (
   framework.send({ type: 'RECONCILE' });
   framework.send({ type: 'RECONCILE', tasks: [] });
   const received = framework.statuses().map((status) => [status.taskId, status.state]);
-  const all = [['t', 'TASK_STAGING'], ['v', 'TASK_STAGING']];
+  const all = [
+    ['t', 'TASK_STAGING'],
+    ['v', 'TASK_STAGING'],
+  ];
   assert.deepEqual(received, [...all, ...all]);
 });
 
@@ -326,7 +338,10 @@ test('[B166] no response until recovered agents reregister; then they are unreac
   assert.equal(world.state.recoveredAgents.size, 0);
   assert.equal(framework.take('FAILURE')[0]?.agentId, recovered.id);
   framework.send({ type: 'RECONCILE', tasks: [{ taskId, agentId: recovered.id }, { taskId }] });
-  assert.deepEqual(framework.statuses().map((status) => status.state), ['TASK_UNREACHABLE', 'TASK_UNKNOWN']);
+  assert.deepEqual(
+    framework.statuses().map((status) => status.state),
+    ['TASK_UNREACHABLE', 'TASK_UNKNOWN'],
+  );
   assert.equal(world.state.counters.plain.recovery_slave_removals, 1);
 });
 

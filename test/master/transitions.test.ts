@@ -59,7 +59,13 @@ test('[B39] an agent that is marked gone while it reregisters is gone', () => {
   world.feed({ type: 'OperatorCalled', request: 1, call: { type: 'MARK_AGENT_GONE', agentId: agent.id } });
   world.feed({ type: 'OperatorCalled', request: 2, call: { type: 'MARK_AGENT_GONE', agentId: agent.id } });
   world.releaseRegistry();
-  assert.deepEqual(world.answers.map(({ request, status }) => [request, status]), [[2, 503], [1, 200]]);
+  assert.deepEqual(
+    world.answers.map(({ request, status }) => [request, status]),
+    [
+      [2, 503],
+      [1, 200],
+    ],
+  );
   assert.deepEqual([...world.registry.gone.keys()], [agent.id]);
   assert.equal(agent.take('AGENT_REREGISTERED').length, 0);
   assert.equal(agent.closed, 'the agent is being removed');

@@ -49,7 +49,10 @@ test('frameworks without offers are serialized one by one', () => {
     if (text.endsWith('}')) peers.forEach((peer) => peer.close());
   }
   const { frameworks } = JSON.parse(text) as { frameworks: { connected: boolean }[] };
-  assert.deepEqual(frameworks.map(({ connected }) => connected), [true, false, false]);
+  assert.deepEqual(
+    frameworks.map(({ connected }) => connected),
+    [true, false, false],
+  );
 });
 
 test('/offers is serialized offer by offer', () => {
@@ -91,7 +94,10 @@ test('[B136] role usage is computed in one pass over all tasks; /roles includes 
   const read = JSON.parse([...pieces].join('')) as { get_roles: { roles: { name: string; resources?: object[] }[] } };
   assert.equal(walks, 2);
   const holding = read.get_roles.roles.filter(({ resources = [] }) => resources.length > 0);
-  assert.deepEqual(holding.map(({ name }) => name), ['a/b']);
+  assert.deepEqual(
+    holding.map(({ name }) => name),
+    ['a/b'],
+  );
 });
 
 test('equal disks count one by one in the metrics of the cluster', () => {

@@ -209,7 +209,13 @@ test('a framework that has suppressed offers waits for no tasks', () => {
   const world = new World();
   const job = world.framework(inRole('job', 'eng'));
   job.send({ type: 'REVIVE', demand: { eng: [{ resources: { cpus: 1 }, count: 2 }] } });
-  assert.deepEqual(why(world, { framework: job.id }).demand?.map(({ waiting }) => waiting), [2]);
+  assert.deepEqual(
+    why(world, { framework: job.id }).demand?.map(({ waiting }) => waiting),
+    [2],
+  );
   job.send({ type: 'SUPPRESS' });
-  assert.deepEqual(why(world, { framework: job.id }).demand?.map(({ waiting }) => waiting), [0]);
+  assert.deepEqual(
+    why(world, { framework: job.id }).demand?.map(({ waiting }) => waiting),
+    [0],
+  );
 });

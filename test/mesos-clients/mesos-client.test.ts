@@ -8,7 +8,11 @@ import { xmlHttpRequest } from './xml-http-request.js';
 type Json = Readonly<Record<string, unknown>>;
 
 interface Observable {
-  subscribe(next: (text: string) => void, failed: (error: unknown) => void, done?: () => void): {
+  subscribe(
+    next: (text: string) => void,
+    failed: (error: unknown) => void,
+    done?: () => void,
+  ): {
     unsubscribe(): void;
   };
 }
@@ -71,7 +75,10 @@ test('@dcos/mesos-client reads health, version, agents and state', async (t) => 
   const { get_agents: agents } = (await read({ type: 'GET_AGENTS' })) as {
     get_agents: { agents: readonly { pid: string; active: boolean }[] };
   };
-  assert.deepEqual(agents.agents.map(({ pid, active }) => [pid, active]), [[`slave(1)@${agent.address}`, true]]);
+  assert.deepEqual(
+    agents.agents.map(({ pid, active }) => [pid, active]),
+    [[`slave(1)@${agent.address}`, true]],
+  );
   const { get_state: state } = (await read({ type: 'GET_STATE' })) as {
     get_state: { get_tasks: { tasks: readonly { task_id: { value: string }; state: string }[] } };
   };
@@ -86,7 +93,10 @@ test('@dcos/mesos-client receives the events of the cluster', async (t) => {
   const stream = events(t);
   const { subscribed } = (await stream.next('SUBSCRIBED')) as { subscribed: { get_state: object } };
   assert.deepEqual(Object.keys(subscribed.get_state).sort(), [
-    'get_agents', 'get_executors', 'get_frameworks', 'get_tasks',
+    'get_agents',
+    'get_executors',
+    'get_frameworks',
+    'get_tasks',
   ]);
   await cluster.addAgent();
   await stream.next('AGENT_ADDED');

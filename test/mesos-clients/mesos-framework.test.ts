@@ -46,8 +46,10 @@ const isState = (state: string) => (status: Status) => status.state === state;
 test('[G3] mesos-framework runs command tasks to completion and acknowledges their updates', async (t) => {
   const { cluster, start } = await ground(t);
   await cluster.addAgent();
-  const heard = await start({ tasks: { greet: command('test "$HOST" = 127.0.0.1', 3), fail: command('exit 3') },
-    restartStates: [] });
+  const heard = await start({
+    tasks: { greet: command('test "$HOST" = 127.0.0.1', 3), fail: command('exit 3') },
+    restartStates: [],
+  });
   for (let i = 0; i < 3; i++) await heard.status(isState('TASK_FINISHED'));
   await heard.status(isState('TASK_FAILED'));
   const taskIds = new Set(heard.statuses.map(({ task_id: id }) => id.value));
@@ -119,7 +121,10 @@ test('[G3] mesos-framework resubscribes with its framework id on a new connectio
   assert.equal((await heard.status(({ task_id: id }) => id.value === taskId)).state, 'TASK_RUNNING');
   heard.scheduler.kill(taskId, agentId);
   await heard.status(isState('TASK_KILLED'));
-  assert.deepEqual((await frameworksOf(cluster)).frameworks.map(({ id }) => id), [frameworkId]);
+  assert.deepEqual(
+    (await frameworksOf(cluster)).frameworks.map(({ id }) => id),
+    [frameworkId],
+  );
 });
 
 test('[G3] mesos-framework takes over while its former connection is open', async (t) => {
@@ -162,7 +167,10 @@ test('[G3] executors on mesos-framework: launch, messages both ways, kill, end',
   const { scheduler } = heard;
   const running = [await heard.status(isState('TASK_RUNNING')), await heard.status(isState('TASK_RUNNING'))];
   const agentId = running[0]!.agent_id!.value;
-  assert.deepEqual(running.map(({ executor_id: id }) => id?.value), ['ex', 'ex']);
+  assert.deepEqual(
+    running.map(({ executor_id: id }) => id?.value),
+    ['ex', 'ex'],
+  );
   const said = async (text: string): Promise<void> => {
     while (!heard.messages.includes(text)) await once(scheduler, 'message');
   };

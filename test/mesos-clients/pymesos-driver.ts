@@ -59,8 +59,12 @@ export class PyDriver {
     const info = { user: 'root', name: 'seed', hostname: 'vm', capabilities, failover_timeout: 100 };
     const body = JSON.stringify({ type: 'SUBSCRIBE', subscribe: { framework_info: info } });
     const head = [
-      'POST /api/v1/scheduler HTTP/1.1', `Host: 127.0.0.1:${this.port}`, 'Content-Type: application/json',
-      'Accept: application/json', 'Connection: close', `Content-Length: ${body.length}`,
+      'POST /api/v1/scheduler HTTP/1.1',
+      `Host: 127.0.0.1:${this.port}`,
+      'Content-Type: application/json',
+      'Accept: application/json',
+      'Connection: close',
+      `Content-Length: ${body.length}`,
     ];
     stream.write(`${head.join('\r\n')}\r\n\r\n${body}`);
     const { status, headers } = await stream.head();
@@ -122,8 +126,11 @@ export class PyDriver {
     }
     const body = JSON.stringify({ type, framework_id: { value: this.frameworkId }, ...fields });
     const head = [
-      'POST /api/v1/scheduler HTTP/1.1', `Host: 127.0.0.1:${this.port}`, 'Accept-Encoding: identity',
-      `Content-Length: ${Buffer.byteLength(body)}`, 'Content-Type: application/json',
+      'POST /api/v1/scheduler HTTP/1.1',
+      `Host: 127.0.0.1:${this.port}`,
+      'Accept-Encoding: identity',
+      `Content-Length: ${Buffer.byteLength(body)}`,
+      'Content-Type: application/json',
       `Mesos-Stream-Id: ${this.streamId}`,
     ];
     this.calls.write(`${head.join('\r\n')}\r\n\r\n${body}`);

@@ -129,7 +129,10 @@ async function assertAllFree(cluster: TestCluster, cpus: readonly number[]): Pro
 }
 
 test('[G28] 20 tasks compute π, one per offer; results arrive as messages, then driver.stop() is called', async (t) => {
-  const cluster = await ground(t, Array.from({ length: 4 }, () => 'cpus:4;mem:1024'));
+  const cluster = await ground(
+    t,
+    Array.from({ length: 4 }, () => 'cpus:4;mem:1024'),
+  );
   // Tasks end while this file exists: the last ones run until the driver stops.
   const mayEnd = join(cluster.root, 'may-end');
   writeFileSync(mayEnd, '');
@@ -148,9 +151,15 @@ test('[G28] 20 tasks compute π, one per offer; results arrive as messages, then
     assert.ok(['TASK_RUNNING', 'TASK_RUNNING,TASK_FINISHED'].includes(states.join()), states.join());
   }
   assert.equal(driver.callConnections, 1);
-  const { completed_frameworks: [over], frameworks } = await stateOf(cluster);
+  const {
+    completed_frameworks: [over],
+    frameworks,
+  } = await stateOf(cluster);
   assert.deepEqual([frameworks.length, over?.id], [0, driver.frameworkId]);
-  assert.ok(over!.completed_tasks.some(({ state }) => state === 'TASK_KILLED'), 'the last tasks were still running');
+  assert.ok(
+    over!.completed_tasks.some(({ state }) => state === 'TASK_KILLED'),
+    'the last tasks were still running',
+  );
   await assertAllFree(cluster, [4]);
 });
 

@@ -20,7 +20,10 @@ test('pieces cover every byte of every file once, in order, wherever they are sp
         assert.ok(ranges.every((range) => range.from < range.to));
         return ranges.flatMap(({ input, from, to }) => namesOf(input, from, to));
       });
-      assert.deepEqual(seen, bytes.flatMap((length, input) => namesOf(input, 0, length)));
+      assert.deepEqual(
+        seen,
+        bytes.flatMap((length, input) => namesOf(input, 0, length)),
+      );
     }),
   );
 });
@@ -40,9 +43,15 @@ test('a compressed file is never split', () => {
     return compression === undefined ? input : { ...input, compression };
   });
   const work = byteWork(inputs);
-  const ends = [[0, 5], [0, 30], [10, 30], [10, 60], [60, 65], [60, 80], [70, 71]].map(([from, to]) =>
-    work.boundary!(from!, to!),
-  );
+  const ends = [
+    [0, 5],
+    [0, 30],
+    [10, 30],
+    [10, 60],
+    [60, 65],
+    [60, 80],
+    [70, 71],
+  ].map(([from, to]) => work.boundary!(from!, to!));
   assert.deepEqual(ends, [5, 10, 60, 60, 65, 70, 90]);
   assert.deepEqual(rangesOf(work.piece(5, 60)), [
     { input: 0, from: 5, to: 10 },

@@ -1,6 +1,11 @@
 /** Runs a job on inputs in memory, split as given: split, run on each piece, merge, finish. */
 import type {
-  FinishInfo, InputFile, ModuleDefinition, OptionsOf, OptionTable, RunContext,
+  FinishInfo,
+  InputFile,
+  ModuleDefinition,
+  OptionsOf,
+  OptionTable,
+  RunContext,
 } from '../../src/modules/definition.js';
 
 export interface Cutting {

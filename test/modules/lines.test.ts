@@ -57,7 +57,10 @@ test('files in UTF-16 have the same lines, for any split points and chunk sizes'
       const ends = [0, ...cuts.filter((cut) => cut < bytes.length).sort((a, b) => a - b), bytes.length];
       const ranges = ends.slice(1).flatMap((to, i) => rangesOf(work.piece(ends[i]!, to)));
       const context = contextOver([bytes], {}, chunkBytes);
-      assert.deepEqual(ranges.flatMap((range) => [...linesOf(context, range)]), naive(whole));
+      assert.deepEqual(
+        ranges.flatMap((range) => [...linesOf(context, range)]),
+        naive(whole),
+      );
     }),
     { numRuns: 500 },
   );

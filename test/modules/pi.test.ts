@@ -13,7 +13,10 @@ test('the same seed gives the same points, however they are split', () => {
     fc.property(fc.array(fc.nat(100_000), { maxLength: 8 }), (cuts) => {
       const ends = [0, ...cuts.sort((a, b) => a - b), 100_000];
       const parts = ends.slice(1).map((end, i) => countInside(7, ends[i]!, end));
-      assert.equal(parts.reduce((sum, part) => sum + part, 0), whole);
+      assert.equal(
+        parts.reduce((sum, part) => sum + part, 0),
+        whole,
+      );
     }),
     { numRuns: 50 },
   );

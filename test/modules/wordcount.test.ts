@@ -19,7 +19,10 @@ const SPACES = [0x20, 9, 10, 11, 12, 13];
 function naive(texts: readonly Uint8Array[], ignoreCase = false): string {
   const counts = new Map<string, number>();
   for (const text of texts) {
-    const words = Buffer.from(text).toString('latin1').replace(/^\xef\xbb\xbf/, '').split(/[ \t\n\v\f\r]+/);
+    const words = Buffer.from(text)
+      .toString('latin1')
+      .replace(/^\xef\xbb\xbf/, '')
+      .split(/[ \t\n\v\f\r]+/);
     for (const word of words.filter((candidate) => candidate !== '')) {
       const key = ignoreCase ? word.replace(/[A-Z]/g, (letter) => letter.toLowerCase()) : word;
       counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -173,10 +176,14 @@ test('the counts of a novel, once and in copies, equal tr, sort and uniq', () =>
     env: { ...process.env, LC_ALL: 'C' },
     maxBuffer: 1 << 26,
   });
-  const expected = uniq.toString('latin1').trimEnd().split('\n').map((line) => {
-    const [, count = '', word = ''] = /^ *(\d+) (.*)$/.exec(line) ?? [];
-    return { word, count: Number(count) };
-  });
+  const expected = uniq
+    .toString('latin1')
+    .trimEnd()
+    .split('\n')
+    .map((line) => {
+      const [, count = '', word = ''] = /^ *(\d+) (.*)$/.exec(line) ?? [];
+      return { word, count: Number(count) };
+    });
   expected.sort((a, b) => (a.count !== b.count ? b.count - a.count : a.word < b.word ? -1 : 1));
   const lines = (copies: number): string => expected.map(({ word, count }) => `${word}\t${count * copies}\n`).join('');
   assert.equal(counted([novel], [100_000, 100_001, 777_777, 1_500_000], 65_536), lines(1));

@@ -89,11 +89,7 @@ export function addResourceProvider(
 }
 
 /** Removes answers to the old schedule and filters of its inverse offers. */
-export function updateUnavailability(
-  state: OracleState,
-  agentId: string,
-  unavailability: Unavailability | null,
-): void {
+export function updateUnavailability(state: OracleState, agentId: string, unavailability: Unavailability | null): void {
   const agent = knownAgent(state, agentId);
   for (const framework of state.frameworks.values()) state.dropInverseFilters(framework, { agentId });
   agent.maintenance = maintenanceFor(unavailability);

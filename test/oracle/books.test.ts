@@ -66,7 +66,10 @@ test('oracle books: removing an agent removes its allocations', () => {
   oracle.run(0);
   oracle.removeAgent('agent1');
   assert.deepEqual(shares(oracle), { a: 1 });
-  assert.deepEqual(oracle.framework('f1').held.map(({ agentId }) => agentId), ['agent2']);
+  assert.deepEqual(
+    oracle.framework('f1').held.map(({ agentId }) => agentId),
+    ['agent2'],
+  );
   oracle.recoverResources('f1', 'agent1', 'a', res('cpus:2'), { refuseSeconds: 100 });
   assert.equal(oracle.metrics()['allocator/mesos/offer_filters/roles/a/active'], 0);
 });
@@ -148,7 +151,14 @@ test('oracle books: rejected calls change nothing', () => {
     ['NOT_HELD', () => oracle.recoverResources('f1', 'agent', 'b', res('cpus:1'), {})],
     ['INVALID_QUOTA', () => oracle.updateQuota('a/b', quota({}))],
     ['INVALID_QUOTA', () => oracle.updateQuota('a', quota({ cpus: 2 }, { cpus: 1 }))],
-    ['INVALID_WEIGHT', () => oracle.updateWeights([{ role: 'a', weight: 2 }, { role: 'b', weight: 0 }])],
+    [
+      'INVALID_WEIGHT',
+      () =>
+        oracle.updateWeights([
+          { role: 'a', weight: 2 },
+          { role: 'b', weight: 0 },
+        ]),
+    ],
     ['INVALID_ARGUMENT', () => oracle.run(NaN)],
   ];
   const before = oracle.metrics();

@@ -127,7 +127,9 @@ test('oracle cycle: reservations are offered to their role and its subroles', ()
 test('oracle cycle: refined reservations and shared volumes need the capability', () => {
   const oracle = allocator();
   oracle.addFramework(framework('f1', 'a/b'));
-  const total = res('cpus:1').plus(refined('mem', 5, 'a', 'a/b')).plus(sharedVolume('a', 'v', 9));
+  const total = res('cpus:1')
+    .plus(refined('mem', 5, 'a', 'a/b'))
+    .plus(sharedVolume('a', 'v', 9));
   oracle.addAgent({ id: 'agent', total });
   assert.deepEqual(lines(oracle.run(0)), ['f1 a/b agent cpus:1']);
   oracle.addFramework({ ...framework('f2', 'a/b'), capabilities: ['RESERVATION_REFINEMENT', 'SHARED_RESOURCES'] });
@@ -163,7 +165,10 @@ test('oracle cycle: gpus, regions, old agents and the whitelist', () => {
   assert.equal(granted.offers.find(({ agentId }) => agentId === 'flat')?.role, 'a');
   recoverAll(oracle, granted);
   oracle.updateWhitelist(['flat']);
-  assert.deepEqual(oracle.run(1000).offers.map(({ agentId }) => agentId), ['flat']);
+  assert.deepEqual(
+    oracle.run(1000).offers.map(({ agentId }) => agentId),
+    ['flat'],
+  );
 });
 
 test('oracle cycle: minimum amounts count scalars, items of sets and numbers of ranges', () => {

@@ -52,10 +52,12 @@ class Cycle {
 
   /** Whether a framework has met all its requests of the highest priority, and others wait. */
   get isLowerOpen(): boolean {
-    return [...this.state.frameworks.values()].some(({ id, demands }) => [...demands].some(([role, demand]) => {
-      const next = firstUnmet(demand);
-      return next !== undefined && next.priority !== this.priorityOf(role, id);
-    }));
+    return [...this.state.frameworks.values()].some(({ id, demands }) =>
+      [...demands].some(([role, demand]) => {
+        const next = firstUnmet(demand);
+        return next !== undefined && next.priority !== this.priorityOf(role, id);
+      }),
+    );
   }
 
   /** The frameworks of a role in the order of its sorter, the highest priorities first. */

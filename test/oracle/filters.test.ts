@@ -45,7 +45,10 @@ test('oracle filters: a late run runs the due batch first, then expires younger 
 test('oracle filters: zero seconds and an absent filter have no effect', () => {
   assert.deepEqual(lines(declined(0).run(1000)), EVERYTHING);
   assert.deepEqual([null, {}, { refuseSeconds: 0 }].map(refusalMs), [0, 5000, 0]);
-  assert.deepEqual([-1, NaN, 1e99].map((refuseSeconds) => refusalMs({ refuseSeconds })), [5000, 5000, 31_536e6]);
+  assert.deepEqual(
+    [-1, NaN, 1e99].map((refuseSeconds) => refusalMs({ refuseSeconds })),
+    [5000, 5000, 31_536e6],
+  );
 });
 
 test('oracle filters: a filter blocks smaller offers, not larger ones', () => {

@@ -120,7 +120,10 @@ test('oracle runs: the hold-off has a timeout, and does not apply without quotas
   assert.equal(oracle.nextDeadlineMs(), 10_000);
   assert.deepEqual(lines(oracle.run(9000)), []);
   assert.deepEqual(lines(oracle.run(10_000)), ['f1 q a1 cpus:1']);
-  for (const [count, quotas] of [[100, {}], [1, { q: quota({ cpus: 1 }) }]] as const) {
+  for (const [count, quotas] of [
+    [100, {}],
+    [1, { q: quota({ cpus: 1 }) }],
+  ] as const) {
     const free = allocator();
     free.recover(count, quotas);
     free.addAgent({ id: 'a1', total: res('cpus:1') });

@@ -21,17 +21,26 @@ test('oracle sorter: a grant counts for the client and all its ancestors', () =>
   sorter.allocated('a/b', 'agent', res('cpus:1'));
   sorter.allocated('a/c', 'agent', res('cpus:1'));
   sorter.unallocated('a/c', 'agent', res('cpus:1'));
-  assert.deepEqual(['a', 'a/b', 'a/c'].map((path) => sorter.grantsBelow(path)), [3, 2, 1]);
+  assert.deepEqual(
+    ['a', 'a/b', 'a/c'].map((path) => sorter.grantsBelow(path)),
+    [3, 2, 1],
+  );
 });
 
 test('oracle sorter: a leaf that becomes a parent keeps its grants and copies them to its virtual leaf', () => {
   const sorter = drf('a');
   sorter.allocated('a', 'agent', res('cpus:1'));
   sorter.add('a/b');
-  assert.deepEqual(['a', 'a/.', 'a/b'].map((path) => sorter.grantsBelow(path)), [1, 1, 0]);
+  assert.deepEqual(
+    ['a', 'a/.', 'a/b'].map((path) => sorter.grantsBelow(path)),
+    [1, 1, 0],
+  );
   assert.deepEqual(sorter.sort(), ['a']);
   sorter.allocated('a', 'agent', res('cpus:1'));
-  assert.deepEqual(['a', 'a/.'].map((path) => sorter.grantsBelow(path)), [2, 2]);
+  assert.deepEqual(
+    ['a', 'a/.'].map((path) => sorter.grantsBelow(path)),
+    [2, 2],
+  );
   assert.equal(sorter.allocation('a', 'agent').toString(), 'cpus:2');
 });
 
@@ -111,7 +120,10 @@ test('oracle random sorter: the order depends on the salt', () => {
   }
   sorter.deactivate('c');
   const orders = Array.from({ length: 500 }, (_, salt) => sorter.sort(salt).join(' '));
-  assert.deepEqual(orders, Array.from({ length: 500 }, (_, salt) => sorter.sort(salt).join(' ')));
+  assert.deepEqual(
+    orders,
+    Array.from({ length: 500 }, (_, salt) => sorter.sort(salt).join(' ')),
+  );
   assert.equal(new Set(orders).size, 24);
   assert.ok(orders.every((order) => !order.includes('c')));
 });

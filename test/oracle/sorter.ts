@@ -304,8 +304,6 @@ export class OracleDrfSorter extends OracleSorter {
 
   private sortBelow(node: SorterNode): string[] {
     if (node.kind === 'active') return [node.client];
-    return [...node.children]
-      .sort((a, b) => this.compare(a, b))
-      .flatMap((child) => this.sortBelow(child));
+    return [...node.children].sort((a, b) => this.compare(a, b)).flatMap((child) => this.sortBelow(child));
   }
 }

@@ -1,8 +1,5 @@
 /** Arguments and results of the oracle: those of the allocator's public methods. */
-import type {
-  ConstrainedAgent,
-  OfferConstraintLimits,
-} from '../../src/allocator/filters/offer-constraints.js';
+import type { ConstrainedAgent, OfferConstraintLimits } from '../../src/allocator/filters/offer-constraints.js';
 import type { PlannedOffer } from '../../src/allocator/model.js';
 import type { PlanOrder } from '../../src/allocator/planner/search/plan-model.js';
 import type { Resources } from '../../src/resources/resources.js';

@@ -57,11 +57,13 @@ export function agentView(agent: OracleAgent): AgentView {
 }
 
 export function frameworkView(state: OracleState, framework: OracleFramework): FrameworkView {
-  const held = state.agentsInOrder().flatMap((agent) =>
-    agent.holdings
-      .filter(({ frameworkId }) => frameworkId === framework.id)
-      .map(({ role, resources }) => ({ agentId: agent.id, role, resources })),
-  );
+  const held = state
+    .agentsInOrder()
+    .flatMap((agent) =>
+      agent.holdings
+        .filter(({ frameworkId }) => frameworkId === framework.id)
+        .map(({ role, resources }) => ({ agentId: agent.id, role, resources })),
+    );
   return {
     id: framework.id,
     active: framework.active,

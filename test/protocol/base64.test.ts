@@ -20,6 +20,6 @@ test('skips whitespace, stops at padding, and names invalid characters', () => {
 });
 
 test('encoding large data takes little more memory than the text', async () => {
-  const lines = "const text = toBase64(new Uint8Array(8 * 2 ** 20)); console.log(text.length, text.slice(-4));";
+  const lines = 'const text = toBase64(new Uint8Array(8 * 2 ** 20)); console.log(text.length, text.slice(-4));';
   assert.equal(await inSmallHeap(150, { 'protocol/v1/base64.ts': 'toBase64' }, lines), '11184812 AAA=\n');
 });

@@ -49,7 +49,10 @@ test('a frame with many types of messages, and more kinds of objects than record
 test('frames are independent: they decode in any order', () => {
   const frames = ['a', 'b', 'c'].map((id) => encodeFrame([{ type: 'KILL', taskId: id as TaskId }]).slice());
   const ids = frames.reverse().map((frame) => decodeFrame(frame)[0]);
-  assert.deepEqual(ids, ['c', 'b', 'a'].map((taskId) => ({ type: 'KILL', taskId })));
+  assert.deepEqual(
+    ids,
+    ['c', 'b', 'a'].map((taskId) => ({ type: 'KILL', taskId })),
+  );
   assert.deepEqual(decodeFrame(encodeFrame([])), []);
 });
 
@@ -124,7 +127,10 @@ test('rejects a truncated frame', () => {
 });
 
 test('rejects random bytes', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeOrRefuse(bytes)), { numRuns: 2000 });
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeOrRefuse(bytes)),
+    { numRuns: 2000 },
+  );
 });
 
 test('a frame with changed bytes is rejected or has valid messages', () => {
@@ -272,7 +278,10 @@ test('a frame with one changed byte decodes like in msgpackr, or is rejected', (
       const read = decodeOrRefuse(bytes);
       if (read === null) return;
       const expected = general.unpack(withoutRepeats(bytes)) as unknown[];
-      assertPartOf(read.flatMap(({ type, ...body }) => [OPCODES[type], body]), expected);
+      assertPartOf(
+        read.flatMap(({ type, ...body }) => [OPCODES[type], body]),
+        expected,
+      );
     }),
     { numRuns: 2000 },
   );

@@ -68,7 +68,11 @@ test('messages arrive unchanged and in order, also at older peers and when colum
 test('equal messages share columns, and take fewer bytes than with repeated values', () => {
   for (const type of TYPES) {
     const messages = many(type, MAX_ROWS + 3);
-    assert.deepEqual(intoColumns(messages)?.map(({ more }) => more?.taskIds.length), [MAX_ROWS, 1], type);
+    assert.deepEqual(
+      intoColumns(messages)?.map(({ more }) => more?.taskIds.length),
+      [MAX_ROWS, 1],
+      type,
+    );
     assert.ok(encodeFrames(messages)[0]!.length < encodeFrame(messages, 3, true).length, type);
   }
   assert.equal(intoColumns([messageOf('UPDATE', 1), messageOf('UPDATE', 2, 1)]), null);
@@ -109,7 +113,10 @@ test('a short frame cannot stand for hundreds of megabytes; senders write such r
   const frame = packr.pack([OPCODES.ACKNOWLEDGE, { ...acknowledgement, agentId: longId }, COLUMNS_OPCODE, columns]);
   refuses('INVALID_MESSAGE', () => decodeFrame(frame), 'columns repeat too many bytes');
   const messages = many('ACKNOWLEDGE', 10).map((message) => ({ ...message, agentId: longId }) as Message);
-  assert.deepEqual(encodeFrames(messages).flatMap((bytes) => decodeEach(bytes, true)), messages);
+  assert.deepEqual(
+    encodeFrames(messages).flatMap((bytes) => decodeEach(bytes, true)),
+    messages,
+  );
 });
 
 test('a corrupted frame with columns is rejected, or has only valid rows', () => {

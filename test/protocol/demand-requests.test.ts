@@ -40,7 +40,14 @@ test('SUBSCRIBE and REVIVE have no demand in the v1 API', () => {
 });
 
 test('ranges and sets count by their items; a framework with one role need not name it', () => {
-  const ports = { name: 'ports', type: 'RANGES' as const, ranges: [{ begin: 1, end: 3 }, { begin: 7, end: 7 }] };
+  const ports = {
+    name: 'ports',
+    type: 'RANGES' as const,
+    ranges: [
+      { begin: 1, end: 3 },
+      { begin: 7, end: 7 },
+    ],
+  };
   const disks = { name: 'disks', type: 'SET' as const, set: ['x', 'y'] };
   const read = demandOfRequests([{ resources: [ports, disks] }], new Set(['a']));
   assert.deepEqual(read, { a: [{ resources: { ports: 4, disks: 2 } }] });

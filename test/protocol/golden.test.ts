@@ -17,14 +17,21 @@ import {
 } from '../../src/protocol/messages/operator.js';
 import * as agent from '../../src/protocol/protobuf/agent-operator.js';
 import {
-  callFromProtobuf, callToProtobuf, eventFromProtobuf, eventToProtobuf,
+  callFromProtobuf,
+  callToProtobuf,
+  eventFromProtobuf,
+  eventToProtobuf,
 } from '../../src/protocol/protobuf/calls.js';
 import * as operator from '../../src/protocol/protobuf/operator.js';
 import { callFromV1, callToV1, eventFromV1, type V1Call } from '../../src/protocol/v1/calls.js';
 import { TABLES } from '../../src/protocol/v1/forms.js';
 import { fromV1Json, toV1Json } from '../../src/protocol/v1/json.js';
 import {
-  agentOperatorCallToProtobuf, agentResponseFromProtobuf, eventToV1, operatorCallToProtobuf, operatorEventFromProtobuf,
+  agentOperatorCallToProtobuf,
+  agentResponseFromProtobuf,
+  eventToV1,
+  operatorCallToProtobuf,
+  operatorEventFromProtobuf,
   responseFromProtobuf,
 } from './client-forms.js';
 
@@ -99,23 +106,26 @@ function messages(api: 'scheduler' | 'executor', kind: 'call' | 'event'): Kind {
   };
 }
 
-const typed = <R>(write: (type: never, body: never) => R) => ({ type, body }: Typed): R =>
-  write(type as never, (body ?? {}) as never);
+const typed =
+  <R>(write: (type: never, body: never) => R) =>
+  ({ type, body }: Typed): R =>
+    write(type as never, (body ?? {}) as never);
 
 const KINDS: Readonly<Record<string, Kind>> = {
   'scheduler call': messages('scheduler', 'call'),
   'scheduler event': messages('scheduler', 'event'),
   'executor call': messages('executor', 'call'),
   'executor event': messages('executor', 'event'),
-  'master call': bodies(
-    OPERATOR_CALLS, operatorCallToProtobuf, operator.operatorCallFromProtobuf, operatorCallFromV1),
+  'master call': bodies(OPERATOR_CALLS, operatorCallToProtobuf, operator.operatorCallFromProtobuf, operatorCallFromV1),
   'master response': bodies(OPERATOR_RESPONSES, typed(operator.responseToProtobuf), responseFromProtobuf),
   'master event': bodies(OPERATOR_EVENTS, operator.operatorEventToProtobuf, operatorEventFromProtobuf),
   'agent call': bodies(
-    AGENT_OPERATOR_CALLS, agentOperatorCallToProtobuf, agent.agentOperatorCallFromProtobuf,
-    agentOperatorCallFromV1),
-  'agent response': bodies(
-    AGENT_OPERATOR_RESPONSES, typed(agent.agentResponseToProtobuf), agentResponseFromProtobuf),
+    AGENT_OPERATOR_CALLS,
+    agentOperatorCallToProtobuf,
+    agent.agentOperatorCallFromProtobuf,
+    agentOperatorCallFromV1,
+  ),
+  'agent response': bodies(AGENT_OPERATOR_RESPONSES, typed(agent.agentResponseToProtobuf), agentResponseFromProtobuf),
 };
 
 const text = readFileSync(new URL('protobuf-golden-all.json', import.meta.url), 'utf8');

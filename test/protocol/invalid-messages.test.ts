@@ -57,14 +57,20 @@ test('an ACCEPT keeps its valid tasks and operations; errors name the invalid fi
       { type: 'UNRESERVE', unreserve: { resources: [] } },
     ],
   });
-  assert.deepEqual(tasks.map(({ taskId, agentId, isGrouped }) => [taskId, agentId, isGrouped]), [
-    ['bad', 'a', false],
-    ['g1', 'a', true],
-    ['g2', 'a', true],
-  ]);
+  assert.deepEqual(
+    tasks.map(({ taskId, agentId, isGrouped }) => [taskId, agentId, isGrouped]),
+    [
+      ['bad', 'a', false],
+      ['g1', 'a', true],
+      ['g2', 'a', true],
+    ],
+  );
   assert.match(tasks[0]!.message, /^TaskInfo\.container\.type: it is not a value of this enum; use DOCKER, MESOS/);
   assert.match(tasks[1]!.message, /tasks\[1\]\.container\.type/);
-  assert.deepEqual(refused.map(({ operation }) => operation), [{ type: 'RESERVE', id: 'op' }]);
+  assert.deepEqual(
+    refused.map(({ operation }) => operation),
+    [{ type: 'RESERVE', id: 'op' }],
+  );
   assert.match(refused[0]!.message, /Operation\.reserve\.resources: it is not a list/);
 });
 

@@ -27,10 +27,12 @@ EXECUTOR_SUBSCRIBED 250, LAUNCH 251, LAUNCH_GROUP 252, EXECUTOR_KILL 253, ACKNOW
 EXECUTOR_SHUTDOWN 256, EXECUTOR_ERROR 257,
 AUTHENTICATE 300, AUTHENTICATION_PROOF 301, AUTHENTICATION_CHALLENGE 350, AUTHENTICATED 351, AUTHENTICATION_FAILED 352`;
 
-const recorded = new Map(RECORDED.split(',').map((entry) => {
-  const [type, opcode] = entry.trim().split(' ');
-  return [type, Number(opcode)] as const;
-}));
+const recorded = new Map(
+  RECORDED.split(',').map((entry) => {
+    const [type, opcode] = entry.trim().split(' ');
+    return [type, Number(opcode)] as const;
+  }),
+);
 
 test('opcodes equal the recorded ones and are unique', () => {
   for (const [type, opcode] of Object.entries(OPCODES)) {
@@ -64,16 +66,19 @@ function checkHandlers(names: readonly string[], handlers: Readonly<Record<strin
     assert.ok(messages.length > 0 || (note ?? '') !== '', `${name} has neither messages nor a note`);
     for (const type of messages) assert.ok(type in inbound, `${type} does not go to the handler of ${name}`);
     const rows = page.split('\n').filter((line) => line.startsWith(`| ${name} |`));
-    assert.ok(rows.some((row) => messages.every((type) => row.includes(`[${type}]`))), `docs: ${rows.join('\n')}`);
+    assert.ok(
+      rows.some((row) => messages.every((type) => row.includes(`[${type}]`))),
+      `docs: ${rows.join('\n')}`,
+    );
   }
 }
 
-test('covers the 20 handlers of Mesos\' master', () => {
+test("covers the 20 handlers of Mesos' master", () => {
   assert.equal(MESOS_MASTER.length, 20);
   checkHandlers(MESOS_MASTER, MASTER_HANDLERS, { ...SCHEDULER_CALLS, ...AGENT_CALLS, ...AUTHENTICATION_CALLS });
 });
 
-test('covers the 17 handlers of Mesos\' agent', () => {
+test("covers the 17 handlers of Mesos' agent", () => {
   assert.equal(MESOS_AGENT.length, 17);
   checkHandlers(MESOS_AGENT, AGENT_HANDLERS, { ...AGENT_EVENTS, ...EXECUTOR_CALLS });
 });

@@ -15,17 +15,46 @@ import { TABLES } from '../../src/protocol/v1/forms.js';
 
 const WITH_BODY = {
   scheduler: [
-    'subscribe', 'accept', 'decline', 'accept_inverse_offers', 'decline_inverse_offers', 'kill', 'shutdown',
-    'acknowledge', 'acknowledge_operation_status', 'reconcile', 'reconcile_operations', 'message', 'request',
+    'subscribe',
+    'accept',
+    'decline',
+    'accept_inverse_offers',
+    'decline_inverse_offers',
+    'kill',
+    'shutdown',
+    'acknowledge',
+    'acknowledge_operation_status',
+    'reconcile',
+    'reconcile_operations',
+    'message',
+    'request',
     'update_framework',
   ],
   // Mesos requires 'subscribe' too; the npm package mesos-framework never sends it.
   executor: ['update', 'message'],
   operator: [
-    'get_metrics', 'set_logging_level', 'list_files', 'read_file', 'update_weights', 'reserve_resources',
-    'unreserve_resources', 'create_volumes', 'destroy_volumes', 'grow_volume', 'shrink_volume',
-    'update_maintenance_schedule', 'start_maintenance', 'stop_maintenance', 'drain_agent', 'deactivate_agent',
-    'reactivate_agent', 'update_quota', 'set_quota', 'remove_quota', 'teardown', 'mark_agent_gone',
+    'get_metrics',
+    'set_logging_level',
+    'list_files',
+    'read_file',
+    'update_weights',
+    'reserve_resources',
+    'unreserve_resources',
+    'create_volumes',
+    'destroy_volumes',
+    'grow_volume',
+    'shrink_volume',
+    'update_maintenance_schedule',
+    'start_maintenance',
+    'stop_maintenance',
+    'drain_agent',
+    'deactivate_agent',
+    'reactivate_agent',
+    'update_quota',
+    'set_quota',
+    'remove_quota',
+    'teardown',
+    'mark_agent_gone',
   ],
 };
 
@@ -58,8 +87,16 @@ test('scheduler calls: the framework id first, then the body', () => {
     const second = WITH_BODY.scheduler.includes(key) ? `Expecting '${key}' to be present` : null;
     for (const [index, expected] of [first, second].entries()) {
       const json = [bare, named][index];
-      assert.equal(reasonOf(() => callFromV1('scheduler', json)), expected, `${v1} in JSON`);
-      assert.equal(reasonOf(() => callFromProtobuf('scheduler', Uint8Array.from(bytes[index]!))), expected, v1);
+      assert.equal(
+        reasonOf(() => callFromV1('scheduler', json)),
+        expected,
+        `${v1} in JSON`,
+      );
+      assert.equal(
+        reasonOf(() => callFromProtobuf('scheduler', Uint8Array.from(bytes[index]!))),
+        expected,
+        v1,
+      );
     }
   }
   assert.deepEqual(
@@ -73,10 +110,19 @@ test('executor calls: first the ids, which protobuf requires, then the body', ()
     const key = v1.toLowerCase();
     const number = CALL_NUMBERS.executor[form.ours]!.type;
     const expected = WITH_BODY.executor.includes(key) ? `Expecting '${key}' to be present` : null;
-    assert.equal(reasonOf(() => callFromV1('executor', { type: v1, framework_id, executor_id })), expected);
+    assert.equal(
+      reasonOf(() => callFromV1('executor', { type: v1, framework_id, executor_id })),
+      expected,
+    );
     const bytes = Uint8Array.from([...id(1), ...id(2), ...type(3, number)]);
-    assert.equal(reasonOf(() => callFromProtobuf('executor', bytes)), expected);
-    assert.notEqual(reasonOf(() => callFromV1('executor', { type: v1, framework_id })), expected);
+    assert.equal(
+      reasonOf(() => callFromProtobuf('executor', bytes)),
+      expected,
+    );
+    assert.notEqual(
+      reasonOf(() => callFromV1('executor', { type: v1, framework_id })),
+      expected,
+    );
   }
 });
 
@@ -84,14 +130,34 @@ test('operator calls: the body', () => {
   for (const [v1, { number }] of Object.entries(OPERATOR_CALLS)) {
     const key = v1.toLowerCase();
     const expected = WITH_BODY.operator.includes(key) ? `Expecting '${key}' to be present` : null;
-    assert.equal(reasonOf(() => operatorCallFromV1({ type: v1 })), expected, v1);
-    assert.equal(reasonOf(() => operatorCallFromProtobuf(Uint8Array.from(type(1, number)))), expected, v1);
+    assert.equal(
+      reasonOf(() => operatorCallFromV1({ type: v1 })),
+      expected,
+      v1,
+    );
+    assert.equal(
+      reasonOf(() => operatorCallFromProtobuf(Uint8Array.from(type(1, number)))),
+      expected,
+      v1,
+    );
   }
 });
 
 test('a call without a type', () => {
-  assert.equal(reasonOf(() => callFromV1('scheduler', {})), "Expecting 'type' to be present");
-  assert.equal(reasonOf(() => callFromProtobuf('scheduler', new Uint8Array())), "Expecting 'type' to be present");
-  assert.equal(reasonOf(() => operatorCallFromV1({})), "Expecting 'type' to be present");
-  assert.equal(reasonOf(() => operatorCallFromProtobuf(new Uint8Array())), "Expecting 'type' to be present");
+  assert.equal(
+    reasonOf(() => callFromV1('scheduler', {})),
+    "Expecting 'type' to be present",
+  );
+  assert.equal(
+    reasonOf(() => callFromProtobuf('scheduler', new Uint8Array())),
+    "Expecting 'type' to be present",
+  );
+  assert.equal(
+    reasonOf(() => operatorCallFromV1({})),
+    "Expecting 'type' to be present",
+  );
+  assert.equal(
+    reasonOf(() => operatorCallFromProtobuf(new Uint8Array())),
+    "Expecting 'type' to be present",
+  );
 });

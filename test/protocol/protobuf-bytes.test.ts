@@ -41,7 +41,7 @@ test('truncated bodies, and bodies with a changed byte, are decoded or rejected'
     for (let i = 0; i < bytes.length; i++) {
       for (const read of READERS) isReadOrRefused(read, bytes.subarray(0, i));
       const changed = bytes.slice();
-      changed[i] = changed[i]! ^ (1 << i % 8);
+      changed[i] = changed[i]! ^ (1 << (i % 8));
       for (const read of READERS) isReadOrRefused(read, changed);
     }
   }
@@ -84,8 +84,20 @@ const unparsed = 'Failed to parse body into Call protobuf';
 
 test('skips unknown fields, and fields of another wire type', () => {
   const { message } = killWith(
-    (w) => w.uint32(8 * 99).uint32(1).uint32(8 * 98 + 1).fixed64(1).uint32(8 * 97 + 5).fixed32(1),
-    (w) => w.uint32(8 * 2).uint32(7).uint32(8 * 50 + 2).string('later'),
+    (w) =>
+      w
+        .uint32(8 * 99)
+        .uint32(1)
+        .uint32(8 * 98 + 1)
+        .fixed64(1)
+        .uint32(8 * 97 + 5)
+        .fixed32(1),
+    (w) =>
+      w
+        .uint32(8 * 2)
+        .uint32(7)
+        .uint32(8 * 50 + 2)
+        .string('later'),
   );
   assert.deepEqual(message, { type: 'KILL', taskId: 't' });
 });
@@ -111,7 +123,13 @@ test('the last occurrence of a field wins, and messages are merged', () => {
 /** An executor's UPDATE with the written status. */
 function statusWith(write: Add): MessageOf<'EXECUTOR_UPDATE'>['status'] {
   const writer = protobuf.Writer.create();
-  for (const field of [1, 2]) writer.uint32(8 * field + 2).fork().uint32(10).string('x').ldelim();
+  for (const field of [1, 2])
+    writer
+      .uint32(8 * field + 2)
+      .fork()
+      .uint32(10)
+      .string('x')
+      .ldelim();
   writer.uint32(24).int32(2).uint32(42).fork().uint32(10).fork().uint32(10).fork().uint32(10).string('t').ldelim();
   write(writer);
   writer.ldelim().ldelim();
@@ -137,17 +155,24 @@ test('nanoseconds are exact to the microsecond, negative numbers have ten bytes 
   const whole = 1_700_000_000_123_456_000n;
   const status = statusWith(time(Number(BigInt.asIntN(32, whole)), Number(whole >> 32n)));
   assert.equal(status.unreachableTimeMs, 1_700_000_000_123.456);
-  const exitCode = (write: Add) => statusWith((w) => {
-    w.uint32(16).int32(1).uint32(122).fork().uint32(18).fork().uint32(8);
-    write(w);
-    w.ldelim().ldelim();
-  }).checkStatus?.command?.exitCode;
-  assert.equal(exitCode((w) => w.int32(-1)), -1);
+  const exitCode = (write: Add) =>
+    statusWith((w) => {
+      w.uint32(16).int32(1).uint32(122).fork().uint32(18).fork().uint32(8);
+      write(w);
+      w.ldelim().ldelim();
+    }).checkStatus?.command?.exitCode;
+  assert.equal(
+    exitCode((w) => w.int32(-1)),
+    -1,
+  );
   const endless = { taskId: 't' as TaskId, state: 'TASK_UNREACHABLE', unreachableTimeMs: 1e307 } as const;
   const written = eventToProtobuf('scheduler', { type: 'UPDATE', status: endless });
   const read = eventFromProtobuf('scheduler', written) as MessageOf<'UPDATE'>;
   assert.equal(read.status.unreachableTimeMs, 9_223_372_036_854);
-  assert.equal(exitCode((w) => w.uint32(0xffffffff)), -1);
+  assert.equal(
+    exitCode((w) => w.uint32(0xffffffff)),
+    -1,
+  );
 });
 
 test('numbers in a list may be packed', () => {
@@ -155,7 +180,12 @@ test('numbers in a list may be packed', () => {
     const w = protobuf.Writer.create();
     w.uint32(10).fork().uint32(10).string('F').ldelim().uint32(16).int32(3).uint32(34).fork();
     w.uint32(18).fork().uint32(8).int32(1).uint32(18).fork().uint32(10).fork().uint32(10).string('n');
-    for (const field of [2, 3]) w.uint32(8 * field + 2).fork().uint32(10).string('x').ldelim();
+    for (const field of [2, 3])
+      w.uint32(8 * field + 2)
+        .fork()
+        .uint32(10)
+        .string('x')
+        .ldelim();
     w.uint32(66).fork().uint32(10).fork().uint32(8).uint32(80);
     write(w);
     for (let i = 0; i < 6; i++) w.ldelim();
@@ -163,8 +193,14 @@ test('numbers in a list may be packed', () => {
     assert.ok(message?.type === 'ACCEPT');
     return message.operations?.[0]?.launch?.taskInfos[0]?.healthCheck?.http?.statuses;
   };
-  assert.deepEqual(task((w) => w.uint32(32).uint32(200).uint32(32).uint32(204)), [200, 204]);
-  assert.deepEqual(task((w) => w.uint32(34).fork().uint32(200).uint32(204).ldelim()), [200, 204]);
+  assert.deepEqual(
+    task((w) => w.uint32(32).uint32(200).uint32(32).uint32(204)),
+    [200, 204],
+  );
+  assert.deepEqual(
+    task((w) => w.uint32(34).fork().uint32(200).uint32(204).ldelim()),
+    [200, 204],
+  );
   const cut: Add = (w) => w.uint32(34).fork().uint32(200).bytes(new Uint8Array([])).ldelim().uint32(34).uint32(9);
   refuses('INVALID_MESSAGE', () => task(cut), unparsed);
 });
@@ -178,10 +214,22 @@ test('errors for missing fields are the same as for JSON', () => {
   const byF: Add = (w) => w.uint32(10).fork().uint32(10).string('F').ldelim();
   const reasonOf = (write: Add) => refuses('INCOMPLETE_CALL', () => call(write)).reason;
   assert.equal(reasonOf(nothing), "Expecting 'type' to be present");
-  assert.equal(reasonOf((w) => w.uint32(16).int32(6)), "Expecting 'framework_id' to be present");
-  assert.equal(reasonOf((w) => (byF(w), w.uint32(16).int32(6))), "Expecting 'kill' to be present");
-  assert.deepEqual(call((w) => (byF(w), w.uint32(16).int32(0))), { frameworkId: 'F', message: null });
-  assert.deepEqual(call((w) => (byF(w), w.uint32(16).int32(5))), { frameworkId: 'F', message: { type: 'REVIVE' } });
+  assert.equal(
+    reasonOf((w) => w.uint32(16).int32(6)),
+    "Expecting 'framework_id' to be present",
+  );
+  assert.equal(
+    reasonOf((w) => (byF(w), w.uint32(16).int32(6))),
+    "Expecting 'kill' to be present",
+  );
+  assert.deepEqual(
+    call((w) => (byF(w), w.uint32(16).int32(0))),
+    { frameworkId: 'F', message: null },
+  );
+  assert.deepEqual(
+    call((w) => (byF(w), w.uint32(16).int32(5))),
+    { frameworkId: 'F', message: { type: 'REVIVE' } },
+  );
 });
 
 test('a small input cannot expand to many values', () => {

@@ -9,19 +9,33 @@ import fc from '../property.js';
 import type { ExecutorCall, SchedulerCall } from '../../src/protocol/messages/messages.js';
 import { operatorCallFromV1, printResponseV1 } from '../../src/protocol/v1/operator-json.js';
 import {
-  OPERATOR_CALLS, OPERATOR_EVENTS, OPERATOR_RESPONSES, type OperatorEvent, type OperatorForm, type OperatorResponseType,
+  OPERATOR_CALLS,
+  OPERATOR_EVENTS,
+  OPERATOR_RESPONSES,
+  type OperatorEvent,
+  type OperatorForm,
+  type OperatorResponseType,
 } from '../../src/protocol/messages/operator.js';
 import { getAgents } from '../../src/protocol/messages/operator-shapes.js';
 import { CALL_NUMBERS, EVENT_NUMBERS } from '../../src/protocol/protobuf/call-numbers.js';
 import {
-  callFromProtobuf, callToProtobuf, eventFromProtobuf, eventToProtobuf,
+  callFromProtobuf,
+  callToProtobuf,
+  eventFromProtobuf,
+  eventToProtobuf,
 } from '../../src/protocol/protobuf/calls.js';
 import {
-  createLayouts, type FieldLayout, type MessageLayout, type Numbers,
+  createLayouts,
+  type FieldLayout,
+  type MessageLayout,
+  type Numbers,
 } from '../../src/protocol/protobuf/layout.js';
 import { SCHEMA_NUMBERS } from '../../src/protocol/protobuf/numbers.js';
 import {
-  OPERATOR_CALL_NUMBERS, OPERATOR_EVENT_NUMBERS, OPERATOR_RESPONSE_NUMBERS, OPERATOR_SCHEMA_NUMBERS,
+  OPERATOR_CALL_NUMBERS,
+  OPERATOR_EVENT_NUMBERS,
+  OPERATOR_RESPONSE_NUMBERS,
+  OPERATOR_SCHEMA_NUMBERS,
 } from '../../src/protocol/protobuf/operator-numbers.js';
 import * as operator from '../../src/protocol/protobuf/operator.js';
 import type { ExecutorId, FrameworkId } from '../../src/protocol/schema/schema.js';

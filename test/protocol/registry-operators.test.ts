@@ -46,9 +46,21 @@ test('[B20] [B38] [B39] [B40] gone, draining and deactivated agents', () => {
 
 test('[B20] weights are merged, quotas replaced; an empty quota is removed', () => {
   const registry = emptyRegistry();
-  applyToRegistry(registry, { type: 'UPDATE_WEIGHTS', weights: [{ role: 'a', weight: 2 }, { role: 'b', weight: 3 }] });
+  applyToRegistry(registry, {
+    type: 'UPDATE_WEIGHTS',
+    weights: [
+      { role: 'a', weight: 2 },
+      { role: 'b', weight: 3 },
+    ],
+  });
   applyToRegistry(registry, { type: 'UPDATE_WEIGHTS', weights: [{ role: 'a', weight: 4 }] });
-  assert.deepEqual([...registry.weights], [['a', 4], ['b', 3]]);
+  assert.deepEqual(
+    [...registry.weights],
+    [
+      ['a', 4],
+      ['b', 3],
+    ],
+  );
   const config = { role: 'a', limits: { cpus: 0 } };
   applyToRegistry(registry, { type: 'UPDATE_QUOTA', configs: [config] });
   assert.deepEqual([...registry.quotas.values()], [config], 'a limit of zero is a limit');

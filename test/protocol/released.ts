@@ -104,7 +104,10 @@ export function breaksOf(release: Release): string[] {
     if (now !== opcode) breaks.push(`${type} has opcode ${now}, released as ${opcode}`);
   }
   const comparison = new Comparison(release, breaks);
-  for (const [table, recorded] of [[MESSAGES, release.messages], [CHECKPOINTS, release.checkpoints]] as const) {
+  for (const [table, recorded] of [
+    [MESSAGES, release.messages],
+    [CHECKPOINTS, release.checkpoints],
+  ] as const) {
     for (const [type, schema] of Object.entries<Type.TSchema>(table)) {
       const before = recorded[type];
       if (before !== undefined) comparison.compare(type, before, nodeOf(schema));

@@ -36,7 +36,10 @@ test('frames with repeated values decode to the same messages, also with a gener
       const withoutColumns = encodeFrame(messages, undefined, true);
       assert.deepEqual(decodeFrame(withoutColumns), messages);
       const bodies = general.unpack(withoutRepeats(withoutColumns)) as unknown[];
-      assert.deepEqual(bodies.filter((_, i) => i % 2 === 0), messages.map(({ type }) => OPCODES[type]));
+      assert.deepEqual(
+        bodies.filter((_, i) => i % 2 === 0),
+        messages.map(({ type }) => OPCODES[type]),
+      );
     }),
     { numRuns: 200 },
   );
@@ -60,7 +63,10 @@ test('an invalid message among repeated values is reported alone', () => {
   const unknown = encodeFrames(statuses(5))[0]!.slice();
   const word = Buffer.from(unknown).indexOf('TASK_RUNNING');
   unknown[word] = 0x58;
-  assert.deepEqual(decodeEach(unknown).map(({ type }) => type), new Array(5).fill('INVALID'));
+  assert.deepEqual(
+    decodeEach(unknown).map(({ type }) => type),
+    new Array(5).fill('INVALID'),
+  );
 });
 
 test('a repetition without a previous value is rejected', () => {

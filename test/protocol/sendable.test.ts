@@ -18,7 +18,10 @@ test('plain values, and keys with a special meaning in JavaScript, arrive unchan
     keyed('{"__proto__": 5, "__proto_": 6, "a": 1}'),
     keyed('{"toJSON": 3, "constructor": 1, "hasOwnProperty": 2, "valueOf": 4, "then": 5}'),
     [{ deep: new Map([['x', keyed('{"__proto__": {"toJSON": [1]}}')]]) }, 'after'],
-    new Map<unknown, unknown>([[1, 'a'], ['__proto__', new Set([1, 'b'])]]),
+    new Map<unknown, unknown>([
+      [1, 'a'],
+      ['__proto__', new Set([1, 'b'])],
+    ]),
     new Date(5),
     /a/gi,
   ];

@@ -4,7 +4,11 @@ import { test } from 'node:test';
 import fc from '../property.js';
 import { frameworkInfo } from '../../src/protocol/messages/framework.js';
 import type {
-  ExecutorCall, ExecutorEvent, MessageType, SchedulerCall, SchedulerEvent,
+  ExecutorCall,
+  ExecutorEvent,
+  MessageType,
+  SchedulerCall,
+  SchedulerEvent,
 } from '../../src/protocol/messages/messages.js';
 import { EXECUTOR_CALLS, EXECUTOR_EVENTS } from '../../src/protocol/messages/executor.js';
 import { unavailability } from '../../src/protocol/messages/common.js';
@@ -177,7 +181,13 @@ test('optional bodies may be missing', () => {
 test('prints numbers like Mesos', () => {
   const text = (value: number) => printV1Json(taskStatus.properties.timestamp, value);
   assert.deepEqual([2, 0, -0, 0.5, 1.5e22, 1e-7, 1700000000.25].map(text), [
-    '2.0', '0.0', '-0.0', '0.5', '1.5e22', '1e-7', '1700000000.25',
+    '2.0',
+    '0.0',
+    '-0.0',
+    '0.5',
+    '1.5e22',
+    '1e-7',
+    '1700000000.25',
   ]);
   const span = (startMs: number) => printV1Json(unavailability, { startMs });
   assert.equal(span(1_700_000_000_123), '{"start":{"nanoseconds":1700000000123000000}}');
@@ -202,8 +212,10 @@ test('errors have the texts of Mesos', () => {
     assert.equal(refuses('INCOMPLETE_CALL', call(more)).reason, reason);
   };
   misses({ type: 'KILL' }, "Expecting 'kill' to be present");
-  misses({ type: 'KILL', framework_id: null, kill: { task_id: { value: 't' } } },
-    "Expecting 'framework_id' to be present");
+  misses(
+    { type: 'KILL', framework_id: null, kill: { task_id: { value: 't' } } },
+    "Expecting 'framework_id' to be present",
+  );
   misses({ type: 'UNKNOWN', framework_id: null }, "Expecting 'framework_id' to be present");
   misses({}, "Expecting 'type' to be present");
   // The whole call is parsed before it is validated.
@@ -215,18 +227,28 @@ test('errors have the texts of Mesos', () => {
   says({ type: 'KILL', kill: { task_id: {} } }, 'Missing required fields: kill.task_id.value');
   says({ type: 'KILL', kill: { task_id: 't' } }, "Not expecting a JSON string for field 'task_id'");
   says({ type: 'KILL', kill: [] }, "Not expecting a JSON array for field 'kill'");
-  says({ type: 'SUBSCRIBE', subscribe: { framework_info: {} } },
-    'Missing required fields: subscribe.framework_info.user, subscribe.framework_info.name');
-  says({ type: 'DECLINE', decline: { filters: { refuse_seconds: true } } },
-    "Not expecting a JSON boolean for field 'refuse_seconds'");
-  says({ type: 'DECLINE', decline: { filters: { refuse_seconds: 'soon' } } },
-    "Failed to parse 'soon' as a JSON number for field 'refuse_seconds'");
+  says(
+    { type: 'SUBSCRIBE', subscribe: { framework_info: {} } },
+    'Missing required fields: subscribe.framework_info.user, subscribe.framework_info.name',
+  );
+  says(
+    { type: 'DECLINE', decline: { filters: { refuse_seconds: true } } },
+    "Not expecting a JSON boolean for field 'refuse_seconds'",
+  );
+  says(
+    { type: 'DECLINE', decline: { filters: { refuse_seconds: 'soon' } } },
+    "Failed to parse 'soon' as a JSON number for field 'refuse_seconds'",
+  );
   says({ type: 'DECLINE', decline: { offer_ids: [{ value: 1 }] } }, "Not expecting a JSON number for field 'value'");
   says({ type: 'ACCEPT', accept: { operations: [{ type: 'FLY' }] } }, "Failed to find enum for 'FLY'");
-  says({ type: 'ACCEPT', accept: { operations: [{}, {}] } },
-    'Missing required fields: accept.operations[0].type, accept.operations[1].type');
-  says({ type: 'ACKNOWLEDGE', acknowledge: { uuid: '!' } },
-    "Failed to base64 decode bytes field 'uuid': Invalid character '!'");
+  says(
+    { type: 'ACCEPT', accept: { operations: [{}, {}] } },
+    'Missing required fields: accept.operations[0].type, accept.operations[1].type',
+  );
+  says(
+    { type: 'ACKNOWLEDGE', acknowledge: { uuid: '!' } },
+    "Failed to base64 decode bytes field 'uuid': Invalid character '!'",
+  );
   says({ type: 7 }, "Not expecting a JSON number for field 'type'");
   refuses('UNKNOWN_MESSAGE', call({ type: 'FLY' }), "Expecting 'type' to be present");
   for (const json of [null, 1, 'x', [], undefined]) refuses('INVALID_MESSAGE', () => callFromV1('scheduler', json));

@@ -18,7 +18,10 @@ const nodes = TYPES.map((type) => nodeOf(MESSAGES[type]));
 const checks = compileChecks(nodes);
 
 test('valid messages pass and are returned unchanged', () => {
-  fc.assert(fc.property(anyMessage, (message) => assert.equal(checkMessage(message), message)), { numRuns: 300 });
+  fc.assert(
+    fc.property(anyMessage, (message) => assert.equal(checkMessage(message), message)),
+    { numRuns: 300 },
+  );
 });
 
 /** Replaces the value at some place by another, adds a field or drops one. */
@@ -65,12 +68,21 @@ test('errors name field, value and hint', () => {
   says({ type: 'KILL', taskId: 7 }, 'KILL.taskId', 'it is not a string');
   says({ type: 'KILL', taskId: 't', speed: 1 }, 'KILL.speed', 'unknown field');
   says({ type: 'DECLINE', offerIds: ['a', null] }, 'DECLINE.offerIds[1]', 'it is not a string');
-  says({ type: 'DECLINE', offerIds: [], filters: { refuseSeconds: NaN } }, 'DECLINE.filters.refuseSeconds',
-    'it is not a number');
-  says({ type: 'UPDATE', status: { taskId: 't', state: 'TASK_HAPPY' } }, 'UPDATE.status.state',
-    'it is not a value of this enum');
-  says({ type: 'EXITED_EXECUTOR', agentId: 'a', frameworkId: 'f', executorId: 'e', status: 0.5 },
-    'EXITED_EXECUTOR.status', 'it is not an integer');
+  says(
+    { type: 'DECLINE', offerIds: [], filters: { refuseSeconds: NaN } },
+    'DECLINE.filters.refuseSeconds',
+    'it is not a number',
+  );
+  says(
+    { type: 'UPDATE', status: { taskId: 't', state: 'TASK_HAPPY' } },
+    'UPDATE.status.state',
+    'it is not a value of this enum',
+  );
+  says(
+    { type: 'EXITED_EXECUTOR', agentId: 'a', frameworkId: 'f', executorId: 'e', status: 0.5 },
+    'EXITED_EXECUTOR.status',
+    'it is not an integer',
+  );
   says({ type: 'EXECUTOR_SEND', data: [1] }, 'EXECUTOR_SEND.data', 'it is not bytes');
   says({ type: 'PING', connected: 1 }, 'PING.connected', 'it is neither true nor false');
   says({ type: 'LAUNCH', task: new Date(0) }, 'LAUNCH.task', 'it is not an object');

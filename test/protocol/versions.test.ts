@@ -37,7 +37,10 @@ test('detects an unmarked change at any depth', () => {
   const changed = breaksOf(JSON.parse(json.replaceAll('"most":65536', '"most":65535')) as typeof release & object);
   assert.match(changed[0] ?? '', /is sent with up to 65536 to peers that take 65535/);
   const gone = breaksOf(JSON.parse(json.replaceAll('"name":', '"title":')) as typeof release & object);
-  assert.ok(gone.some((line) => /title is gone/.test(line)), gone.join('\n'));
+  assert.ok(
+    gone.some((line) => /title is gone/.test(line)),
+    gone.join('\n'),
+  );
 });
 
 const part = object(

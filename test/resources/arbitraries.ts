@@ -20,7 +20,15 @@ const DIVISIBLE: readonly (readonly [string, Extras])[] = [
   ['cpus', dynamic('a', labels)],
   ['cpus', dynamic('a', [...labels].reverse())],
   ['cpus', dynamic('a', [])],
-  ['cpus', { reservations: [{ type: 'STATIC', role: 'a' }, { type: 'DYNAMIC', role: 'a/b' }] }],
+  [
+    'cpus',
+    {
+      reservations: [
+        { type: 'STATIC', role: 'a' },
+        { type: 'DYNAMIC', role: 'a/b' },
+      ],
+    },
+  ],
   ['disk', { disk: { source: { type: 'PATH', root: '/x' } } }],
   ['disk', { disk: { source: { type: 'RAW', profile: 'fast' } }, providerId: 'csi' }],
 ];

@@ -69,9 +69,9 @@ test('[C21] invalid text is rejected with the invalid part and its position', ()
 
 const anyAttribute = fc.oneof(
   fc.tuple(fc.string({ minLength: 1 }), fc.string()).map(([name, value]) => text(name, value)),
-  fc.tuple(fc.string({ minLength: 1 }), fc.double({ noNaN: true, noDefaultInfinity: true })).map(([name, value]) =>
-    number(name, value + 0),
-  ),
+  fc
+    .tuple(fc.string({ minLength: 1 }), fc.double({ noNaN: true, noDefaultInfinity: true }))
+    .map(([name, value]) => number(name, value + 0)),
   fc.nat(9).map((n): Attribute => ({ name: 'r', type: 'RANGES', ranges: [n, n + 2, n + 9, n + 9] })),
 );
 

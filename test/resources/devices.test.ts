@@ -12,12 +12,19 @@ const textOf = (...models: string[]): string =>
 test('a model is selected by whole words of its name, in any case', () => {
   const cases: [models: string[], matching: string[], others: string[]][] = [
     [['NVIDIA A100-SXM4-80GB'], ['a100', 'A100 80GB', 'NVIDIA A100-SXM4-80GB', 'h100|a100'], ['a10', 'a100 40gb']],
-    [['NVIDIA L40S', 'Tesla T4'], ['l40s', 't4'], ['l4', 'l40', 'nvidia t4']],
+    [
+      ['NVIDIA L40S', 'Tesla T4'],
+      ['l40s', 't4'],
+      ['l4', 'l40', 'nvidia t4'],
+    ],
     [['NVIDIA A100 MIG 1g.10gb'], ['1g.10gb', 'a100 1g.10gb', 'NVIDIA A100 MIG 1g.10gb'], ['a100', '10gb', '1gx10gb']],
     [[''], [], ['a100']],
   ];
   for (const [models, matching, others] of cases) {
-    assert.deepEqual([...matching, ...others].filter((wanted) => hasModel(textOf(...models), wanted)), matching);
+    assert.deepEqual(
+      [...matching, ...others].filter((wanted) => hasModel(textOf(...models), wanted)),
+      matching,
+    );
   }
 });
 
@@ -32,20 +39,27 @@ test('a device without a model keeps a gang off its agent, but not a single task
 test('every accepted model is an expression that masters accept, and that means the same to them', () => {
   const name = fc.stringMatching(/^[ab1 .|(*-]{0,50}$/);
   const longest = ['NVIDIA A100-SXM4-80GB MIG 1g.10gb', 'a '.repeat(10), 'a|'.repeat(9) + 'b', 'a'.repeat(70)];
-  fc.assert(fc.property(name, name, (wanted, model) => {
-    let pattern: string;
-    try {
-      pattern = modelPattern(wanted);
-    } catch (error) {
-      return assert.match((error as Error).message, /^INVALID_ARGUMENT/);
-    }
-    const compiled = RE2JS.compile(pattern);
-    const ofAll = RE2JS.compile(modelPattern(wanted, 'every'));
-    assert.ok(programSize(ofAll) <= 100, `${programSize(ofAll)}`);
-    for (const text of [textOf(model, wanted), textOf(wanted, model), textOf(wanted, `x ${wanted}`)]) {
-      assert.equal(ofAll.matches(text), text.split(',').every((one) => hasModel(one, wanted)), text);
-    }
-    assert.ok(programSize(compiled) <= 100, `${programSize(compiled)}`);
-    for (const text of [textOf(model), textOf(wanted)]) assert.equal(compiled.matches(text), hasModel(text, wanted));
-  }), { examples: longest.map((wanted): [string, string] => [wanted, '']) });
+  fc.assert(
+    fc.property(name, name, (wanted, model) => {
+      let pattern: string;
+      try {
+        pattern = modelPattern(wanted);
+      } catch (error) {
+        return assert.match((error as Error).message, /^INVALID_ARGUMENT/);
+      }
+      const compiled = RE2JS.compile(pattern);
+      const ofAll = RE2JS.compile(modelPattern(wanted, 'every'));
+      assert.ok(programSize(ofAll) <= 100, `${programSize(ofAll)}`);
+      for (const text of [textOf(model, wanted), textOf(wanted, model), textOf(wanted, `x ${wanted}`)]) {
+        assert.equal(
+          ofAll.matches(text),
+          text.split(',').every((one) => hasModel(one, wanted)),
+          text,
+        );
+      }
+      assert.ok(programSize(compiled) <= 100, `${programSize(compiled)}`);
+      for (const text of [textOf(model), textOf(wanted)]) assert.equal(compiled.matches(text), hasModel(text, wanted));
+    }),
+    { examples: longest.map((wanted): [string, string] => [wanted, '']) },
+  );
 });

@@ -36,7 +36,10 @@ test('[C16] the texts in the page are accepted and rejected as documented', () =
   for (const line of lines) {
     const parts = /^(.*?)\s+(=>|!!)\s+(.*)$/.exec(line);
     assert.ok(parts !== null, line);
-    assert.equal(outcome(() => parseResources(parts[1] ?? '')), `${parts[2]} ${parts[3]}`);
+    assert.equal(
+      outcome(() => parseResources(parts[1] ?? '')),
+      `${parts[2]} ${parts[3]}`,
+    );
   }
 });
 
@@ -48,7 +51,11 @@ test('[C17] the code in the page has the results in its comments', () => {
     const parts = /^(.*); \/\/ ((?:=>|!!) .*)$/.exec(line);
     if (parts === null) runInContext(line, context);
     else {
-      assert.equal(outcome(() => runInContext(parts[1] ?? '', context) as unknown), parts[2], line);
+      assert.equal(
+        outcome(() => runInContext(parts[1] ?? '', context) as unknown),
+        parts[2],
+        line,
+      );
       checked++;
     }
   }

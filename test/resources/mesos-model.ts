@@ -63,9 +63,7 @@ export function minus(a: Model, b: Model): Model {
       thing.amountMilli -= that.amountMilli;
       for (const member of that.members) thing.members.delete(member);
     }
-    const gone = that.descriptor.shared
-      ? thing.sharedCount <= 0
-      : thing.amountMilli <= 0 && thing.members.size === 0;
+    const gone = that.descriptor.shared ? thing.sharedCount <= 0 : thing.amountMilli <= 0 && thing.members.size === 0;
     if (gone) rest.splice(at, 1);
   }
   return rest;

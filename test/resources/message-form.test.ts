@@ -78,7 +78,16 @@ test('invalid resources are rejected with the field', () => {
   bad({ scalar: 1, set: ['a'] }, 'resources[0].set');
   bad({ type: 'RANGES', scalar: 1 }, 'resources[0].scalar');
   bad({ type: 'RANGES', ranges: [{ begin: 3, end: 1 }] }, 'resources[0].ranges[0]');
-  bad({ type: 'RANGES', ranges: [{ begin: 1, end: 3 }, { begin: 3, end: 4 }] }, 'resources[0].ranges');
+  bad(
+    {
+      type: 'RANGES',
+      ranges: [
+        { begin: 1, end: 3 },
+        { begin: 3, end: 4 },
+      ],
+    },
+    'resources[0].ranges',
+  );
   bad({ type: 'SET', set: ['a', 'a'] }, 'resources[0].set');
   bad({ type: 'SET', set: [''] }, 'resources[0].set');
   bad({ name: '', scalar: 1 }, 'resources[0].name');

@@ -15,7 +15,16 @@ const prints = (json: unknown[], printed: string): void => assert.equal(String(p
 test('[C17] scalars, ranges and sets', () => {
   const json = [
     cpus(),
-    { name: 'ports', type: 'RANGES', ranges: { range: [{ begin: 7, end: 9 }, { begin: 1, end: 6 }] } },
+    {
+      name: 'ports',
+      type: 'RANGES',
+      ranges: {
+        range: [
+          { begin: 7, end: 9 },
+          { begin: 1, end: 6 },
+        ],
+      },
+    },
     { name: 'zones', type: 'SET', set: { item: ['b', 'a'] } },
     { name: 'mem', type: 'SCALAR', scalar: { value: '1.5' } },
     { name: 'none', type: 'RANGES', ranges: {} },
@@ -141,7 +150,19 @@ const REFUSED: readonly [json: unknown, says: string][] = [
   [cpus({ scalar: { value: 0.0001 } }), 'it rounds to zero'],
   [{ name: 'p', type: 'RANGES', ranges: { range: [{ begin: 5, end: 1 }] } }, 'resources[0].ranges.range[0] "5-1"'],
   [{ name: 'p', type: 'RANGES', ranges: { range: [{ begin: 5 }] } }, 'resources[0].ranges.range[0].end undefined'],
-  [{ name: 'p', type: 'RANGES', ranges: { range: [{ begin: 1, end: 5 }, { begin: 3, end: 9 }] } }, 'ranges overlap'],
+  [
+    {
+      name: 'p',
+      type: 'RANGES',
+      ranges: {
+        range: [
+          { begin: 1, end: 5 },
+          { begin: 3, end: 9 },
+        ],
+      },
+    },
+    'ranges overlap',
+  ],
   [{ name: 's', type: 'SET', set: { item: ['a', 'a'] } }, 'an item is repeated'],
   [{ name: 's', type: 'SET', set: { item: [1] } }, 'resources[0].set.item[0] 1'],
   [cpus({ role: '*', reservation: {} }), 'resources cannot be dynamically reserved for the role "*"'],

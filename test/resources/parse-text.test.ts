@@ -153,9 +153,13 @@ const simpleLot = fc.oneof(
   fc
     .tuple(fc.constantFrom('cpus', 'mem', '💾 x'), fc.integer({ min: 0, max: 5e14 }), owner)
     .map(([name, milli, extras]) => scalarLot(describe({ name, ...extras }), milli)),
-  fc
-    .tuple(fc.array(fc.integer({ min: 0, max: 2 ** 50 }), { maxLength: 4 }), owner)
-    .map(([list, extras]) => ranges('ports', list.map((begin): [number, number] => [begin, begin + 3]), extras)),
+  fc.tuple(fc.array(fc.integer({ min: 0, max: 2 ** 50 }), { maxLength: 4 }), owner).map(([list, extras]) =>
+    ranges(
+      'ports',
+      list.map((begin): [number, number] => [begin, begin + 3]),
+      extras,
+    ),
+  ),
   fc
     .tuple(fc.array(fc.constantFrom('a', 'é', '💾'), { maxLength: 3 }), owner)
     .map(([list, extras]) => set('s', list, extras)),
@@ -180,7 +184,10 @@ test('resources without a text format are printed like in Mesos', () => {
   assert.equal(printed('disk', { disk: { source: { type: 'MOUNT', root: '/m' } } }), 'disk[MOUNT:/m]:4');
   const source = { type: 'RAW', vendor: 'v', id: 'i', profile: 'f' } as const;
   assert.equal(printed('disk', { disk: { source }, providerId: 'csi' }), 'disk[RAW(v,i,f)]<provider csi>:4');
-  const reservations = [{ type: 'STATIC', role: 'a' }, { type: 'DYNAMIC', role: 'a/b' }] as const;
+  const reservations = [
+    { type: 'STATIC', role: 'a' },
+    { type: 'DYNAMIC', role: 'a/b' },
+  ] as const;
   const disk = {
     persistence: { id: 'v' },
     volume: { mode: 'RW', container_path: 'data' },

@@ -24,8 +24,11 @@ test('a shared volume counts once in state endpoints, other equal disks count ea
 
 test('reserved resources by role', () => {
   const byRole = reservedByRole(parseResources('cpus:1;cpus(ads):2;mem(ads):8;cpus(web):3'));
-  assert.deepEqual([...byRole].map(([role, of]) => [role, of.toString()]), [
-    ['ads', 'cpus(ads):2; mem(ads):8'],
-    ['web', 'cpus(web):3'],
-  ]);
+  assert.deepEqual(
+    [...byRole].map(([role, of]) => [role, of.toString()]),
+    [
+      ['ads', 'cpus(ads):2; mem(ads):8'],
+      ['web', 'cpus(web):3'],
+    ],
+  );
 });

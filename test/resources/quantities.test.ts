@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../property.js';
-import {
-  limitsContain, limitsFromRecord, limitsToRecord, NO_LIMITS,
-} from '../../src/resources/limits.js';
+import { limitsContain, limitsFromRecord, limitsToRecord, NO_LIMITS } from '../../src/resources/limits.js';
 import {
   addQuantities,
   containsQuantities,
@@ -20,7 +18,13 @@ import { refuses } from './refuses.js';
 const q = quantitiesFromRecord;
 
 test('quantities are created from numbers by name, without zeros', () => {
-  assert.deepEqual([...q({ cpus: 0.01, mem: 32, disk: 0, gpus: 0.0001 })], [['cpus', 10], ['mem', 32000]]);
+  assert.deepEqual(
+    [...q({ cpus: 0.01, mem: 32, disk: 0, gpus: 0.0001 })],
+    [
+      ['cpus', 10],
+      ['mem', 32000],
+    ],
+  );
   assert.deepEqual(quantitiesToRecord(q({ cpus: 0.01, mem: 32 })), { cpus: 0.01, mem: 32 });
   assert.equal(q({ cpus: 0 }), NO_QUANTITIES);
 });
@@ -45,8 +49,14 @@ test('arithmetic of quantities equals that of numbers', () => {
         assert.equal(subtractQuantities(a, b).get(name) ?? 0, Math.max(0, of(left, name) - of(right, name)) * 1000);
       }
       assert.ok([...subtractQuantities(a, b).values()].every((milli) => milli > 0));
-      assert.equal(containsQuantities(a, b), names.every((name) => of(left, name) >= of(right, name)));
-      assert.equal(equalQuantities(a, b), names.every((name) => of(left, name) === of(right, name)));
+      assert.equal(
+        containsQuantities(a, b),
+        names.every((name) => of(left, name) >= of(right, name)),
+      );
+      assert.equal(
+        equalQuantities(a, b),
+        names.every((name) => of(left, name) === of(right, name)),
+      );
     }),
   );
 });

@@ -25,7 +25,10 @@ function assertIs(resources: Resources, expected: model.Model): void {
   assert.ok(model.equal(model.modelOf(resources), expected), String(resources));
 }
 
-for (const [what, [left, right]] of [['few', small], ['many and few', mixed]] as const) {
+for (const [what, [left, right]] of [
+  ['few', small],
+  ['many and few', mixed],
+] as const) {
   test(`[A25] [A26] [A86] plus, minus, contains and equals behave like in Mesos (${what})`, () => {
     fc.assert(
       fc.property(left, right, (a, b) => {
@@ -58,7 +61,12 @@ test('sums are commutative and associative, and contain their parts', () => {
   fc.assert(
     fc.property(anyResources, anyResources, anyResources, (a, b, c) => {
       assert.ok(a.plus(b).equals(b.plus(a)));
-      assert.ok(a.plus(b).plus(c).equals(a.plus(b.plus(c))));
+      assert.ok(
+        a
+          .plus(b)
+          .plus(c)
+          .equals(a.plus(b.plus(c))),
+      );
       assert.ok(a.plus(b).contains(a) && a.plus(b).contains(b));
       assert.ok(a.contains(a.minus(b)));
       assert.equal(a.contains(b) && b.contains(a), a.equals(b));
@@ -100,7 +108,12 @@ test('each filter and its opposite partition a value', () => {
       assert.ok(a.reserved().plus(a.unreserved()).equals(a));
       assert.ok(a.revocable().plus(a.nonRevocable()).equals(a));
       assert.ok(a.sharedOnly().plus(a.nonShared()).equals(a));
-      assert.ok(a.reserved('a').plus(a.filter((lot) => lot.descriptor.reservedRole !== 'a')).equals(a));
+      assert.ok(
+        a
+          .reserved('a')
+          .plus(a.filter((lot) => lot.descriptor.reservedRole !== 'a'))
+          .equals(a),
+      );
       for (const part of [a.reserved(), a.unreserved(), a.revocable(), a.nonShared(), a.allocatableTo('a')]) {
         assertNormal(part);
         assert.ok(a.contains(part));

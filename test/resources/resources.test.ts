@@ -88,7 +88,10 @@ test('[A87] PATH disks are divisible; MOUNT, BLOCK and RAW disks with an id are 
 
 test('[A78] [A82] reserved resources are available to their role and its subroles', () => {
   const refined = scalar('cpus', 8, {
-    reservations: [{ type: 'STATIC', role: 'eng' }, { type: 'DYNAMIC', role: 'eng/ads' }],
+    reservations: [
+      { type: 'STATIC', role: 'eng' },
+      { type: 'DYNAMIC', role: 'eng/ads' },
+    ],
   });
   const all = r('cpus:1;cpus(eng):2;cpus(ops):4').plus(Resources.of([refined]));
   assert.equal(all.allocatableTo('eng').get('cpus'), 3000);
@@ -158,11 +161,17 @@ test('large values: 4000 reservations and 8000 ranges', () => {
 });
 
 test('lots are created from values in units; invalid values are rejected by name', () => {
-  shows(Resources.of([scalar('cpus', 1.5), ranges('ports', [[5, 9], [1, 4]]), set('zones', ['b', 'a', 'b'])]), [
-    'cpus:1.5',
-    'ports:[1-9]',
-    'zones:{a, b}',
-  ].join('; '));
+  shows(
+    Resources.of([
+      scalar('cpus', 1.5),
+      ranges('ports', [
+        [5, 9],
+        [1, 4],
+      ]),
+      set('zones', ['b', 'a', 'b']),
+    ]),
+    ['cpus:1.5', 'ports:[1-9]', 'zones:{a, b}'].join('; '),
+  );
   refuses('INVALID_RESOURCES', () => scalar('cpus', -1), 'cpus -1: it is negative');
   refuses('INVALID_RESOURCES', () => scalar('', 1), 'name');
   refuses('INVALID_RESOURCES', () => ranges('ports', [[5, 1]]), 'ports[0] "5-1"');

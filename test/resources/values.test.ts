@@ -5,7 +5,13 @@ import { equalItems } from '../../src/base/equal-items.js';
 import fc from '../property.js';
 import { addMilli, fromMilli, MAX_MILLI, toMilli } from '../../src/resources/amount.js';
 import {
-  addRanges, containsRanges, countRanges, NO_RANGES, normalizeRanges, type Ranges, subtractRanges,
+  addRanges,
+  containsRanges,
+  countRanges,
+  NO_RANGES,
+  normalizeRanges,
+  type Ranges,
+  subtractRanges,
 } from '../../src/resources/ranges.js';
 import { addItems, containsItems, NO_ITEMS, normalizeItems, subtractItems } from '../../src/resources/sets.js';
 import { refuses } from './refuses.js';
@@ -93,7 +99,10 @@ test('[A26] union, difference and containment of ranges equal those of integer s
       assertNormal(rest);
       assert.deepEqual(sum, rangesOf([...inA, ...inB]));
       assert.deepEqual(rest, rangesOf([...inA].filter((n) => !inB.has(n))));
-      assert.equal(containsRanges(a, b), [...inB].every((n) => inA.has(n)));
+      assert.equal(
+        containsRanges(a, b),
+        [...inB].every((n) => inA.has(n)),
+      );
       assert.equal(containsRanges(sum, a) && containsRanges(sum, b), true);
       assert.equal(equalItems(a, b), containsRanges(a, b) && containsRanges(b, a));
       if (![...inB].some((n) => inA.has(n))) assert.equal(rest, a);
@@ -126,7 +135,10 @@ test('[A26] set resources are sets of strings', () => {
       assert.equal(a.length, inA.size);
       assert.deepEqual(addItems(a, b), normalizeItems([...inA, ...inB]));
       assert.deepEqual(subtractItems(a, b), normalizeItems([...inA].filter((item) => !inB.has(item))));
-      assert.equal(containsItems(a, b), [...inB].every((item) => inA.has(item)));
+      assert.equal(
+        containsItems(a, b),
+        [...inB].every((item) => inA.has(item)),
+      );
       assert.equal(equalItems(a, b), containsItems(a, b) && containsItems(b, a));
     }),
   );

@@ -55,18 +55,31 @@ for (const { file, title } of SCENARIOS) {
 }
 
 test('a command with an invalid value is skipped, with the reason', () => {
-  const commands = ['cluster masters=none', 'agent a1 cpus:1;mem:64', 'cluster masters=2', 'framework f1 policy=eager',
-    'task t1 FINISHED', 'lose a1 master STATUS_UPDATE times=few', 'operator-agent kill a1'];
+  const commands = [
+    'cluster masters=none',
+    'agent a1 cpus:1;mem:64',
+    'cluster masters=2',
+    'framework f1 policy=eager',
+    'task t1 FINISHED',
+    'lose a1 master STATUS_UPDATE times=few',
+    'operator-agent kill a1',
+  ];
   const { text } = runScript(commands.join('\n'), { engine: chooseEngine('typescript').factory });
   const [, output = ''] = text.split('----\n');
-  assert.deepEqual(output.trimEnd().split('\n').map((line) => line.replace(/;.*/, '')), [
-    'cannot cluster: none is not a number',
-    'cannot cluster: the cluster exists already',
-    'cannot framework: policy:eager is unknown',
-    'cannot task: state:FINISHED is unknown',
-    'cannot lose: few is not a number',
-    'cannot operator-agent: call:KILL is unknown',
-  ]);
+  assert.deepEqual(
+    output
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.replace(/;.*/, '')),
+    [
+      'cannot cluster: none is not a number',
+      'cannot cluster: the cluster exists already',
+      'cannot framework: policy:eager is unknown',
+      'cannot task: state:FINISHED is unknown',
+      'cannot lose: few is not a number',
+      'cannot operator-agent: call:KILL is unknown',
+    ],
+  );
 });
 
 test('every script has a test', () => {

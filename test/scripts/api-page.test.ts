@@ -9,7 +9,10 @@ const page = apiPage();
 const entryOf = (name: string): string => page.split(`\n### ${name}\n`)[1]?.split('\n##')[0] ?? '';
 
 test('every exported value has an entry, unless it is deprecated', () => {
-  assert.deepEqual(Object.keys({ ...library, ...testing }).filter((name) => entryOf(name) === ''), ['defineJob']);
+  assert.deepEqual(
+    Object.keys({ ...library, ...testing }).filter((name) => entryOf(name) === ''),
+    ['defineJob'],
+  );
 });
 
 test('entries have comments and inherited members, but no code and nothing private or deprecated', () => {

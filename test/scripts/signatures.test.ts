@@ -14,7 +14,9 @@ test('bodies of functions with a return type go, with the imports and functions 
     'export function start(port: Port): void { open(); }',
   );
   assert.deepEqual(lines, [
-    "import { type Port } from './port.js';", '/** Starts. */', 'export function start(port: Port): void{}',
+    "import { type Port } from './port.js';",
+    '/** Starts. */',
+    'export function start(port: Port): void{}',
   ]);
 });
 

@@ -53,12 +53,18 @@ function look(from: ClusterSnapshot, changes: Partial<Changes> = {}, more: Parti
 
 test('frameworks may have slashes in their names, and tasks long ids', () => {
   const cpus = look(picture('etl/daily', 'x'.repeat(240))).map(({ name, later }) => [name, Math.round(later[0]!)]);
-  assert.deepEqual(cpus, [['etl/daily', 2], ['etl/daily', 2]]);
+  assert.deepEqual(cpus, [
+    ['etl/daily', 2],
+    ['etl/daily', 2],
+  ]);
 });
 
 /** Agents without tasks, and whether the master offers them. */
 function idle(active: readonly boolean[], frameworks: OperatorFramework[] = []): ClusterSnapshot {
-  return snapshotOf(active.map((isActive, i) => agentOf(`X-S${i}`, 'cpus:4;mem:4096', isActive)), frameworks);
+  return snapshotOf(
+    active.map((isActive, i) => agentOf(`X-S${i}`, 'cpus:4;mem:4096', isActive)),
+    frameworks,
+  );
 }
 
 test('agents that are not offered get no new tasks, and disconnected frameworks get no offers', () => {
@@ -100,7 +106,10 @@ test('frameworks that wait for nothing get no offers after the first ones', () =
 });
 
 test('another guarantee keeps the limits of the role', () => {
-  const quotas = [{ role: 'ads', limits: { cpus: 2, mem: 1024 } }, { role: 'web', guarantees: { cpus: 1 } }];
+  const quotas = [
+    { role: 'ads', limits: { cpus: 2, mem: 1024 } },
+    { role: 'web', guarantees: { cpus: 1 } },
+  ];
   const changed = replaceGuarantees(quotas, [quotaOf('ads', 'cpus:1'), quotaOf('new', 'cpus:3')]);
   assert.deepEqual(changed, [
     { role: 'ads', guarantees: { cpus: 1 }, limits: { cpus: 2, mem: 1024 } },
@@ -128,7 +137,11 @@ function starving(): ClusterSnapshot {
   const completedTasks = ['graphics', 'science/training'].map((role) => {
     return taskOf({ ...of(role, 'gpus'), id: 'old', agent: 'X-S0', since: 1, until: 11 });
   });
-  return snapshotOf(agents, roles.map((role) => frameworkOf(idOf(role), idOf(role), role)), { tasks, completedTasks });
+  return snapshotOf(
+    agents,
+    roles.map((role) => frameworkOf(idOf(role), idOf(role), role)),
+    { tasks, completedTasks },
+  );
 }
 
 test('roles are sorted as set in the master, unless another policy is given', () => {

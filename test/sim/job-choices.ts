@@ -75,7 +75,17 @@ export function randomSpec(random: Random, name: Name): JobSpec {
 }
 
 const CALLS = [
-  'CREATE', 'APPLY', 'APPLY', 'SCALE', 'STOP', 'RESTART', 'RESTART', 'RETRY', 'ROLLBACK', 'CANCEL', 'REMOVE',
+  'CREATE',
+  'APPLY',
+  'APPLY',
+  'SCALE',
+  'STOP',
+  'RESTART',
+  'RESTART',
+  'RETRY',
+  'ROLLBACK',
+  'CANCEL',
+  'REMOVE',
 ] as const;
 
 export function randomCall(random: Random, name: Name): JobCall {

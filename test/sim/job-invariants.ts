@@ -15,7 +15,16 @@ const PERIOD_MS = 60_000;
 
 /** How often the plays reached what the checks are about. */
 const COVERED = [
-  'tasks', 'runs', 'omitted', 'delays', 'moves', 'rollbacks', 'notified', 'followers', 'files', 'rejected',
+  'tasks',
+  'runs',
+  'omitted',
+  'delays',
+  'moves',
+  'rollbacks',
+  'notified',
+  'followers',
+  'files',
+  'rejected',
   'volumes',
 ] as const;
 export type Coverage = Record<(typeof COVERED)[number], number>;
@@ -104,7 +113,10 @@ export class JobInvariants {
   /** A file that is rejected, or applied a second time, changes nothing. */
   private checkFile(state: ControllerState, call: JobCall | null, isRejected: boolean): void {
     const before = this.versions;
-    this.versions = [...state.jobs].map(([name, { stored }]) => `${name} ${stored.version}`).sort().join();
+    this.versions = [...state.jobs]
+      .map(([name, { stored }]) => `${name} ${stored.version}`)
+      .sort()
+      .join();
     if (call?.type === 'APPLY_ALL' && (isRejected || call === this.lastFile)) {
       this.coverage[isRejected ? 'rejected' : 'files']++;
       if (this.versions !== before) this.fail(`a file has changed ${before} to ${this.versions}`);
@@ -202,8 +214,9 @@ export class JobInvariants {
     if (fromMs === undefined || toMs === undefined) return;
     if (toMs < fromMs) this.fail('the schedule goes back');
     for (let atMs = fromMs; atMs < toMs; atMs += PERIOD_MS) {
-      const records = runs.filter(({ scheduledMs = 0, count = 1 }) =>
-        atMs <= scheduledMs && atMs > scheduledMs - count * PERIOD_MS);
+      const records = runs.filter(
+        ({ scheduledMs = 0, count = 1 }) => atMs <= scheduledMs && atMs > scheduledMs - count * PERIOD_MS,
+      );
       if (records.length !== 1) this.fail(`the run at ${atMs} has ${records.length} records`);
       else this.coverage[records[0]!.startedMs === undefined ? 'omitted' : 'runs']++;
     }

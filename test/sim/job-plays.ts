@@ -18,7 +18,16 @@ import { type Coverage, JobInvariants } from './job-invariants.js';
 /** Faults that lose no task. */
 const MILD_FAULTS = ['master', 'master', 'freeze-master', 'break'] as const;
 const FAULTS = [
-  ...MILD_FAULTS, 'agent', 'disk', 'reboot', 'wipe', 'cut', 'executor', 'freeze', 'drain', 'drain',
+  ...MILD_FAULTS,
+  'agent',
+  'disk',
+  'reboot',
+  'wipe',
+  'cut',
+  'executor',
+  'freeze',
+  'drain',
+  'drain',
 ] as const;
 
 const CHAOS_MS = 120_000;
@@ -38,7 +47,11 @@ export interface JobPlayOptions {
 }
 
 /** A service whose instances stay healthy. */
-function isSteady({ stored: { spec: { labels = {} } } }: Job): boolean {
+function isSteady({
+  stored: {
+    spec: { labels = {} },
+  },
+}: Job): boolean {
   return labels['end'] === 'stay' && ['good', 'flaps'].includes(labels['health']!);
 }
 
@@ -46,9 +59,17 @@ function isSteady({ stored: { spec: { labels = {} } } }: Job): boolean {
 function isServing({ stored, instances }: Job, tasks: readonly string[], agents: number): boolean {
   const { everyAgent = false } = stored.spec;
   const count = everyAgent ? agents : countOf(stored.spec);
-  return instances.size === count && tasks.length === count && [...instances.values()].every((instance) =>
-    (everyAgent || instance.index < count) && instance.isHealthy && instance.revision === stored.revision &&
-    tasks.includes(instance.taskId!));
+  return (
+    instances.size === count &&
+    tasks.length === count &&
+    [...instances.values()].every(
+      (instance) =>
+        (everyAgent || instance.index < count) &&
+        instance.isHealthy &&
+        instance.revision === stored.revision &&
+        tasks.includes(instance.taskId!),
+    )
+  );
 }
 
 /** An event or an effect. */
@@ -114,8 +135,11 @@ class Play {
       observe: (owner, event, effects) => this.observe(owner, event, effects),
       ...(options.log === undefined
         ? {}
-        : { log: (name, level, text, fields) => level !== 'debug' &&
-          options.log!(`${this.at()} ${name} ${level}: ${text} ${JSON.stringify(fields ?? {})}`) }),
+        : {
+            log: (name, level, text, fields) =>
+              level !== 'debug' &&
+              options.log!(`${this.at()} ${name} ${level}: ${text} ${JSON.stringify(fields ?? {})}`),
+          }),
       defect: (name, error) => this.fail(`${name} threw ${error instanceof Error ? error.stack : String(error)}`),
     });
     this.invariants = new JobInvariants(this.world, this.cluster, (what) => this.fail(what));
@@ -157,11 +181,18 @@ class Play {
   }
 
   private observe(owner: string, event: Observed, effects: readonly Observed[]): void {
-    const { invariants, cluster: { jobs } } = this;
+    const {
+      invariants,
+      cluster: { jobs },
+    } = this;
     if (event.message?.type === 'LAUNCH') invariants.taskLaunched(event.message.task);
     if (owner !== jobs?.name) return;
     if (event.type === 'Started') invariants.leaderStarted(jobs.state);
-    invariants.controllerChanged(jobs.state, event.call ?? null, effects.some(({ status = 200 }) => status !== 200));
+    invariants.controllerChanged(
+      jobs.state,
+      event.call ?? null,
+      effects.some(({ status = 200 }) => status !== 200),
+    );
     for (const { message } of effects) {
       if (message?.type === 'KILL') invariants.killSent(message.taskId, message.agentId);
     }
@@ -286,9 +317,10 @@ class Play {
       const tasks = own.flatMap(([, all]) => all.map(({ taskId }) => taskId));
       const isDue = job.stored.pending !== undefined && obstacleFor(jobs.state, job) === null;
       if (isDue) left.push(`${name} is not updated`);
-      const isSettled = isService(job.stored.spec) && job.stored.stopped !== true && !job.isHeld
-        ? !isSteady(job) || (!jobs.state.updating.has(job) && isServing(job, tasks, cluster.agents.size))
-        : this.hasEnded(job, tasks);
+      const isSettled =
+        isService(job.stored.spec) && job.stored.stopped !== true && !job.isHeld
+          ? !isSteady(job) || (!jobs.state.updating.has(job) && isServing(job, tasks, cluster.agents.size))
+          : this.hasEnded(job, tasks);
       if (!isSettled) left.push(`${name}: ${job.healthy} healthy, ${JSON.stringify(job.counts)}, runs ${tasks.join()}`);
     }
     for (const [name] of running) left.push(`${name} still runs`);

@@ -77,9 +77,11 @@ test('two journals are compared by messages and effects, not by times', () => {
   };
   const compare = (path: string) => compareJournals(openReplay(journal, factory), openReplay(path, factory)).difference;
   assert.equal(compare(rewritten('later', (event) => ({ ...event, at: event.at + 1 }))), null);
-  const without = compare(rewritten('without', (event) => {
-    return event.type === 'MessageReceived' && event.message.type === 'SUPPRESS' ? null : event;
-  }));
+  const without = compare(
+    rewritten('without', (event) => {
+      return event.type === 'MessageReceived' && event.message.type === 'SUPPRESS' ? null : event;
+    }),
+  );
   assert.deepEqual([without?.number, without?.what], [33, 'event']);
   assert.match(without!.sides[0][0]!, /SUPPRESS$/);
   assert.match(without!.sides[1][0]!, /STATUS_UPDATE 2 TASK_RUNNING/);
@@ -131,13 +133,20 @@ test('tasks of a journal can be simulated as a trace, on other agents and with o
     return result;
   };
   const result = await play(3, 'hdrf');
-  assert.deepEqual(result.roles.map(({ name, ended }) => [name, ended]), [
-    ['web', 4],
-    ['ads', 6],
-    ['mete_execute_sleeper', 1],
-  ]);
+  assert.deepEqual(
+    result.roles.map(({ name, ended }) => [name, ended]),
+    [
+      ['web', 4],
+      ['ads', 6],
+      ['mete_execute_sleeper', 1],
+    ],
+  );
   // The journal has launch and end of each task; with as many cpus they take the same time.
-  const lines = text.trim().split('\n').slice(1).map((line) => line.split(',').map(Number));
+  const lines = text
+    .trim()
+    .split('\n')
+    .slice(1)
+    .map((line) => line.split(',').map(Number));
   const [submits, finishes] = [0, 2].map((column) => lines.map((cells) => cells[column]!)) as [number[], number[]];
   const spanMs = 1000 * (Math.max(...finishes) - Math.min(...submits));
   assert.ok(Math.abs(result.makespanMs - spanMs) < 100, `${result.makespanMs} ms, in the journal ${spanMs}`);
@@ -158,7 +167,11 @@ test('tasks end with their framework, and at the latest with the journal', () =>
     writer.close();
     reader.close();
     const { text, skipped } = exportTrace(openReplay(path, factory));
-    const finishes = text.trim().split('\n').slice(1).map((line) => line.split(',')[2]);
+    const finishes = text
+      .trim()
+      .split('\n')
+      .slice(1)
+      .map((line) => line.split(',')[2]);
     return { finishes, cut: skipped.get('run time of tasks after the end of the journal') };
   };
   const isStatus = (event: MasterEvent): boolean => {
@@ -169,5 +182,8 @@ test('tasks end with their framework, and at the latest with the journal', () =>
   assert.deepEqual(silent, { finishes: ['10.784', '10.784', '10.784'], cut: undefined });
   const short = finishedIn('short.journal', (event, startMs) => event.at - startMs < 9000);
   assert.equal(short.cut, 3);
-  assert.ok(short.finishes.every((seconds) => Number(seconds) > 8.073 && Number(seconds) < 9), String(short.finishes));
+  assert.ok(
+    short.finishes.every((seconds) => Number(seconds) > 8.073 && Number(seconds) < 9),
+    String(short.finishes),
+  );
 });

@@ -6,7 +6,11 @@ import { PLAN_ORDERS } from '../../src/allocator/planner/search/plan-model.js';
 import { createRandom } from '../../src/base/random.js';
 import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import {
-  combined, overstated, sampled, simulatePlan, simulateWithMaster,
+  combined,
+  overstated,
+  sampled,
+  simulatePlan,
+  simulateWithMaster,
 } from '../../src/sim/workloads/plan-simulation.js';
 import { inRacks } from '../../src/sim/workloads/model/agent-groups.js';
 import { DEFAULT_BEHAVIOR, type TaskBatch, type Workload } from '../../src/sim/workloads/model/workload.js';
@@ -28,7 +32,12 @@ function workloadOf(jobs: readonly [atMinutes: number, cpus: number, minutes: nu
 
 test('small jobs fill the gap before a large one, and do not delay it', () => {
   // The last job ends before the large one starts, the one before it would not.
-  const jobs = workloadOf([[0, 2, 60], [1, 4, 60], [2, 2, 60], [3, 2, 30]]);
+  const jobs = workloadOf([
+    [0, 2, 60],
+    [1, 4, 60],
+    [2, 2, 60],
+    [3, 2, 30],
+  ]);
   const { meanWaitMs, longestWaitMs, meanSlowdown, neverStarted } = simulatePlan(jobs, 'fifo');
   const waits = [0, 59, 118, 0];
   assert.equal(meanWaitMs, (waits.reduce((sum, wait) => sum + wait) / 4) * MINUTE_MS);
@@ -38,10 +47,18 @@ test('small jobs fill the gap before a large one, and do not delay it', () => {
 });
 
 test('short jobs come first, or the oldest; in the order fair not before one with a promise', () => {
-  const jobs = workloadOf([[0, 4, 10], [1, 4, 100], [2, 4, 1]]);
+  const jobs = workloadOf([
+    [0, 4, 10],
+    [1, 4, 100],
+    [2, 4, 1],
+  ]);
   assert.equal(simulatePlan(jobs, 'short-first').longestWaitMs, 10 * MINUTE_MS);
   assert.equal(simulatePlan(jobs, 'fair').longestWaitMs, 108 * MINUTE_MS);
-  const together = workloadOf([[0, 4, 10], [1, 4, 100], [1, 4, 1]]);
+  const together = workloadOf([
+    [0, 4, 10],
+    [1, 4, 100],
+    [1, 4, 1],
+  ]);
   assert.equal(simulatePlan(together, 'fair').longestWaitMs, 10 * MINUTE_MS);
   assert.equal(simulatePlan(jobs, 'fifo').longestWaitMs, 108 * MINUTE_MS);
 });
@@ -70,9 +87,17 @@ test('the planner alone and the whole master start jobs at about the same times'
 });
 
 test('samples, overstated durations and jobs that never fit', () => {
-  const jobs = workloadOf([[0, 1, 1], [5, 8, 1], [6, 1, 1], [7, 1, 1]]);
+  const jobs = workloadOf([
+    [0, 1, 1],
+    [5, 8, 1],
+    [6, 1, 1],
+    [7, 1, 1],
+  ]);
   assert.equal(simulatePlan(jobs, 'fair').neverStarted, 1);
-  assert.deepEqual([...sampled(jobs, 2, 1).batches()].map(({ job, atMs }) => [job, atMs]), [[2, 0]]);
+  assert.deepEqual(
+    [...sampled(jobs, 2, 1).batches()].map(({ job, atMs }) => [job, atMs]),
+    [[2, 0]],
+  );
   const stated = [...overstated(jobs, 5, 1).batches()].map(({ lengthMs, statedMs }) => statedMs! / lengthMs);
   assert.ok(stated.every((factor) => factor >= 1 && factor <= 5) && new Set(stated).size === 4, stated.join());
   const parts = [sampled(jobs, 0, 2), sampled(jobs, 2, 2)].map((part) => simulatePlan(part, 'fair'));

@@ -100,10 +100,17 @@ test('a simulation reports lost work, and the waits with and without preemption'
   };
   const outcomes = [{ ...PREEMPTION_DEFAULTS, waitMs: 9 * SECOND }, null].map((preemption) => {
     const { lostWork } = simulateWorkload(workload, { engine, seed: 1, policy: 'weighted', preemption });
-    const { tasks, cpuSeconds, waitingMs: [urgent] } = lostWork!;
+    const {
+      tasks,
+      cpuSeconds,
+      waitingMs: [urgent],
+    } = lostWork!;
     return [tasks, Math.round(cpuSeconds / 10) * 10, Math.round(urgent!.max / 10 / SECOND) * 10];
   });
-  assert.deepEqual(outcomes, [[1, 80, 20], [0, 0, 280]]);
+  assert.deepEqual(outcomes, [
+    [1, 80, 20],
+    [0, 0, 280],
+  ]);
 });
 
 test('the preview names the tasks of a running cluster that its stated demand would preempt', () => {
@@ -120,10 +127,14 @@ test('the preview names the tasks of a running cluster that its stated demand wo
   const preemption = { settings: PREEMPTION_DEFAULTS, preempted };
   const changes = { agents: [], frameworks: [], weights: {}, quotas: [], preemption };
   const after = forecast(snapshot, changes, { engine, seed: 1, afterMs: 120 * SECOND, allocator: {}, master: {} });
-  assert.deepEqual(preempted.map(({ task, message }) => [task, message]), [
-    ['middle', 'preempted for ads/report by priority 10; 4 cpu-minutes lost'],
-  ]);
-  assert.deepEqual(after.map(({ later }) => Math.round(later[0]!)), [2, 1]);
+  assert.deepEqual(
+    preempted.map(({ task, message }) => [task, message]),
+    [['middle', 'preempted for ads/report by priority 10; 4 cpu-minutes lost']],
+  );
+  assert.deepEqual(
+    after.map(({ later }) => Math.round(later[0]!)),
+    [2, 1],
+  );
 });
 
 test('in the preview, a job of the master preempts another one, although they share a framework', () => {

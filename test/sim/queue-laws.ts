@@ -77,7 +77,14 @@ export class QueueLaws {
   readonly violations: string[] = [];
   /** What the plays have exercised. */
   readonly seen = {
-    starts: 0, held: 0, promises: 0, restarts: 0, retries: 0, preemptions: 0, contests: 0, causes: 0,
+    starts: 0,
+    held: 0,
+    promises: 0,
+    restarts: 0,
+    retries: 0,
+    preemptions: 0,
+    contests: 0,
+    causes: 0,
   };
   private readonly progress = new Map<Submitted, Progress>();
   private readonly byName = new Map<string, Submitted>();
@@ -194,7 +201,13 @@ export class QueueLaws {
   }
 
   private couldUse(job: Submitted, machine: Machine): boolean {
-    return this.suits(job, machine) && fitsInto(job, this.freeOn(machine, ({ isService }) => isService));
+    return (
+      this.suits(job, machine) &&
+      fitsInto(
+        job,
+        this.freeOn(machine, ({ isService }) => isService),
+      )
+    );
   }
 
   private heldByUsers(): Map<string, Size> {
@@ -220,9 +233,11 @@ export class QueueLaws {
     const hasServices = [...this.byName.values()].some(({ isService }) => isService);
     // After three failures on an agent, the job avoids that one, too.
     const runsOn = (name: string): number => [...progress.runs.values()].flat().filter((host) => host === name).length;
-    const hasOther = job.fails && this.machines.some((machine) => {
-      return machine.name !== task.host && this.suits(job, machine) && runsOn(machine.name) < 3;
-    });
+    const hasOther =
+      job.fails &&
+      this.machines.some((machine) => {
+        return machine.name !== task.host && this.suits(job, machine) && runsOn(machine.name) < 3;
+      });
     if (before.at(-1) === task.host && hasOther && !hasServices && !this.mayPreempt) {
       this.violate(9, `${task.id} is retried on the agent on which it has failed`);
     }

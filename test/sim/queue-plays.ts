@@ -27,7 +27,12 @@ const ALLOWANCE_MS = 60_000;
 
 function specOf({ name, role, user, count, cpus, gpus, priority, host, ...job }: Submitted): JobSpec {
   return {
-    name, role, user, count, priority, command: 'x',
+    name,
+    role,
+    user,
+    count,
+    priority,
+    command: 'x',
     resources: { cpus, mem: 16, ...(gpus === 0 ? {} : { gpus }) },
     labels: { for: String(job.runMs), end: job.isService || job.fails ? 'fail' : 'finish' },
     ...(host === null ? {} : { constraints: { hostname: host } }),
@@ -37,8 +42,20 @@ function specOf({ name, role, user, count, cpus, gpus, priority, host, ...job }:
 }
 
 const PLAIN = {
-  role: '*', user: 'ann', count: 1, cpus: 1, gpus: 0, priority: 0, runMs: 5000, durationMs: null, host: null,
-  isService: false, fails: false, changedMs: 0, wasChanged: false, stoppedMs: null,
+  role: '*',
+  user: 'ann',
+  count: 1,
+  cpus: 1,
+  gpus: 0,
+  priority: 0,
+  runMs: 5000,
+  durationMs: null,
+  host: null,
+  isService: false,
+  fails: false,
+  changedMs: 0,
+  wasChanged: false,
+  stoppedMs: null,
 } as const;
 
 class Play {
@@ -54,7 +71,11 @@ class Play {
   /** An agent that was started; the checker counts on it from this time on. */
   private joining: { readonly machine: Machine; readonly dueMs: number } | null = null;
 
-  constructor(private readonly random: Random, seed: number, private readonly log?: (line: string) => void) {
+  constructor(
+    private readonly random: Random,
+    seed: number,
+    private readonly log?: (line: string) => void,
+  ) {
     const { world } = this;
     const [durations, priorities, roles, services] = [0.35, 0.6, 0.3, 0.3].map((odds) => random.chance(odds));
     const preemption = priorities! && random.chance(0.3);
@@ -64,7 +85,9 @@ class Play {
     });
     const times = { waitMs: 4000, noticeMs: 1000, gracePeriodMs: 1000 };
     this.cluster = new JobCluster({
-      world, engine, seed,
+      world,
+      engine,
+      seed,
       network: new Network({ world, delayMs: () => 1, timeoutMs: () => 5000, deliveredOnBreak: () => 0 }),
       master: preemption ? { preemption: { ...PREEMPTION_DEFAULTS, ...times } } : {},
       storeMs: () => 2,
@@ -110,7 +133,9 @@ class Play {
       count: isService ? 1 : random.pick([1, 1, 1, 2, 6]),
       host: random.chance(0.15) ? random.pick([...machines.map(({ name }) => name), 'away']) : null,
       durationMs: has.durations && !isService && random.chance(0.75) ? runMs + 1000 * random.whole(2, 20) : null,
-      runMs, isService, fails: !isService && random.chance(0.08),
+      runMs,
+      isService,
+      fails: !isService && random.chance(0.08),
     };
   }
 

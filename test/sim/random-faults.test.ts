@@ -75,7 +75,10 @@ test('[both engines] runs have the same digest on both engines', (t) => {
 
 test('a run can be traced message by message', () => {
   const lines: string[] = [];
-  assert.equal(traceRun(1, typescript, (line) => lines.push(line)), null);
+  assert.equal(
+    traceRun(1, typescript, (line) => lines.push(line)),
+    null,
+  );
   const text = lines.join('\n');
   const parts = ['f1 -> master  SUBSCRIBE new', '*** break-link', '*** crash-master', 'TASK_FINISHED by executor'];
   for (const part of parts) {

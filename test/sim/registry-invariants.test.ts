@@ -30,7 +30,10 @@ test('a leader whose state differs from the registry violates an invariant', () 
   assert.match(checkRegistry(state, view)[0] ?? '', /^admitted agents: the master has M-S0, the disk none/);
   const response = { type: 'AGENT_REGISTERED', agentId: 'M-S0' as AgentId, masterId: 'M', totalPingTimeoutSeconds: 1 };
   const effects = [{ type: 'Send', link: 1, message: response }];
-  assert.deepEqual(checkAdmissions(effects, () => view), ['M-S0 is admitted but not on disk']);
+  assert.deepEqual(
+    checkAdmissions(effects, () => view),
+    ['M-S0 is admitted but not on disk'],
+  );
 });
 
 test('an acknowledged operator call must have been written; a later operation of the same write may replace it', () => {
@@ -78,7 +81,11 @@ test('a torn or lost write leaves the previous version; only one master can writ
   assert.deepEqual([answers, disk.view.weights.size], [[], 0]);
   waiting.shift()!();
   assert.deepEqual([answers, disk.view.weights.get('ads')], [[true], 2]);
-  for (const [fate, expected] of [['torn', 2], ['lost', 2], ['made', 3]] as const) {
+  for (const [fate, expected] of [
+    ['torn', 2],
+    ['lost', 2],
+    ['made', 3],
+  ] as const) {
     const ends = open();
     ends.store([weights(3)], () => answers.push(false));
     ends.end(fate);

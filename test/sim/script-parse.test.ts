@@ -8,5 +8,11 @@ test('spaces at the end of lines mean nothing', () => {
   const spaced = parseScript(lines.join(' \t\n'));
   assert.deepEqual(spaced, parseScript(lines.join('\n')));
   assert.equal(spaced.length, 2);
-  assert.match(printScript(spaced, spaced.map(({ output }) => output)), /^----\na1 registered$/m);
+  assert.match(
+    printScript(
+      spaced,
+      spaced.map(({ output }) => output),
+    ),
+    /^----\na1 registered$/m,
+  );
 });

@@ -112,7 +112,10 @@ test('coarse sharing offers the rest of an agent only after its last task has en
 
 test('coarse sharing offers no agent with a running task, independent of its size', () => {
   // The large agent runs a task and has more free than the small one in total, which another framework keeps busy.
-  const agents = [{ count: 1, resources: 'cpus:8;mem:8000' }, { count: 1, resources: 'cpus:2;mem:2000' }];
+  const agents = [
+    { count: 1, resources: 'cpus:8;mem:8000' },
+    { count: 1, resources: 'cpus:2;mem:2000' },
+  ];
   const behavior = { ...STEADY, tasksPerOffer: 1 };
   const need = (cpus: number) => ({ cpus, mem: 100 });
   const tasks = [batch(0, { need: need(3) }), batch(1, { atMs: 3000, need: need(2) }), batch(2, { atMs: 5000 })];

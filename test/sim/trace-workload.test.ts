@@ -44,50 +44,76 @@ async function inFolder(run: (folder: string) => Promise<void>): Promise<void> {
 }
 
 const PUBLISHED: readonly [file: string, format: TraceFormatName, tasks: unknown[][], leftOut: [string, number][]][] = [
-  ['plain.csv', 'plain', [[0, 30, 'ada', 1, 2, 512], [3, 5, 'ada', 1, 1, 256], [5, 60.5, 'ben', 1, 1.5, 2048]], []],
+  [
+    'plain.csv',
+    'plain',
+    [
+      [0, 30, 'ada', 1, 2, 512],
+      [3, 5, 'ada', 1, 1, 256],
+      [5, 60.5, 'ben', 1, 1.5, 2048],
+    ],
+    [],
+  ],
   [
     'task_events.csv',
     'google-2011',
     // The first one runs from the start of the trace to its end.
-    [[0, 630, 'alice', 1, 4, 2000], [600, 20, 'bob', 1, 1, 500]],
+    [
+      [0, 630, 'alice', 1, 4, 2000],
+      [600, 20, 'bob', 1, 1, 500],
+    ],
     [['that never ran', 1]],
   ],
   [
     'instance_events.csv',
     'google-2019',
-    [[0, 10, 'free', 1, 8, 4000], [3, 15.5, 'monitoring', 1, 1, 1000]],
+    [
+      [0, 10, 'free', 1, 8, 4000],
+      [3, 15.5, 'monitoring', 1, 1, 1000],
+    ],
     [],
   ],
   [
     // JSON, unordered; the first task is evicted, resubmitted at once, and runs to the end.
     'instance_events-000000000000.json',
     'google-2019',
-    [[0, 4, 'production', 1, 4, 2000], [6, 14, 'production', 1, 4, 2000], [7, 3, 'free', 1, 0.5, 250]],
-    [['without a submission', 1], ['that never ran', 1]],
+    [
+      [0, 4, 'production', 1, 4, 2000],
+      [6, 14, 'production', 1, 4, 2000],
+      [7, 3, 'free', 1, 0.5, 250],
+    ],
+    [
+      ['without a submission', 1],
+      ['that never ran', 1],
+    ],
   ],
 ];
 
-test('a header may name counts, gpus, gangs, priorities and time limits', () => inFolder(async (folder) => {
-  const file = join(folder, 'jobs.csv');
-  const agents = inRacks([{ count: 4, resources: 'cpus:4;mem:100;gpus:1' }], 2);
-  const read = (...rows: string[]): Promise<Trace> => {
-    const lines = rows.map((row) => `0,0,10,ada,job,1,10,${row}\n`);
-    writeFileSync(file, `submit,start,finish,user,task,cpu,mem,count,gpus,gang,priority,Time Limit\n${lines.join('')}`);
-    return open(file, { agents });
-  };
-  const trace = await read(',,,,', '3,1,Yes,-2,60', '8,,rack,+7,5', '8,,rack,+7,5', '9,,rack,,', '1,2,no,,');
-  const jobs = [...trace.workload.batches()].map(({ count, need, isGang, near, priority, statedMs }) => {
-    return [count, need.gpus, isGang, near, priority, statedMs].join();
-  });
-  assert.deepEqual(jobs, ['1,,,,,', '3,1,true,,-2,60000', '8,,true,rack,7,', '8,,true,rack,7,', '9,,,,,']);
-  assert.match(trace.summary, /^29 tasks, .* skipped: 1 larger than any agent; gangs that are too large.*: 1$/);
-  assert.equal(trace.workload.frameworks[0]!.behavior.statesDemand, true);
-  assert.equal((await read('2,,,1,')).workload.frameworks[0]!.behavior.statesDemand, undefined);
-  await assert.rejects(read('0,,,,'), /jobs\.csv:2, column 8 \(count\) "0": it is not a whole number from 1/);
-  await assert.rejects(read(',0.5,,,'), /\(gpus\) "0.5": it is not a whole number/);
-  await assert.rejects(read(',,zone,,'), /\(gang\) "zone": .* write yes, no or rack/);
-  await assert.rejects(read(',,,high,'), /\(priority\) "high": it is not an integer/);
-}));
+test('a header may name counts, gpus, gangs, priorities and time limits', () =>
+  inFolder(async (folder) => {
+    const file = join(folder, 'jobs.csv');
+    const agents = inRacks([{ count: 4, resources: 'cpus:4;mem:100;gpus:1' }], 2);
+    const read = (...rows: string[]): Promise<Trace> => {
+      const lines = rows.map((row) => `0,0,10,ada,job,1,10,${row}\n`);
+      writeFileSync(
+        file,
+        `submit,start,finish,user,task,cpu,mem,count,gpus,gang,priority,Time Limit\n${lines.join('')}`,
+      );
+      return open(file, { agents });
+    };
+    const trace = await read(',,,,', '3,1,Yes,-2,60', '8,,rack,+7,5', '8,,rack,+7,5', '9,,rack,,', '1,2,no,,');
+    const jobs = [...trace.workload.batches()].map(({ count, need, isGang, near, priority, statedMs }) => {
+      return [count, need.gpus, isGang, near, priority, statedMs].join();
+    });
+    assert.deepEqual(jobs, ['1,,,,,', '3,1,true,,-2,60000', '8,,true,rack,7,', '8,,true,rack,7,', '9,,,,,']);
+    assert.match(trace.summary, /^29 tasks, .* skipped: 1 larger than any agent; gangs that are too large.*: 1$/);
+    assert.equal(trace.workload.frameworks[0]!.behavior.statesDemand, true);
+    assert.equal((await read('2,,,1,')).workload.frameworks[0]!.behavior.statesDemand, undefined);
+    await assert.rejects(read('0,,,,'), /jobs\.csv:2, column 8 \(count\) "0": it is not a whole number from 1/);
+    await assert.rejects(read(',0.5,,,'), /\(gpus\) "0.5": it is not a whole number/);
+    await assert.rejects(read(',,zone,,'), /\(gang\) "zone": .* write yes, no or rack/);
+    await assert.rejects(read(',,,high,'), /\(priority\) "high": it is not an integer/);
+  }));
 
 test('published formats are detected by file name, and read with their units', async () => {
   for (const [file, format, tasks, leftOut] of PUBLISHED) {
@@ -105,24 +131,38 @@ test('jobs of traces without users are distributed over frameworks', async () =>
   const tasks = tasksOf(alibaba);
   assert.deepEqual(
     tasks.map(([at, length, , ...rest]) => [at, length, ...rest]),
-    [[0, 5, 2, 2, 160], [110, 60, 3, 1, 80], [170, 40, 1, 0.5, 40]],
+    [
+      [0, 5, 2, 2, 160],
+      [110, 60, 3, 1, 80],
+      [170, 40, 1, 0.5, 40],
+    ],
   );
   assert.equal(tasks[1]![2], tasks[2]![2], 'tasks of one job belong to one framework');
   assert.deepEqual([...alibaba.leftOut], [['without an end', 1]]);
   assert.deepEqual(
     tasksOf(await open('batch_instance.csv')).map(([, length, , , cpus, mem]) => [length, cpus, mem]),
-    [[30, 0.4, 40], [60, 0.6, 40]],
+    [
+      [30, 0.4, 40],
+      [60, 0.6, 40],
+    ],
   );
   const earlier = await open(`${SAMPLES}alibaba-2017/batch_task.csv`);
   assert.equal(earlier.format, 'alibaba-2017');
   assert.deepEqual(
     tasksOf(earlier).map(([at, length, , ...rest]) => [at, length, ...rest]),
-    [[0, 40, 4, 0.5, 160], [25, 5, 1, 1, 1]],
+    [
+      [0, 40, 4, 0.5, 160],
+      [25, 5, 1, 1, 1],
+    ],
   );
   assert.deepEqual([...earlier.leftOut], [['that never ran', 1]]);
   // 256 MiB in two blocks; then 1000 bytes, which are shuffled into two tasks.
   const swim = tasksOf(await open('swim.tsv')).map(([at, length, , count]) => [at, length, count]);
-  assert.deepEqual(swim, [[0, 17, 2], [7, 1, 1], [7, 9, 2]]);
+  assert.deepEqual(swim, [
+    [0, 17, 2],
+    [7, 1, 1],
+    [7, 9, 2],
+  ]);
 });
 
 test('logs of the Parallel Workloads Archive: unknown fields, comments, jobs larger than an agent', async () => {
@@ -136,7 +176,13 @@ test('logs of the Parallel Workloads Archive: unknown fields, comments, jobs lar
     [80, 3600, tasks[2]![2], 3, 11, 11],
     [90, 100, 'user5', 1, 2, 1],
   ]);
-  assert.deepEqual([...trace.leftOut], [['that never ran', 1], ['without a run time', 1]]);
+  assert.deepEqual(
+    [...trace.leftOut],
+    [
+      ['that never ran', 1],
+      ['without a run time', 1],
+    ],
+  );
   trace.close();
   const text = readFileSync(`${SAMPLES}log.swf`, 'utf8');
   await inFolder(async (folder) => {
@@ -171,7 +217,10 @@ test('a row of totals is not a task, and null is an empty cell', async () => {
     ];
     writeFileSync(join(folder, 'instance_events.json'), events.map((event) => JSON.stringify(event)).join('\n'));
     const trace = await open(join(folder, 'instance_events.json'));
-    assert.deepEqual(tasksOf(trace).map(([at, length, , ...rest]) => [at, length, ...rest]), [[0, 5, 1, 8, 1]]);
+    assert.deepEqual(
+      tasksOf(trace).map(([at, length, , ...rest]) => [at, length, ...rest]),
+      [[0, 5, 1, 8, 1]],
+    );
     trace.close();
   });
 });
@@ -222,7 +271,10 @@ test('users with slashes become child roles where that is a valid role; hashes d
       ['ads', 'ads/web', 'ads/web_site', 'ads_web-4', 'ads_web-5', '_odd_', 'ads_-x', 'a_bbbbbbbbbb'],
     );
     assert.equal(new Set(frameworks.map(({ name }) => name)).size, users.length);
-    assert.ok(frameworks.every(({ name }) => !name.includes('/')), 'ids of tasks have no slashes');
+    assert.ok(
+      frameworks.every(({ name }) => !name.includes('/')),
+      'ids of tasks have no slashes',
+    );
     trace.close();
   } finally {
     rmSync(directory, { recursive: true });
@@ -265,7 +317,11 @@ test('archives are read without unpacking, and without the hidden files of macOS
 test('traces are read as spreadsheets save them', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-trace-test-'));
   const file = join(directory, 'jobs.csv');
-  const expected = [[0, 30, 'Jörg', 1, 2, 512], [3, 5, '王', 1, 1, 256], [5, 60.5, '李', 1, 1.5, 2048]];
+  const expected = [
+    [0, 30, 'Jörg', 1, 2, 512],
+    [3, 5, '王', 1, 1, 256],
+    [5, 60.5, '李', 1, 1.5, 2048],
+  ];
   const rows = ['0,1,31,Jörg,compile,2,512', '5,5,65.5,李,render,1.5,2048', '3,4,9,王,test,1,256'];
   const head = 'submit,start,finish,user,task,cpu,mem';
   const lines = [head, ...rows].join('\n');
@@ -273,7 +329,7 @@ test('traces are read as spreadsheets save them', async () => {
   const forms: Readonly<Record<string, string>> = {
     'semicolons and decimal commas': semicolons,
     'tabs and decimal commas': semicolons.replaceAll(';', '\t'),
-    'tabs': lines.replaceAll(',', '\t'),
+    tabs: lines.replaceAll(',', '\t'),
     'semicolons without names of columns': semicolons.slice(head.length + 1),
     'decimal commas in quotes': lines.replace('65.5', '"65,5"').replace('1.5', '"1,5"'),
     'blank and comma-only rows': `\n,,,,,,\n${lines.replace('\n', '\n,,,,,,\n  \n')}\n"",,,,,,\n`,
@@ -290,7 +346,11 @@ test('traces are read as spreadsheets save them', async () => {
         writeFileSync(file, save(text));
         const trace = await open(file);
         const tasks = tasksOf(trace).map((row) => row.map((cell) => String(cell).normalize()));
-        assert.deepEqual(tasks, expected.map((row) => row.map(String)), `${form}, ${encoding}`);
+        assert.deepEqual(
+          tasks,
+          expected.map((row) => row.map(String)),
+          `${form}, ${encoding}`,
+        );
         trace.close();
       }
     }
@@ -343,16 +403,21 @@ test('a number such as 1.234 is rejected as ambiguous, unless other numbers or a
   }
 });
 
-test('the format of a pipe is not detected, because that would consume its first rows', {
-  skip: process.platform === 'win32',
-}, () => inFolder(async (folder) => {
-  const pipe = join(folder, 'pipe.csv');
-  execFileSync('mkfifo', [pipe]);
-  await assert.rejects(open(pipe), /it can be read only once.*; set --format/);
-  const [trace] = await Promise.all([open(pipe, { format: 'plain' }), writeFile(pipe, '0,1,2,u,t,1,64\n')]);
-  trace.close();
-  assert.equal(trace.tasks, 1);
-}));
+test(
+  'the format of a pipe is not detected, because that would consume its first rows',
+  {
+    skip: process.platform === 'win32',
+  },
+  () =>
+    inFolder(async (folder) => {
+      const pipe = join(folder, 'pipe.csv');
+      execFileSync('mkfifo', [pipe]);
+      await assert.rejects(open(pipe), /it can be read only once.*; set --format/);
+      const [trace] = await Promise.all([open(pipe, { format: 'plain' }), writeFile(pipe, '0,1,2,u,t,1,64\n')]);
+      trace.close();
+      assert.equal(trace.tasks, 1);
+    }),
+);
 
 test('errors have file, line, column, value and hint', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'mete-trace-test-'));
@@ -385,7 +450,11 @@ test('rows that do not fit into memory are returned in order, repeatedly', () =>
   const spool = new Spool(2, 100);
   for (const row of rows) spool.add(row);
   const expected = rows.toSorted(([a, i], [b, j]) => a! - b! || i! - j!);
-  for (let turn = 0; turn < 2; turn++) assert.deepEqual([...spool.read()].map((row) => [...row]), expected);
+  for (let turn = 0; turn < 2; turn++)
+    assert.deepEqual(
+      [...spool.read()].map((row) => [...row]),
+      expected,
+    );
   spool.close();
 });
 
@@ -395,7 +464,9 @@ test('a full or missing directory for temporary files is reported', () => {
   try {
     const spool = new Spool(1, 1);
     spool.add([1]);
-    assert.throws(() => { spool.add([2]); }, /TMPDIR "\/no\/such\/place": .*set TMPDIR to a directory with more free/);
+    assert.throws(() => {
+      spool.add([2]);
+    }, /TMPDIR "\/no\/such\/place": .*set TMPDIR to a directory with more free/);
   } finally {
     if (before === undefined) delete process.env['TMPDIR'];
     else process.env['TMPDIR'] = before;

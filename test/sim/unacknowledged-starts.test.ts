@@ -72,7 +72,10 @@ test('the master forwards a start that was lost with the connection of its agent
   const statuses = framework.statuses().map((one) => [one.taskId, one.state, one.uuid, one.containerStatus]);
   assert.deepEqual(statuses, [['lost', 'TASK_RUNNING', undefined, containerStatus]]);
   framework.send({ type: 'RECONCILE', tasks: [{ taskId: tasks[1]!.taskId }] });
-  assert.deepEqual(framework.statuses().map(({ state }) => state), ['TASK_RUNNING']);
+  assert.deepEqual(
+    framework.statuses().map(({ state }) => state),
+    ['TASK_RUNNING'],
+  );
 });
 
 test('a new master repeats the starts on an agent that returns after the framework has reconciled', () => {
@@ -137,7 +140,10 @@ for (const hasNewMaster of [false, true]) {
     }
     const successor = world.framework({ ...info, id: framework.id, capabilities: [] });
     reregisterAgent(world, agent, { tasks: [running(framework, agent, 'lost')], frameworks });
-    assert.deepEqual(successor.statuses().map((one) => `${one.taskId} ${one.state}`), ['lost TASK_RUNNING']);
+    assert.deepEqual(
+      successor.statuses().map((one) => `${one.taskId} ${one.state}`),
+      ['lost TASK_RUNNING'],
+    );
   });
 }
 

@@ -24,7 +24,10 @@ function packageReason(path: string, own: SourceModule, specifier: string): stri
   if (specifier.startsWith('node:')) {
     return own.pure ? `${own.path} is pure and may not import ${specifier}` : null;
   }
-  const name = specifier.split('/').slice(0, specifier.startsWith('@') ? 2 : 1).join('/');
+  const name = specifier
+    .split('/')
+    .slice(0, specifier.startsWith('@') ? 2 : 1)
+    .join('/');
   const prefix = own.packages[name];
   if (prefix === undefined) return `${own.path} may not import the package ${name}`;
   if (prefix.endsWith('/') && path.startsWith(`src/${own.path}/${prefix}`)) return null;

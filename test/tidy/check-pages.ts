@@ -12,7 +12,10 @@ const LINK = /\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)/g;
 
 /** The anchor that GitHub gives a heading. */
 function anchorOf(heading: string): string {
-  const title = heading.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1').trim().toLowerCase();
+  const title = heading
+    .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
+    .trim()
+    .toLowerCase();
   return title.replaceAll(/[^\p{L}\p{N}_\- ]/gu, '').replaceAll(' ', '-');
 }
 

@@ -6,10 +6,34 @@ import ts from 'typescript';
 import { eachNode, lineOf, parse, type Violation, type TextFile } from './sources.js';
 
 const GLOBALS = new Set([
-  'Date', 'performance', 'process', 'console', 'fetch', 'crypto', 'navigator', 'Buffer', 'WebSocket', 'globalThis',
-  'global', 'window', 'self', 'require', 'setTimeout', 'setInterval', 'setImmediate', 'clearTimeout', 'clearInterval',
-  'clearImmediate', 'queueMicrotask', 'Promise', 'PromiseLike', 'AsyncIterable', 'WeakRef', 'FinalizationRegistry',
-  'Intl', 'eval',
+  'Date',
+  'performance',
+  'process',
+  'console',
+  'fetch',
+  'crypto',
+  'navigator',
+  'Buffer',
+  'WebSocket',
+  'globalThis',
+  'global',
+  'window',
+  'self',
+  'require',
+  'setTimeout',
+  'setInterval',
+  'setImmediate',
+  'clearTimeout',
+  'clearInterval',
+  'clearImmediate',
+  'queueMicrotask',
+  'Promise',
+  'PromiseLike',
+  'AsyncIterable',
+  'WeakRef',
+  'FinalizationRegistry',
+  'Intl',
+  'eval',
 ]);
 const LOCALE_MEMBERS = /^(localeCompare|toLocale\w*)$/;
 
@@ -50,8 +74,13 @@ function isMemberName(node: ts.Identifier): boolean {
   if (ts.isBindingElement(parent)) return parent.propertyName === node;
   if (ts.isImportSpecifier(parent) || ts.isExportSpecifier(parent)) return parent.propertyName === node;
   const isMember =
-    ts.isPropertyAssignment(parent) || ts.isPropertySignature(parent) || ts.isPropertyDeclaration(parent) ||
-    ts.isMethodDeclaration(parent) || ts.isMethodSignature(parent) || ts.isAccessor(parent) || ts.isEnumMember(parent);
+    ts.isPropertyAssignment(parent) ||
+    ts.isPropertySignature(parent) ||
+    ts.isPropertyDeclaration(parent) ||
+    ts.isMethodDeclaration(parent) ||
+    ts.isMethodSignature(parent) ||
+    ts.isAccessor(parent) ||
+    ts.isEnumMember(parent);
   return isMember && parent.name === node;
 }
 

@@ -18,7 +18,10 @@ export function unreadSettings(root: string): Unread {
   const file = join(root, 'tsconfig.json');
   const host = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined };
   const { fileNames, options } = ts.getParsedCommandLineOfConfigFile(file, {}, host)!;
-  const program = ts.createProgram(fileNames.filter((name) => name.includes('/src/')), options);
+  const program = ts.createProgram(
+    fileNames.filter((name) => name.includes('/src/')),
+    options,
+  );
   const checker = program.getTypeChecker();
   const own = program.getSourceFiles().filter((source) => !source.isDeclarationFile);
   const tables = tablesIn(own, checker);
@@ -39,18 +42,27 @@ interface Table {
 }
 
 function signatureOf(type: ts.Type): string {
-  return type.getProperties().map((property) => property.name).sort().join();
+  return type
+    .getProperties()
+    .map((property) => property.name)
+    .sort()
+    .join();
 }
 
 function tablesIn(sources: readonly ts.SourceFile[], checker: ts.TypeChecker): Table[] {
   const settings = sources.filter((source) => source.fileName.endsWith('-settings.ts'));
-  return settings.flatMap((source) => source.statements).filter(ts.isVariableStatement).flatMap((statement) =>
-    statement.declarationList.declarations.filter(({ name }) => TABLE.test(name.getText())).map((declaration) => {
-      const type = checker.getTypeAtLocation(declaration.name);
-      const names = new Set(type.getProperties().map((property) => property.name));
-      return { name: declaration.name.getText(), settings: names, signature: signatureOf(type) };
-    }),
-  );
+  return settings
+    .flatMap((source) => source.statements)
+    .filter(ts.isVariableStatement)
+    .flatMap((statement) =>
+      statement.declarationList.declarations
+        .filter(({ name }) => TABLE.test(name.getText()))
+        .map((declaration) => {
+          const type = checker.getTypeAtLocation(declaration.name);
+          const names = new Set(type.getProperties().map((property) => property.name));
+          return { name: declaration.name.getText(), settings: names, signature: signatureOf(type) };
+        }),
+    );
 }
 
 class Reader {
@@ -101,7 +113,10 @@ class Reader {
   }
 
   private noteBindings(configuration: ts.Node, { elements }: ts.ObjectBindingPattern): void {
-    this.note(configuration, elements.map(({ propertyName, name }) => (propertyName ?? name).getText()));
+    this.note(
+      configuration,
+      elements.map(({ propertyName, name }) => (propertyName ?? name).getText()),
+    );
   }
 
   private wantedType(node: ts.Identifier): ts.Type | undefined {
@@ -122,6 +137,12 @@ class Reader {
     if (!(isPassed || ts.isCallExpression(parent)) || this.tablesOf(node).length === 0) return;
     const wanted = this.wantedType(node);
     if (wanted === undefined || signatureOf(wanted) === signatureOf(this.checker.getTypeAtLocation(node))) return;
-    this.note(node, this.checker.getNonNullableType(wanted).getProperties().map((property) => property.name));
+    this.note(
+      node,
+      this.checker
+        .getNonNullableType(wanted)
+        .getProperties()
+        .map((property) => property.name),
+    );
   }
 }

@@ -36,14 +36,16 @@ const RULES: readonly Rule[] = [
 const EXEMPT = /^test\/tidy\/(check-)?words(\.test)?\.ts$/;
 
 export function checkWords(files: readonly TextFile[]): Violation[] {
-  return files.filter((file) => !EXEMPT.test(file.path)).flatMap((file) => {
-    const rules = RULES.filter((rule) => rule.where?.test(file.path) ?? true);
-    return file.text.split('\n').flatMap((text, index) =>
-      rules.flatMap((rule) => {
-        const found = rule.pattern.exec(text);
-        if (found === null) return [];
-        return [{ path: file.path, line: index + 1, reason: `${found[0]}: ${rule.reason}` }];
-      }),
-    );
-  });
+  return files
+    .filter((file) => !EXEMPT.test(file.path))
+    .flatMap((file) => {
+      const rules = RULES.filter((rule) => rule.where?.test(file.path) ?? true);
+      return file.text.split('\n').flatMap((text, index) =>
+        rules.flatMap((rule) => {
+          const found = rule.pattern.exec(text);
+          if (found === null) return [];
+          return [{ path: file.path, line: index + 1, reason: `${found[0]}: ${rule.reason}` }];
+        }),
+      );
+    });
 }

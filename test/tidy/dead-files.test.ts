@@ -15,7 +15,10 @@ test('finds a file without importers; imports, re-exports and workers count', ()
     { path: 'src/base/dead-too.ts', text: '' },
   ];
   const violations = checkReach(files, ['src/index.ts'], importEdges);
-  assert.deepEqual(violations.map((violation) => violation.path), ['src/base/dead.ts', 'src/base/dead-too.ts']);
+  assert.deepEqual(
+    violations.map((violation) => violation.path),
+    ['src/base/dead.ts', 'src/base/dead-too.ts'],
+  );
 });
 
 test('finds a missing entry point', () => {
@@ -30,7 +33,10 @@ test('finds a C++ file missing in the list of sources, and an unused header', ()
     { path: 'native/core/c.h', text: '' },
   ];
   const violations = checkReach(files, listedSources('# native/core/b.cc\nnative/core/a.cc\n'), includeEdges);
-  assert.deepEqual(violations.map((violation) => violation.path), ['native/core/b.cc', 'native/core/c.h']);
+  assert.deepEqual(
+    violations.map((violation) => violation.path),
+    ['native/core/b.cc', 'native/core/c.h'],
+  );
 });
 
 test('entries are read from the commands of a manifest', () => {

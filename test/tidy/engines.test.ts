@@ -22,5 +22,8 @@ test('no package in the lock file excludes Node 20', () => {
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8')) as { packages: Record<string, Locked> };
   const refusing = Object.entries(packages).filter(([, { engines }]) => !allowsNode20(engines?.node ?? '*'));
   // npm adds `engines` again when it resolves uWebSockets.js again: remove them there (docs/adr/0007).
-  assert.deepEqual(refusing.map(([path]) => path), []);
+  assert.deepEqual(
+    refusing.map(([path]) => path),
+    [],
+  );
 });

@@ -32,16 +32,19 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     'register an agent': [MASTER, 'a certificate for agents registers no framework, and one for users no agent'],
     'be the master of other agents': [TLS, 'certificates are good only for the purpose that they state'],
     'take over the id of another agent': [
-      'test/master/agent-principals.test.ts', 'another principal cannot take over an agent',
+      'test/master/agent-principals.test.ts',
+      'another principal cannot take over an agent',
     ],
     'register a framework': [MASTER, 'a certificate for agents registers no framework'],
     'use the HTTP APIs of masters and agents': [
-      'test/platform/http/access.test.ts', 'a certificate for agents authenticates',
+      'test/platform/http/access.test.ts',
+      'a certificate for agents authenticates',
     ],
   },
   'a token of the web UI for an agent': {
     'for ten minutes, read from this agent what the ACLs permit to its user': [
-      UI, 'whoever signs in at the master reads sandboxes',
+      UI,
+      'whoever signs in at the master reads sandboxes',
     ],
     'change anything or run commands': [OPERATORS, 'an executor is no operator, and an operator no executor'],
     'use another agent': [OPERATORS, 'a token for another agent is refused'],
@@ -49,7 +52,8 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
   'the password or certificate of a user': {
     'what the ACLs permit': [MASTER, 'a task is authorized for its user'],
     'run a command on an agent as a user, or in a role, that the ACLs forbid to its tasks': [
-      KEYS, "the master's ACLs apply on agents",
+      KEYS,
+      "the master's ACLs apply on agents",
     ],
   },
   'the certificate of a user': {
@@ -59,7 +63,8 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
     'see the job, its output, history and `mete why`': [TEAMS, 'a principal sees its job'],
     'change it': [TEAMS, 'a job that has lost a permission starts nothing'],
     'run it in a role, as a user, with a secret or at a priority that the ACLs forbid': [
-      TEAMS, 'a submission is refused with the reason',
+      TEAMS,
+      'a submission is refused with the reason',
     ],
     'start instances after a revocation': [TEAMS, 'the jobs of a revoked certificate start nothing'],
   },
@@ -79,7 +84,8 @@ const PROOFS: Readonly<Record<string, Readonly<Record<string, Proof>>>> = {
   },
   'the hashes of passwords in the files of a master': {
     'sign in': [
-      'test/platform/http/password-checks.test.ts', 'a password is checked against its hash; the hash is no password',
+      'test/platform/http/password-checks.test.ts',
+      'a password is checked against its hash; the hash is no password',
     ],
   },
   'the certificate of a master, or `ca.key`': {
@@ -92,15 +98,22 @@ function rowsBelow(heading: string, text: string): string[][] {
   const lines = text.slice(text.indexOf(`\n${heading}\n`)).split('\n');
   const first = lines.findIndex((line) => line.startsWith('|'));
   const end = lines.findIndex((line, i) => i > first && !line.startsWith('|'));
-  return lines.slice(first + 2, end).map((line) => line.split('|').slice(1, -1).map((cell) => cell.trim()));
+  return lines.slice(first + 2, end).map((line) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  );
 }
 
 test('each statement about the holder of a key has a test', () => {
   const [page] = projectFiles(/^docs\/operate\/security\.md$/);
   const rows = rowsBelow('## Who may do what', page!.text);
-  const stated = Object.fromEntries(rows.map(([holder = '', ...cells]) => {
-    return [holder, cells.flatMap((cell) => cell.split('; ')).filter((statement) => statement !== '')];
-  }));
+  const stated = Object.fromEntries(
+    rows.map(([holder = '', ...cells]) => {
+      return [holder, cells.flatMap((cell) => cell.split('; ')).filter((statement) => statement !== '')];
+    }),
+  );
   assert.deepEqual(stated, Object.fromEntries(Object.entries(PROOFS).map(([holder, of]) => [holder, Object.keys(of)])));
   const tests = new Map(projectFiles(/^test\/.*\.test\.ts$/).map(({ path, text }) => [path, text]));
   for (const [file, title] of Object.values(PROOFS).flatMap((of) => Object.values(of))) {

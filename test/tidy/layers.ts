@@ -62,10 +62,15 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('agent/core', 4),
   moduleAt('framework/driver/core', 4, {}, { also: ['framework/task/core', 'framework/modules/core'] }),
   moduleAt('sim/workloads/model', 4, { 'hdr-histogram-js': 'duration-histogram' }),
-  moduleAt('allocator/native', 4, {}, {
-    pure: false,
-    importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'bin'],
-  }),
+  moduleAt(
+    'allocator/native',
+    4,
+    {},
+    {
+      pure: false,
+      importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'bin'],
+    },
+  ),
   moduleAt('containers', 4, { yaml: 'yaml-text' }, IMPURE),
   moduleAt('jobs/core', 5, {}, { pure: true }),
   moduleAt('allocator/native/create-engine.ts', 5),
@@ -83,15 +88,25 @@ export const MODULES: readonly SourceModule[] = [
   moduleAt('jobs/files', 6, { yaml: 'job-syntax' }),
   moduleAt('agent/shell', 6),
   moduleAt('agent/executor', 6, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
-  moduleAt('framework/driver/shell', 6, { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' }, {
-    also: ['framework/task/shell', 'framework/modules/shell'],
-  }),
+  moduleAt(
+    'framework/driver/shell',
+    6,
+    { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' },
+    {
+      also: ['framework/task/shell', 'framework/modules/shell'],
+    },
+  ),
   moduleAt('sim', 6),
   moduleAt('sim/load', 6),
   moduleAt('daemon', 7),
-  moduleAt('clients/cli', 8, { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' }, {
-    also: ['clients/slurm'],
-  }),
+  moduleAt(
+    'clients/cli',
+    8,
+    { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' },
+    {
+      also: ['clients/slurm'],
+    },
+  ),
   moduleAt('clients/ui', 8, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
   moduleAt('library', 8, { esbuild: 'function-' }),
   moduleAt('bin', 9, {}, { otherFolders: ['bench/'] }),
@@ -115,7 +130,8 @@ export const NATIVE_FOLDERS: readonly { path: string; mayInclude: readonly strin
 
 export function moduleOf(path: string): SourceModule | null {
   const below = path.replace(/^src\//, '');
-  const matches = MODULES.flatMap((module) => [module.path, ...(module.also ?? [])].map((at) => ({ at, module })))
-    .filter(({ at }) => below === at || below.startsWith(`${at}/`));
+  const matches = MODULES.flatMap((module) =>
+    [module.path, ...(module.also ?? [])].map((at) => ({ at, module })),
+  ).filter(({ at }) => below === at || below.startsWith(`${at}/`));
   return matches.sort((a, b) => b.at.length - a.at.length)[0]?.module ?? null;
 }

@@ -9,5 +9,8 @@ import { ROOT } from '../../scripts/lib/process.mjs';
 test('the list of long tests names existing ones', () => {
   const paths = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' });
   const tests = paths.filter((path) => path.endsWith('.test.ts'));
-  assert.deepEqual(LONG.filter((part) => !tests.some((path) => path.startsWith(part))), []);
+  assert.deepEqual(
+    LONG.filter((part) => !tests.some((path) => path.startsWith(part))),
+    [],
+  );
 });

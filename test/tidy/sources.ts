@@ -35,7 +35,10 @@ export function projectPaths(): string[] {
   if (!existsSync(`${ROOT}.git`)) return walk('').filter((path) => !GENERATED.test(path));
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
   const listed = execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 1 << 26 });
-  return listed.split('\0').filter((path) => path !== '' && existsSync(ROOT + path)).sort();
+  return listed
+    .split('\0')
+    .filter((path) => path !== '' && existsSync(ROOT + path))
+    .sort();
 }
 
 /** Files that were read; several checks share their syntax trees. */

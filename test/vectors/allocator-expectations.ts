@@ -25,7 +25,12 @@ export const EXPECTATIONS: Readonly<Record<string, Check>> = {
   offers_any_of: (play, fields, after) => {
     const where = fields.path('alternatives');
     const alternatives = fields.list('alternatives').map((item, i) => expectedOffers(item, `${where}[${i}]`));
-    const seen = summed(play.takeOffers(after, alternatives.every((one) => one.size === 0)));
+    const seen = summed(
+      play.takeOffers(
+        after,
+        alternatives.every((one) => one.size === 0),
+      ),
+    );
     const holds = alternatives.some((one) => sameOffers(one, seen));
     play.report.check(holds, `one of: ${alternatives.map(showOffers).join(' | ')}`, showOffers(seen));
   },

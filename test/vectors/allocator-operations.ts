@@ -150,9 +150,11 @@ function addFramework(play: AllocatorPlay, fields: Reader): void {
   const used = fields.optional(
     'used',
     (name) =>
-      fields.entries(name, (value, where) => entriesOf(value, where, resourcesOf)).flatMap(([agentId, byRole]) =>
-        byRole.map(([role, held]): Used => ({ frameworkId: id, agentId, role, resources: held })),
-      ),
+      fields
+        .entries(name, (value, where) => entriesOf(value, where, resourcesOf))
+        .flatMap(([agentId, byRole]) =>
+          byRole.map(([role, held]): Used => ({ frameworkId: id, agentId, role, resources: held })),
+        ),
     [],
   );
   play.allocator.addFramework({ id, ...info, active, used });

@@ -32,7 +32,10 @@ export function aclsOf(acls: Reader): Authorizer {
   for (const name of Object.values(LISTS)) {
     if (!acls.has(name)) continue;
     const list = acls.list(name).map((item, i) => Reader.of(item, `${acls.path(name)}[${i}]`));
-    rules.set(name, list.map((rule) => ({ principals: rule.texts('principals'), roles: rule.texts('roles') })));
+    rules.set(
+      name,
+      list.map((rule) => ({ principals: rule.texts('principals'), roles: rule.texts('roles') })),
+    );
   }
   return {
     approves(principal, action, object = '') {

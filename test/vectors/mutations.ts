@@ -6,9 +6,17 @@ type Json = null | boolean | number | string | Json[] | { [name: string]: Json }
 export type JsonObject = { [name: string]: Json };
 
 /** Fields that select what is checked, and comments. */
-const NOT_EXPECTED = new Set(
-  ['after', 'type', 'note', 'tolerance', 'role', 'client', 'agent', 'attributes', 'hostname'],
-);
+const NOT_EXPECTED = new Set([
+  'after',
+  'type',
+  'note',
+  'tolerance',
+  'role',
+  'client',
+  'agent',
+  'attributes',
+  'hostname',
+]);
 /** Lists whose order matters. */
 const ORDERED = new Set(['order']);
 /** Lists of absent names: another absent name would also be correct. */

@@ -36,6 +36,9 @@ export const oracleSubjects: Subjects = {
     kind === 'drf' ? new OracleDrfSorter({ excludedNames: excludedResourceNames }) : new RedrawingSorter(),
   roleTree: () => new OracleRoleTree(),
   weightedShuffle: (items, weights, run) =>
-    weightedShuffle(items.map((item, i) => ({ item, weight: weights[i]! })), saltOf(run)),
+    weightedShuffle(
+      items.map((item, i) => ({ item, weight: weights[i]! })),
+      saltOf(run),
+    ),
   compileOfferConstraints: (json) => compileOfferConstraints(json),
 };

@@ -104,7 +104,11 @@ export const EXPECTATIONS: Readonly<Record<string, (stage: Stage, fields: Reader
   http_statuses({ report, answers }, fields) {
     const list = listOf(fields.raw('statuses'), fields.path('statuses'));
     const statuses = list.map((item) => numberOf(item, fields.where));
-    report.checkSame('statuses', statuses, answers.map(({ status }) => status));
+    report.checkSame(
+      'statuses',
+      statuses,
+      answers.map(({ status }) => status),
+    );
   },
   http_json_contains({ report, answers }, fields) {
     const seen = JSON.parse(answers[0]?.body ?? 'null') as unknown;

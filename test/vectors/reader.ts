@@ -110,10 +110,6 @@ export function textsOf(value: unknown, where: string): string[] {
   return listOf(value, where).map((item, i) => textOf(item, `${where}[${i}]`));
 }
 
-export function entriesOf<T>(
-  value: unknown,
-  where: string,
-  make: (value: unknown, where: string) => T,
-): [string, T][] {
+export function entriesOf<T>(value: unknown, where: string, make: (value: unknown, where: string) => T): [string, T][] {
   return Object.entries(objectOf(value, where)).map(([name, item]) => [name, make(item, `${where}.${name}`)]);
 }

@@ -48,7 +48,9 @@ export function readVectorFolder(folder: string): VectorFolder {
   const vectors: Vector[] = [];
   let files: string[] = [];
   try {
-    files = readdirSync(folder).filter((name) => name.endsWith('.json')).sort();
+    files = readdirSync(folder)
+      .filter((name) => name.endsWith('.json'))
+      .sort();
   } catch (cause) {
     errors.push(new SchemaError(folder, undefined, `the folder cannot be read (${messageOf(cause)})`));
   }

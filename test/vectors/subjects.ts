@@ -4,10 +4,7 @@
  * Vectors are executed through these interfaces, so that they run on the product with either engine and on the oracle.
  */
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
-import type {
-  ConstrainedAgent,
-  OfferConstraintsFilter,
-} from '../../src/allocator/filters/offer-constraints.js';
+import type { ConstrainedAgent, OfferConstraintsFilter } from '../../src/allocator/filters/offer-constraints.js';
 import type { Attribute } from '../../src/resources/attributes.js';
 import type { Limits } from '../../src/resources/limits.js';
 import type { Conversion, Operation } from '../../src/resources/operations.js';

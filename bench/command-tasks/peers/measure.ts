@@ -11,7 +11,9 @@ const WARM_UP = 1 / 5;
 
 /** CPU time of all processes, those that have ended included. */
 function cpuMsOfAll(): number {
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).map(Number);
+  const pids = readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number);
   return pids.reduce((sum, pid) => sum + cpuMsWithChildren(pid), 0);
 }
 

@@ -7,5 +7,12 @@ import { slurm } from './slurm.js';
 import { parallel, spawnLoop, xargs } from './starters.js';
 
 export const PEERS: Readonly<Record<string, Peer>> = {
-  spawnLoop, xargs, mete, meteArray, parallel, hyperqueue, ray, slurm,
+  spawnLoop,
+  xargs,
+  mete,
+  meteArray,
+  parallel,
+  hyperqueue,
+  ray,
+  slurm,
 };

@@ -24,9 +24,13 @@ async function bullmq() {
   const connection = { host: '127.0.0.1', port: Number(process.env.REDIS_PORT ?? 6379) };
   const queue = new Queue('thumbnails', { connection });
   const events = new QueueEvents('thumbnails', { connection });
-  const worker = new Worker('thumbnails', async ({ data }) => {
-    return Buffer.from(await threads.run(data.tenant, Buffer.from(data.photo, 'base64'))).toString('base64');
-  }, { connection, concurrency: 2, removeOnComplete: { count: 1000 } });
+  const worker = new Worker(
+    'thumbnails',
+    async ({ data }) => {
+      return Buffer.from(await threads.run(data.tenant, Buffer.from(data.photo, 'base64'))).toString('base64');
+    },
+    { connection, concurrency: 2, removeOnComplete: { count: 1000 } },
+  );
   // Each job that is waited for is a listener.
   queue.setMaxListeners(0);
   await events.waitUntilReady();

@@ -71,7 +71,10 @@ async function measure(send, inProgress) {
   isOver = true;
   await Promise.all(greedy);
   const times = results.map(({ ms }) => ms);
-  const behind = percentile(results.map((result) => result.behind), 0.5);
+  const behind = percentile(
+    results.map((result) => result.behind),
+    0.5,
+  );
   return { requests: count, p50Ms: percentile(times, 0.5), p99Ms: percentile(times, 0.99), behind, perSecond };
 }
 

@@ -31,8 +31,13 @@ function removalStatus({ id, executor, endedMs }: Task): TaskStatus {
 /** Without what only running tasks need. */
 function completedReport(state: AgentState, task: Task): ReportedTask {
   const {
-    container: _container, healthCheck: _check, discovery: _discovery, killPolicy: _policy,
-    statusUpdateState: _state, statusUpdateUuid: _uuid, ...report
+    container: _container,
+    healthCheck: _check,
+    discovery: _discovery,
+    killPolicy: _policy,
+    statusUpdateState: _state,
+    statusUpdateUuid: _uuid,
+    ...report
   } = reportOf(state, task);
   const all = isTerminal(task.state) ? task.statuses : [...task.statuses, removalStatus(task)];
   const last = all.at(-1)!;
@@ -44,9 +49,13 @@ export function listCompletedTasks(state: AgentState, limit: number, effects: Ef
   const all = frameworks.flatMap((framework) => [...completedOf(framework)]);
   const latest = all.sort((a, b) => b.endedMs! - a.endedMs!).slice(0, Math.max(0, limit));
   const owners = new Set(latest.map(({ executor }) => executor.framework.id));
-  sendToMaster(state, {
-    type: 'COMPLETED_TASKS',
-    frameworks: frameworks.filter(({ id }) => owners.has(id)).map(({ id, info }) => ({ ...info, id })),
-    tasks: latest.map((task) => completedReport(state, task)),
-  }, effects);
+  sendToMaster(
+    state,
+    {
+      type: 'COMPLETED_TASKS',
+      frameworks: frameworks.filter(({ id }) => owners.has(id)).map(({ id, info }) => ({ ...info, id })),
+      tasks: latest.map((task) => completedReport(state, task)),
+    },
+    effects,
+  );
 }

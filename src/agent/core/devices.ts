@@ -14,14 +14,27 @@ import { type Device, hasModel, modelKey, modelsText } from '../../resources/dev
 import { resourcesToMessages } from '../../resources/message-form.js';
 import { checkpointExecutor } from './checkpoint.js';
 import {
-  deviceCounts, devicesOfTask, freeDevices, hold, isActive, isTask, variablesIn, workingResources,
+  deviceCounts,
+  devicesOfTask,
+  freeDevices,
+  hold,
+  isActive,
+  isTask,
+  variablesIn,
+  workingResources,
 } from './device-state.js';
 import type { Effects, EventOf } from './events.js';
 import { deliver, executorExited } from './executors.js';
 import { startExecutor } from './launch.js';
 import { log, sendToMaster } from './send.js';
 import {
-  agentIdOf, type AgentState, type DeviceHolder, type DeviceState, droppedState, type Executor, type Task,
+  agentIdOf,
+  type AgentState,
+  type DeviceHolder,
+  type DeviceState,
+  droppedState,
+  type Executor,
+  type Task,
 } from './state.js';
 import { updateByAgent } from './task-status.js';
 
@@ -42,7 +55,8 @@ function needsOf(all: readonly Device[], claimants: readonly Claimant[]): Need[]
     [...deviceCounts(all, claimant.info.resources)].map(([resource, count]) => {
       const model = claimant.info.labels?.find(({ key }) => key === modelKey(resource))?.value;
       return { claimant, resource, count, model };
-    }));
+    }),
+  );
   return needs.sort((a, b) => Number(a.model === undefined) - Number(b.model === undefined));
 }
 
@@ -119,7 +133,10 @@ function serve(state: AgentState, executor: Executor, free: Set<Device>, effects
   }
   const claimants = isStarted ? tasks : [executor, ...tasks];
   const needs = needsOf(devices.all, claimants);
-  const unmet = unmetBy(devices.all.filter(({ isLost, isWithheld }) => isLost !== true && isWithheld !== true), needs);
+  const unmet = unmetBy(
+    devices.all.filter(({ isLost, isWithheld }) => isLost !== true && isWithheld !== true),
+    needs,
+  );
   if (unmet !== undefined) {
     refuse(state, executor, needs, unmet, effects);
     return serve(state, executor, free, effects);
@@ -128,7 +145,11 @@ function serve(state: AgentState, executor: Executor, free: Set<Device>, effects
   if (grants.some(({ need, taken }) => taken.length < need.count)) return false;
   for (const claimant of claimants) {
     const own = grants.filter(({ need }) => need.claimant === claimant).flatMap(({ taken }) => taken);
-    hold(devices, claimant, own.map(({ id }) => id));
+    hold(
+      devices,
+      claimant,
+      own.map(({ id }) => id),
+    );
   }
   for (const task of tasks) tellTask(state, task);
   if (isStarted) {
@@ -136,7 +157,12 @@ function serve(state: AgentState, executor: Executor, free: Set<Device>, effects
     deliver(state, executor, effects);
   } else {
     if (needs.some(({ claimant }) => claimant === executor)) checkpointExecutor(executor, effects);
-    startExecutor(state, executor, tasks.map(({ info }) => info), effects);
+    startExecutor(
+      state,
+      executor,
+      tasks.map(({ info }) => info),
+      effects,
+    );
   }
   return true;
 }

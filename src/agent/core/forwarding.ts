@@ -10,7 +10,13 @@ import type { Effects } from './events.js';
 import { log, sendToMaster } from './send.js';
 import { type AgentState, type Task, TIMERS } from './state.js';
 import {
-  acknowledgeUpdate, dueUpdates, findStream, nextDueMs, nextUpdate, storeUpdate, type UpdateStream,
+  acknowledgeUpdate,
+  dueUpdates,
+  findStream,
+  nextDueMs,
+  nextUpdate,
+  storeUpdate,
+  type UpdateStream,
 } from './status-updates.js';
 
 /**
@@ -41,7 +47,11 @@ export function forwardNext(state: AgentState, stream: UpdateStream, effects: Ef
 
 /** Sends an update without its uuid, and treats it as acknowledged. */
 function forwardOnce(state: AgentState, stream: UpdateStream, task: Task, given: StatusUpdate, effects: Effects): void {
-  const { uuid, status: { uuid: _uuid, ...status }, ...rest } = given;
+  const {
+    uuid,
+    status: { uuid: _uuid, ...status },
+    ...rest
+  } = given;
   task.forwarded = { state: status.state, uuid: uuid! };
   sendToMaster(state, { type: 'STATUS_UPDATE', update: { ...rest, status, latestState: task.state } }, effects);
   acknowledgeUpdate(state.streams, stream.frameworkId, stream.taskId, uuid!);

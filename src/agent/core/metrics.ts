@@ -11,7 +11,10 @@ const KINDS = ['cpus', 'gpus', 'mem', 'disk'] as const;
 export function viewMetrics(state: AgentState, atMs: number): Record<string, number> {
   const { counters, tasksEnded } = state;
   const allTasks = [...state.frameworks.values()].flatMap((framework) => [...framework.tasks.values()]);
-  const tasks = groupBy(allTasks.filter(({ stage }) => stage !== 'TERMINATED'), (task) => task.state);
+  const tasks = groupBy(
+    allTasks.filter(({ stage }) => stage !== 'TERMINATED'),
+    (task) => task.state,
+  );
   const executors = groupBy(state.containers.values(), (executor) => executor.state);
   const figures: Record<string, number> = {
     uptime_secs: (atMs - state.config.startMs) / 1000,

@@ -80,10 +80,7 @@ interface Draft {
 }
 
 /** Reconstructs the state from checkpoint records. `unreadable` lists records that could not be read. */
-export function recoverAgent(
-  entries: Iterable<CheckpointEntry>,
-  unreadable: readonly string[] = [],
-): RecoveredAgent {
+export function recoverAgent(entries: Iterable<CheckpointEntry>, unreadable: readonly string[] = []): RecoveredAgent {
   const errors = [...unreadable];
   const draft: Draft = {
     single: new Map(),
@@ -167,12 +164,7 @@ function sortRun(run: RunDraft, [what, taskId, ...rest]: readonly string[], reco
   return true;
 }
 
-function sortTask(
-  run: RunDraft,
-  taskId: string,
-  [what, number]: readonly string[],
-  record: CheckpointRecord,
-): boolean {
+function sortTask(run: RunDraft, taskId: string, [what, number]: readonly string[], record: CheckpointRecord): boolean {
   let task = run.tasks.get(taskId);
   if (task === undefined) run.tasks.set(taskId, (task = { record: null, updates: new Map(), acks: new Set() }));
   const n = Number(number);

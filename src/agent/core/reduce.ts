@@ -6,7 +6,12 @@ import { devicesChecked, settleDevices, standaloneHolds } from './devices.js';
 import { drain } from './drain.js';
 import type { AgentEvent, Effects } from './events.js';
 import {
-  deadlinesTimerFired, executorExited, executorFailedToStart, executorLimited, executorLinkClosed, executorStarted,
+  deadlinesTimerFired,
+  executorExited,
+  executorFailedToStart,
+  executorLimited,
+  executorLinkClosed,
+  executorStarted,
   subscribe,
 } from './executors.js';
 import { updatesTimerFired } from './forwarding.js';
@@ -17,7 +22,13 @@ import { operationAcknowledged, operationsTimerFired } from './operation-statuse
 import { checkpointResources, operationArrived } from './resource-operations.js';
 import { recoveryBegan, recoveryTimerFired } from './recovery.js';
 import {
-  masterDetected, masterLinkClosed, masterLinkOpened, ping, pingTimerFired, registered, registerTimerFired,
+  masterDetected,
+  masterLinkClosed,
+  masterLinkOpened,
+  ping,
+  pingTimerFired,
+  registered,
+  registerTimerFired,
   reregistered,
 } from './registration.js';
 import { runTask, runTaskGroup } from './run-task.js';

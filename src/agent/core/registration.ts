@@ -164,7 +164,12 @@ export function taskMessage(state: AgentState, framework: Framework, task: Task)
 
 /** A task with its times. */
 export function reportOf(state: AgentState, task: Task): ReportedTask {
-  const { executor, launchedMs, endedMs, info: { maxCompletionTimeMs: limitMs } } = task;
+  const {
+    executor,
+    launchedMs,
+    endedMs,
+    info: { maxCompletionTimeMs: limitMs },
+  } = task;
   const end = endedMs !== null ? { endedMs } : limitMs === undefined ? {} : { limitMs };
   return { ...taskMessage(state, executor.framework, task), launchedMs, ...end };
 }

@@ -3,7 +3,12 @@ import { checkpoint, forgetExecutor, forgetFramework, KEYS } from './checkpoint.
 import type { Effects } from './events.js';
 import { log } from './send.js';
 import {
-  type AgentState, endsWithAgent, type Executor, type Framework, type Task, waitingContainers,
+  type AgentState,
+  endsWithAgent,
+  type Executor,
+  type Framework,
+  type Task,
+  waitingContainers,
 } from './state.js';
 import { dropStreams } from './status-updates.js';
 

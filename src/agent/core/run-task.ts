@@ -20,7 +20,13 @@ import { removeFrameworkIfIdle } from './removal.js';
 import { dropMessage, log, sendExited } from './send.js';
 import { shutdownExecutor } from './shutdown.js';
 import {
-  type AgentState, droppedState, type Executor, type Framework, type Task, type TaskGroup, type TaskGroupMessage,
+  type AgentState,
+  droppedState,
+  type Executor,
+  type Framework,
+  type Task,
+  type TaskGroup,
+  type TaskGroupMessage,
 } from './state.js';
 import { updateByAgent } from './task-status.js';
 
@@ -186,8 +192,7 @@ function place(state: AgentState, launch: Launch, effects: Effects): void {
     return;
   }
   const generated = group === null && tasks[0]?.executor === undefined;
-  const executor =
-    known ?? launchExecutor(state, framework, executorInfo, tasks, generated, defaultUser, effects);
+  const executor = known ?? launchExecutor(state, framework, executorInfo, tasks, generated, defaultUser, effects);
   const queued = tasks.map((info) => enqueue(executor, info, state.nowMs));
   if (group !== null) {
     const together: TaskGroup = { tasks: queued };

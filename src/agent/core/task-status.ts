@@ -10,7 +10,12 @@ import type { MessageOf } from '../../protocol/messages/messages.js';
 import type { DrainConfig } from '../../protocol/messages/operator-shapes.js';
 import type { ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import {
-  isTerminal, type Reason, shortMessage, type StatusUpdate, type TaskState, type TaskStatus,
+  isTerminal,
+  type Reason,
+  shortMessage,
+  type StatusUpdate,
+  type TaskState,
+  type TaskStatus,
 } from '../../protocol/messages/task.js';
 import { makeUuid } from './random.js';
 import { checkpointAcknowledgement, checkpointTask, forgetTask, withoutData } from './checkpoint.js';
@@ -88,15 +93,18 @@ export function executorUpdate(
   const agentId = agentIdOf(state);
   const timestamp = received.timestamp ?? state.nowMs / 1000;
   const uuid = received.uuid ?? makeUuid(state.random);
-  const status = withTermination(executor, withFields(received, {
-    source: 'SOURCE_EXECUTOR',
-    agentId,
-    executorId: executor.id,
-    timestamp,
-    uuid,
-    containerStatus: containerStatus(executor, received),
-    ...(received.message === undefined ? {} : { message: shortMessage(received.message) }),
-  }));
+  const status = withTermination(
+    executor,
+    withFields(received, {
+      source: 'SOURCE_EXECUTOR',
+      agentId,
+      executorId: executor.id,
+      timestamp,
+      uuid,
+      containerStatus: containerStatus(executor, received),
+      ...(received.message === undefined ? {} : { message: shortMessage(received.message) }),
+    }),
+  );
   const update = { frameworkId: framework.id, executorId: executor.id, agentId, status, timestamp, uuid };
   handleUpdate(state, framework, update, link, effects);
 }

@@ -14,7 +14,14 @@ import type { ExecutorCall, ExecutorEvent, MessageOf } from '../../protocol/mess
 import { signalIn, warningIn } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import {
-  containerStatusOf, endOverdue, finalReport, graceOf, type Group, KILL_GRACE_MS, type RunningTask, stopWatching,
+  containerStatusOf,
+  endOverdue,
+  finalReport,
+  graceOf,
+  type Group,
+  KILL_GRACE_MS,
+  type RunningTask,
+  stopWatching,
 } from './running-task.js';
 import type { TaskEvents, TaskHandle } from './task-handle.js';
 import { type TaskReport, Updates } from './updates.js';

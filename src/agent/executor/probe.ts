@@ -136,9 +136,7 @@ async function runCommand(
   const status = await started.ended;
   signal.removeEventListener('abort', kill);
   started.acknowledge();
-  return (status & 0x7f) === 0
-    ? { type: 'COMMAND', exitCode: status >> 8 }
-    : `Command ${describeWaitStatus(status)}`;
+  return (status & 0x7f) === 0 ? { type: 'COMMAND', exitCode: status >> 8 } : `Command ${describeWaitStatus(status)}`;
 }
 
 function canConnect(host: string, port: number, signal: AbortSignal): Promise<boolean> {

@@ -82,7 +82,11 @@ function createModuleStarter(open: () => Promise<OpenPool>): {
       };
     },
     // Errors are reported by the tasks that need the pool.
-    warm: () => void opened().then((ready) => ready.warm(), () => undefined),
+    warm: () =>
+      void opened().then(
+        (ready) => ready.warm(),
+        () => undefined,
+      ),
     close: async () => {
       await (await opening)?.close();
     },

@@ -56,12 +56,7 @@ function checkContainer({ container, resources = [] }: TaskInfo, alone: boolean)
 }
 
 /** Creates the directory and fetches the files. `alone`: the executor was launched for this command only. */
-async function prepare(
-  info: TaskInfo,
-  alone: boolean,
-  options: SandboxOptions,
-  signal: AbortSignal,
-): Promise<Launch> {
+async function prepare(info: TaskInfo, alone: boolean, options: SandboxOptions, signal: AbortSignal): Promise<Launch> {
   checkContainer(info, alone);
   const { place, containerId } = options;
   const below = alone ? [] : ['tasks', info.taskId];

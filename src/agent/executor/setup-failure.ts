@@ -17,7 +17,10 @@ export function setupFailureOf(status: number, sandbox: string, below = ''): Tas
     const found = fstatSync(file);
     if (!found.isFile() || found.uid !== statSync(sandbox).uid) return null;
     const bytes = Buffer.alloc(MAX_BYTES);
-    const message = bytes.toString('utf8', 0, readSync(file, bytes)).trim().replace(/\p{Cc}/gu, ' ');
+    const message = bytes
+      .toString('utf8', 0, readSync(file, bytes))
+      .trim()
+      .replace(/\p{Cc}/gu, ' ');
     return { state: 'TASK_FAILED', reason: 'REASON_CONTAINER_LAUNCH_FAILED', message };
   } catch {
     return null;

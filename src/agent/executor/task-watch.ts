@@ -137,18 +137,23 @@ function watchHealth(check: HealthCheck, place: ProbePlace, onHealth: TaskWatchO
     const isEarly = isStarting && graceSeconds > 0 && startIntervalSeconds !== undefined;
     return isEarly ? Math.min(startIntervalSeconds, graceSeconds) : intervalSeconds;
   };
-  return repeat(check, place, (result) => {
-    const fault = faultOf(result, check.http?.statuses);
-    if (fault === null) {
-      if (isStarting || failures > 0) onHealth(true, false, '');
-      isStarting = false;
-      failures = 0;
-      return;
-    }
-    if (isStarting && performance.now() < graceEndMs) return;
-    failures++;
-    onHealth(false, failures >= most, fault);
-  }, intervalOf);
+  return repeat(
+    check,
+    place,
+    (result) => {
+      const fault = faultOf(result, check.http?.statuses);
+      if (fault === null) {
+        if (isStarting || failures > 0) onHealth(true, false, '');
+        isStarting = false;
+        failures = 0;
+        return;
+      }
+      if (isStarting && performance.now() < graceEndMs) return;
+      failures++;
+      onHealth(false, failures >= most, fault);
+    },
+    intervalOf,
+  );
 }
 
 function watchCheck(check: Check, place: ProbePlace, onCheck: TaskWatchOptions['onCheck']): TaskWatch {

@@ -6,7 +6,11 @@
 import { randomBytes } from 'node:crypto';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
 import {
-  type Reason, type TaskInfo, type TaskState, type TaskStatus, UUID_BYTES,
+  type Reason,
+  type TaskInfo,
+  type TaskState,
+  type TaskStatus,
+  UUID_BYTES,
 } from '../../protocol/messages/task.js';
 
 /** A status report of a task. */

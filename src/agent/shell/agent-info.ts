@@ -23,7 +23,10 @@ export function listensEverywhere(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
-export function describeAgent(options: AgentPlace, boundPort: number): {
+export function describeAgent(
+  options: AgentPlace,
+  boundPort: number,
+): {
   readonly info: AgentInfo;
   readonly ip: string;
   /** The address, unless it is only assumed. */

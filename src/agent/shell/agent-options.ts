@@ -21,7 +21,15 @@ type Recover = 'reconnect' | 'cleanup' | 'none';
 
 /** Settings that the agent computes itself. */
 type OwnConfig =
-  | 'agentInfo' | 'resources' | 'workDir' | 'seed' | 'endpoint' | 'startMs' | 'recover' | 'isolates' | 'devices'
+  | 'agentInfo'
+  | 'resources'
+  | 'workDir'
+  | 'seed'
+  | 'endpoint'
+  | 'startMs'
+  | 'recover'
+  | 'isolates'
+  | 'devices'
   | 'deniesDevices';
 
 export interface AgentOptions extends AgentPlace {

@@ -47,7 +47,10 @@ export class ClusterAcls implements Authorizer {
   /** Applies and stores the ACLs of the master; null: it has none. */
   use(text: string | null): void {
     if (text === this.text) return;
-    const { path, options: { log } } = this;
+    const {
+      path,
+      options: { log },
+    } = this;
     this.text = text;
     this.current = this.authorizerOf(text);
     log('info', text === null ? 'the cluster has no ACLs' : 'using the ACLs of the cluster');
@@ -55,8 +58,12 @@ export class ClusterAcls implements Authorizer {
       if (text === null) return rmSync(path, { force: true });
       replaceFile(path, text, { survives: 'power-failure', mode: 0o600 });
     } catch (error) {
-      log('error', 'cannot store the ACLs of the cluster; after a restart the agent uses the former ones until it is \
-registered', { path, error: (error as Error).message });
+      log(
+        'error',
+        'cannot store the ACLs of the cluster; after a restart the agent uses the former ones until it is \
+registered',
+        { path, error: (error as Error).message },
+      );
     }
   }
 

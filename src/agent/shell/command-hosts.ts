@@ -13,7 +13,12 @@ import type { Link, LinkHandlers } from '../../base/link.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import { UNKNOWN_STATUS } from '../../containers/launch/wait-status.js';
 import {
-  HOST_VARIABLE, type HostedContainer, type HostedProcess, type InputPart, type MessageFromHost, type MessageToHost,
+  HOST_VARIABLE,
+  type HostedContainer,
+  type HostedProcess,
+  type InputPart,
+  type MessageFromHost,
+  type MessageToHost,
 } from '../executor/protocol/messages.js';
 import { endOomProtection } from '../../containers/processes/oom-score.js';
 import { survivesHost } from '../../containers/launch/container-launcher.js';
@@ -147,9 +152,13 @@ export class CommandHosts {
       if (host.connection.orphans.has(containerId)) return this.takeOver(host, containerId, events);
     }
     if (!survivesHost(events.describe()?.container.setup)) setImmediate(events.exited, UNKNOWN_STATUS);
-    else this.currentHost().then((host) => this.takeOver(host, containerId, events), () => {
-      events.exited(UNKNOWN_STATUS);
-    });
+    else
+      this.currentHost().then(
+        (host) => this.takeOver(host, containerId, events),
+        () => {
+          events.exited(UNKNOWN_STATUS);
+        },
+      );
   }
 
   /**
@@ -180,10 +189,12 @@ export class CommandHosts {
       const { containers, orphans } = host.connection;
       for (const containerId of [...containers.keys(), ...orphans]) {
         if (keep.has(containerId)) continue;
-        ended.push(new Promise((resolve) => {
-          const ignored = { link: () => undefined, started: () => undefined, describe: () => null };
-          host.containers.set(containerId, { ...ignored, exited: () => resolve() });
-        }));
+        ended.push(
+          new Promise((resolve) => {
+            const ignored = { link: () => undefined, started: () => undefined, describe: () => null };
+            host.containers.set(containerId, { ...ignored, exited: () => resolve() });
+          }),
+        );
         host.connection.post({ type: 'DESTROY', containerId });
       }
     }
@@ -200,12 +211,14 @@ export class CommandHosts {
   async close(): Promise<void> {
     this.isClosing = true;
     await this.current?.catch(() => undefined);
-    await Promise.all([...this.hosts].map(async (host) => {
-      if (this.hasCommands(host)) return host.connection.end();
-      host.connection.post({ type: 'END' });
-      await host.connection.closed;
-      await host.ended();
-    }));
+    await Promise.all(
+      [...this.hosts].map(async (host) => {
+        if (this.hasCommands(host)) return host.connection.end();
+        host.connection.post({ type: 'END' });
+        await host.connection.closed;
+        await host.ended();
+      }),
+    );
   }
 
   /** Before the agent has adopted the commands of former runs, only their host knows them. */
@@ -310,9 +323,8 @@ export class CommandHosts {
     }
     const { container, given } = description;
     this.enter(host, containerId, events, (channel) =>
-      given === null
-        ? { type: 'START', channel, container }
-        : { type: 'TAKE_OVER', channel, container, ...given });
+      given === null ? { type: 'START', channel, container } : { type: 'TAKE_OVER', channel, container, ...given },
+    );
   }
 
   /** The connection to a host is closed: the host has exited or crashed. */
@@ -343,9 +355,13 @@ export class CommandHosts {
 
   private forget(host: Host): void {
     this.hosts.delete(host);
-    if (this.current !== null) void this.current.then((current) => {
-      if (current === host) this.current = null;
-    }, () => undefined);
+    if (this.current !== null)
+      void this.current.then(
+        (current) => {
+          if (current === host) this.current = null;
+        },
+        () => undefined,
+      );
   }
 
   /** Starts the process of a host. Rejects with MeteError NOT_AVAILABLE on failure or timeout. */

@@ -1,7 +1,9 @@
 /** Resource usage and limits of executor containers as Mesos' ResourceStatistics, in seconds and bytes. */
 import { MIB } from '../../base/size.js';
 import {
-  type AgentContainer, type ResourceStatistics, resourceStatistics,
+  type AgentContainer,
+  type ResourceStatistics,
+  resourceStatistics,
 } from '../../protocol/messages/agent-operator.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { toV1Json } from '../../protocol/v1/json.js';

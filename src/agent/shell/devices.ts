@@ -14,8 +14,10 @@ export interface AgentDevices {
 }
 
 function offeredByResource(all: readonly Device[]): [resource: string, devices: Device[]][] {
-  return [...new Set(all.map(({ resource }) => resource))].map((name) =>
-    [name, all.filter(({ resource, isWithheld }) => resource === name && isWithheld !== true)]);
+  return [...new Set(all.map(({ resource }) => resource))].map((name) => [
+    name,
+    all.filter(({ resource, isWithheld }) => resource === name && isWithheld !== true),
+  ]);
 }
 
 /** Resources with as many of each kind as there are devices. Lost ones count, since they may return. */
@@ -44,8 +46,10 @@ export function withFormerDevices(now: AgentInfo, former: AgentInfo, all: readon
   const hadModels = resources.filter((resource) => attributes.some(({ name }) => name === modelKey(resource.name)));
   const kinds = new Set([...all.map(({ resource }) => resource), ...hadModels.map(({ name }) => name)]);
   const names = new Set([...kinds].flatMap((kind) => [kind, modelKey(kind)]));
-  const merged = <T extends { readonly name: string }>(own: readonly T[] = [], before: readonly T[]): T[] =>
-    [...own.filter(({ name }) => !names.has(name)), ...before.filter(({ name }) => names.has(name))];
+  const merged = <T extends { readonly name: string }>(own: readonly T[] = [], before: readonly T[]): T[] => [
+    ...own.filter(({ name }) => !names.has(name)),
+    ...before.filter(({ name }) => names.has(name)),
+  ];
   return { ...now, resources: merged(now.resources, resources), attributes: merged(now.attributes, attributes) };
 }
 

@@ -37,7 +37,10 @@ export async function checkDiskQuotas({ state, push, now, warn }: CoreAccess): P
   const running = [...state.containers.values()].filter(({ state: phase }) => phase === 'RUNNING');
   for (const executor of running) {
     const { containerId, directory } = executor;
-    const quotaMb = executorResources(executor).filter((lot) => !isVolume(lot)).get('disk') / 1000;
+    const quotaMb =
+      executorResources(executor)
+        .filter((lot) => !isVolume(lot))
+        .get('disk') / 1000;
     if (quotaMb <= 0) continue;
     try {
       const usedMb = (await usedKib([directory, ...changesOf(state.config.workDir, containerId)])) / KIB_PER_MB;

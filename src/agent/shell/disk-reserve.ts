@@ -32,7 +32,10 @@ export function useReserve(workDir: string, spaceOf: (path: string) => Space = s
 /** Creates the reserve, unless it exists or little space is left. Rejects with file system errors. */
 export async function keepReserve(workDir: string): Promise<void> {
   const path = reserveIn(workDir);
-  const size = await stat(path).then((found) => found.size, () => 0);
+  const size = await stat(path).then(
+    (found) => found.size,
+    () => 0,
+  );
   if (size === RESERVE_BYTES || freeBytes(statfsSync(workDir)) < 4 * RESERVE_BYTES) return;
   try {
     // Some file systems would compress zeros.

@@ -9,7 +9,11 @@ import type { LinkId, LogFunction } from '../../base/core.js';
 import { AGENT_EVENTS } from '../../protocol/messages/agent.js';
 import { EXECUTOR_CALLS } from '../../protocol/messages/executor.js';
 import type {
-  AgentCall, AgentEvent as AgentMessage, ExecutorCall, ExecutorEvent, MessageType,
+  AgentCall,
+  AgentEvent as AgentMessage,
+  ExecutorCall,
+  ExecutorEvent,
+  MessageType,
 } from '../../protocol/messages/messages.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import { hideSecrets } from '../../protocol/messages/hidden-secrets.js';
@@ -99,9 +103,10 @@ export type StopMode = 'leave' | 'end' | 'unregister';
 type Out = AgentCall | ExecutorEvent;
 type Turn = EffectBatch<AgentEffect, Out>;
 
-const TAKES: ReadonlySet<MessageType> = new Set(
-  [...Object.keys(AGENT_EVENTS), ...Object.keys(EXECUTOR_CALLS)] as MessageType[],
-);
+const TAKES: ReadonlySet<MessageType> = new Set([
+  ...Object.keys(AGENT_EVENTS),
+  ...Object.keys(EXECUTOR_CALLS),
+] as MessageType[]);
 
 /** Connects to masters. A newer attempt replaces an earlier one. */
 function createConnector(
@@ -327,7 +332,8 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
   const guarded = auth === null ? push : checked(auth, push, (link, reason) => links.close(link, reason));
   const links = linksOf(log, core.now, guarded);
   const connect = createConnector(options, links, (link, master) =>
-    runner.push({ type: 'MasterLinkOpened', at: runner.now(), link, master }));
+    runner.push({ type: 'MasterLinkOpened', at: runner.now(), link, master }),
+  );
   // The checkpoint is open at this point.
   withholdOpenFiles();
   const fetcher = createFetcher(options.workDir.fetchDirectory);
@@ -357,8 +363,13 @@ export function driveAgent(options: AgentDriverOptions): AgentDriver {
       const mode = { unregister: how === 'unregister', keepExecutors: how === 'leave' };
       runner.push({ type: 'ShutdownRequested', at: runner.now(), ...mode });
     },
-    counters: () =>
-      ({ ...links.counters, ...runner.counters, links: links.count, waiting: runner.waiting, ...fetcher.figures() }),
+    counters: () => ({
+      ...links.counters,
+      ...runner.counters,
+      links: links.count,
+      waiting: runner.waiting,
+      ...fetcher.figures(),
+    }),
     stop() {
       for (const end of watchEnds) end();
       gate.close();

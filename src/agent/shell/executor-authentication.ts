@@ -72,7 +72,10 @@ export function createExecutorAuthentication(
       MESOS_EXECUTOR_AUTHENTICATION_TOKEN: signToken({ fid: frameworkId, eid: executorId, cid: containerId }, key),
     }),
     guard: (link, inner) =>
-      guard(onClosed(inner, () => subjects.delete(link)), (subject) => subjects.set(link, subject)),
+      guard(
+        onClosed(inner, () => subjects.delete(link)),
+        (subject) => subjects.set(link, subject),
+      ),
     trust(link, inner) {
       trusted.add(link);
       return onClosed(inner, () => trusted.delete(link));

@@ -222,14 +222,16 @@ export class Executors {
   constructor(private readonly options: ExecutorsOptions) {
     const { hosting, fetcher, containerizers = [createMesosContainerizer()] } = options;
     this.containerizers = containerizers;
-    this.hosted = hosting && new HostedExecutors({
-      ...options,
-      ...hosting,
-      containerizers,
-      openFiles: this.openFiles,
-      started: (process) => this.started(process, process.containerId as ContainerId),
-      fetch: (effect, user, signal) => fetchUris(fetcher, effect, { directory: effect.directory, user, signal }),
-    });
+    this.hosted =
+      hosting &&
+      new HostedExecutors({
+        ...options,
+        ...hosting,
+        containerizers,
+        openFiles: this.openFiles,
+        started: (process) => this.started(process, process.containerId as ContainerId),
+        fetch: (effect, user, signal) => fetchUris(fetcher, effect, { directory: effect.directory, user, signal }),
+      });
   }
 
   get count(): number {

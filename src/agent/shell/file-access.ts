@@ -45,9 +45,8 @@ export function mayReadPath(authorizer: Authorizer | null, subject: Subject, pla
   const path = cleanPath(asked);
   // A path with `..` must be allowed both as given and resolved.
   return [path, posix.resolve(path)].every((way) =>
-    LOG.test(way)
-      ? authorizer.approves(subject, 'ACCESS_MESOS_LOG')
-      : mayReadSandbox(authorizer, subject, place, way));
+    LOG.test(way) ? authorizer.approves(subject, 'ACCESS_MESOS_LOG') : mayReadSandbox(authorizer, subject, place, way),
+  );
 }
 
 /** Authorizes a request for `/files/…`; if it returns false, the response was sent. */

@@ -2,7 +2,10 @@
 import { connect } from 'node:net';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import {
-  HOST_SOCKET, type HostedProcess, type MessageFromHost, type MessageToHost,
+  HOST_SOCKET,
+  type HostedProcess,
+  type MessageFromHost,
+  type MessageToHost,
 } from '../executor/protocol/messages.js';
 import { SharedSocket } from '../executor/protocol/shared-socket.js';
 import { socketPath } from '../../platform/system/system.js';

@@ -108,11 +108,7 @@ export class HostedExecutors {
   constructor(private readonly options: HostedExecutorsOptions) {}
 
   /** Creates the container of a command and starts its executor. Rejects with MeteError on failure. */
-  async start(
-    effect: LaunchExecutor,
-    group: ContainerGroup | undefined,
-    signal: AbortSignal,
-  ): Promise<HostedExecutor> {
+  async start(effect: LaunchExecutor, group: ContainerGroup | undefined, signal: AbortSignal): Promise<HostedExecutor> {
     const { hosts, workDir, switchUser, fetch, containerizers, secrets } = this.options;
     const { containerId, directory, executorInfo } = effect;
     const { container } = executorInfo;
@@ -131,7 +127,17 @@ export class HostedExecutors {
       const { command = {}, resources = [] } = effect.task ?? {};
       const { devices } = effect;
       const setup = await containerizer.prepare({
-        containerId, container, command, resources, devices, group, directory, user, signal, resolveSecret, secretFiles,
+        containerId,
+        container,
+        command,
+        resources,
+        devices,
+        group,
+        directory,
+        user,
+        signal,
+        resolveSecret,
+        secretFiles,
       });
       if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
       const executor = new HostedExecutor(hosts, containerId, directory, group);

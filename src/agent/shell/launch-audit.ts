@@ -38,7 +38,11 @@ export function createLaunchAudit(audit: Audit, state: AgentState): LaunchAudit 
       for (const { taskId, command } of messages.flatMap(tasksIn)) {
         const executor = state.links.get(link);
         if (executor === undefined) continue;
-        const { containerId, user, framework: { info } } = executor;
+        const {
+          containerId,
+          user,
+          framework: { info },
+        } = executor;
         const details = { frameworkId: info.id, containerId, taskId, user: command?.user ?? user ?? info.user };
         record('LAUNCH_TASK', info.principal, 'ok', details);
       }

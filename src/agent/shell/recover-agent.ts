@@ -12,7 +12,12 @@ import type { CommandHosts } from './command-hosts.js';
 import { withFormerDevices } from './devices.js';
 import type { Leftovers } from './executors.js';
 import {
-  containersOf, findLeftovers, forgetRun, type FormerRun, recoverableId, withoutRun,
+  containersOf,
+  findLeftovers,
+  forgetRun,
+  type FormerRun,
+  recoverableId,
+  withoutRun,
 } from './recover-containers.js';
 import type { AgentOptions } from './agent-options.js';
 

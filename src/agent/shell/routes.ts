@@ -142,7 +142,10 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     },
   });
   const showsFlags = (subject: Subject): boolean => access.approves(subject, 'VIEW_FLAGS');
-  const rolesOf = (subject: Subject) => (role: string): boolean => access.approves(subject, 'VIEW_ROLE', role);
+  const rolesOf =
+    (subject: Subject) =>
+    (role: string): boolean =>
+      access.approves(subject, 'VIEW_ROLE', role);
   const logs = logFile === undefined ? {} : { external_log_file: logFile };
   const routes: Route[] = [
     { method: 'GET', path: '/health', handle: (exchange) => respondText(exchange, 200, '') },

@@ -146,7 +146,13 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   };
 
   const ageMs = async (path: string): Promise<number> => {
-    return nowMs() - (await lstat(path).then((stat) => stat.mtimeMs, () => Infinity));
+    return (
+      nowMs() -
+      (await lstat(path).then(
+        (stat) => stat.mtimeMs,
+        () => Infinity,
+      ))
+    );
   };
 
   const delayMs = (): number => gcDelayMs * Math.max(0, 1 - gcDiskHeadroom - usage());

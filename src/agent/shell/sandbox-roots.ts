@@ -46,7 +46,10 @@ function executorIn(state: AgentState, sandbox: string): Executor | undefined {
 /** The persistent volumes of an executor and its active tasks. */
 function volumesOf({ info, queued, launched }: Executor, workDir: string): Set<string> {
   const infos = [info, ...[...queued.values(), ...launched.values()].map((task) => task.info)];
-  return volumeDirectories(workDir, infos.flatMap(({ resources = [] }) => resources));
+  return volumeDirectories(
+    workDir,
+    infos.flatMap(({ resources = [] }) => resources),
+  );
 }
 
 export function sandboxRoots({ state, workDir, logFile }: SandboxRootsOptions): Roots {

@@ -9,11 +9,7 @@ export type WorkDirLock = ProcessLock;
  * Acquires the lock in `directory`. Rejects with MeteError ALREADY_EXISTS if a running process holds it, and with file
  * system errors.
  */
-export function lockWorkDir(
-  workDir: string,
-  directory: string,
-  warn?: (text: string) => void,
-): Promise<WorkDirLock> {
+export function lockWorkDir(workDir: string, directory: string, warn?: (text: string) => void): Promise<WorkDirLock> {
   const inUse = (holder: string): MeteError =>
     new MeteError('ALREADY_EXISTS', {
       field: 'work directory',

@@ -9,7 +9,13 @@ import { sendConstraintsOn } from '../filters/constraint-rows.js';
 import type { AgentUpdate, Unavailability, Used } from '../model.js';
 import { checkSum } from '../offers/held-resources.js';
 import {
-  bookUsed, copyAvailable, countHeld, heldBy, recountAvailable, removeHeld, setAvailable,
+  bookUsed,
+  copyAvailable,
+  countHeld,
+  heldBy,
+  recountAvailable,
+  removeHeld,
+  setAvailable,
 } from '../offers/holdings.js';
 import { ensureKindsOf } from '../program/rebuild.js';
 import { barsOf, isOfferable, sendAgent, sendAgents } from '../program/send.js';
@@ -123,7 +129,7 @@ export function updateAgents(state: AllocatorState, ids: readonly string[], upda
   const { attributes, hostname, domain, capabilities } = update;
   const isDescribed = (attributes ?? hostname ?? capabilities ?? domain) !== undefined;
   if (!isDescribed && total !== undefined) {
-    for (let row = 0; row < indexes.length; ) row = replaceTotals(state, indexes, row, total);
+    for (let row = 0; row < indexes.length;) row = replaceTotals(state, indexes, row, total);
     return;
   }
   for (const index of indexes) {

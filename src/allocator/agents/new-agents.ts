@@ -34,7 +34,11 @@ export function addAgents(state: AllocatorState, batch: AgentBatch, field = 'ids
   if (batch.ids.length === 0) return;
   const { used = [] } = batch;
   const ends = endsOfEqualUse(used, batch.ids.length);
-  const profile = admit(state, batch, ends.map((end) => used[end - 1] ?? NOTHING_USED));
+  const profile = admit(
+    state,
+    batch,
+    ends.map((end) => used[end - 1] ?? NOTHING_USED),
+  );
   const indexes = takeNumbers(state, batch.ids, field);
   const before = state.agents.size - indexes.length;
   listPendingAgents(state, before);

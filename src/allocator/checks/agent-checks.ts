@@ -5,8 +5,19 @@
 import { invalid } from '../../base/errors.js';
 import type { Used } from '../model.js';
 import {
-  type Check, checkAttribute, checkDomain, checkFlag, checkIdOf, checkList, checkObject, checkResourcesOf, checkRole,
-  checkText, checkTexts, checkWindow, type Fields,
+  type Check,
+  checkAttribute,
+  checkDomain,
+  checkFlag,
+  checkIdOf,
+  checkList,
+  checkObject,
+  checkResourcesOf,
+  checkRole,
+  checkText,
+  checkTexts,
+  checkWindow,
+  type Fields,
 } from './input-checks.js';
 
 const UPDATE_FIELDS = ['total', 'attributes', 'capabilities', 'hostname', 'domain'];

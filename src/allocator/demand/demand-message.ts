@@ -32,7 +32,10 @@ export type DemandByRole = ReadonlyMap<string, readonly DemandRequest[]>;
 export function demandFromMessage(demand: DemandMessage): DemandByRole {
   const byRole = new Map<string, DemandRequest[]>();
   for (const role of Object.keys(demand)) {
-    byRole.set(role, demand[role]!.map((request, i) => requestFromMessage(request, `demand.${role}[${i}]`)));
+    byRole.set(
+      role,
+      demand[role]!.map((request, i) => requestFromMessage(request, `demand.${role}[${i}]`)),
+    );
   }
   return byRole;
 }

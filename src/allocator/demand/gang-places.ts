@@ -38,12 +38,7 @@ export function findPlaces(
   return best?.value ?? null;
 }
 
-function placesOf(
-  state: AllocatorState,
-  client: Client,
-  request: RequestRecord,
-  isTotal: boolean,
-): Iterable<Places> {
+function placesOf(state: AllocatorState, client: Client, request: RequestRecord, isTotal: boolean): Iterable<Places> {
   const byValue = new Map<string, Places>();
   const { framework, role } = client;
   const lacks = lacksOf(framework, role.name);

@@ -17,15 +17,7 @@ import { type EngineTables, Visit } from './visit.js';
  * - `refused`: it declined these resources on this agent, and the filter has not expired.
  */
 export type Reason =
-  | 'offered'
-  | 'capabilities'
-  | 'constraints'
-  | 'nothing'
-  | 'minimum'
-  | 'later'
-  | 'demand'
-  | 'met'
-  | 'refused';
+  'offered' | 'capabilities' | 'constraints' | 'nothing' | 'minimum' | 'later' | 'demand' | 'met' | 'refused';
 
 export interface Verdict {
   readonly agent: number;

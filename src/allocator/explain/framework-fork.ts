@@ -178,7 +178,11 @@ function sendLoad(copy: AllocatorState, free: readonly Resources[], load: QuotaL
   const headroom = load.headroom.slice();
   for (const resources of free) addGoverned(encoding, resources, -1, headroom);
   program.setAgent(free.length, 0, false, 0);
-  program.setAvailable(free.length, headroom.map((amount) => Math.max(0, amount)), []);
+  program.setAvailable(
+    free.length,
+    headroom.map((amount) => Math.max(0, amount)),
+    [],
+  );
   sendQuotas(copy, load.consumed);
   for (const { name, parent, quota } of copy.roleTree.roles()) {
     const other = changed?.(quota, name) ?? quota;

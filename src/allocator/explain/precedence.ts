@@ -69,7 +69,10 @@ function siblingsBefore(node: TreeNode, rank: (node: TreeNode) => Ranked): Ranke
   const siblings = node.parent!.children.map(rank).sort((a, b) => {
     return compareSiblings(a.share, a.grants, b.share, b.grants) || compareUtf8(a.node.name, b.node.name);
   });
-  return siblings.slice(0, siblings.findIndex((one) => one.node === node));
+  return siblings.slice(
+    0,
+    siblings.findIndex((one) => one.node === node),
+  );
 }
 
 /** The roles with active frameworks at or below a node of the role sorter. */

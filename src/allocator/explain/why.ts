@@ -106,10 +106,12 @@ export function verdictsOf(state: AllocatorState, waiting: Waiting): WaitVerdict
   const filters = filtersOf(state, waiting);
   const gangs = new Map(waiting.clients.map((client) => [client, unplacedGang(state, client, waiting.requestId)]));
   const isHeld = heldForPlans(state, waiting.clients);
-  const queued = new Map(waiting.clients.flatMap((client) => {
-    const requests = queuedOf(state, client, waiting.requestId) ?? [];
-    return requests.length === 0 ? [] : [[client, requests]];
-  }));
+  const queued = new Map(
+    waiting.clients.flatMap((client) => {
+      const requests = queuedOf(state, client, waiting.requestId) ?? [];
+      return requests.length === 0 ? [] : [[client, requests]];
+    }),
+  );
   return waiting.agents.map((agent) => {
     // Agents with free resources are not considered at all when no client waits for anything.
     const unseen = agent.available.isEmpty ? 'used' : 'met';
@@ -205,10 +207,12 @@ function verdictOf(
 type Filters = ReadonlyMap<Client, ReadonlyMap<AgentRecord, readonly FilterRecord[]>>;
 
 function filtersOf({ filters }: AllocatorState, { clients, atMs }: Waiting): Filters {
-  return new Map(clients.map((client) => {
-    const live = [...filters.ofClient(client)].filter(({ deadlineMs }) => deadlineMs >= atMs);
-    return [client, groupBy(live, ({ agent }) => agent)];
-  }));
+  return new Map(
+    clients.map((client) => {
+      const live = [...filters.ofClient(client)].filter(({ deadlineMs }) => deadlineMs >= atMs);
+      return [client, groupBy(live, ({ agent }) => agent)];
+    }),
+  );
 }
 
 /** When the last filter ends that covers the free resources, or a part of them that a quota leaves. */

@@ -39,14 +39,7 @@ export class FilterPool {
   }
 
   /** Adds a row at the beginning of its three chains; `of…` are their former beginnings. REQUIRES: `reserve`. */
-  add(
-    refusal: number,
-    client: number,
-    bucket: number,
-    ofClient: number,
-    ofRefusal: number,
-    ofBucket: number,
-  ): number {
+  add(refusal: number, client: number, bucket: number, ofClient: number, ofRefusal: number, ofBucket: number): number {
     const row = this.size++;
     const at = startOf(row);
     const cells = this.pageOf(row);

@@ -89,7 +89,11 @@ export class OfferFilters {
 
   /** REQUIRES: the pool has room. */
   private link(refusal: number, client: number, bucket: Bucket): void {
-    const { pool, refusals, agents: { clients } } = this;
+    const {
+      pool,
+      refusals,
+      agents: { clients },
+    } = this;
     const ofClient = clients.firstFilter[client]!;
     const row = pool.add(refusal, client, bucket.id, ofClient, refusals.firstFilter[refusal]!, bucket.first);
     clients.firstFilter[client] = row;
@@ -108,7 +112,12 @@ export class OfferFilters {
   }
 
   private dropEnded(): void {
-    const { pool, refusals, deadlines, agents: { clients } } = this;
+    const {
+      pool,
+      refusals,
+      deadlines,
+      agents: { clients },
+    } = this;
     for (const { firstFilter, filters } of [clients, refusals]) {
       firstFilter.fill(-1);
       filters.fill(0);

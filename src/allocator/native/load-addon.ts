@@ -56,8 +56,7 @@ export interface NativeFunctions {
 
 /** The addon and its file, or the reasons why it is unavailable (at least one). */
 export type AddonLoad =
-  | { readonly addon: NativeAddon; readonly path: string }
-  | { readonly reasons: readonly string[] };
+  { readonly addon: NativeAddon; readonly path: string } | { readonly reasons: readonly string[] };
 
 export interface AddonLoadOptions {
   /** The package's folder; by default that of this file, where METE_ADDON applies, too. */

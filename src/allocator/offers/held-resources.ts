@@ -46,7 +46,10 @@ export function claimsOf(state: AllocatorState, frameworkId: string, used: reado
   for (const [agent, own] of reportedByFramework(state, used)) {
     const reported = byAgent.get(agent) ?? new Map<string, Resources>();
     const extras = [...own].map(([role, all]) => [role, all.minus(reported.get(role) ?? Resources.EMPTY)] as const);
-    checkFree(agent, extras.reduce((sum, [, extra]) => sum.plus(extra), Resources.EMPTY));
+    checkFree(
+      agent,
+      extras.reduce((sum, [, extra]) => sum.plus(extra), Resources.EMPTY),
+    );
     for (const [role, extra] of extras) reported.set(role, (reported.get(role) ?? Resources.EMPTY).plus(extra));
     byAgent.set(agent, reported);
   }

@@ -12,7 +12,13 @@ import type { Client, Filters, ReturnedOffer } from '../model.js';
 import type { AllocatorState } from '../state.js';
 import { checkRow, type OfferColumns } from './offer-rows.js';
 import {
-  beginDeclines, cancelDeclines, isUntouched, recoverRun, settleDeclines, takeBack, untouchedAgent,
+  beginDeclines,
+  cancelDeclines,
+  isUntouched,
+  recoverRun,
+  settleDeclines,
+  takeBack,
+  untouchedAgent,
 } from './untouched-offers.js';
 
 /** Offers by their position in a call. */
@@ -126,12 +132,7 @@ function checkOther(state: AllocatorState, field: string, offer: unknown, earlie
 }
 
 /** Whether a client holds resources beside those that it returned before. */
-function stillHolds(
-  agent: AgentRecord,
-  client: Client,
-  before: readonly Resources[],
-  resources: Resources,
-): boolean {
+function stillHolds(agent: AgentRecord, client: Client, before: readonly Resources[], resources: Resources): boolean {
   if (before.length === 0) return holds(agent, client, resources);
   let rest = offeredTo(agent, client);
   for (const returned of before) rest = rest?.minus(returned);

@@ -41,7 +41,10 @@ export function untouchedAgent(
 
 /** Prepares for declines whose filters end at `deadlineMs` (0: they have none); settles those with another end. */
 export function beginDeclines(state: AllocatorState, deadlineMs: number): void {
-  const { agents: { capacity }, declines } = state;
+  const {
+    agents: { capacity },
+    declines,
+  } = state;
   if (declines.deadlineMs !== deadlineMs) settleDeclines(state);
   declines.deadlineMs = deadlineMs;
   if (declines.agents.length >= capacity) return;
@@ -85,7 +88,10 @@ function takeBackRun(state: AllocatorState, run: number): void {
 
 /** Records the filters of the offers that were taken back, and sends them to the engine. */
 export function settleDeclines(state: AllocatorState): void {
-  const { agents: { capacity }, declines } = state;
+  const {
+    agents: { capacity },
+    declines,
+  } = state;
   if (declines.count === 0) return;
   if (capacity > MANY_AGENTS && declines.count * DENSE > capacity) sortByAgent(declines, capacity);
   recoverDeclines(state);

@@ -32,8 +32,10 @@ export function heldByRoles({ program, encoding, roles, roleSorter }: AllocatorS
   program.flush();
   const names = encoding.kindNames();
   const row = new Float64Array(2 + encoding.kinds);
-  return new Map([...roles.keys()].map((role) => {
-    program.engine.readNode(roleSorter.leafOf(role).id, row);
-    return [role, named(names, row.subarray(2))];
-  }));
+  return new Map(
+    [...roles.keys()].map((role) => {
+      program.engine.readNode(roleSorter.leafOf(role).id, row);
+      return [role, named(names, row.subarray(2))];
+    }),
+  );
 }

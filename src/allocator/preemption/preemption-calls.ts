@@ -47,7 +47,10 @@ export interface RequestView {
 }
 
 function waitingRequestOf(record: QueuedRecord): WaitingRequest {
-  const { identity: { serial, sinceMs }, queued: { maxPerAgent } } = record;
+  const {
+    identity: { serial, sinceMs },
+    queued: { maxPerAgent },
+  } = record;
   return { ...stateOf(record), index: serial, sinceMs, ...(maxPerAgent === null ? {} : { maxPerAgent }) };
 }
 

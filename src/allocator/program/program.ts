@@ -72,7 +72,10 @@ export class EngineProgram {
   }
 
   private writeVector(ops: Float64Array, vector: Vector): void {
-    const { at, engine: { kinds } } = this;
+    const {
+      at,
+      engine: { kinds },
+    } = this;
     for (let k = 0; k < kinds; k++) ops[at + k] = vector[k] ?? 0;
     this.at = at + kinds;
   }
@@ -142,7 +145,10 @@ export class EngineProgram {
     ops[this.at++] = Op.HOLD;
     ops[this.at++] = client;
     ops[this.at++] = grants;
-    const { at, engine: { kinds } } = this;
+    const {
+      at,
+      engine: { kinds },
+    } = this;
     for (let k = 0; k < kinds; k++) {
       ops[at + k] = times * vector[k]!;
       ops[at + kinds + k] = times * governed[k]!;

@@ -81,7 +81,11 @@ export function ensureKindsOf(
   for (let i = 0; isKnown && i < used.length; i++) isKnown = state.encoding.knowsKindsOf(used[i]!.resources);
   if (isKnown) return;
   const lots = [...total.lots, ...used.flatMap(({ resources }) => resources.lots)];
-  ensureKinds(state, field, lots.map((lot) => lot.descriptor.name));
+  ensureKinds(
+    state,
+    field,
+    lots.map((lot) => lot.descriptor.name),
+  );
 }
 
 /** Renumbers when most numbers are unused. */

@@ -52,7 +52,11 @@ export function sendAgent(state: AllocatorState, agent: AgentRef): void {
 
 /** REQUIRES: the agents have the same profile. */
 export function sendAgents(state: AllocatorState, indexes: readonly number[]): void {
-  const { agents: { ordinals, profiles }, program, whitelist } = state;
+  const {
+    agents: { ordinals, profiles },
+    program,
+    whitelist,
+  } = state;
   const profile = profiles[indexes[0]!]!;
   const bars = barsOf(state, profile);
   state.plan.outdate();
@@ -75,7 +79,12 @@ export function sendAvailable(state: AllocatorState, agent: AgentRef): void {
 
 /** Sends what the engine may offer: the available resources, except those that the plan withholds. */
 export function sendOfferable(state: AllocatorState, { index }: AgentRef): void {
-  const { agents, encoding, program, plan: { withheld } } = state;
+  const {
+    agents,
+    encoding,
+    program,
+    plan: { withheld },
+  } = state;
   const available = agents.availableOf(index);
   let sent = agents.sent[index] ?? null;
   if (withheld.size > 0 && withheld.has(index)) {

@@ -42,8 +42,12 @@ export function putRequest(
   const queue = queueOf(state, client);
   let record = queue.byId.get(request.id);
   const { user, isService, sinceMs } = queued;
-  const isSame = record !== undefined && hasEqualTasks(record, checked) && record.queued.user === user &&
-    record.queued.isService === isService && record.queued.sinceMs === sinceMs;
+  const isSame =
+    record !== undefined &&
+    hasEqualTasks(record, checked) &&
+    record.queued.user === user &&
+    record.queued.isService === isService &&
+    record.queued.sinceMs === sinceMs;
   if (record === undefined || !isSame) {
     if (record !== undefined) removeRecord(state, record);
     const identity = { serial: state.plan.nextSerial++, sinceMs, promisedMs: null, servedUntilMs: null };
@@ -51,7 +55,10 @@ export function putRequest(
     record = { ...checked, ...blank, id: request.id, client, identity, queued: { ...queued, runningOn: [] } };
     addRecord(queue, record);
   }
-  const { charged, queued: { endedOn } } = record;
+  const {
+    charged,
+    queued: { endedOn },
+  } = record;
   setFields(state, record, queued);
   record.count = count;
   record.wanted = count;

@@ -5,7 +5,14 @@ import type { PlanCache, Entry, QueuedEntry } from '../planner/state/table.js';
 import { isOfferable } from '../program/send.js';
 import type { AllocatorState } from '../state.js';
 import {
-  competes, competesForQuota, exceedsLimit, fitsLimitBesideServices, freeNow, hasRoom, lackingQuota, roomOn,
+  competes,
+  competesForQuota,
+  exceedsLimit,
+  fitsLimitBesideServices,
+  freeNow,
+  hasRoom,
+  lackingQuota,
+  roomOn,
   tasksOnEmpty,
 } from './capacity.js';
 import { type QueuedRecord, tierOf } from './records.js';
@@ -82,10 +89,12 @@ export function explainQueued(state: AllocatorState, record: QueuedRecord): Queu
     unusable: unused.filter((id) => !failed.has(id) && !larger.has(id) && excluded.includes(id)),
     larger: [...larger].filter((id) => !failed.has(id)),
     atMaximum: suitable.filter(isAtMaximum).map(idOf),
-    heldForOthers: suitable.filter((agent) => !isAtMaximum(agent)).flatMap((agent) => {
-      const by = holderOf(cache, entry, agent);
-      return by === undefined ? [] : [{ agentId: idOf(agent), by: nameOf(by) }];
-    }),
+    heldForOthers: suitable
+      .filter((agent) => !isAtMaximum(agent))
+      .flatMap((agent) => {
+        const by = holderOf(cache, entry, agent);
+        return by === undefined ? [] : [{ agentId: idOf(agent), by: nameOf(by) }];
+      }),
     held: cache.holds.filter((hold) => hold.entry.id === entry.id).map(({ agent }) => idOf(agent)),
     before: countBefore(state, cache, entry),
   };

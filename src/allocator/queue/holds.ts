@@ -10,7 +10,13 @@ import { shareOfNode, shareOfUser } from '../planner/state/roles.js';
 import type { PlanCache, Entry, Hold, QueuedEntry, Subqueue } from '../planner/state/table.js';
 import type { AllocatorState } from '../state.js';
 import {
-  competes, competesForQuota, fitsLimitBesideServices, freeNow, lackingQuota, roomOn, specialKinds,
+  competes,
+  competesForQuota,
+  fitsLimitBesideServices,
+  freeNow,
+  lackingQuota,
+  roomOn,
+  specialKinds,
 } from './capacity.js';
 import { isQueued, keepsPlace, tierOf } from './records.js';
 import { firstAbove, placesOf } from './subqueues.js';
@@ -176,7 +182,10 @@ export function isUnprotected(cache: PlanCache, { id, record, work }: QueuedEntr
 /** Before a new plan: a request whose held agents have only known ends gets a promise instead. */
 export function endPlannableHolds({ plan }: AllocatorState, { holds, space }: PlanCache): void {
   const last = space.line.count - 1;
-  for (const { entry: { record, work, subqueue, id }, agent } of holds) {
+  for (const {
+    entry: { record, work, subqueue, id },
+    agent,
+  } of holds) {
     if (work.isGang || subqueue?.entries[0]?.id !== id || subqueue.isOutranked) continue;
     if (space.tasksOn(work, agent, last, last, 1) === 0) continue;
     record.heldSinceMs = null;

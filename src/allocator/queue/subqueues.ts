@@ -148,11 +148,19 @@ function joinSubqueue(state: AllocatorState, cache: PlanCache, entry: QueuedEntr
     cache.subqueuesByKey.set(key, subqueue);
     const ofRole = cache.subqueues.get(client.role) ?? [];
     if (ofRole.length === 0) cache.tree = null;
-    ofRole.splice(insertionPoint(ofRole, (other) => other.tier >= tier), 0, subqueue);
+    ofRole.splice(
+      insertionPoint(ofRole, (other) => other.tier >= tier),
+      0,
+      subqueue,
+    );
     cache.subqueues.set(client.role, ofRole);
   }
   const compare = comparison(rankingOf(state, cache, subqueue));
-  subqueue.entries.splice(insertionPoint(subqueue.entries, (other) => compare(other, entry) < 0), 0, entry);
+  subqueue.entries.splice(
+    insertionPoint(subqueue.entries, (other) => compare(other, entry) < 0),
+    0,
+    entry,
+  );
   entry.subqueue = subqueue;
   cache.space.index.admit(entry.work.need);
 }

@@ -20,7 +20,9 @@ import type {
   UsedOnAgent,
 } from '../model.js';
 import {
-  compileOfferConstraints, constraintCompiler, type OfferConstraintsFilter,
+  compileOfferConstraints,
+  constraintCompiler,
+  type OfferConstraintsFilter,
 } from '../filters/offer-constraints.js';
 import { assignIdentities } from '../planner/state/identities.js';
 import { ensureKinds } from '../program/rebuild.js';

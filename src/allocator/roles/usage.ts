@@ -46,9 +46,11 @@ function sharesOf(
   nodes: readonly (readonly [string, TreeNode])[],
 ): [shares: Map<string, number>, ownShares: Map<string, number>] {
   const excluded = new Set(settings.fairSharingExcludedResourceNames);
-  const kinds = [...totals.amounts()].filter(([name]) => !excluded.has(name)).map(([name, milli]) => {
-    return [2 + encoding.kind(name), milli] as const;
-  });
+  const kinds = [...totals.amounts()]
+    .filter(([name]) => !excluded.has(name))
+    .map(([name, milli]) => {
+      return [2 + encoding.kind(name), milli] as const;
+    });
   program.flush();
   const row = new Float64Array(2 + encoding.kinds);
   const shares = new Map<string, number>();

@@ -5,8 +5,18 @@
 import { invalid } from '../../base/errors.js';
 import { checkTime } from '../checks/basic-checks.js';
 import {
-  type Check, checkAttribute, checkDomain, checkFields, checkFlag, checkIdOf, checkList, checkObject, checkRoleUsages,
-  checkText, checkTexts, checkWindow,
+  type Check,
+  checkAttribute,
+  checkDomain,
+  checkFields,
+  checkFlag,
+  checkIdOf,
+  checkList,
+  checkObject,
+  checkRoleUsages,
+  checkText,
+  checkTexts,
+  checkWindow,
 } from '../checks/input-checks.js';
 import type { AllocatorSnapshot } from './snapshot-format.js';
 
@@ -155,22 +165,24 @@ const checkQueue = objectOf({
   role: checkText,
   failing: checkPairs,
   servedMs: checkPairs,
-  requests: listOf(objectOf({
-    count: checkCount,
-    wanted: checkCount,
-    ticket: checkIdentity,
-    offered: checkPairs,
-    heldSinceMs: orNull(checkMoment),
-    queued: objectOf({
-      running: checkCount,
-      runningOn: checkAgentIds,
-      keptOn: checkAgentIds,
-      endedOn: checkAgentIds,
-      avoided: checkAgentIds,
-      failedOn: checkAgentIds,
-      excluded: checkAgentIds,
+  requests: listOf(
+    objectOf({
+      count: checkCount,
+      wanted: checkCount,
+      ticket: checkIdentity,
+      offered: checkPairs,
+      heldSinceMs: orNull(checkMoment),
+      queued: objectOf({
+        running: checkCount,
+        runningOn: checkAgentIds,
+        keptOn: checkAgentIds,
+        endedOn: checkAgentIds,
+        avoided: checkAgentIds,
+        failedOn: checkAgentIds,
+        excluded: checkAgentIds,
+      }),
     }),
-  })),
+  ),
 });
 
 const checkPlan = objectOf({

@@ -26,8 +26,16 @@ import { ensureKindsOf } from '../program/rebuild.js';
 import { isDefaultQuota } from '../roles/role-tree.js';
 import { checkSnapshot } from './snapshot-checks.js';
 import {
-  type AgentSnapshot, type AllocatorSnapshot, type Amounts, type FilterSnapshot, FORMAT, type FrameworkSnapshot,
-  type HoldingSnapshot, type RequestSnapshot, VERSION, type WindowSnapshot,
+  type AgentSnapshot,
+  type AllocatorSnapshot,
+  type Amounts,
+  type FilterSnapshot,
+  FORMAT,
+  type FrameworkSnapshot,
+  type HoldingSnapshot,
+  type RequestSnapshot,
+  VERSION,
+  type WindowSnapshot,
 } from './snapshot-format.js';
 import { unshared } from './unshared.js';
 import type { SorterTree } from '../roles/sorter-tree.js';

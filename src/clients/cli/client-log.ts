@@ -26,11 +26,7 @@ function refusalError(master: unknown, cause: string): MeteError | null {
 }
 
 /** Rejects with MeteError if the log file cannot be written. */
-export async function clientLog(
-  name: string,
-  options: LogOptions,
-  print: (line: string) => void,
-): Promise<ClientLog> {
+export async function clientLog(name: string, options: LogOptions, print: (line: string) => void): Promise<ClientLog> {
   const { logLevel, logFile, logFormat } = options;
   const toPrint = { write: (line: string): void => print(line.trimEnd()) };
   const discard = { write: (): void => undefined };

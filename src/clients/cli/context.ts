@@ -51,7 +51,10 @@ function fullName(command: Command): string {
 /** `use mete quota show, set or remove`; null for a command that has no commands of its own. */
 function commandsOf(group: Command): string | null {
   if (group.parent === null) return null;
-  const visible = group.createHelp().visibleCommands(group).map((command) => command.name());
+  const visible = group
+    .createHelp()
+    .visibleCommands(group)
+    .map((command) => command.name());
   const names = visible.filter((name) => name !== 'help');
   const last = names.pop();
   if (last === undefined) return null;

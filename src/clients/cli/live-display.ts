@@ -123,7 +123,11 @@ export function createLiveDisplay(target: Target = process.stderr, clock: LiveCl
     isStale = false;
     const columns = target.columns || DEFAULT_COLUMNS;
     const rows = target.rows || DEFAULT_ROWS;
-    update(cutToRows(shown, rows).map((line) => cutTo(line, columns)).join('\n'));
+    update(
+      cutToRows(shown, rows)
+        .map((line) => cutTo(line, columns))
+        .join('\n'),
+    );
   };
   const drawSoon = (): void => {
     isStale = true;

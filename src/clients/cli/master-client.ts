@@ -110,7 +110,12 @@ function accessDenied(
     const value = credential.principal;
     return new MeteError('NOT_AUTHENTICATED', { field: '--principal', value, reason, hint: signIn });
   }
-  const given = printableCell(text.trim().replace(/^403 Forbidden[.:]\s*/, '').slice(0, 500));
+  const given = printableCell(
+    text
+      .trim()
+      .replace(/^403 Forbidden[.:]\s*/, '')
+      .slice(0, 500),
+  );
   const reason = given === '' ? `its ACLs do not permit ${action}` : given;
   const isAnonymous = credential === null && tls?.material.identity == null;
   const needsPrincipal = isAnonymous && (given === '' || /authenticated|\(ACL /.test(given));
@@ -168,12 +173,7 @@ async function* chunksOf(
   }
 }
 
-async function request(
-  address: string,
-  path: string,
-  options: RequestOptions,
-  body?: unknown,
-): Promise<unknown> {
+async function request(address: string, path: string, options: RequestOptions, body?: unknown): Promise<unknown> {
   const { credential, flagName, timeoutMs, tls, isRedirected = false, read, cancel } = options;
   const unavailable = (reason: string, cause?: unknown): MeteError =>
     new MeteError('UNAVAILABLE', {

@@ -35,7 +35,10 @@ export function clockText(seconds: number): string {
   const minutes = -new Date(seconds * 1000).getTimezoneOffset();
   const digits = (count: number): string => String(Math.floor(Math.abs(count))).padStart(2, '0');
   const offset = minutes === 0 ? 'Z' : `${minutes < 0 ? '-' : '+'}${digits(minutes / 60)}:${digits(minutes % 60)}`;
-  return new Date(seconds * 1000 + minutes * 60_000).toISOString().replace('T', ' ').replace(/\.\d+Z$/, offset);
+  return new Date(seconds * 1000 + minutes * 60_000)
+    .toISOString()
+    .replace('T', ' ')
+    .replace(/\.\d+Z$/, offset);
 }
 
 type Facts = readonly (readonly [name: string, value: string | undefined])[];

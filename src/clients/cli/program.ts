@@ -39,8 +39,21 @@ export const GROUPS: readonly Group[] = [
   {
     heading: JOBS,
     commands: [
-      'jobs', 'job', 'apply', 'scale', 'restart', 'stop', 'wait', 'retry', 'hold', 'release', 'requeue', 'signal',
-      'rollback', 'delete', 'services',
+      'jobs',
+      'job',
+      'apply',
+      'scale',
+      'restart',
+      'stop',
+      'wait',
+      'retry',
+      'hold',
+      'release',
+      'requeue',
+      'signal',
+      'rollback',
+      'delete',
+      'services',
     ],
     load: async () => (await import('./jobs/managed/commands.js')).addManagedJobCommands,
   },
@@ -132,11 +145,7 @@ function groupsFor([name = '']: readonly string[]): Promise<LoadedGroup[]> {
   return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, add: await load() })));
 }
 
-function buildProgram(
-  groups: readonly LoadedGroup[],
-  context: CommandContext,
-  done: (code: number) => void,
-): Command {
+function buildProgram(groups: readonly LoadedGroup[], context: CommandContext, done: (code: number) => void): Command {
   const program = new Command('mete')
     .description('A cluster resource manager: Apache Mesos rebuilt in TypeScript with a C++ allocation engine.')
     .version(describeVersion(null), '--version', 'print the version')

@@ -5,7 +5,9 @@ import { isatty } from 'node:tty';
 /** A process in the background that reads from its terminal is stopped. Fields 5 and 8 of /proc/PID/stat, proc(5). */
 function isInForeground(): boolean {
   try {
-    const fields = readFileSync('/proc/self/stat', 'latin1').replace(/^.*\) /s, '').split(' ');
+    const fields = readFileSync('/proc/self/stat', 'latin1')
+      .replace(/^.*\) /s, '')
+      .split(' ');
     return fields[2] === fields[5];
   } catch {
     return false;

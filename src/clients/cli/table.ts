@@ -127,8 +127,23 @@ export function cutNames(names: readonly string[], width: number): string[] {
 }
 
 const NO_LINES = Object.fromEntries(
-  ['top', 'top-mid', 'top-left', 'top-right', 'bottom', 'bottom-mid', 'bottom-left', 'bottom-right', 'left', 'left-mid',
-    'mid', 'mid-mid', 'right', 'right-mid', 'middle'].map((name) => [name, '']),
+  [
+    'top',
+    'top-mid',
+    'top-left',
+    'top-right',
+    'bottom',
+    'bottom-mid',
+    'bottom-left',
+    'bottom-right',
+    'left',
+    'left-mid',
+    'mid',
+    'mid-mid',
+    'right',
+    'right-mid',
+    'middle',
+  ].map((name) => [name, '']),
 );
 
 /** If the table is too wide, it has no empty columns. */
@@ -149,9 +164,20 @@ function fittedTable(head: Cells, rows: readonly Cells[], fitted: readonly numbe
     colWidths: fitted.map((width) => width + GAP),
     colAligns: head.map((name, i) => (!NAMES.has(name) && isNumeric(rows, i) ? 'right' : 'left')),
   });
-  const named = head.map((name, i) => (NAMES.has(name) ? cutNames(rows.map((row) => row[i]!), fitted[i]!) : null));
+  const named = head.map((name, i) =>
+    NAMES.has(name)
+      ? cutNames(
+          rows.map((row) => row[i]!),
+          fitted[i]!,
+        )
+      : null,
+  );
   rows.forEach((row, at) => table.push(row.map((cell, i) => named[i]?.[at] ?? cell)));
-  return table.toString().split('\n').map((line) => line.trimEnd()).join('\n');
+  return table
+    .toString()
+    .split('\n')
+    .map((line) => line.trimEnd())
+    .join('\n');
 }
 
 /** Spreadsheets read a cell that begins with a quotation mark up to the next one, also across tabs and lines. */

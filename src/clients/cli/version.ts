@@ -15,7 +15,11 @@ interface Details {
 export function describeVersion(details: Details | null): string {
   const version = `mete ${packageVersion()} (Mesos API ${MESOS_VERSION})`;
   if (details === null) return version;
-  const { engine, origin, transport: { transport, reasons } } = details;
+  const {
+    engine,
+    origin,
+    transport: { transport, reasons },
+  } = details;
   return [
     version,
     `engine: ${engine.name}`,

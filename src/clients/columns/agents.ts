@@ -61,7 +61,10 @@ const COLUMNS = {
   domain: { title: 'Domain', value: domainText },
   attributes: {
     title: 'Attributes',
-    value: ({ attributes }) => Object.entries(attributes).map(([name, value]) => `${name}:${value}`).join(' '),
+    value: ({ attributes }) =>
+      Object.entries(attributes)
+        .map(([name, value]) => `${name}:${value}`)
+        .join(' '),
   },
   devices: { title: 'Devices', value: devicesText },
   release: { title: 'Release', value: ({ release = '' }) => release },
@@ -79,7 +82,18 @@ export const AGENT_LISTS = {
   terminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'devices'],
   wideTerminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'devices', 'offered'],
   web: [
-    'host', 'state', 'cpus', 'mem', 'disk', 'gpus', 'devices', 'domain', 'attributes', 'release', 'registered', 'id',
+    'host',
+    'state',
+    'cpus',
+    'mem',
+    'disk',
+    'gpus',
+    'devices',
+    'domain',
+    'attributes',
+    'release',
+    'registered',
+    'id',
   ],
 } as const satisfies Readonly<Record<string, readonly AgentColumn[]>>;
 

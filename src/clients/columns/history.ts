@@ -1,6 +1,12 @@
 /** The columns of the history, which of them `mete history` and the web UI show, and the notes below them. */
 import type {
-  GapJson, Grouping, HistoryTaskJson, HistoryUsageJson, PeriodJson, UsageJson, UsedJson,
+  GapJson,
+  Grouping,
+  HistoryTaskJson,
+  HistoryUsageJson,
+  PeriodJson,
+  UsageJson,
+  UsedJson,
 } from '../../protocol/history-responses.js';
 import type { SharedColumn } from './column.js';
 
@@ -94,12 +100,30 @@ const secondsOf = ({ start, end }: HistoryTaskJson, now: number): number =>
   Math.max(0, Math.round(((end ?? now) - start) * 1000) / 1000);
 
 export type HistoryColumn =
-  | 'id' | 'name' | 'job' | 'framework' | 'role' | 'user' | 'agent' | 'state' | 'started' | 'ended' | 'time' | 'seconds'
-  | 'cpus' | 'mem' | 'gpus' | 'reason' | 'message';
+  | 'id'
+  | 'name'
+  | 'job'
+  | 'framework'
+  | 'role'
+  | 'user'
+  | 'agent'
+  | 'state'
+  | 'started'
+  | 'ended'
+  | 'time'
+  | 'seconds'
+  | 'cpus'
+  | 'mem'
+  | 'gpus'
+  | 'reason'
+  | 'message';
 
 /** `now` is the end of running tasks. */
 export function taskColumnsAt(now: number): Readonly<Record<HistoryColumn, SharedColumn<HistoryTaskJson>>> {
-  const amount = (kind: string) => ({ resources }: HistoryTaskJson): number => resources[kind] ?? 0;
+  const amount =
+    (kind: string) =>
+    ({ resources }: HistoryTaskJson): number =>
+      resources[kind] ?? 0;
   return {
     id: { title: 'ID', value: ({ id }) => id },
     name: { title: 'Name', value: ({ name, id }) => name || id, exact: ({ name }) => name },
@@ -132,8 +156,22 @@ export function taskColumnsAt(now: number): Readonly<Record<HistoryColumn, Share
 /** The columns of `usedColumns` follow. */
 export const HISTORY_LISTS = {
   script: [
-    'id', 'name', 'job', 'framework', 'role', 'user', 'agent', 'state', 'reason', 'message', 'started', 'ended',
-    'seconds', 'cpus', 'mem', 'gpus',
+    'id',
+    'name',
+    'job',
+    'framework',
+    'role',
+    'user',
+    'agent',
+    'state',
+    'reason',
+    'message',
+    'started',
+    'ended',
+    'seconds',
+    'cpus',
+    'mem',
+    'gpus',
   ],
   terminal: ['name', 'user', 'agent', 'state', 'ended', 'time'],
   wideTerminal: ['name', 'job', 'role', 'user', 'agent', 'state', 'ended', 'time'],

@@ -46,17 +46,21 @@ function shellWord(word: string): string {
 }
 
 function pairsText(pairs: Readonly<Record<string, string>> = {}, between = '='): string {
-  return Object.entries(pairs).map(([name, value]) => `${name}${between}${value}`).join(', ');
+  return Object.entries(pairs)
+    .map(([name, value]) => `${name}${between}${value}`)
+    .join(', ');
 }
 
 /** `http (8080 → 80), admin` */
 function portsText({ ports = [], hostPorts = {}, containerPorts = {} }: JobSpec): string {
   const outer = new Map(Object.entries(hostPorts));
   const inner = new Map(Object.entries(containerPorts));
-  return ports.map((name) => {
-    if (inner.has(name)) return `${name} (${outer.get(name) ?? 'any'} → ${inner.get(name)})`;
-    return outer.has(name) ? `${name} (${outer.get(name)})` : name;
-  }).join(', ');
+  return ports
+    .map((name) => {
+      if (inner.has(name)) return `${name} (${outer.get(name) ?? 'any'} → ${inner.get(name)})`;
+      return outer.has(name) ? `${name} (${outer.get(name)})` : name;
+    })
+    .join(', ');
 }
 
 function healthText({ health, ports = [] }: JobSpec): string {
@@ -91,7 +95,12 @@ export function specFacts(spec: JobSpec): (readonly [name: string, value: string
     ['After', pairsText(spec.after, ' has ')],
     ['Restart', retries === undefined ? restart : `on-failure, at most ${counted(retries, 'time')}`],
     ['Health check', healthText(spec)],
-    ['Resources', Object.entries(spec.resources ?? {}).map(([name, amount]) => `${name}:${amount}`).join('; ')],
+    [
+      'Resources',
+      Object.entries(spec.resources ?? {})
+        .map(([name, amount]) => `${name}:${amount}`)
+        .join('; '),
+    ],
     ['Ports', portsText(spec)],
     ['Volume', spec.volume === undefined ? '' : `${spec.volume.size} at ${spec.volume.path}`],
     ['Agents', spec.everyAgent === true ? 'one instance on each' : spec.exclusive === true ? 'exclusive' : ''],

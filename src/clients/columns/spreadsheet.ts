@@ -17,5 +17,8 @@ export function withoutFormula(cell: string): string {
 export function csvLine(cells: readonly string[]): string {
   const safe = (cell: string): string =>
     withoutFormula(printableCell(cell)).replace(/;(?=[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20])/g, ";'");
-  return cells.map(safe).map((cell) => (/[",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)).join(',');
+  return cells
+    .map(safe)
+    .map((cell) => (/[",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell))
+    .join(',');
 }

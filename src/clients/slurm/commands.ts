@@ -33,10 +33,21 @@ export const COMMANDS = new Map<string, readonly [summary: string, load: () => P
 
 async function helpOf(name: string, { usage, options, inert }: SlurmCommand, columns: number): Promise<string> {
   const { wrapWords } = await import('../cli/table.js');
-  const listed = (text: string): string => wrapWords(text.trim().split(/\s+/).map((word) => {
-    const spellings = word.replace(/[=?]$/, '').split('|').map((one) => (one.length === 1 ? `-${one}` : `--${one}`));
-    return spellings.join('|') + (word.endsWith('=') ? '=…' : word.endsWith('?') ? '[=…]' : '');
-  }).join(' '), columns);
+  const listed = (text: string): string =>
+    wrapWords(
+      text
+        .trim()
+        .split(/\s+/)
+        .map((word) => {
+          const spellings = word
+            .replace(/[=?]$/, '')
+            .split('|')
+            .map((one) => (one.length === 1 ? `-${one}` : `--${one}`));
+          return spellings.join('|') + (word.endsWith('=') ? '=…' : word.endsWith('?') ? '[=…]' : '');
+        })
+        .join(' '),
+      columns,
+    );
   const about = "Slurm's command for a mete cluster; docs/run/slurm.md lists the differences.";
   return `Usage: ${name} ${usage}\n${about}\n\nOptions:\n${listed(options)}\n\nWithout effect:\n${listed(inert)}`;
 }
@@ -89,10 +100,12 @@ export function addSlurmCommands(program: Command, context: CommandContext): voi
     .command('link')
     .description('install the commands under their own names')
     .argument('<directory>', 'a directory in PATH, such as ~/.local/bin')
-    .action((directory: string) => link(resolve(directory), context).catch((error: unknown) => {
-      if (error instanceof MeteError || !(error instanceof Error && 'syscall' in error)) throw error;
-      throw invalid('directory', directory, error.message, 'use one that you can write');
-    }));
+    .action((directory: string) =>
+      link(resolve(directory), context).catch((error: unknown) => {
+        if (error instanceof MeteError || !(error instanceof Error && 'syscall' in error)) throw error;
+        throw invalid('directory', directory, error.message, 'use one that you can write');
+      }),
+    );
   // For help and completion; `runSlurm` runs them.
   for (const [name, [summary]] of COMMANDS) slurm.command(name).description(summary);
 }

@@ -10,7 +10,10 @@ type After = NonNullable<JobSpec['after']>;
 type Condition = After[string];
 
 const CONDITIONS = new Map<string, Condition>([
-  ['afterok', 'succeeded'], ['afternotok', 'failed'], ['afterany', 'ended'], ['after', 'started'],
+  ['afterok', 'succeeded'],
+  ['afternotok', 'failed'],
+  ['afterany', 'ended'],
+  ['after', 'started'],
 ]);
 
 /** A condition implies those of a lower rank. */
@@ -18,7 +21,9 @@ const RANKS: Readonly<Record<Condition, number>> = { started: 0, ended: 1, succe
 
 export function printDependency(after: After): string {
   const words = new Map([...CONDITIONS].map(([word, condition]) => [condition, word]));
-  return Object.entries(after).map(([job, condition]) => `${words.get(condition)}:${job}`).join(',');
+  return Object.entries(after)
+    .map(([job, condition]) => `${words.get(condition)}:${job}`)
+    .join(',');
 }
 
 /** Reads `afterok:1:2,afterany:3,singleton`, and skips the last. A bare number continues the list before it. */

@@ -30,8 +30,9 @@ const ALWAYS = /^(?:HOME|USER|LOGNAME|SHELL|PATH|XDG_CONFIG_HOME|METE_\w+|SLURM_
 export function exportedBy(text = 'ALL', environment: Environment = {}): Record<string, string> {
   const items: string[] = text.match(/(?:"[^"]*"|'[^']*'|[^,])+/g) ?? [];
   const isAll = items.some((item) => item.toUpperCase() === 'ALL');
-  const kept = Object.entries(callerEnvironment(environment))
-    .filter(([name]) => isAll || ALWAYS.test(name) || items.includes(name));
+  const kept = Object.entries(callerEnvironment(environment)).filter(
+    ([name]) => isAll || ALWAYS.test(name) || items.includes(name),
+  );
   const assigned = items.flatMap((item) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(item) ?? [];
     return name === undefined ? [] : [[name, value.replace(/^(["'])(.*)\1$/s, '$2')] as const];
@@ -41,17 +42,31 @@ export function exportedBy(text = 'ALL', environment: Environment = {}): Record<
 
 /** Warnings about variables whose bytes Node has replaced. They are no errors, since most jobs do not read them. */
 export function warningsAbout(env: Environment = {}): string[] {
-  return Object.keys(env).filter((name) => env[name]?.includes(REPLACEMENT)).map((name) => `$${name} is not UTF-8`);
+  return Object.keys(env)
+    .filter((name) => env[name]?.includes(REPLACEMENT))
+    .map((name) => `$${name} is not UTF-8`);
 }
 
 /** A job that is submitted by a job must not inherit the description of that one. */
-const OF_OTHER_JOB = new RegExp('^SLURM_(?:ARRAY_|JOB_|STEP|MEM_PER_|GPU|CPUS_|NTASKS|LAUNCH_NODE_|SRUN_COMM_|' +
-  '(?:NPROCS|TASK_PID|DISTRIBUTION|OVERCOMMIT|EXPORT_ENV|RESTART_COUNT|THREADS_PER_CORE)$)');
+const OF_OTHER_JOB = new RegExp(
+  '^SLURM_(?:ARRAY_|JOB_|STEP|MEM_PER_|GPU|CPUS_|NTASKS|LAUNCH_NODE_|SRUN_COMM_|' +
+    '(?:NPROCS|TASK_PID|DISTRIBUTION|OVERCOMMIT|EXPORT_ENV|RESTART_COUNT|THREADS_PER_CORE)$)',
+);
 
 /** Options that have a variable only if they are given. Programs take `SLURM_NTASKS` as the sign of a parallel job. */
 const WITH_VARIABLE = [
-  'cpus-per-task', 'cpus-per-gpu', 'ntasks-per-node', 'ntasks-per-gpu', 'gpus', 'gpus-per-node', 'gpus-per-task',
-  'gpu-bind', 'distribution', 'ntasks-per-core', 'ntasks-per-socket', 'threads-per-core',
+  'cpus-per-task',
+  'cpus-per-gpu',
+  'ntasks-per-node',
+  'ntasks-per-gpu',
+  'gpus',
+  'gpus-per-node',
+  'gpus-per-task',
+  'gpu-bind',
+  'distribution',
+  'ntasks-per-core',
+  'ntasks-per-socket',
+  'threads-per-core',
 ];
 
 export function variableOf(option: string): string {

@@ -3,7 +3,10 @@ import { printValue } from '../../base/errors.js';
 
 export class SlurmError extends Error {
   /** `isUsage`: the options cannot be parsed, for which sbatch and srun exit with 255. */
-  constructor(message: string, readonly isUsage = false) {
+  constructor(
+    message: string,
+    readonly isUsage = false,
+  ) {
     super(message);
   }
 }

@@ -31,11 +31,14 @@ export function fieldOf<Row>(fields: readonly Field<Row>[], key: 0 | 1, wanted: 
 /** `%#N` is as wide as its widest value, and `%all` has every field. Throws SlurmError. */
 export function columnsOf<Row>(fields: readonly Field<Row>[], options: Options, standard: string): Column<Row>[] {
   if (options.lastOf('format', 'Format') === 'Format') {
-    return options.get('Format')!.split(',').map((item) => {
-      const [, name = '', dot, width, suffix = ''] = /^([^:]*)(?::(\.?)(\d{0,4})(.*))?$/s.exec(item) ?? [];
-      const field = fieldOf(fields, 1, name.trim().toLowerCase());
-      return { field, width: Number(width ?? DEFAULT_WIDTH), isRight: dot === '.', suffix };
-    });
+    return options
+      .get('Format')!
+      .split(',')
+      .map((item) => {
+        const [, name = '', dot, width, suffix = ''] = /^([^:]*)(?::(\.?)(\d{0,4})(.*))?$/s.exec(item) ?? [];
+        const field = fieldOf(fields, 1, name.trim().toLowerCase());
+        return { field, width: Number(width ?? DEFAULT_WIDTH), isRight: dot === '.', suffix };
+      });
   }
   const format = options.get('format') ?? standard;
   if (format.toLowerCase() === '%all') {
@@ -53,15 +56,22 @@ export function printRows<Row>(columns: readonly Column<Row>[], rows: readonly R
   const titles = columns.map(({ field }) => field?.[2] ?? '');
   const values = rows.map((row) => columns.map(({ field }) => printableCell(String(field?.[3](row) ?? ''))));
   const widths = columns.map(({ width }, i) =>
-    (width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), MIN_FITTED_WIDTH)));
-  const lineOf = (cells: readonly string[]): string => columns.map(({ field, isRight, suffix }, i) => {
-    const [cell, width] = [cells[i]!, widths[i]!];
-    if (width === 0) return cell + suffix;
-    const text = isRight && DURATIONS.includes(field?.[1] ?? '') && /^\d/.test(cell) ? cell : cell.slice(0, width);
-    return (isRight ? text.padStart(width) : text.padEnd(width)) + suffix;
-  }).join('');
+    width >= 0 ? width : values.reduce((most, cells) => Math.max(most, cells[i]!.length), MIN_FITTED_WIDTH),
+  );
+  const lineOf = (cells: readonly string[]): string =>
+    columns
+      .map(({ field, isRight, suffix }, i) => {
+        const [cell, width] = [cells[i]!, widths[i]!];
+        if (width === 0) return cell + suffix;
+        const text = isRight && DURATIONS.includes(field?.[1] ?? '') && /^\d/.test(cell) ? cell : cell.slice(0, width);
+        return (isRight ? text.padStart(width) : text.padEnd(width)) + suffix;
+      })
+      .join('');
   const header = options.has('long') ? [dateLine(), lineOf(titles)] : [lineOf(titles)];
-  return (options.has('noheader') ? [] : header).concat(values.map(lineOf)).map((line) => `${line}\n`).join('');
+  return (options.has('noheader') ? [] : header)
+    .concat(values.map(lineOf))
+    .map((line) => `${line}\n`)
+    .join('');
 }
 
 /** Durations and sizes are ordered by their amounts. */

@@ -43,8 +43,10 @@ export function compressHosts(hosts: readonly string[]): string {
     else if (String(Number(range[1]) + 1).padStart(range[0].length, '0') === digits) range[1] = digits;
     else group?.ranges.push([digits, digits]);
   }
-  return groups.map(({ stem, ranges }) => {
-    const text = ranges.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(',');
-    return /[,-]/.test(text) ? `${stem}[${text}]` : stem + text;
-  }).join(',');
+  return groups
+    .map(({ stem, ranges }) => {
+      const text = ranges.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(',');
+      return /[,-]/.test(text) ? `${stem}[${text}]` : stem + text;
+    })
+    .join(',');
 }

@@ -12,8 +12,16 @@ import { fillPattern, printSize } from './values.js';
 
 /** With their abbreviations. */
 export const STATES = {
-  PENDING: 'PD', RUNNING: 'R', COMPLETING: 'CG', COMPLETED: 'CD', FAILED: 'F', CANCELLED: 'CA', TIMEOUT: 'TO',
-  OUT_OF_MEMORY: 'OOM', NODE_FAIL: 'NF', PREEMPTED: 'PR',
+  PENDING: 'PD',
+  RUNNING: 'R',
+  COMPLETING: 'CG',
+  COMPLETED: 'CD',
+  FAILED: 'F',
+  CANCELLED: 'CA',
+  TIMEOUT: 'TO',
+  OUT_OF_MEMORY: 'OOM',
+  NODE_FAIL: 'NF',
+  PREEMPTED: 'PR',
 } as const;
 export type State = keyof typeof STATES;
 
@@ -22,17 +30,29 @@ const OTHER_STATES = `SUSPENDED S CONFIGURING CF BOOT_FAIL BF DEADLINE DL RESIZI
   REQUEUE_FED RF REQUEUE_HOLD RH REVOKED RV SIGNALING SI SPECIAL_EXIT SE STAGE_OUT SO STOPPED ST`.split(/\s+/);
 
 const STATE_OF_CAUSE: Partial<Record<EndCause, State>> = {
-  timeout: 'TIMEOUT', memory: 'OUT_OF_MEMORY', preempted: 'PREEMPTED', lost: 'NODE_FAIL',
+  timeout: 'TIMEOUT',
+  memory: 'OUT_OF_MEMORY',
+  preempted: 'PREEMPTED',
+  lost: 'NODE_FAIL',
 };
 
 const WAIT_REASONS: Readonly<Record<WaitReason, string>> = {
-  permission: 'InvalidAccount', release: 'JobHeldUser', time: 'BeginTime', backoff: 'BeginTime', jobs: 'Dependency',
-  'failed-jobs': 'DependencyNeverSatisfied', 'larger-agents': 'PartitionConfig', resources: 'Resources',
+  permission: 'InvalidAccount',
+  release: 'JobHeldUser',
+  time: 'BeginTime',
+  backoff: 'BeginTime',
+  jobs: 'Dependency',
+  'failed-jobs': 'DependencyNeverSatisfied',
+  'larger-agents': 'PartitionConfig',
+  resources: 'Resources',
   parallelism: 'JobArrayTaskLimit',
 };
 
 const END_REASONS: Partial<Record<State, string>> = {
-  TIMEOUT: 'TimeLimit', OUT_OF_MEMORY: 'OutOfMemory', NODE_FAIL: 'NodeDown', PREEMPTED: 'Preempted',
+  TIMEOUT: 'TimeLimit',
+  OUT_OF_MEMORY: 'OutOfMemory',
+  NODE_FAIL: 'NodeDown',
+  PREEMPTED: 'Preempted',
 };
 
 /** What Slurm reports as the signal of a job whose output cannot be opened. */
@@ -182,7 +202,13 @@ export function accountOf({ job: { role } }: JobRow): string | undefined {
 }
 
 /** Such as `cpu=4,mem=2G,node=2`. */
-export function printTres({ job: { resources: { mem = 0, gpus = 0 } }, cpus, nodes }: JobRow): string {
+export function printTres({
+  job: {
+    resources: { mem = 0, gpus = 0 },
+  },
+  cpus,
+  nodes,
+}: JobRow): string {
   return `cpu=${cpus},mem=${printSize(mem * nodes)},node=${nodes}${gpus === 0 ? '' : `,gres/gpu=${gpus * nodes}`}`;
 }
 

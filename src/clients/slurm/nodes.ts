@@ -23,8 +23,13 @@ function amountsOf(resources: AgentJson['resources']): Amounts {
   return Object.fromEntries(Object.entries(resources).filter(([, amount]) => typeof amount === 'number')) as Amounts;
 }
 
-function stateOf({ connected, deactivated, drain_info: drain, resources, used_resources: used }: AgentJson):
-Pick<Node, 'state' | 'reason'> {
+function stateOf({
+  connected,
+  deactivated,
+  drain_info: drain,
+  resources,
+  used_resources: used,
+}: AgentJson): Pick<Node, 'state' | 'reason'> {
   const cpus = Number(used['cpus'] ?? 0);
   if (!connected) return { state: 'down', reason: 'disconnected' };
   if (deactivated) return { state: cpus > 0 ? 'draining' : 'drained', reason: drain ? 'drained' : 'deactivated' };

@@ -114,17 +114,26 @@ export function withVariables(
   table: OptionTable,
   environment: Readonly<Record<string, string | undefined>>,
 ): Options {
-  const set = variables.trim().split(/\s+/).flatMap((word) => {
-    const [variable = '', name = variable.replace(/^[A-Z]+_/, '').toLowerCase().replaceAll('_', '-')] = word.split(':');
-    const value = environment[variable];
-    const conflicting = MEMORY_OPTIONS.includes(name) ? MEMORY_OPTIONS : [name];
-    if (value === undefined || conflicting.some((other) => options.has(other))) return [];
-    const option = table.get(`--${name}`);
-    if (option === undefined && value !== '') throw refused(variable, value, `--${name} is not supported; unset it`);
-    if (option === undefined || option.value === '=') return value === '' ? [] : [[name, value] as const];
-    if (/^(?:yes|true|exclusive|[1-9]\d*)?$/i.test(value)) return [[name, ''] as const];
-    return option.value === '?' && !/^(?:no|false|0+)$/i.test(value) ? [[name, value] as const] : [];
-  });
+  const set = variables
+    .trim()
+    .split(/\s+/)
+    .flatMap((word) => {
+      const [
+        variable = '',
+        name = variable
+          .replace(/^[A-Z]+_/, '')
+          .toLowerCase()
+          .replaceAll('_', '-'),
+      ] = word.split(':');
+      const value = environment[variable];
+      const conflicting = MEMORY_OPTIONS.includes(name) ? MEMORY_OPTIONS : [name];
+      if (value === undefined || conflicting.some((other) => options.has(other))) return [];
+      const option = table.get(`--${name}`);
+      if (option === undefined && value !== '') throw refused(variable, value, `--${name} is not supported; unset it`);
+      if (option === undefined || option.value === '=') return value === '' ? [] : [[name, value] as const];
+      if (/^(?:yes|true|exclusive|[1-9]\d*)?$/i.test(value)) return [[name, ''] as const];
+      return option.value === '?' && !/^(?:no|false|0+)$/i.test(value) ? [[name, value] as const] : [];
+    });
   return new Options([...set, ...options.given]);
 }
 
@@ -156,6 +165,7 @@ const DIRECTIVE = '#SBATCH';
 export function directivesOf(script: string): string[] {
   const lines = script.split('\n');
   const end = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
-  return lines.slice(0, end < 0 ? undefined : end).flatMap((line, i) =>
-    (line.startsWith(DIRECTIVE) ? wordsOfLine(line.slice(DIRECTIVE.length), i + 1) : []));
+  return lines
+    .slice(0, end < 0 ? undefined : end)
+    .flatMap((line, i) => (line.startsWith(DIRECTIVE) ? wordsOfLine(line.slice(DIRECTIVE.length), i + 1) : []));
 }

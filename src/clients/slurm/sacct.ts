@@ -7,8 +7,18 @@ import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';
 import { compressHosts } from './hostlist.js';
 import {
-  accountOf, type JobId, type JobRow, labelOf, partitionOf, printTres, readJobIds, readStates, rowFilterOf,
-  rowsWithIds, type State, usersOf,
+  accountOf,
+  type JobId,
+  type JobRow,
+  labelOf,
+  partitionOf,
+  printTres,
+  readJobIds,
+  readStates,
+  rowFilterOf,
+  rowsWithIds,
+  type State,
+  usersOf,
 } from './job-rows.js';
 import type { Options } from './options.js';
 import { printMoment, printSize, printSpan, readMoment, readSize } from './values.js';
@@ -19,10 +29,20 @@ type Value = (row: JobRow) => string | number | undefined;
 type Field = readonly [title: string, width: number, ofJob: Value, ofScript?: Value];
 
 const empty: Value = () => '';
-const label = (name: string): Value => (row) => labelOf(row, name);
-const allocated = (valueOf: Value): Value => (row) => (row.hosts.length === 0 ? 0 : valueOf(row));
-const onFirstNode = (row: JobRow): JobRow =>
-  ({ ...row, nodes: 1, cpus: row.cpus / row.nodes, hosts: row.hosts.slice(0, 1) });
+const label =
+  (name: string): Value =>
+  (row) =>
+    labelOf(row, name);
+const allocated =
+  (valueOf: Value): Value =>
+  (row) =>
+    row.hosts.length === 0 ? 0 : valueOf(row);
+const onFirstNode = (row: JobRow): JobRow => ({
+  ...row,
+  nodes: 1,
+  cpus: row.cpus / row.nodes,
+  hosts: row.hosts.slice(0, 1),
+});
 const exitCode: Value = (row) => `${row.exitCode}:${row.signal}`;
 const stateOf = ({ state }: JobRow): State => (state === 'COMPLETING' ? 'RUNNING' : state);
 const isKilled = ({ state }: JobRow): boolean => ['CANCELLED', 'TIMEOUT', 'PREEMPTED', 'NODE_FAIL'].includes(state);
@@ -32,8 +52,23 @@ const waited: Value = ({ started, job }) => printSpan((started ?? Date.now() / 1
 
 /** The master does not measure what a job uses; like Slurm without a plugin for that, these have no values. */
 const UNMEASURED = [
-  'MaxRSS', 'AveRSS', 'MaxVMSize', 'AveVMSize', 'AveCPU', 'TotalCPU', 'UserCPU', 'SystemCPU', 'MaxRSSNode',
-  'MaxRSSTask', 'MaxDiskRead', 'MaxDiskWrite', 'AveDiskRead', 'AveDiskWrite', 'MaxPages', 'AvePages', 'MinCPU',
+  'MaxRSS',
+  'AveRSS',
+  'MaxVMSize',
+  'AveVMSize',
+  'AveCPU',
+  'TotalCPU',
+  'UserCPU',
+  'SystemCPU',
+  'MaxRSSNode',
+  'MaxRSSTask',
+  'MaxDiskRead',
+  'MaxDiskWrite',
+  'AveDiskRead',
+  'AveDiskWrite',
+  'MaxPages',
+  'AvePages',
+  'MinCPU',
   'ConsumedEnergy',
 ];
 
@@ -101,23 +136,27 @@ function converterOf(options: Options): (text: string) => string {
   const unit = options.get('units')?.toUpperCase() ?? (options.has('noconvert') ? 'M' : undefined);
   if (unit === undefined) return (text) => text;
   if (!/^[KMGTP]$/.test(unit)) throw refused('--units', unit, 'use K, M, G, T or P');
-  return (text) => text.replace(/\d+[MGT]/, (size) => {
-    const amount = readSize('size', size) / 1024 ** ('KMGTP'.indexOf(unit) - 1);
-    return amount.toFixed(Number.isInteger(amount) ? 0 : 2) + unit;
-  });
+  return (text) =>
+    text.replace(/\d+[MGT]/, (size) => {
+      const amount = readSize('size', size) / 1024 ** ('KMGTP'.indexOf(unit) - 1);
+      return amount.toFixed(Number.isInteger(amount) ? 0 : 2) + unit;
+    });
 }
 
 function printTable(fields: readonly Field[], rows: readonly (readonly string[])[], options: Options): string {
   const titles = fields.map(([title]) => title);
   const style = options.lastOf('parsable', 'parsable2');
   const delimiter = options.get('delimiter') ?? '|';
-  const fitted = (cells: readonly string[], cut: string): string => fields.map(([, signed], i) => {
-    const width = Math.abs(signed);
-    const cell = cells[i]!.length > width ? cells[i]!.slice(0, width - cut.length) + cut : cells[i]!;
-    return `${signed < 0 ? cell.padEnd(width) : cell.padStart(width)} `;
-  }).join('');
+  const fitted = (cells: readonly string[], cut: string): string =>
+    fields
+      .map(([, signed], i) => {
+        const width = Math.abs(signed);
+        const cell = cells[i]!.length > width ? cells[i]!.slice(0, width - cut.length) + cut : cells[i]!;
+        return `${signed < 0 ? cell.padEnd(width) : cell.padStart(width)} `;
+      })
+      .join('');
   const lineOf = (cells: readonly string[], cut = '+'): string =>
-    (style === undefined ? fitted(cells, cut) : cells.join(delimiter) + (style === 'parsable' ? delimiter : ''));
+    style === undefined ? fitted(cells, cut) : cells.join(delimiter) + (style === 'parsable' ? delimiter : '');
   const rule = style === undefined ? [lineOf(fields.map(([, width]) => '-'.repeat(Math.abs(width))))] : [];
   const header = options.has('noheader') ? [] : [lineOf(titles, ''), ...rule];
   return [...header, ...rows.map((cells) => lineOf(cells))].map((line) => `${line}\n`).join('');
@@ -164,8 +203,11 @@ export const sacct: SlurmCommand = {
       since,
       until: until === Infinity ? undefined : until,
     });
-    const rows = rowsWithIds(jobs, ids, options.has('array')).filter(rowFilterOf(options)).filter((row) =>
-      (row.ended ?? since) >= since && (states?.some((state) => wasIn(row, state, since, until)) ?? true));
+    const rows = rowsWithIds(jobs, ids, options.has('array'))
+      .filter(rowFilterOf(options))
+      .filter(
+        (row) => (row.ended ?? since) >= since && (states?.some((state) => wasIn(row, state, since, until)) ?? true),
+      );
     const hasSteps = !options.has('allocations');
     const keysOf = (named?: JobId[]): Set<string> | undefined => named && new Set(rowsWithIds(jobs, named).map(keyOf));
     const ofJobs = keysOf(ids?.filter(({ step }) => step !== 'batch' || !hasSteps));

@@ -35,7 +35,10 @@ function readScript(path: string | undefined): string {
 
 /** The command line and variables override the script. */
 function mergedOptions(script: string, given: Options, table: OptionTable): Options {
-  const { options, operands: [stray] } = parseOptions(table, directivesOf(script));
+  const {
+    options,
+    operands: [stray],
+  } = parseOptions(table, directivesOf(script));
   const hint = 'start an option with - or -- in ASCII, write no blank after =, and put a value with blanks in quotes';
   if (stray !== undefined) throw malformed('word in #SBATCH', stray, hint);
   if ([options, given].some((layer) => MEMORY_OPTIONS.filter((name) => layer.has(name)).length > 1)) {
@@ -77,9 +80,17 @@ function warningsOf({ chdir = '/', stdout, stderr, anyOf, env }: NewJob, options
   const parents = [stdout, stderr].flatMap((file) => (file === undefined ? [] : dirname(resolve(chdir, file))));
   const missing = [...new Set([chdir, ...parents])].filter((path) => !path.includes('%') && !existsSync(path));
   const used = anyOf?.['partition']?.split(',');
-  const unused = options.get('partition')?.split(',').filter((name) => used?.includes(name) === false) ?? [];
-  return missing.map((directory) => `it will fail unless its node has ${directory}`)
-    .concat(unused.map((name) => `partition ${printValue(name)} has no suitable node`), warningsAbout(env));
+  const unused =
+    options
+      .get('partition')
+      ?.split(',')
+      .filter((name) => used?.includes(name) === false) ?? [];
+  return missing
+    .map((directory) => `it will fail unless its node has ${directory}`)
+    .concat(
+      unused.map((name) => `partition ${printValue(name)} has no suitable node`),
+      warningsAbout(env),
+    );
 }
 
 /** The highest exit code of the members; 1 for one that has failed without a code. */

@@ -7,7 +7,15 @@ import { connect, NUMBERS_PER_REQUEST, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';
 import {
-  isActive, type JobRow, labelOf, readJobIds, readStates, rowFilterOf, rowsOf, rowsWithIds, usersOf,
+  isActive,
+  type JobRow,
+  labelOf,
+  readJobIds,
+  readStates,
+  rowFilterOf,
+  rowsOf,
+  rowsWithIds,
+  usersOf,
 } from './job-rows.js';
 import { readSignal } from './values.js';
 
@@ -29,7 +37,9 @@ export async function actOn(request: MasterClient, rows: readonly JobRow[], acti
 /** Whether the rows are all that is left of the job. */
 export function isWhole(job: JobRecord, rows: readonly JobRow[]): boolean {
   const ids = new Set(rows.map(({ id }) => id));
-  return rowsOf(job).filter(isActive).every(({ id }) => ids.has(id));
+  return rowsOf(job)
+    .filter(isActive)
+    .every(({ id }) => ids.has(id));
 }
 
 export const scancel: SlurmCommand = {
@@ -51,7 +61,8 @@ export const scancel: SlurmCommand = {
     const name = options.has('name') ? [options.get('name')!] : undefined;
     const filters = { name, user: usersOf(options, context.environment), role: options.list('account') };
     const jobs = await readJobs(request, { number: ids?.map(({ number }) => number), ...filters, active: true });
-    const selected = rowsWithIds(jobs, ids).filter(rowFilterOf(options))
+    const selected = rowsWithIds(jobs, ids)
+      .filter(rowFilterOf(options))
       .filter((row) => isActive(row) && states.includes(row.state));
     const target = options.has('full') ? 'all' : options.has('batch') ? 'command' : 'steps';
     let status = 0;

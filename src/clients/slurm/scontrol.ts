@@ -99,7 +99,9 @@ async function recordsOf(entity: string, name: string | undefined, context: Comm
   const names = name === undefined ? undefined : expandHosts(name);
   const records = entity.startsWith('node')
     ? nodes.filter((node) => names?.includes(node.name) ?? true).map(linesOfNode)
-    : allPartitions(nodes).filter((one) => names?.includes(one) ?? true).map((one) => linesOfPartition(one, nodes));
+    : allPartitions(nodes)
+        .filter((one) => names?.includes(one) ?? true)
+        .map((one) => linesOfPartition(one, nodes));
   if (records.length === 0 && name !== undefined) throw refused(entity, name, 'it does not exist; sinfo lists them');
   return records;
 }

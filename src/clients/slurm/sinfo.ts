@@ -6,7 +6,13 @@ import { refused } from './errors.js';
 import { columnsOf, type Field, printRows, sortRows } from './formats.js';
 import { compressHosts, expandHosts } from './hostlist.js';
 import {
-  allPartitions, DEFAULT_PARTITION, featuresOf, type Node, partitionsOf, printGres, readNodes,
+  allPartitions,
+  DEFAULT_PARTITION,
+  featuresOf,
+  type Node,
+  partitionsOf,
+  printGres,
+  readNodes,
 } from './nodes.js';
 import type { Options } from './options.js';
 
@@ -16,7 +22,13 @@ interface Row {
 }
 
 const SHORT_STATES: Readonly<Record<Node['state'], string>> = {
-  down: 'down', unknown: 'unk', draining: 'drng', drained: 'drain', mixed: 'mix', allocated: 'alloc', idle: 'idle',
+  down: 'down',
+  unknown: 'unk',
+  draining: 'drng',
+  drained: 'drain',
+  mixed: 'mix',
+  allocated: 'alloc',
+  idle: 'idle',
 };
 
 /** States that `--states` may name, and that no node has here. */
@@ -46,8 +58,18 @@ function usageOf({ nodes }: Row, totalOn: (node: Node) => number, usedOn: (node:
   return [sum(usedOn), sum(totalOn) - sum(usedOn) - other, other, sum(totalOn)];
 }
 
-const nodeUsage = (row: Row): number[] => usageOf(row, () => 1, (node) => Math.sign(usedOf(node, 'cpus')));
-const cpuUsage = (row: Row): number[] => usageOf(row, (node) => totalOf(node, 'cpus'), (node) => usedOf(node, 'cpus'));
+const nodeUsage = (row: Row): number[] =>
+  usageOf(
+    row,
+    () => 1,
+    (node) => Math.sign(usedOf(node, 'cpus')),
+  );
+const cpuUsage = (row: Row): number[] =>
+  usageOf(
+    row,
+    (node) => totalOf(node, 'cpus'),
+    (node) => usedOf(node, 'cpus'),
+  );
 
 const SUMS: readonly Field<Row>[] = [
   ['D', 'nodes', 'NODES', ({ nodes }) => nodes.length],
@@ -133,8 +155,10 @@ export const sinfo: SlurmCommand = {
     const shared = columns.flatMap(({ field }) => (field === null || SUMS.includes(field) ? [] : [field]));
     const nodeOf = (row: Row): unknown => (options.has('list-reasons') ? row.nodes[0] : row);
     const keyOf = options.has('Node') ? nodeOf : (row: Row) => shared.map((field) => field[3](row)).join('\n');
-    const rows = [...groupBy(members, keyOf).values()].map((group) =>
-      ({ partition: group[0]!.partition, nodes: [...new Set(group.flatMap(({ nodes }) => nodes))] }));
+    const rows = [...groupBy(members, keyOf).values()].map((group) => ({
+      partition: group[0]!.partition,
+      nodes: [...new Set(group.flatMap(({ nodes }) => nodes))],
+    }));
     const keys = options.list('sort') ?? (options.has('Node') ? ['N'] : []);
     context.write(printRows(columns, sortRows(FIELDS, rows, keys), options));
     return 0;

@@ -7,8 +7,20 @@ import { UNKNOWN_JOB } from './errors.js';
 import { columnsOf, type Field, fieldOf, printRows, sortRows } from './formats.js';
 import { compressHosts } from './hostlist.js';
 import {
-  accountOf, isActive, type JobRow, labelOf, outputPathOf, partitionOf, printTres, readJobIds, readStates, rowFilterOf,
-  rowsWithIds, type State, STATES, usersOf,
+  accountOf,
+  isActive,
+  type JobRow,
+  labelOf,
+  outputPathOf,
+  partitionOf,
+  printTres,
+  readJobIds,
+  readStates,
+  rowFilterOf,
+  rowsWithIds,
+  type State,
+  STATES,
+  usersOf,
 } from './job-rows.js';
 import { printGres } from './nodes.js';
 import type { Options } from './options.js';
@@ -18,7 +30,10 @@ import { printMoment, printSize, printSpan } from './values.js';
 export const MIN_JOB_AGE_SECONDS = 300;
 
 export const NONE = '(null)';
-const label = (name: string, absent = NONE) => (row: JobRow): string => labelOf(row, name) ?? absent;
+const label =
+  (name: string, absent = NONE) =>
+  (row: JobRow): string =>
+    labelOf(row, name) ?? absent;
 
 export function startOf({ started, job }: JobRow): number | null {
   return started ?? job.planned_start;
@@ -118,7 +133,8 @@ export const squeue: SlurmCommand = {
     const number = ids?.map((id) => id.number);
     const request = connect(context);
     const jobs = await readJobs(request, { number, ...filters, ...period });
-    const rows = rowsWithIds(jobs, ids, options.has('array')).filter(rowFilterOf(options))
+    const rows = rowsWithIds(jobs, ids, options.has('array'))
+      .filter(rowFilterOf(options))
       .filter(({ state, ended }) => states.includes(state) && (ids !== undefined || (ended ?? since) >= since));
     // Scripts wait until this fails, as it does once Slurm has forgotten the job.
     if (rows.length === 0 && ids?.length === 1 && (await readJobs(request, { number, since })).length === 0) {

@@ -36,21 +36,33 @@ exec sleep 2147483647 3> .status`;
 const REPORT = 'echo "$0" > "$MESOS_SANDBOX/.status"';
 
 /** Waits until the job runs on all its nodes. Throws SlurmError if it has ended. */
-function awaitStart(request: MasterClient, number: number, onWait: (job: JobRecord) => void, signal?: AbortSignal):
-Promise<JobRecord> {
-  return awaitJob(request, number, (job) => {
-    const [row] = rowsOf(job);
-    if (job.ended !== null) throw new SlurmError(`job ${number} has ended: ${row?.launchFailure || row?.state}`);
-    if (job.instances.filter(({ state }) => state === 'RUNNING').length === job.count) return job;
-    onWait(job);
-    return undefined;
-  }, signal);
+function awaitStart(
+  request: MasterClient,
+  number: number,
+  onWait: (job: JobRecord) => void,
+  signal?: AbortSignal,
+): Promise<JobRecord> {
+  return awaitJob(
+    request,
+    number,
+    (job) => {
+      const [row] = rowsOf(job);
+      if (job.ended !== null) throw new SlurmError(`job ${number} has ended: ${row?.launchFailure || row?.state}`);
+      if (job.instances.filter(({ state }) => state === 'RUNNING').length === job.count) return job;
+      onWait(job);
+      return undefined;
+    },
+    signal,
+  );
 }
 
 async function containersOf(request: MasterClient, job: JobRecord, nodes: number[]): Promise<Step['containers']> {
   const instances = job.instances.filter(({ index }) => nodes.includes(index));
-  return new Map(await Promise.all(instances.map(async ({ index, task_id: task }) =>
-    [index, await findContainer(request, task ?? '')] as const)));
+  return new Map(
+    await Promise.all(
+      instances.map(async ({ index, task_id: task }) => [index, await findContainer(request, task ?? '')] as const),
+    ),
+  );
 }
 
 async function runInJob(options: Options, command: readonly string[], context: CommandContext): Promise<number> {
@@ -103,7 +115,8 @@ async function runAsJob(options: Options, command: readonly string[], context: C
   };
   try {
     const started = await cancellable(({ signal }) =>
-      awaitStart(connect(context, Infinity, signal), number, tell, signal));
+      awaitStart(connect(context, Infinity, signal), number, tell, signal),
+    );
     const hosts = rowsOf(started)[0]!.hosts;
     const containers = await containersOf(request, started, [...hosts.keys()]);
     const inFirst = (...words: string[]): Promise<number> =>

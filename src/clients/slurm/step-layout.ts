@@ -59,7 +59,8 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
   const excluded = expandHosts(options.get('exclude') ?? '');
   const foreign = wanted.find((host) => !hosts.includes(host));
   if (foreign !== undefined) throw refused('--nodelist', foreign, `the job has only ${hosts.join(',')}`);
-  const candidates = [...hosts.keys()].slice(Number(options.get('relative') ?? 0))
+  const candidates = [...hosts.keys()]
+    .slice(Number(options.get('relative') ?? 0))
     .filter((node) => (wanted.length === 0 || wanted.includes(hosts[node]!)) && !excluded.includes(hosts[node]!));
   const [given, most] = nodeRangeOf(options) ?? [1, Infinity];
   const least = Math.min(given, countOf(options, 'ntasks') ?? given);
@@ -75,8 +76,9 @@ export function layoutOf(options: Options, hosts: readonly string[], job: Enviro
     throw new SlurmError(`the step needs more than the ${cpus} cpus and ${gpus} GPUs that the job has on a node`);
   }
   const hasNoGpus = GPU_OPTIONS.some((name) => /^(?:none|(?:gpu:)?0)$/i.test(options.get(name) ?? ''));
-  const ofJob = ['cpus-per-task', ...(hasNoGpus ? [] : ['gpus-per-task', 'ntasks-per-gpu'])]
-    .flatMap((name) => (job[variableOf(name)] ? [[name, job[variableOf(name)]!] as const] : []));
+  const ofJob = ['cpus-per-task', ...(hasNoGpus ? [] : ['gpus-per-task', 'ntasks-per-gpu'])].flatMap((name) =>
+    job[variableOf(name)] ? [[name, job[variableOf(name)]!] as const] : [],
+  );
   const step = new Options([...ofJob, ...stated.given]);
   const isExact = step.lastOf(...EXACT_OPTIONS) !== undefined && !options.has('whole');
   const binding = bindingOf(step);

@@ -114,7 +114,10 @@ function variablesOf(step: Step, tasks: readonly Task[], task: Task): Record<str
     SLURM_LOCALID: task.local,
     SLURM_NODEID: task.at,
     SLURM_STEP_NODELIST: compressHosts(parts.map(({ node }) => hosts[node]!)),
-    SLURM_GTIDS: tasks.filter(({ at }) => at === task.at).map(({ rank }) => rank).join(','),
+    SLURM_GTIDS: tasks
+      .filter(({ at }) => at === task.at)
+      .map(({ rank }) => rank)
+      .join(','),
     SLURM_CPUS_PER_TASK: options.get('cpus-per-task'),
     // The step of an srun that has submitted its job has all of that job.
     ...(isInJob === true ? { SLURM_CPUS_ON_NODE: size.cpus, SLURM_GPUS_ON_NODE: gpus } : {}),
@@ -125,7 +128,8 @@ function variablesOf(step: Step, tasks: readonly Task[], task: Task): Record<str
 /** The file that `--input`, `--output` or `--error` names for a task. */
 function pathOf({ options, id, hosts, job }: Step, task: Task, pattern: string): string {
   const [j, A = j, a = NO_INDEX] = ['JOB_ID', 'ARRAY_JOB_ID', 'ARRAY_TASK_ID'].map((name) =>
-    (job[`SLURM_${name}`] === undefined ? undefined : Number(job[`SLURM_${name}`])));
+    job[`SLURM_${name}`] === undefined ? undefined : Number(job[`SLURM_${name}`]),
+  );
   const names = { N: hosts[task.part.node], x: job['SLURM_JOB_NAME'], u: job['SLURM_JOB_USER'], '%': '%' };
   const values = { j, A, a, J: `${j}.${id}`, s: id, t: task.rank, n: task.at, ...names };
   // As in sbatch, a backslash turns all patterns off.
@@ -264,14 +268,16 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     startTimer(() => signalAll('SIGKILL'), (seconds + KILL_WAIT_SECONDS) * 1000).unref();
   };
   const patterns = [options.get('output'), options.get('error') ?? options.get('output')];
-  const outputs = tasks.map((task) => patterns.map((file, i) => {
-    // A number selects the task whose output is passed on.
-    const isPassed = file === undefined || file === 'all' || file === String(task.rank);
-    const write = isPassed ? [context.write, context.writeErr][i]! : outputOf(step, task, file, files);
-    const label = options.has('label') ? `${String(task.rank).padStart(String(tasks.length - 1).length)}: ` : '';
-    const isDirect = label === '' && (tasks.length === 1 || options.has('unbuffered') || options.has('pty'));
-    return isDirect ? (data: Uint8Array | null) => void (data && write(data)) : byLines(write, label);
-  }));
+  const outputs = tasks.map((task) =>
+    patterns.map((file, i) => {
+      // A number selects the task whose output is passed on.
+      const isPassed = file === undefined || file === 'all' || file === String(task.rank);
+      const write = isPassed ? [context.write, context.writeErr][i]! : outputOf(step, task, file, files);
+      const label = options.has('label') ? `${String(task.rank).padStart(String(tasks.length - 1).length)}: ` : '';
+      const isDirect = label === '' && (tasks.length === 1 || options.has('unbuffered') || options.has('pty'));
+      return isDirect ? (data: Uint8Array | null) => void (data && write(data)) : byLines(write, label);
+    }),
+  );
   const waitSeconds = options.get('wait') === '0' ? undefined : countOf(options, 'wait');
   const input = readersOf(options, tasks.length);
   const copies = copiesOf(step, tasks, input);
@@ -295,7 +301,10 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     } else {
       const tty = hasInput && options.has('pty') && process.stdin.isTTY;
       const flags = { interactive: hasInput, tty, env: Object.entries(env).map((pair) => pair.join('=')) };
-      const to = (write: Write) => (data: string | Uint8Array): void => write(Buffer.from(data));
+      const to =
+        (write: Write) =>
+        (data: string | Uint8Array): void =>
+          write(Buffer.from(data));
       const streams = { ...context, write: to(out), writeErr: to(err) };
       status = await runInContainer(container, [...words, ...command], flags, streams, copy);
     }
@@ -311,9 +320,13 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   if (step.isInJob === true) onOwnSignals(signalAll);
   else for (const signal of FORWARDED) process.on(signal, signalAll);
   process.once('exit', () => children.forEach((child) => child.kill('SIGKILL')));
-  const statuses = await Promise.all(tasks.map((task) => runTask(task).catch((error: unknown) => {
-    signalAll('SIGKILL');
-    throw error;
-  })));
+  const statuses = await Promise.all(
+    tasks.map((task) =>
+      runTask(task).catch((error: unknown) => {
+        signalAll('SIGKILL');
+        throw error;
+      }),
+    ),
+  );
   return statuses.reduce((most, status) => Math.max(most, status));
 }

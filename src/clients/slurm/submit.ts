@@ -63,7 +63,7 @@ function priorityOf(nice: string): number {
 /** The fields that need no knowledge of the cluster. */
 function plainFieldsOf(options: Options, environment: Environment): NewJob {
   const read = <T>(name: string, reader: (text: string) => T): T | undefined =>
-    (options.has(name) ? reader(options.get(name)!) : undefined);
+    options.has(name) ? reader(options.get(name)!) : undefined;
   const limit = read('time', readTimeLimit) ?? null;
   if ((limit ?? 0) * 1000 > MAX_DURATION_MS) throw refused('--time', options.get('time')!, TIME_HINT);
   const begin = read('begin', (text) => readMoment('--begin', text, Date.now() / 1000, true));

@@ -61,7 +61,11 @@ export function printMoment(seconds: number | null, absent: string): string {
 }
 
 const UNITS: Readonly<Record<string, number>> = { second: 1, minute: 60, hour: 3600, day: DAY, week: 7 * DAY };
-const NAMED_TIMES = new Map([['midnight', '00:00'], ['noon', '12:00'], ['teatime', '16:00']]);
+const NAMED_TIMES = new Map([
+  ['midnight', '00:00'],
+  ['noon', '12:00'],
+  ['teatime', '16:00'],
+]);
 
 /** In seconds since 1970. `isAhead`: a time of day that has passed means tomorrow. */
 export function readMoment(flag: string, text: string, nowSeconds: number, isAhead = false): number {

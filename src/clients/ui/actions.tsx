@@ -1,6 +1,11 @@
 /** The changes that operators can make: the requests of `mete kill`, `agent`, `weight` and `quota`. */
 import type {
-  AgentJson, FrameworkJson, ResourceMap, RoleJson, TaskJson, TaskListJson,
+  AgentJson,
+  FrameworkJson,
+  ResourceMap,
+  RoleJson,
+  TaskJson,
+  TaskListJson,
 } from '../../protocol/master-responses.js';
 import { Fragment, type JSX } from 'preact';
 import { fateCounts } from '../columns/jobs.js';
@@ -28,9 +33,13 @@ export function KillTask({ task }: { readonly task: TaskJson }): JSX.Element {
   );
 }
 
-export function TearDown(
-  { framework, live }: { readonly framework: FrameworkJson; readonly live: number },
-): JSX.Element {
+export function TearDown({
+  framework,
+  live,
+}: {
+  readonly framework: FrameworkJson;
+  readonly live: number;
+}): JSX.Element {
   const { id, name } = framework;
   return (
     <ConfirmButton
@@ -72,7 +81,9 @@ function KilledTasks({ agentId }: { readonly agentId: string }): JSX.Element {
           {more > 0 ? <li class="soft">and {count(more)} more</li> : null}
         </ul>
       )}
-      {fateCounts(fates).map((line) => <p key={line}>{line}.</p>)}
+      {fateCounts(fates).map((line) => (
+        <p key={line}>{line}.</p>
+      ))}
     </>
   );
 }

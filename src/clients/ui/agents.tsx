@@ -1,6 +1,9 @@
 /** Page of all agents with their total and used resources. */
 import type {
-  AgentJson, AgentListJson, AwaitedAgentJson, UnreachableAgentJson,
+  AgentJson,
+  AgentListJson,
+  AwaitedAgentJson,
+  UnreachableAgentJson,
 } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';

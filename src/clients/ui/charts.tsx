@@ -46,7 +46,10 @@ function chartsOf(history: HistoryJson): Chart[] {
     { title: 'Offers', areas: [{ name: '', values: offers, color: 0 }], text: rate },
     {
       title: 'Ended tasks',
-      areas: [{ name: 'failed', values: failed, color: 6 }, { name: 'others', values: good, color: 2 }],
+      areas: [
+        { name: 'failed', values: failed, color: 6 },
+        { name: 'others', values: good, color: 2 },
+      ],
       text: rate,
     },
   ];
@@ -126,7 +129,9 @@ function Plot({ chart: { title, areas, line = [], text }, times, at, onSelect }:
           {line.length === 0 ? null : <path class="limit" d={`M${path(line)}`} />}
           {at === null ? null : <path class="cursor" d={`M${x(at)},0V${HEIGHT}`} />}
         </svg>
-        <span class="scale" aria-hidden="true">{text(top)}</span>
+        <span class="scale" aria-hidden="true">
+          {text(top)}
+        </span>
       </div>
       <p class="times" aria-hidden="true">
         <span>{clock(start)}</span> <span>{clock(end)}</span>

@@ -1,9 +1,7 @@
 /** Page of all frameworks with their shares, and page of a framework with its tasks and executors. */
 import type { JSX } from 'preact';
 import { amountOf } from '../columns/column.js';
-import {
-  FRAMEWORK_COLUMNS, FRAMEWORK_LISTS, type FrameworkColumn, liveTasks, rolesOf,
-} from '../columns/frameworks.js';
+import { FRAMEWORK_COLUMNS, FRAMEWORK_LISTS, type FrameworkColumn, liveTasks, rolesOf } from '../columns/frameworks.js';
 import type { TaskState } from '../../protocol/messages/task.js';
 import type { ExecutorJson, FrameworkJson, OverviewJson } from '../../protocol/master-responses.js';
 import { TearDown } from './actions.jsx';

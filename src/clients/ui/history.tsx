@@ -1,12 +1,23 @@
 /** The history: who used what in a period, and the latest tasks. Each row has a time line. */
 import type { JSX } from 'preact';
 import {
-  explanationOf, GROUPINGS, HISTORY_LISTS, historyNotes, mainUsedColumns, taskColumnsAt, USAGE_COLUMNS, usageColumns,
+  explanationOf,
+  GROUPINGS,
+  HISTORY_LISTS,
+  historyNotes,
+  mainUsedColumns,
+  taskColumnsAt,
+  USAGE_COLUMNS,
+  usageColumns,
   usageRows,
 } from '../columns/history.js';
 import { csvLine } from '../columns/spreadsheet.js';
 import type {
-  Grouping, HistoryTaskJson, HistoryTasksJson, HistoryUsageJson, UsageJson,
+  Grouping,
+  HistoryTaskJson,
+  HistoryTasksJson,
+  HistoryUsageJson,
+  UsageJson,
 } from '../../protocol/history-responses.js';
 import { FactList, Page, State } from './components.jsx';
 import { usePageContext } from './context.js';
@@ -102,15 +113,27 @@ function Controls({ selection }: { readonly selection: Selection }): JSX.Element
       {label}{' '}
       <select value={chosen} onChange={(event) => setParameters({ [name]: event.currentTarget.value })}>
         {options.map(([value, title]) => (
-          <option key={value} value={value}>{title}</option>
+          <option key={value} value={value}>
+            {title}
+          </option>
         ))}
       </select>
     </label>
   );
   return (
     <p class="tools choices">
-      {choice('period', 'Period', period, [...PERIODS].map(([value, [title]]) => [value, title]))}
-      {choice('by', 'By', by, GROUPINGS.map((name) => [name, USAGE_COLUMNS[name].title]))}
+      {choice(
+        'period',
+        'Period',
+        period,
+        [...PERIODS].map(([value, [title]]) => [value, title]),
+      )}
+      {choice(
+        'by',
+        'By',
+        by,
+        GROUPINGS.map((name) => [name, USAGE_COLUMNS[name].title]),
+      )}
       {Object.entries(filters).map(([name, value]) => (
         <button key={name} onClick={() => setParameters({ [name]: '' })} title="Remove this filter">
           {name} <b>{shortId(value)}</b> ×
@@ -197,7 +220,11 @@ function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly 
       {tasks.length === 0 ? null : (
         <p class="soft">
           Time lines of tasks: {exact(span.from)} to {exact(span.to)}.{' '}
-          {list.next === undefined ? null : <>Beyond {count(MAX_TASKS)} tasks, use <code>mete history --all</code>.</>}
+          {list.next === undefined ? null : (
+            <>
+              Beyond {count(MAX_TASKS)} tasks, use <code>mete history --all</code>.
+            </>
+          )}
         </p>
       )}
     </>
@@ -206,7 +233,12 @@ function Tasks({ list, selection }: { readonly list: HistoryTasksJson; readonly 
 
 export function HistoryPage(): JSX.Element {
   const { route, overview } = usePageContext();
-  if (overview.journal !== undefined) return <Page title="History"><p class="soft">A journal has no history.</p></Page>;
+  if (overview.journal !== undefined)
+    return (
+      <Page title="History">
+        <p class="soft">A journal has no history.</p>
+      </Page>
+    );
   return <History selection={selectionOf(route.query)} />;
 }
 
@@ -220,7 +252,9 @@ function History({ selection }: { readonly selection: Selection }): JSX.Element 
     <Page title="History">
       {error?.kind === 'notFound' ? null : <Controls selection={selection} />}
       {[...(error === null ? [] : [error.message]), ...notes].map((note) => (
-        <p key={note} class="notice">{note[0]!.toUpperCase() + note.slice(1)}.</p>
+        <p key={note} class="notice">
+          {note[0]!.toUpperCase() + note.slice(1)}.
+        </p>
       ))}
       {usage === null && error === null ? <p class="soft">Loading…</p> : null}
       {usage === null ? null : <Usage usage={usage} selection={selection} />}

@@ -9,13 +9,7 @@ import { link } from './route.js';
 import { TaskTable } from './task-table.jsx';
 
 /** Always shown, so that their positions do not change. */
-const MAIN_STATES = new Set<TaskState>([
-  'TASK_STAGING',
-  'TASK_RUNNING',
-  'TASK_FINISHED',
-  'TASK_FAILED',
-  'TASK_KILLED',
-]);
+const MAIN_STATES = new Set<TaskState>(['TASK_STAGING', 'TASK_RUNNING', 'TASK_FINISHED', 'TASK_FAILED', 'TASK_KILLED']);
 const MAIN_KINDS = new Set(['cpus', 'mem']);
 
 interface Row {
@@ -66,9 +60,7 @@ export function Home(): JSX.Element {
         ]}
       />
       <div class="glance">
-        <ResourceBars
-          of={Object.entries(resources).filter(([kind, { total }]) => total > 0 || MAIN_KINDS.has(kind))}
-        />
+        <ResourceBars of={Object.entries(resources).filter(([kind, { total }]) => total > 0 || MAIN_KINDS.has(kind))} />
         <Counts
           title="Agents"
           rows={AGENTS.filter(([name, , isMain]) => isMain || agents[name] > 0).map(([name, tone]) => ({

@@ -121,8 +121,9 @@ function Lines({ name, only }: { readonly name: string; readonly only: string })
   const box = useRef<HTMLPreElement>(null);
   const stream = query.get('stream') ?? '';
   const search = query.get('search') ?? '';
-  const shown = (data?.lines ?? []).filter((line) =>
-    (stream === '' || line.stream === stream) && line.text.toLowerCase().includes(search.toLowerCase()));
+  const shown = (data?.lines ?? []).filter(
+    (line) => (stream === '' || line.stream === stream) && line.text.toLowerCase().includes(search.toLowerCase()),
+  );
   useLayoutEffect(() => {
     if (follows) box.current?.scrollTo({ top: box.current.scrollHeight });
   }, [data, follows, stream, search]);
@@ -136,7 +137,9 @@ function Lines({ name, only }: { readonly name: string; readonly only: string })
           onChange={({ currentTarget }) => setParameters({ stream: currentTarget.value })}
         >
           <option value="">stdout and stderr</option>
-          {STREAMS.map((one) => <option key={one}>{one}</option>)}
+          {STREAMS.map((one) => (
+            <option key={one}>{one}</option>
+          ))}
         </select>
         <input
           type="search"
@@ -163,7 +166,11 @@ function Lines({ name, only }: { readonly name: string; readonly only: string })
         {shown.length > 0 ? null : <span class="soft">{data === null ? 'Loading…' : 'No output.'}</span>}
         {shown.map(({ key, index, stream: of, text }) => (
           <span key={key} class={`line ${of}`}>
-            <b class={`ink c${index % COLORS}`} title={of}>{index}</b> <TerminalText text={text} />{'\n'}
+            <b class={`ink c${index % COLORS}`} title={of}>
+              {index}
+            </b>{' '}
+            <TerminalText text={text} />
+            {'\n'}
           </span>
         ))}
       </pre>
@@ -176,7 +183,10 @@ export function JobLogsPage({ name }: { readonly name: string }): JSX.Element {
   return (
     <Page
       title={only === '' ? 'Logs' : `Logs of instance ${only}`}
-      parents={[['Jobs', link(['jobs'])], [name, link(['jobs', name])]]}
+      parents={[
+        ['Jobs', link(['jobs'])],
+        [name, link(['jobs', name])],
+      ]}
     >
       <Lines key={only} name={name} only={only} />
     </Page>

@@ -15,7 +15,13 @@ import { WhyPanel } from './why.jsx';
 
 /** States of jobs, instances and runs by their color; the others are on their way, or need attention. */
 const TONES: Readonly<Record<string, string>> = {
-  RUNNING: 'busy', SUCCEEDED: 'good', FAILED: 'bad', BACKOFF: 'bad', MISSED: 'bad', STOPPED: '', SCHEDULED: '',
+  RUNNING: 'busy',
+  SUCCEEDED: 'good',
+  FAILED: 'bad',
+  BACKOFF: 'bad',
+  MISSED: 'bad',
+  STOPPED: '',
+  SCHEDULED: '',
   CANCELLED: '',
 };
 
@@ -41,7 +47,14 @@ const RUN_TIMES: readonly Column<JobSummary>[] = [
   {
     title: 'Last run',
     value: ({ last_run: run }) => run?.started ?? 0,
-    show: ({ last_run: run }) => (run === null ? '' : <><State of={run.state} /> <Time at={run.started ?? 0} /></>),
+    show: ({ last_run: run }) =>
+      run === null ? (
+        ''
+      ) : (
+        <>
+          <State of={run.state} /> <Time at={run.started ?? 0} />
+        </>
+      ),
   },
   {
     title: 'Next run',
@@ -95,19 +108,30 @@ function instanceColumns(job: JobView, now: number): Column<InstanceView>[] {
     {
       title: 'State',
       value: ({ state }) => state,
-      show: ({ state, retry }) => <><State of={state} /> {retry === null ? null : <Time at={retry} isPlanned />}</>,
+      show: ({ state, retry }) => (
+        <>
+          <State of={state} /> {retry === null ? null : <Time at={retry} isPlanned />}
+        </>
+      ),
     },
     ...(service || spec.health !== undefined ? [health] : []),
     {
       title: 'Task',
       value: ({ task_id: task }) => task ?? '',
       show: ({ task_id: task }) =>
-        (task === null ? '' : <a href={link(['frameworks', frameworkId ?? '', 'tasks', task])}>{task}</a>),
+        task === null ? '' : <a href={link(['frameworks', frameworkId ?? '', 'tasks', task])}>{task}</a>,
     },
     {
       title: 'Agent',
       value: ({ agent_id: agent }) => agent ?? '',
-      show: ({ agent_id: agent }) => (agent === null ? '' : <a href={link(['agents', agent])}><Id of={agent} /></a>),
+      show: ({ agent_id: agent }) =>
+        agent === null ? (
+          ''
+        ) : (
+          <a href={link(['agents', agent])}>
+            <Id of={agent} />
+          </a>
+        ),
     },
     {
       title: 'Started',
@@ -139,7 +163,12 @@ function Runs({ runs }: { readonly runs: readonly RunView[] }): JSX.Element {
     {
       title: 'State',
       value: ({ state }) => state,
-      show: ({ state, count: times }) => <><State of={state} />{times > 1 ? ` ${count(times)} times` : ''}</>,
+      show: ({ state, count: times }) => (
+        <>
+          <State of={state} />
+          {times > 1 ? ` ${count(times)} times` : ''}
+        </>
+      ),
     },
     { title: 'Duration', value: secondsOf, show: (run) => (run.started === null ? '' : duration(secondsOf(run))) },
     { title: 'Started by', value: ({ scheduled }) => (scheduled === null ? 'a user' : 'the schedule'), isMinor: true },
@@ -196,17 +225,18 @@ function JobDetails({ job }: { readonly job: JobView }): JSX.Element {
           { name: 'Changed', value: <Time at={job.changed} /> },
         ]}
       />
-      {message === '' ? null : <p class="notice" role="status">{message}</p>}
+      {message === '' ? null : (
+        <p class="notice" role="status">
+          {message}
+        </p>
+      )}
       <p class="actions">
         <JobActions job={job} />
         <a href={link(['jobs', name, 'logs'])}>Logs of all instances</a>
         <a href={link(['history'], { job: name, by: 'agent' })}>History</a>
       </p>
       {waitsForOffers ? (
-        <WhyPanel
-          of={{ framework, request: job.request_id, request_role: job.role }}
-          title="Why instances wait"
-        />
+        <WhyPanel of={{ framework, request: job.request_id, request_role: job.role }} title="Why instances wait" />
       ) : null}
       {job.schedule === null && job.runs.length === 0 ? null : <Runs runs={job.runs} />}
       <Table

@@ -1,6 +1,10 @@
 /** Page of a task: why it failed, its agent, its log and its history. */
 import type {
-  AgentJson, AgentListJson, TaskJson, TaskListJson, TaskStatusJson,
+  AgentJson,
+  AgentListJson,
+  TaskJson,
+  TaskListJson,
+  TaskStatusJson,
 } from '../../protocol/master-responses.js';
 import type { JSX } from 'preact';
 import { directoriesOf, LIVE_STATES, networksOf } from '../columns/tasks.js';

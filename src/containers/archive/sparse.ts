@@ -53,9 +53,10 @@ function numberOf(text: string): number {
 }
 
 /** The size of a sparse file and its fragments, or null if these come before its content, as in version 1.0. */
-export function sparseRecords(
-  records: ReadonlyMap<string, string>,
-): { readonly size: number; readonly fragments: readonly Fragment[] | null } {
+export function sparseRecords(records: ReadonlyMap<string, string>): {
+  readonly size: number;
+  readonly fragments: readonly Fragment[] | null;
+} {
   const size = numberOf(records.get(`${SPARSE}realsize`) ?? records.get(`${SPARSE}size`) ?? '');
   if (records.get(`${SPARSE}major`) === '1') return { size, fragments: null };
   const map = records.get(MAP) ?? '';
@@ -82,7 +83,11 @@ export async function readMap(nextBlock: () => Promise<Buffer>, fileBytes: numbe
 /** The records of version 0.1 for a sparse file. */
 export function mapRecords(fragments: readonly Fragment[], fileBytes: number): (readonly [string, string])[] {
   const map = fragments.flatMap(({ offset, bytes }) => [offset, bytes]).join(',');
-  return [[`${SPARSE}size`, String(fileBytes)], [`${SPARSE}numblocks`, String(fragments.length)], [MAP, map]];
+  return [
+    [`${SPARSE}size`, String(fileBytes)],
+    [`${SPARSE}numblocks`, String(fragments.length)],
+    [MAP, map],
+  ];
 }
 
 export function storedBytes(fragments: readonly Fragment[]): number {
@@ -110,7 +115,7 @@ async function* padded(
   };
   yield* finish();
   for await (const chunk of stored) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + left);
       yield part;
       at += part.length;

@@ -4,7 +4,15 @@
  */
 import { type Fragment, fragmentsOf, readMap, SPARSE, sparseRecords, storedBytes, withHoles } from './sparse.js';
 import {
-  extendHeader, numberAt, parsePaxRecords, parseTarHeader, TAR_BLOCK, type TarHeader, tarPadding, type TarType, textAt,
+  extendHeader,
+  numberAt,
+  parsePaxRecords,
+  parseTarHeader,
+  TAR_BLOCK,
+  type TarHeader,
+  tarPadding,
+  type TarType,
+  textAt,
 } from './tar-header.js';
 
 /** A source that can leave out bytes, such as a file. */
@@ -59,7 +67,7 @@ class ByteReader {
     const first = await this.next(count);
     if (first === null || first.length === count) return first ?? Buffer.alloc(0);
     const parts = [first];
-    for (let left = count - first.length; left > 0; ) {
+    for (let left = count - first.length; left > 0;) {
       const part = await this.next(left);
       if (part === null) break;
       parts.push(part);
@@ -137,8 +145,8 @@ async function withFragments(
   const known = isOld ? { size: numberAt(block, OLD_SIZE_AT, NUMBER_LENGTH), fragments: null } : sparseRecords(records);
   const { size } = known;
   const start = bytes.offset;
-  const fragments = known.fragments ??
-    (await (isOld ? readOldMap(bytes, block, size) : readMap(() => wholeBlock(bytes), size)));
+  const fragments =
+    known.fragments ?? (await (isOld ? readOldMap(bytes, block, size) : readMap(() => wholeBlock(bytes), size)));
   // Only the map of version 1.0 counts as content.
   const stored = header.size - (isOld ? 0 : bytes.offset - start);
   if (stored !== storedBytes(fragments)) throw malformed(bytes);

@@ -7,8 +7,19 @@ import { addRecord, type Fragment, mapRecords, SPARSE, storedBytes } from './spa
 
 /** 'other': types of special archives, for example volume labels. 'old-sparse' becomes 'file'. */
 export type TarType =
-  | 'file' | 'link' | 'symlink' | 'character' | 'block' | 'directory' | 'fifo'
-  | 'extended' | 'global' | 'long-name' | 'long-link' | 'old-sparse' | 'other';
+  | 'file'
+  | 'link'
+  | 'symlink'
+  | 'character'
+  | 'block'
+  | 'directory'
+  | 'fifo'
+  | 'extended'
+  | 'global'
+  | 'long-name'
+  | 'long-link'
+  | 'old-sparse'
+  | 'other';
 
 export interface TarHeader {
   readonly name: string;
@@ -35,20 +46,45 @@ export const TAR_BLOCK = 512;
 
 /** Type flags; the first one is written. NUL and '7' are regular files, too. */
 const TYPES: Readonly<Record<string, TarType>> = {
-  '0': 'file', '\0': 'file', '7': 'file', '1': 'link', '2': 'symlink', '3': 'character', '4': 'block', '5': 'directory',
-  '6': 'fifo', x: 'extended', g: 'global', L: 'long-name', K: 'long-link',
+  '0': 'file',
+  '\0': 'file',
+  '7': 'file',
+  '1': 'link',
+  '2': 'symlink',
+  '3': 'character',
+  '4': 'block',
+  '5': 'directory',
+  '6': 'fifo',
+  x: 'extended',
+  g: 'global',
+  L: 'long-name',
+  K: 'long-link',
   S: 'old-sparse',
 };
-const FLAGS = new Map(Object.entries(TYPES).reverse().map(([flag, type]) => [type, flag]));
+const FLAGS = new Map(
+  Object.entries(TYPES)
+    .reverse()
+    .map(([flag, type]) => [type, flag]),
+);
 
 const CHECKSUM_AT = 148;
 const CHECKSUM_LENGTH = 8;
 
 /** Offset and length of each field. */
 const FIELDS = {
-  name: [0, 100], mode: [100, 8], uid: [108, 8], gid: [116, 8], size: [124, 12], mtime: [136, 12],
-  checksum: [CHECKSUM_AT, CHECKSUM_LENGTH], type: [156, 1], linkName: [157, 100], magic: [257, 8], major: [329, 8],
-  minor: [337, 8], prefix: [345, 155],
+  name: [0, 100],
+  mode: [100, 8],
+  uid: [108, 8],
+  gid: [116, 8],
+  size: [124, 12],
+  mtime: [136, 12],
+  checksum: [CHECKSUM_AT, CHECKSUM_LENGTH],
+  type: [156, 1],
+  linkName: [157, 100],
+  magic: [257, 8],
+  major: [329, 8],
+  minor: [337, 8],
+  prefix: [345, 155],
 } as const;
 type Field = keyof typeof FIELDS;
 
@@ -123,7 +159,7 @@ export function parseTarHeader(block: Buffer): TarHeader | null {
 /** The records of an extended header: `LENGTH KEY=VALUE\n`. Null if they are malformed. */
 export function parsePaxRecords(content: Buffer): Map<string, string> | null {
   const records = new Map<string, string>();
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const space = content.indexOf(0x20, at);
     const length = /^\d{1,9}$/.test(content.toString('latin1', at, Math.max(at, space)))
       ? Number(content.toString('latin1', at, space))
@@ -194,7 +230,10 @@ export function tarPadding(size: number): number {
 export function formatTarHeader(header: TarHeader): Buffer {
   const block = Buffer.alloc(TAR_BLOCK);
   const records: string[] = [];
-  for (const [field, key] of [['name', 'path'], ['linkName', 'linkpath']] as const) {
+  for (const [field, key] of [
+    ['name', 'path'],
+    ['linkName', 'linkpath'],
+  ] as const) {
     if (!writeText(block, field, header[field])) records.push(paxRecord(key, header[field]));
   }
   const { fragments } = header;
@@ -220,6 +259,15 @@ function extendedHeader(content: string): Buffer {
 }
 
 export const EMPTY_HEADER: TarHeader = {
-  name: '', type: 'file', size: 0, mode: 0o644, uid: 0, gid: 0, mtime: 0, linkName: '', major: 0, minor: 0,
+  name: '',
+  type: 'file',
+  size: 0,
+  mode: 0o644,
+  uid: 0,
+  gid: 0,
+  mtime: 0,
+  linkName: '',
+  major: 0,
+  minor: 0,
   attributes: new Map(),
 };

@@ -11,7 +11,13 @@ import { MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { readOrEmpty } from '../../platform/system/files.js';
 import {
-  type Excess, type GroupRules, hasOomKill, isOomKillByLimit, MEMORY_FILES, type ResourceLimits, writesFor,
+  type Excess,
+  type GroupRules,
+  hasOomKill,
+  isOomKillByLimit,
+  MEMORY_FILES,
+  type ResourceLimits,
+  writesFor,
 } from './cgroup-files.js';
 import { type Controller, findController, type Place } from './cgroup-mounts.js';
 import { signal } from '../processes/members.js';
@@ -86,7 +92,12 @@ function refused(value: string, reason: string, cause?: unknown): MeteError {
 
 function prepareTree({ version, path, root, controllers }: Tree, directory: string): void {
   if (version === 1) mkdirSync(root, { recursive: true });
-  else prepareUnified(path, directory, controllers.filter((name) => name !== 'devices'));
+  else
+    prepareUnified(
+      path,
+      directory,
+      controllers.filter((name) => name !== 'devices'),
+    );
 }
 
 /** In v2 the cgroup of a container with nested ones has no processes itself: they are in this child. */
@@ -124,7 +135,10 @@ const ROUND_MS = 10;
 const MAX_ROUNDS = 200;
 
 function processesIn(path: string): number[] {
-  return readOrEmpty(join(path, 'cgroup.procs')).split('\n').filter((line) => line !== '').map(Number);
+  return readOrEmpty(join(path, 'cgroup.procs'))
+    .split('\n')
+    .filter((line) => line !== '')
+    .map(Number);
 }
 
 /** Returns true if the cgroup is removed. The kernel needs a moment after the last process has exited. */
@@ -154,7 +168,9 @@ async function endGroup(path: string): Promise<void> {
 /** The directories of an agent in hierarchies that it does not use. OCI runtimes create cgroups in all of them. */
 function otherRoots(trees: readonly Tree[], directory: string): string[] {
   const used = new Set(trees.map(({ path }) => path));
-  return cgroupMountPoints().filter((path) => !used.has(path)).map((path) => join(path, directory));
+  return cgroupMountPoints()
+    .filter((path) => !used.has(path))
+    .map((path) => join(path, directory));
 }
 
 function groupOf(

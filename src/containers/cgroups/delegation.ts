@@ -14,7 +14,9 @@ const AGENT_LEAF = 'agent';
 const MAX_ROUNDS = 10;
 
 function words(path: string): string[] {
-  return readFileSync(path, 'latin1').split(/\s+/).filter((word) => word !== '');
+  return readFileSync(path, 'latin1')
+    .split(/\s+/)
+    .filter((word) => word !== '');
 }
 
 /** The cgroup that this process was started in, also after it has been moved. */

@@ -60,7 +60,8 @@ export function readOwnLimits(read: Read = readOrEmpty, mountInfo: string = read
     const controllers = names.split(',');
     const isCommon = names === '';
     const mount = mounts.find(({ type, options }) =>
-      isCommon ? type === 'cgroup2' : type === 'cgroup' && controllers.every((name) => options.includes(name)));
+      isCommon ? type === 'cgroup2' : type === 'cgroup' && controllers.every((name) => options.includes(name)),
+    );
     if (mount === undefined) continue;
     for (const group of groupsFrom(path, mount)) {
       const file = (name: string): string => read(join(group, name));

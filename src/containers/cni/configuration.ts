@@ -64,7 +64,9 @@ export function readConfigurations(directory: string): Configurations {
   const errors: Error[] = [];
   let names: string[];
   try {
-    names = readdirSync(directory).filter((name) => EXTENSIONS.has(extname(name))).sort();
+    names = readdirSync(directory)
+      .filter((name) => EXTENSIONS.has(extname(name)))
+      .sort();
   } catch (error) {
     return { networks, errors: [invalid(directory, `it cannot be read: ${(error as Error).message}`)] };
   }

@@ -14,7 +14,13 @@ import { BRIDGE, type NetworkConfiguration, readConfigurations } from './configu
 import { createNamespace, removeNamespace } from './namespace.js';
 import type { Attachment } from './plugin.js';
 import {
-  addNetwork, type ChainOptions, checkNetwork, deleteNetwork, type NetworkRequest, type PortMapping, withVersion,
+  addNetwork,
+  type ChainOptions,
+  checkNetwork,
+  deleteNetwork,
+  type NetworkRequest,
+  type PortMapping,
+  withVersion,
 } from './plugin-chain.js';
 import { RESOLV_CONFS, resolvConfOf } from './name-servers.js';
 import { addressesIn, resolvConfIn } from './result.js';
@@ -86,7 +92,9 @@ function writeNames(directory: string, hostname: string, addresses: readonly str
 
 /** The files about the network, of the agent and in containers. */
 export const NETWORK_FILES = {
-  resolvConf: '/etc/resolv.conf', hosts: '/etc/hosts', hostname: '/etc/hostname',
+  resolvConf: '/etc/resolv.conf',
+  hosts: '/etc/hosts',
+  hostname: '/etc/hostname',
 } as const;
 
 /** Files on the agent that replace those of the image; absent: the image keeps its own. */

@@ -64,10 +64,12 @@ export async function withVersion(options: ChainOptions): Promise<NetworkConfigu
   const { directory, network, attachment } = options;
   const { cniVersion, cniVersions = [], plugins } = network;
   if (cniVersions.length === 0) return network;
-  const supported = await Promise.all(plugins.map(async ({ type }) => {
-    const found = await runPlugin(directory, 'VERSION', { type, cniVersion }, attachment);
-    return (found as { supportedVersions?: readonly string[] } | null)?.supportedVersions ?? [];
-  }));
+  const supported = await Promise.all(
+    plugins.map(async ({ type }) => {
+      const found = await runPlugin(directory, 'VERSION', { type, cniVersion }, attachment);
+      return (found as { supportedVersions?: readonly string[] } | null)?.supportedVersions ?? [];
+    }),
+  );
   const common = [cniVersion, ...cniVersions].filter((version) => supported.every((some) => some.includes(version)));
   // Without a common version the plugins say what they support.
   const latest = common.reduce((best, one) => (isLater(one, best) ? one : best), common[0] ?? cniVersion);

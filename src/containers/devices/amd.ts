@@ -19,7 +19,9 @@ function targetOf(version: bigint): string {
 }
 
 export function findAmdGpus(machine: MachineFiles): Device[] {
-  const all = machine.names(NODES).sort((a, b) => Number(a) - Number(b))
+  const all = machine
+    .names(NODES)
+    .sort((a, b) => Number(a) - Number(b))
     .map((name) => ({ path: `${NODES}/${name}`, property: propertiesIn(machine.text(`${NODES}/${name}/properties`)) }));
   // The other nodes are CPUs, or hidden from this process by its cgroup.
   const gpus = all.filter(({ property }) => property('simd_count') > 0n && property('drm_render_minor') > 0n);

@@ -4,7 +4,10 @@ import type { Device } from '../../resources/devices.js';
 import { CUDA_VARIABLE } from './nvidia.js';
 import { type MachineFiles, readDataFile } from './machine-files.js';
 
-const isText = (form: RegExp) => (value: unknown): boolean => typeof value === 'string' && form.test(value);
+const isText =
+  (form: RegExp) =>
+  (value: unknown): boolean =>
+    typeof value === 'string' && form.test(value);
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 const isWord = isText(/^[\w./:-]{1,128}$/);
 const arePaths = (value: unknown): boolean => Array.isArray(value) && value.every(isText(/^\/[^\0]+$/));

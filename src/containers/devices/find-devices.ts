@@ -41,7 +41,8 @@ export interface DeviceSettings {
 
 function withCdiName(device: Device, described: readonly CdiDevice[]): Device {
   const { uuid, nodes } = device;
-  const found = described.find(({ aliases }) => uuid !== undefined && aliases.includes(uuid)) ??
+  const found =
+    described.find(({ aliases }) => uuid !== undefined && aliases.includes(uuid)) ??
     described.find((one) => nodes.length > 0 && nodes.every((node) => hostNodesOf(one).includes(node)));
   return { ...device, cdiName: device.cdiName ?? found?.name };
 }
@@ -106,7 +107,11 @@ export async function findDevices(
   const { devices: source, gpuVariable, gpuUuids, gpuKind } = settings;
   if (source === 'none') return [];
   const described = (kind: string): Promise<CdiDevice[]> =>
-    readCdiDevices(kind, CDI_DIRECTORIES.map((path) => machine.path(path)), (error) => warn(error.message));
+    readCdiDevices(
+      kind,
+      CDI_DIRECTORIES.map((path) => machine.path(path)),
+      (error) => warn(error.message),
+    );
   const isStated = source !== 'auto';
   const found = isStated
     ? await readDeviceFile(source, machine)

@@ -27,7 +27,10 @@ interface Gpu {
 
 /** The contents of the elements of a name. The XML of nvidia-smi does not nest elements of one name. */
 function elements(xml: string, name: string): string[] {
-  return xml.split(`<${name}>`).slice(1).map((rest) => rest.split(`</${name}>`, 1)[0]!.trim());
+  return xml
+    .split(`<${name}>`)
+    .slice(1)
+    .map((rest) => rest.split(`</${name}>`, 1)[0]!.trim());
 }
 
 const element = (xml: string, name: string): string => elements(xml, name)[0] ?? '';
@@ -42,20 +45,23 @@ function memoryIn(xml: string): number | undefined {
 }
 
 function parseReport(xml: string): Gpu[] {
-  return xml.split('<gpu id="').slice(1).map((whole) => {
-    const instances = element(whole, 'mig_devices');
-    // The instances have elements of the same names.
-    const own = instances.includes('<') ? whole.replace(instances, '') : whole;
-    return {
-      bus: busIn(own.slice(0, own.indexOf('"'))),
-      model: element(own, 'product_name').replace(/^(N\/A|GPU is lost|Unknown Error)$/, ''),
-      uuid: uuidIn(element(own, 'uuid')),
-      minor: matching(element(own, 'minor_number'), /^\d+$/),
-      memoryMb: memoryIn(own),
-      isLost: /GPU is lost|GPU requires reset/.test(own),
-      instances: element(own, 'current_mig') === 'Enabled' ? elements(instances, 'mig_device') : undefined,
-    };
-  });
+  return xml
+    .split('<gpu id="')
+    .slice(1)
+    .map((whole) => {
+      const instances = element(whole, 'mig_devices');
+      // The instances have elements of the same names.
+      const own = instances.includes('<') ? whole.replace(instances, '') : whole;
+      return {
+        bus: busIn(own.slice(0, own.indexOf('"'))),
+        model: element(own, 'product_name').replace(/^(N\/A|GPU is lost|Unknown Error)$/, ''),
+        uuid: uuidIn(element(own, 'uuid')),
+        minor: matching(element(own, 'minor_number'), /^\d+$/),
+        memoryMb: memoryIn(own),
+        isLost: /GPU is lost|GPU requires reset/.test(own),
+        instances: element(own, 'current_mig') === 'Enabled' ? elements(instances, 'mig_device') : undefined,
+      };
+    });
 }
 
 function readProc(machine: MachineFiles): Gpu[] {

@@ -139,10 +139,7 @@ class DockerContainerizer implements Containerizer {
   }
 
   /** Pulls the image and describes the container. Rejects if the engine or the rules of the agent refuse it. */
-  private async prepareWith(
-    request: ContainerRequest,
-    given: Readonly<Record<string, string>>,
-  ): Promise<DockerSetup> {
+  private async prepareWith(request: ContainerRequest, given: Readonly<Record<string, string>>): Promise<DockerSetup> {
     const { workDir, login } = this.options;
     const { container, command, resources, containerId, directory, user, signal, resolveSecret, secretFiles } = request;
     if (container === undefined) throw new Error('No docker info found in container info');

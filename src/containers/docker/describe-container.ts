@@ -64,7 +64,12 @@ function mountOf(Source: string, Target: string, mode: 'RW' | 'RO'): BindMount {
 
 /** The volumes and the sandbox; the engine mounts them in the order of their paths. */
 function mountsOf(request: DockerRequest, rules: DockerRules): BindMount[] {
-  const { container: { volumes = [] }, directory, secretFiles, persistent = [] } = request;
+  const {
+    container: { volumes = [] },
+    directory,
+    secretFiles,
+    persistent = [],
+  } = request;
   const { sandboxDirectory, allowPrivileged } = rules;
   const mounts = volumes.map(({ hostPath, containerPath, mode, source: { type } = {} }) => {
     const secret = type === 'SECRET' ? secretFiles?.get(containerPath) : undefined;
@@ -87,7 +92,8 @@ function mountsOf(request: DockerRequest, rules: DockerRules): BindMount[] {
     return mountOf(join(place, path), target, isReadOnly ? 'RO' : mode);
   });
   const kept = persistent.map(({ path, containerPath, mode }) =>
-    mountOf(path, resolve(sandboxDirectory, containerPath), mode));
+    mountOf(path, resolve(sandboxDirectory, containerPath), mode),
+  );
   return [...mounts, ...kept, mountOf(directory, sandboxDirectory, 'RW')];
 }
 

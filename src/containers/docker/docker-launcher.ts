@@ -80,7 +80,10 @@ export class DockerLauncher implements Launcher {
   }
 
   private async startContainer(launch: Launch): Promise<LaunchedProcess> {
-    const { engine, setup: { name, body } } = this;
+    const {
+      engine,
+      setup: { name, body },
+    } = this;
     const { id, stdout, stderr, user } = launch;
     const options = { engine, name, output: { stdout, stderr }, user };
     if (body !== null) {
@@ -99,7 +102,10 @@ export class DockerLauncher implements Launcher {
 
   /** The output of checks is not in `stderr`, whose size helps to find the position in the output of the container. */
   private async startCheck({ id, command, directory, user }: Launch): Promise<LaunchedProcess> {
-    const { program, argv: [, ...args] } = programOf(command);
+    const {
+      program,
+      argv: [, ...args],
+    } = programOf(command);
     const exec = await startExec(this.engine, { container: this.setup.name, command: [program, ...args] });
     const ended = collect(exec, `${directory}/checks`, user).then(() => exec.status());
     return {

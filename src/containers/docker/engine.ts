@@ -43,8 +43,7 @@ export function negotiate({ ApiVersion = '', MinAPIVersion = OLDEST }: VersionRe
     field: 'docker-socket',
     value: socket,
     reason:
-      `it supports API versions ${MinAPIVersion} to ${ApiVersion}, ` +
-      `but mete needs one from ${OLDEST} to ${NEWEST}`,
+      `it supports API versions ${MinAPIVersion} to ${ApiVersion}, ` + `but mete needs one from ${OLDEST} to ${NEWEST}`,
     hint: 'install another version of Docker',
   });
 }
@@ -94,19 +93,23 @@ export class DockerEngine {
     const path = `/v${await this.negotiated()}${pathOf(call)}`;
     return new Promise((resolve, reject) => {
       const headers = { ...call.headers, connection: 'Upgrade', upgrade: 'tcp' };
-      this.start({ ...call, path, headers }, (sent) => {
-        sent.once('upgrade', (_response, socket, head) => {
-          // Bytes of the stream that arrived with the response.
-          if (head.length > 0) socket.unshift(head);
-          resolve(socket);
-        });
-        sent.once('response', (response) => {
-          this.checked(response, path).then(() => {
-            response.destroy();
-            reject(this.failure(path, 'it did not upgrade the connection'));
-          }, reject);
-        });
-      }, reject);
+      this.start(
+        { ...call, path, headers },
+        (sent) => {
+          sent.once('upgrade', (_response, socket, head) => {
+            // Bytes of the stream that arrived with the response.
+            if (head.length > 0) socket.unshift(head);
+            resolve(socket);
+          });
+          sent.once('response', (response) => {
+            this.checked(response, path).then(() => {
+              response.destroy();
+              reject(this.failure(path, 'it did not upgrade the connection'));
+            }, reject);
+          });
+        },
+        reject,
+      );
     });
   }
 

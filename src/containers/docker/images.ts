@@ -4,8 +4,7 @@ import type { DockerEngine } from './engine.js';
 
 /** Credentials for a registry, as `docker login` stores them. */
 export type RegistryLogin = { readonly serveraddress: string } & (
-  | { readonly username: string; readonly password: string }
-  | { readonly identitytoken: string }
+  { readonly username: string; readonly password: string } | { readonly identitytoken: string }
 );
 
 export interface PullOptions {
@@ -36,9 +35,7 @@ function errorIn(text: string): string | null {
 /** Pulls an image. Rejects with MeteError, whose reason is the message of the engine. */
 export async function pullImage(engine: DockerEngine, image: string, options: PullOptions = {}): Promise<void> {
   const { login = null, signal } = options;
-  const headers = login === null
-    ? {}
-    : { 'x-registry-auth': Buffer.from(JSON.stringify(login)).toString('base64url') };
+  const headers = login === null ? {} : { 'x-registry-auth': Buffer.from(JSON.stringify(login)).toString('base64url') };
   const query = { fromImage: withTag(image) };
   let reason: string | null;
   try {

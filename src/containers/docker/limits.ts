@@ -15,7 +15,11 @@ export class ContainerLimits {
   private readonly present: Limits;
 
   /** `name` is that of the container, `present` are its limits. */
-  constructor(private readonly engine: DockerEngine, private readonly name: string, present: Limits) {
+  constructor(
+    private readonly engine: DockerEngine,
+    private readonly name: string,
+    present: Limits,
+  ) {
     // Without a soft limit the hard one counts.
     this.present = { ...present, MemoryReservation: present.MemoryReservation || present.Memory || 0 };
   }

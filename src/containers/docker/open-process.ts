@@ -21,10 +21,12 @@ function attachExec(exec: DockerExec, hasTerminal: boolean): AttachedProcess {
       else for (const { from, data } of reader.read(chunk)) await writeTo(streams[from], data);
     }
   };
-  const ended = copy().catch(() => undefined).then(() => {
-    for (const stream of Object.values(streams)) stream.end();
-    return exec.status();
-  });
+  const ended = copy()
+    .catch(() => undefined)
+    .then(() => {
+      for (const stream of Object.values(streams)) stream.end();
+      return exec.status();
+    });
   return {
     ...streams,
     ended,
@@ -44,7 +46,10 @@ export async function openInDocker(
   info: CommandInfo,
   size: WindowSize | null,
 ): Promise<AttachedProcess> {
-  const { program, argv: [, ...args] } = programOf(commandOf(info));
+  const {
+    program,
+    argv: [, ...args],
+  } = programOf(commandOf(info));
   const { user } = info;
   if (user !== undefined && !isUserName(user)) {
     throw invalid('user', user, 'it is not a name', 'give the name of a user in the image');

@@ -34,7 +34,11 @@ export class OutputFile {
   private readonly position: number | null;
 
   /** `file` is the open file at `path`, `startBytes` its size before the first output of the container. */
-  constructor(private readonly file: number, path: string, startBytes: number) {
+  constructor(
+    private readonly file: number,
+    path: string,
+    startBytes: number,
+  ) {
     this.position = openPosition(path);
     const { size, mtimeMs } = fstatSync(file);
     const [written, sizeThen = 0, lastMs] = readPosition(this.position) ?? [];
@@ -46,7 +50,7 @@ export class OutputFile {
 
   /** Appends output of this time. Rejects if the disk is full. */
   async append(data: Buffer, atMs: number): Promise<void> {
-    for (let rest = data; rest.length > 0; ) {
+    for (let rest = data; rest.length > 0;) {
       const { bytesWritten } = await writeAsync(this.file, rest);
       this.writtenBytes += bytesWritten;
       rest = rest.subarray(bytesWritten);

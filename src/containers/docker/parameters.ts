@@ -141,7 +141,12 @@ const PRIVILEGED: Readonly<Record<string, Apply>> = {
 };
 
 const SHORT: Readonly<Record<string, string>> = {
-  e: 'env', h: 'hostname', l: 'label', u: 'user', v: 'volume', w: 'workdir',
+  e: 'env',
+  h: 'hostname',
+  l: 'label',
+  u: 'user',
+  v: 'volume',
+  w: 'workdir',
 };
 
 export const OPEN_PARAMETERS: readonly string[] = Object.keys(OPEN);

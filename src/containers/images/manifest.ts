@@ -181,8 +181,14 @@ export function parseConfigFile(bytes: Buffer): ConfigFile {
 
 /** Names of architectures in Node and in Go, which images use. */
 const ARCHITECTURES: Readonly<Record<string, readonly [architecture: string, variant: string]>> = {
-  x64: ['amd64', ''], arm64: ['arm64', 'v8'], arm: ['arm', 'v7'], ia32: ['386', ''], ppc64: ['ppc64le', ''],
-  loong64: ['loong64', ''], riscv64: ['riscv64', ''], s390x: ['s390x', ''],
+  x64: ['amd64', ''],
+  arm64: ['arm64', 'v8'],
+  arm: ['arm', 'v7'],
+  ia32: ['386', ''],
+  ppc64: ['ppc64le', ''],
+  loong64: ['loong64', ''],
+  riscv64: ['riscv64', ''],
+  s390x: ['s390x', ''],
 };
 
 export function platformOf(nodeArchitecture: string): Platform {

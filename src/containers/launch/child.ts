@@ -98,7 +98,10 @@ function shellFor(foreign: readonly string[]): string[] {
 /** The command line that prepares a child, and the user for `spawn`. */
 function prepared(child: Child, foreign: readonly string[]): { argv: string[]; user: User | null } {
   const { user, openFiles, entrances = [] } = child;
-  const { program, argv: [name = program, ...rest] } = programOf(child.command);
+  const {
+    program,
+    argv: [name = program, ...rest],
+  } = programOf(child.command);
   const run = name === program ? [program, ...rest] : [...NAMED, name, program, ...rest];
   const shell = shellFor(foreign);
   // Joining cgroups and setting groups need root, so the user is switched afterwards.
@@ -116,7 +119,13 @@ function exportsOf(variables: readonly (readonly [name: string, value: string])[
 function spawnPrepared(child: Child, { stdio, ...how }: SpawnOptions): ChildProcess {
   const variables = Object.entries(child.environment);
   const foreign = variables.filter(([name]) => isForeign(name));
-  const { argv: [shell, ...args], user } = prepared(child, foreign.map(([name]) => name));
+  const {
+    argv: [shell, ...args],
+    user,
+  } = prepared(
+    child,
+    foreign.map(([name]) => name),
+  );
   const started = spawn(shell!, args, {
     ...how,
     killSignal: 'SIGKILL',

@@ -7,11 +7,7 @@ export type Command =
   | { readonly shell: false; readonly value: string; readonly arguments: readonly string[] };
 
 /** Extracts the command from a CommandInfo. Throws MeteError if it is empty. */
-export function commandOf(info: {
-  shell?: boolean;
-  value?: string;
-  arguments?: readonly string[];
-}): Command {
+export function commandOf(info: { shell?: boolean; value?: string; arguments?: readonly string[] }): Command {
   const value = info.value ?? '';
   if (value === '') {
     const hint = 'set a shell command, or a program with shell=false';

@@ -28,9 +28,13 @@ function handles(pid: number, name: Signal): boolean {
 /** The descendants of a process; in a container all have the first one as ancestor. */
 function descendantsOf(pid: number): Known[] {
   const children = readOrEmpty(`/proc/${pid}/task/${pid}/children`);
-  return children.split(' ').filter(Boolean).map(Number).flatMap((child) => {
-    return [{ pid: child, startTicks: readProcess(child)?.startTicks ?? 0 }, ...descendantsOf(child)];
-  });
+  return children
+    .split(' ')
+    .filter(Boolean)
+    .map(Number)
+    .flatMap((child) => {
+      return [{ pid: child, startTicks: readProcess(child)?.startTicks ?? 0 }, ...descendantsOf(child)];
+    });
 }
 
 /** Kills the first process of a container once the given descendants have exited. */

@@ -123,7 +123,7 @@ export interface Frame {
 
 function readFields(bytes: Buffer): Frame {
   const fields = new Map<number, Buffer>();
-  for (let at = LENGTH_BYTES + 1; at + FIELD_HEAD_BYTES <= bytes.length; ) {
+  for (let at = LENGTH_BYTES + 1; at + FIELD_HEAD_BYTES <= bytes.length;) {
     const start = at + FIELD_HEAD_BYTES;
     const end = start + bytes.readUInt32LE(at + 1);
     fields.set(bytes[at]!, bytes.subarray(start, end));

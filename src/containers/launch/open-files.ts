@@ -83,11 +83,13 @@ export function childSoftLimit(): number | null {
 
 /** Inheritable descriptors of this process above stderr. */
 function inheritableFiles(): number[] {
-  return namesIn('/proc/self/fd').map(Number).filter((descriptor) => {
-    if (descriptor < 3) return false;
-    const flags = /^flags:\s*([0-7]+)/m.exec(readOrEmpty(`/proc/self/fdinfo/${descriptor}`))?.[1];
-    return flags !== undefined && (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0;
-  });
+  return namesIn('/proc/self/fd')
+    .map(Number)
+    .filter((descriptor) => {
+      if (descriptor < 3) return false;
+      const flags = /^flags:\s*([0-7]+)/m.exec(readOrEmpty(`/proc/self/fdinfo/${descriptor}`))?.[1];
+      return flags !== undefined && (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0;
+    });
 }
 
 const run = promisify(execFile);

@@ -18,7 +18,10 @@ export function withRlimits(command: Command, container: ContainerInfo | undefin
   const flags = limits.map(({ type, soft, hard }) => {
     return `--${type.replace('RLIMIT_', '').toLowerCase()}=${valueOf(soft)}:${valueOf(hard)}`;
   });
-  const { program, argv: [name = program, ...rest] } = programOf(command);
+  const {
+    program,
+    argv: [name = program, ...rest],
+  } = programOf(command);
   const run = name === program || command.shell ? [program, ...rest] : [...NAMED, name, program, ...rest];
   return { shell: false, value: PRLIMIT, arguments: [PRLIMIT, ...flags, '--', ...run] };
 }

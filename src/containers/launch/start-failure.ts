@@ -78,7 +78,12 @@ function isNoExec(path: string): boolean {
   const real = realpathSync(path);
   const mounts = parseMounts(readMountInfo()).filter((mount) => real.startsWith(mount.path.replace(/\/?$/, '/')));
   // The last mount with the longest path hides the others.
-  return mounts.sort((a, b) => a.path.length - b.path.length).at(-1)?.flags.includes('noexec') ?? false;
+  return (
+    mounts
+      .sort((a, b) => a.path.length - b.path.length)
+      .at(-1)
+      ?.flags.includes('noexec') ?? false
+  );
 }
 
 /** The interpreter of a script as the kernel reads it, with the end of a line from Windows; null for other files. */

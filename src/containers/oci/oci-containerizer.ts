@@ -130,7 +130,10 @@ export class OciContainers {
       await this.free(containerId);
       throw error;
     });
-    this.preparing.set(containerId, prepared.catch(() => undefined));
+    this.preparing.set(
+      containerId,
+      prepared.catch(() => undefined),
+    );
     try {
       return await prepared;
     } finally {
@@ -141,7 +144,10 @@ export class OciContainers {
   private async create(request: ContainerRequest, container: ContainerInfo): Promise<OciSetup> {
     const { networks, sandboxDirectory, allowsPrivileged, workDir } = this.options;
     const { containerId, signal, directory } = request;
-    checkHostPorts((container.networkInfos ?? []).flatMap(({ portMappings = [] }) => portMappings), request.resources);
+    checkHostPorts(
+      (container.networkInfos ?? []).flatMap(({ portMappings = [] }) => portMappings),
+      request.resources,
+    );
     const prepared = await this.pull(request, container.mesos?.image);
     const { imageVolumes, directories } = await this.prepareImageVolumes(request, container.volumes ?? []);
     const devices = await Promise.all((request.devices ?? []).map(describeDevice));
@@ -193,7 +199,10 @@ export class OciContainers {
   }
 
   /** The images of volumes, each with a directory for the changes of the container. */
-  private async prepareImageVolumes(request: ContainerRequest, volumes: readonly Volume[]): Promise<{
+  private async prepareImageVolumes(
+    request: ContainerRequest,
+    volumes: readonly Volume[],
+  ): Promise<{
     readonly imageVolumes: readonly ImageVolume[];
     readonly directories: ReadonlyMap<Volume, string>;
   }> {

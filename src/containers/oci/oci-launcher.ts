@@ -45,7 +45,10 @@ export class OciLauncher implements Launcher {
   }
 
   private async create(launch: Launch): Promise<LaunchedProcess> {
-    const { setup: { oci, overlay, imageVolumes }, inner } = this;
+    const {
+      setup: { oci, overlay, imageVolumes },
+      inner,
+    } = this;
     const environment = this.markedEnvironment(launch);
     const spec = withProcess(readSpec(oci.bundle), programOf(launch.command).argv, environment);
     writeSpec(oci.bundle, withOpenFiles(spec, launch.openFiles ?? null));

@@ -35,7 +35,7 @@ export function findMembers(marks: Marks, { processes, wasStartedWith } = readPr
     if (entry.pid === process.pid) continue;
     if (sessions.has(entry.session) || wasStartedWith(entry.pid, marks.variable)) pids.add(entry.pid);
   }
-  for (let before = -1; before !== pids.size; ) {
+  for (let before = -1; before !== pids.size;) {
     before = pids.size;
     for (const entry of processes) {
       if (entry.pid === process.pid || entry.pid === 1) continue;

@@ -48,7 +48,11 @@ function maybeOwn(pid: number, uid: number): boolean {
 
 /** Sessions with processes of other users. A session survives its leader; its remaining processes show the owner. */
 function sessionsOfOthers(uid: number): Set<number> {
-  return new Set(listProcesses().filter(({ pid }) => !maybeOwn(pid, uid)).map(({ session }) => session));
+  return new Set(
+    listProcesses()
+      .filter(({ pid }) => !maybeOwn(pid, uid))
+      .map(({ session }) => session),
+  );
 }
 
 /** Larger than any valid file: a line has at most 30 bytes. */

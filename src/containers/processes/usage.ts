@@ -54,7 +54,7 @@ export function readMembers<K>(
     if (entry.pid === process.pid || assign(entry, bySession.get(entry.session))) return false;
     return !assign(entry, byVariable.get(table.variableOf(entry.pid, CONTAINER_VARIABLE) ?? ''));
   });
-  for (let before = -1; before !== others.length; ) {
+  for (let before = -1; before !== others.length;) {
     before = others.length;
     others = others.filter((entry) => !assign(entry, owners.get(entry.parent) ?? owners.get(entry.session)));
   }

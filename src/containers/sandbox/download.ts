@@ -14,7 +14,7 @@ export interface DownloadLimits {
 
 type Headers = Readonly<Record<string, string>>;
 
-const HEADERS: Headers = { 'accept': '*/*', 'accept-encoding': 'identity', 'user-agent': 'mete' };
+const HEADERS: Headers = { accept: '*/*', 'accept-encoding': 'identity', 'user-agent': 'mete' };
 
 const REDIRECTS: readonly (number | undefined)[] = [301, 302, 303, 307, 308];
 /** As many as `fetch` follows. */

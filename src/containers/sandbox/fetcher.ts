@@ -68,7 +68,8 @@ type Location = { readonly path: string } | { readonly url: URL } | { readonly c
 function contentOf(uri: FetchUri): Uint8Array {
   const comma = uri.value.indexOf(',');
   if (comma < 0) throw refused(uri, 'it has no comma', 'write data:,TEXT or data:;base64,DATA');
-  const bytes = Buffer.from(uri.value.slice(comma + 1)).toString('latin1')
+  const bytes = Buffer.from(uri.value.slice(comma + 1))
+    .toString('latin1')
     .replace(/%([0-9a-f]{2})/gi, (_all, hex: string) => String.fromCharCode(parseInt(hex, 16)));
   return Buffer.from(bytes, uri.value.slice(0, comma).endsWith(';base64') ? 'base64' : 'latin1');
 }
@@ -165,7 +166,8 @@ export function createFetcher(directory: string, more: Partial<FetcherLimits> = 
       const { url } = where;
       const load = (path: string): Promise<number> => download(url, path, { ...limits, signal: tool.signal });
       return cache.use(`${tool.user?.name ?? ''} ${url.href}`, load, (from) =>
-        bring(uri, { from, isDownloaded: true }, name, tool));
+        bring(uri, { from, isDownloaded: true }, name, tool),
+      );
     }
     const path = join(directory, randomUUID());
     try {

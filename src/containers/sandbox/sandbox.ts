@@ -3,8 +3,19 @@
  * and group only. It has the files `stdout` and `stderr`, and the link `latest` beside it points to the newest run.
  */
 import {
-  chmodSync, chownSync, closeSync, constants, fchownSync, fstatSync, mkdirSync, openSync, renameSync, rmSync, statSync,
-  symlinkSync, utimesSync,
+  chmodSync,
+  chownSync,
+  closeSync,
+  constants,
+  fchownSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { errorMessage, MeteError } from '../../base/errors.js';

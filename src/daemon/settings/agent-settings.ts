@@ -33,11 +33,7 @@ const VARIABLES = json((value, source): Readonly<Record<string, string>> => {
 });
 
 const MACHINE = {
-  resources: optional(
-    NAMED_RESOURCES,
-    'resources to offer; unset cpus, mem, disk and ports are detected',
-    'resources',
-  ),
+  resources: optional(NAMED_RESOURCES, 'resources to offer; unset cpus, mem, disk and ports are detected', 'resources'),
   attributes: setting(ATTRIBUTES, [], 'attributes of the agent, as rack:r1;zone:a', 'attributes'),
   domain: optional(DOMAIN, 'fault domain of the agent', 'domain'),
 };
@@ -133,12 +129,7 @@ const ISOLATORS = {
     'with cgroups/cpu: hard CPU limit (CFS quota), even if other CPUs are idle',
     'cgroups_enable_cfs',
   ),
-  cgroupsLimitSwap: setting(
-    FLAG,
-    false,
-    'with cgroups/mem: count swap towards the memory limit',
-    'cgroups_limit_swap',
-  ),
+  cgroupsLimitSwap: setting(FLAG, false, 'with cgroups/mem: count swap towards the memory limit', 'cgroups_limit_swap'),
 };
 
 const REGISTRATION = {

@@ -9,7 +9,12 @@ import { type Quantities, quantitiesFromRecord, quantitiesToRecord } from '../..
 import type { Resources } from '../../resources/resources.js';
 import { roleRefusal } from '../../resources/role-name.js';
 import {
-  type EnsembleUrl, isEnsembleUrl, type MasterLocator, parseEnsembleUrl, printEnsembleUrl, printServer,
+  type EnsembleUrl,
+  isEnsembleUrl,
+  type MasterLocator,
+  parseEnsembleUrl,
+  printEnsembleUrl,
+  printServer,
 } from '../../base/ensemble-url.js';
 import { integer, json, TEXT, textOrFile } from './value-types.js';
 import { parseSizedAmount } from '../../base/size.js';
@@ -75,12 +80,18 @@ function printAttribute(attribute: Attribute): string {
 export const QUANTITY_SETS: ValueType<readonly Quantities[]> = {
   form: '<quantities|…>',
   read(value, source) {
-    const sets = TEXT.read(value, source).split('|').filter((part) => part.trim() !== '');
+    const sets = TEXT.read(value, source)
+      .split('|')
+      .filter((part) => part.trim() !== '');
     return sets.map((part) => quantitiesFromRecord(quantitiesOf(part, source), source));
   },
   print: (value) =>
     value
-      .map((set) => Object.entries(quantitiesToRecord(set)).map(([name, amount]) => `${name}:${amount}`).join(';'))
+      .map((set) =>
+        Object.entries(quantitiesToRecord(set))
+          .map(([name, amount]) => `${name}:${amount}`)
+          .join(';'),
+      )
       .join('|'),
 };
 
@@ -104,7 +115,10 @@ export const AMOUNTS: ValueType<Readonly<Record<string, number>>> = {
     const text = TEXT.read(value, source).trim();
     return text === 'none' ? {} : quantitiesOf(text, source);
   },
-  print: (value) => Object.entries(value).map(([name, amount]) => `${name}:${amount}`).join(';') || 'none',
+  print: (value) =>
+    Object.entries(value)
+      .map(([name, amount]) => `${name}:${amount}`)
+      .join(';') || 'none',
 };
 
 export interface RoleWeight {
@@ -116,7 +130,9 @@ export interface RoleWeight {
 export const WEIGHTS: ValueType<readonly RoleWeight[]> = {
   form: '<role=weight,…>',
   read(value, source) {
-    const tokens = TEXT.read(value, source).split(',').filter((token) => token.trim() !== '');
+    const tokens = TEXT.read(value, source)
+      .split(',')
+      .filter((token) => token.trim() !== '');
     return tokens.map((token) => weightOf(token, source));
   },
   print: (value) => value.map(({ role, weight }) => `${role}=${weight}`).join(','),
@@ -146,7 +162,10 @@ export const MASTERS: ValueType<MasterLocator> = {
   read(value, source) {
     const text = textOrFile(TEXT.read(value, source), source).trim();
     if (isEnsembleUrl(text)) return { type: 'election', url: parseEnsembleUrl(text, source) };
-    const tokens = text.split(',').map((token) => token.trim()).filter((token) => token !== '');
+    const tokens = text
+      .split(',')
+      .map((token) => token.trim())
+      .filter((token) => token !== '');
     if (tokens.length === 0) return rejectValue(source, text, 'it names no master', 'write host:port');
     const addresses = tokens.map((token) => hostPortOf(token.replace(/^https?:\/\/|\/+$/gi, ''), source));
     const isSecure = tokens.some((token) => /^https:/i.test(token));

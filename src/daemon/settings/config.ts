@@ -6,7 +6,15 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type Fields, isObject } from '../../base/fields.js';
 import {
-  type Config, flagOf, publicName, readValue, rejectValue, type Setting, type Settings, spellings, variableOf,
+  type Config,
+  flagOf,
+  publicName,
+  readValue,
+  rejectValue,
+  type Setting,
+  type Settings,
+  spellings,
+  variableOf,
   type Warn,
 } from './setting.js';
 import { readJsonFile } from './text-file.js';

@@ -87,7 +87,10 @@ function knownCredentialOf(value: unknown, path: string, source: string, where: 
   if (hash === null) {
     return rejectValue(source, path, `${where} has an invalid secret_hash`, 'write what mete certs hash prints');
   }
-  return { principal: credentialOf({ ...value as object, secret: '-' }, path, source, where).principal, secret: hash };
+  return {
+    principal: credentialOf({ ...(value as object), secret: '-' }, path, source, where).principal,
+    secret: hash,
+  };
 }
 
 function listOf(value: unknown, path: string, source: string): KnownCredential[] {

@@ -6,14 +6,14 @@ import { type Config, readValue, rejectValue, type Setting, type Settings, spell
 export type GivenValue<T> = T extends undefined
   ? undefined
   : T extends boolean
-  ? boolean
-  : T extends number
-    ? number | string
-    : T extends string
-      ? T
-      : T extends readonly string[]
-        ? readonly string[] | string
-        : string | object;
+    ? boolean
+    : T extends number
+      ? number | string
+      : T extends string
+        ? T
+        : T extends readonly string[]
+          ? readonly string[] | string
+          : string | object;
 
 /** The settings of a table, all optional. Durations are in milliseconds, or text such as `10s`. */
 export type GivenSettings<S extends Settings> = {
@@ -40,9 +40,10 @@ export function readSettings<S extends Settings>(
   const config: Record<string, unknown> = {};
   for (const [name, entry] of Object.entries(settings)) {
     const key = spellings(name, entry).find((spelling) => rest.has(spelling));
-    config[name] = key === undefined
-      ? (defaults[name] ?? entry.default)
-      : readValue(entry, plain(rest.get(key)), key, () => undefined);
+    config[name] =
+      key === undefined
+        ? (defaults[name] ?? entry.default)
+        : readValue(entry, plain(rest.get(key)), key, () => undefined);
     if (key !== undefined) rest.delete(key);
   }
   for (const [name, value] of rest) {

@@ -5,8 +5,7 @@ import { json, jsonOrFile, LIST, PATH, TEXT, textOrFile } from './value-types.js
 /** JSON, or the path of a file with it, also as `file://PATH`. The value is the text. */
 const SECRET_JSON: ValueType<string> = {
   form: '<path|json>',
-  read: (value, source) =>
-    typeof value === 'string' ? textOrFile(jsonOrFile(value), source) : JSON.stringify(value),
+  read: (value, source) => (typeof value === 'string' ? textOrFile(jsonOrFile(value), source) : JSON.stringify(value)),
   print: () => '(hidden)',
 };
 
@@ -55,11 +54,12 @@ const IMAGE_GC_JSON = json((value, source): ImageGc => {
 const IMAGE_GC: ValueType<ImageGc> = {
   form: '<path|json>',
   read: (value, source) => IMAGE_GC_JSON.read(typeof value === 'string' ? jsonOrFile(value) : value, source),
-  print: ({ headroom, intervalMs, excluded }) => JSON.stringify({
-    image_disk_headroom: headroom,
-    image_disk_watch_interval: { nanoseconds: intervalMs * 1e6 },
-    excluded_images: excluded.map((name) => ({ type: 'DOCKER', docker: { name } })),
-  }),
+  print: ({ headroom, intervalMs, excluded }) =>
+    JSON.stringify({
+      image_disk_headroom: headroom,
+      image_disk_watch_interval: { nanoseconds: intervalMs * 1e6 },
+      excluded_images: excluded.map((name) => ({ type: 'DOCKER', docker: { name } })),
+    }),
 };
 
 /** Settings that `mete image` has, too. */
@@ -71,11 +71,7 @@ export const IMAGE_STORE_SETTINGS = {
     'default registry, for image names without a host; or a directory with files written by docker save',
     'docker_registry',
   ),
-  dockerConfig: optional(
-    SECRET_JSON,
-    'credentials for registries: a Docker config.json, or its path',
-    'docker_config',
-  ),
+  dockerConfig: optional(SECRET_JSON, 'credentials for registries: a Docker config.json, or its path', 'docker_config'),
   insecureRegistries: setting(LIST, [], 'registries that may use plain HTTP, as host:port'),
 };
 

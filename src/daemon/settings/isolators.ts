@@ -4,7 +4,12 @@ import { type ValueType, rejectValue } from './setting.js';
 import { LIST } from './value-types.js';
 
 const ISOLATORS: readonly string[] = [
-  'posix/cpu', 'posix/mem', 'cgroups/cpu', 'cgroups/mem', 'cgroups/cpuset', 'network/ports',
+  'posix/cpu',
+  'posix/mem',
+  'cgroups/cpu',
+  'cgroups/mem',
+  'cgroups/cpuset',
+  'network/ports',
 ];
 
 /** Mesos' short names for pairs of isolators. */

@@ -39,7 +39,10 @@ const AGENTS: ValueType<number | readonly string[]> = {
     const texts = (Array.isArray(value) ? value : [value]).map(String);
     if (texts.length === 1 && !texts[0]!.includes('*')) return AGENT_COUNT.read(texts[0], source);
     const groups = parseAgentGroups(texts, source, (count) => [{ count, resources: '' }]);
-    AGENT_COUNT.read(groups.reduce((sum, { count }) => sum + count, 0), source);
+    AGENT_COUNT.read(
+      groups.reduce((sum, { count }) => sum + count, 0),
+      source,
+    );
     return texts;
   },
   print: (value) => (typeof value === 'number' ? String(value) : value.join(' ')),
@@ -106,10 +109,7 @@ const TURNOVER_SETTINGS = {
       'fail over to a standby. The test outlasts --duration until all agents and frameworks reconnect. 0: never',
   ),
   preemption: optional(FLAG, 'as --demand, and the started master preempts tasks; the lost work is reported'),
-  masterFlag: optional(
-    MASTER_FLAGS,
-    'flag for the started master, as role-sorter=hdrf; repeatable',
-  ),
+  masterFlag: optional(MASTER_FLAGS, 'flag for the started master, as role-sorter=hdrf; repeatable'),
 };
 
 /** All parameters of scenarios. */

@@ -35,7 +35,10 @@ function flagName(name: string): string {
 
 /** Suggests flags that share a word with the unknown one. */
 function hintFor(given: string): string {
-  const words = given.toLowerCase().split(/[-_]/).filter((word) => word.length > 2);
+  const words = given
+    .toLowerCase()
+    .split(/[-_]/)
+    .filter((word) => word.length > 2);
   const names = Object.keys(MASTER_SETTINGS).map(flagName);
   const alike = names.filter((name) => words.some((word) => name.split('-').includes(word)));
   if (alike.length > 0) return `use ${alike.join(', ')}`;

@@ -33,12 +33,7 @@ const ROLE_SORTER = oneOf(ROLE_SORTERS);
 const FRAMEWORK_SORTER = oneOf(FRAMEWORK_SORTERS);
 
 const ALLOCATION = {
-  allocationIntervalMs: setting(
-    POSITIVE_TIME,
-    SECOND,
-    'interval between allocation cycles',
-    'allocation_interval',
-  ),
+  allocationIntervalMs: setting(POSITIVE_TIME, SECOND, 'interval between allocation cycles', 'allocation_interval'),
   reofferIntervalMs: setting(
     duration(),
     5,

@@ -22,11 +22,14 @@ function pairsOf(value: unknown, source: string): (readonly [name: string, price
   }
   if (typeof value !== 'string') return rejectValue(source, value, 'it is not a list of prices', HINT);
   if (/\d,\d/.test(value)) return rejectValue(source, value, 'a number has a comma', 'write 0.04, not 0,04');
-  return value.split(/[;,]/).filter((part) => part.trim() !== '').map((part) => {
-    const [name = '', price, more] = part.split(/[:=]/).map((word) => word.trim());
-    if (name !== '' && price !== undefined && more === undefined) return [name, price];
-    return rejectValue(source, part, 'it is not a resource with a price', HINT);
-  });
+  return value
+    .split(/[;,]/)
+    .filter((part) => part.trim() !== '')
+    .map((part) => {
+      const [name = '', price, more] = part.split(/[:=]/).map((word) => word.trim());
+      if (name !== '' && price !== undefined && more === undefined) return [name, price];
+      return rejectValue(source, part, 'it is not a resource with a price', HINT);
+    });
 }
 
 /** `cpus:0.04;mem:0.005`; in a file also a JSON object. */

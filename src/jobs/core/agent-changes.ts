@@ -20,7 +20,10 @@ export function agentsChanged(state: ControllerState, list: AgentList, effects: 
       state.changedDemand.add(job);
     }
     if (job.stored.volumes !== undefined) checkVolumes(state, job, list);
-    const { spec: { everyAgent }, volumes } = job.stored;
+    const {
+      spec: { everyAgent },
+      volumes,
+    } = job.stored;
     if (everyAgent === true) startIfDue(state, job, effects);
     if (everyAgent === true || volumes !== undefined) continueUpdateSoon(state, job, effects);
   }

@@ -7,7 +7,14 @@ import type { JobSpec } from '../../protocol/messages/job.js';
 import { inputOf, isRecurring, predecessorsOf } from './after.js';
 import { changedFields } from './changed-fields.js';
 import {
-  badRequest, conflict, type ControllerEffects, expectedVersion, isDryRun, type Refusal, type Submission, UNNAMED,
+  badRequest,
+  conflict,
+  type ControllerEffects,
+  expectedVersion,
+  isDryRun,
+  type Refusal,
+  type Submission,
+  UNNAMED,
 } from './events.js';
 import { createJob, recreateJob, startIfDue, stopJob } from './lifecycle.js';
 import { nextName } from './numbers.js';
@@ -20,8 +27,17 @@ import { changeSpec, isCompatible, nextVersion } from './versions.js';
 
 /** Fields that running instances need not be replaced for. */
 const LIVE_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'count', 'priority', 'parallelism', 'unreachable', 'update', 'shutdownDelay', 'notify', 'retries', 'hold',
-  'notBefore', 'requeue',
+  'count',
+  'priority',
+  'parallelism',
+  'unreachable',
+  'update',
+  'shutdownDelay',
+  'notify',
+  'retries',
+  'hold',
+  'notBefore',
+  'requeue',
 ]);
 
 /**
@@ -47,7 +63,8 @@ export function submit(state: ControllerState, call: Submission, effects: Contro
   if (former !== undefined) {
     return [describe(state, { step: 'none', spec: former, hasCount: false, isStopped: stopped })];
   }
-  const named = (spec: JobSpec): JobSpec => spec.name === UNNAMED ? { ...spec, name: nextName(state.numbering) } : spec;
+  const named = (spec: JobSpec): JobSpec =>
+    spec.name === UNNAMED ? { ...spec, name: nextName(state.numbering) } : spec;
   const specs = inOrder(state, call.type === 'APPLY_ALL' ? call.specs : [named(call.spec)]);
   if ('status' in specs) return specs;
   // A change must not drop a run that is due.

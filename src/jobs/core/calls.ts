@@ -3,7 +3,14 @@ import { unmetCondition } from './after.js';
 import { adjust, redescribe, submit } from './apply.js';
 import { countFault } from './check-job.js';
 import {
-  badRequest, type Change, conflict, type ControllerEffects, isDryRun, isSubmission, type JobCalled, namesOf,
+  badRequest,
+  type Change,
+  conflict,
+  type ControllerEffects,
+  isDryRun,
+  isSubmission,
+  type JobCalled,
+  namesOf,
   type Refusal,
 } from './events.js';
 import { cancel, requeue, sendSignal, startAfresh } from './instance-calls.js';
@@ -11,7 +18,15 @@ import { recreateJob, removeJob, stopJob } from './lifecycle.js';
 import { countOf, isService } from './policies.js';
 import { changeRun, runIfDue, startRun } from './schedule.js';
 import {
-  amend, type ControllerState, hasTasks, isBetweenRuns, isIdle, isOver, type Job, lastRunOf, latestSpecOf,
+  amend,
+  type ControllerState,
+  hasTasks,
+  isBetweenRuns,
+  isIdle,
+  isOver,
+  type Job,
+  lastRunOf,
+  latestSpecOf,
 } from './state.js';
 import { continueUpdateSoon, rollBack, startUpdate } from './update.js';
 import { changeSpec, isCompatible, previousOf, restoredSpec } from './versions.js';
@@ -89,7 +104,10 @@ function setHold(state: ControllerState, job: Job, isOn: boolean, effects: Contr
 }
 
 function remove(state: ControllerState, job: Job, forgetsVolumes: boolean): Refusal | null {
-  const { spec: { name }, volumes } = job.stored;
+  const {
+    spec: { name },
+    volumes,
+  } = job.stored;
   if (volumes !== undefined && !forgetsVolumes) {
     return conflict(`job ${name} has volumes; mete delete --volumes ${name} deletes their data, too`);
   }

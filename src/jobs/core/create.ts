@@ -15,7 +15,14 @@ import { rolesInUse, usersOf } from './permissions.js';
 import { countOf, isBatch, isService, maxSurgeOf, shutdownDelayMsOf } from './policies.js';
 import { recoverFollowers } from './ranges.js';
 import {
-  addInstance, type ControllerState, isBetweenRuns, isRegular, isWanted, type Job, type Phase, setTask,
+  addInstance,
+  type ControllerState,
+  isBetweenRuns,
+  isRegular,
+  isWanted,
+  type Job,
+  type Phase,
+  setTask,
 } from './state.js';
 import { BACKOFF_MAX_MS } from './statuses.js';
 import { addMissing } from './update.js';

@@ -23,7 +23,11 @@ export function restartsOf({ ended }: Instance): number {
 
 /** Whether an instance is being stopped in order to start again. */
 export function isRequeued({ job, index, phase, isCancelled }: Instance): boolean {
-  const { stored: { spec }, counts, instances } = job;
+  const {
+    stored: { spec },
+    counts,
+    instances,
+  } = job;
   const hasFirstEnded = spec.firstOnly === true && instances.get(0)?.phase === 'succeeded';
   const endsWithGang = spec.gang === true && (counts.failed > 0 || hasFirstEnded);
   return phase === 'stopping' && !isCancelled && !endsWithGang && isWanted(job, index);

@@ -77,7 +77,11 @@ export function expectedVersion(call: JobCall, name: string): number | undefined
 
 /** The names of the jobs that a call changes. */
 export function namesOf(call: JobCall): string[] {
-  return 'name' in call ? [call.name] : specsOf(call).map(({ name }) => name).filter((name) => name !== UNNAMED);
+  return 'name' in call
+    ? [call.name]
+    : specsOf(call)
+        .map(({ name }) => name)
+        .filter((name) => name !== UNNAMED);
 }
 
 /** Why a call is rejected. */
@@ -98,8 +102,7 @@ export function badRequest(message: string): Refusal {
 
 /** `failed`: a later attempt may succeed; `rejected`: it will not. */
 export type WebhookResult =
-  | { readonly outcome: 'delivered' }
-  | { readonly outcome: 'failed' | 'rejected'; readonly reason: string };
+  { readonly outcome: 'delivered' } | { readonly outcome: 'failed' | 'rejected'; readonly reason: string };
 
 export interface JobCalled {
   readonly type: 'JobCalled';

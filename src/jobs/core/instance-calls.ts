@@ -10,7 +10,15 @@ import { countOf, hasIndex, isBatch, isService } from './policies.js';
 import { hasFollowers } from './ranges.js';
 import { announceRun } from './runs.js';
 import {
-  addInstance, type ControllerState, forgetTask, type Instance, isIdle, isOver, type Job, mayRun, setCancelled,
+  addInstance,
+  type ControllerState,
+  forgetTask,
+  type Instance,
+  isIdle,
+  isOver,
+  type Job,
+  mayRun,
+  setCancelled,
   setPhase,
 } from './state.js';
 import { isHolder } from './task.js';

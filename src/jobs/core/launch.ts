@@ -14,7 +14,14 @@ import type { Launch } from './placement.js';
 import { hasHealth } from './policies.js';
 import { withRange } from './ranges.js';
 import {
-  type ControllerState, type Instance, isRegular, isStartable, type Job, roleOf, setPhase, setTask,
+  type ControllerState,
+  type Instance,
+  isRegular,
+  isStartable,
+  type Job,
+  roleOf,
+  setPhase,
+  setTask,
 } from './state.js';
 import { sizeOf, taskOf, templateOf } from './task.js';
 import { shareWithVolume, withVolume } from './volumes.js';
@@ -58,7 +65,8 @@ function launchGang(state: ControllerState, offers: readonly OfferMessage[], eff
   if (ranks === null) return false;
   const variablesOf = gangVariables(job, ranks);
   const tasks = ranks.map(({ instance, offer, share }) =>
-    newTask(state, instance, offer, share, variablesOf(instance.index)));
+    newTask(state, instance, offer, share, variablesOf(instance.index)),
+  );
   state.continuations.push({ type: 'launch-gang', offerIds: offers.map(({ id }) => id), tasks });
   return true;
 }

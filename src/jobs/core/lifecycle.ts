@@ -11,7 +11,15 @@ import { beginMsOf, isService, numbersOf } from './policies.js';
 import { announceRun } from './runs.js';
 import { reschedule } from './schedule.js';
 import {
-  amend, type ControllerState, isOver, type Job, type Phase, PHASES, removeInstance, setHeld, timeOfDayMs,
+  amend,
+  type ControllerState,
+  isOver,
+  type Job,
+  type Phase,
+  PHASES,
+  removeInstance,
+  setHeld,
+  timeOfDayMs,
 } from './state.js';
 import { matchCount, startUpdate } from './update.js';
 import { changeSpec, fallbackOf, isCompatible, nextVersion } from './versions.js';

@@ -6,8 +6,10 @@ import { cached, msOf } from '../../framework/task/core/template.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
 /** The position of each of `indices` in their ascending order. */
-const positionsOf = cached(({ indices = '' }: JobSpec): ReadonlyMap<number, number> =>
-  new Map((parseIndices(indices) ?? []).map((index, position) => [index, position])));
+const positionsOf = cached(
+  ({ indices = '' }: JobSpec): ReadonlyMap<number, number> =>
+    new Map((parseIndices(indices) ?? []).map((index, position) => [index, position])),
+);
 
 export function countOf(spec: JobSpec): number {
   return spec.indices === undefined ? (spec.count ?? 1) : positionsOf(spec).size;

@@ -17,7 +17,14 @@ import { noteEndedTask, restartsOf } from './ended-task.js';
 import { stopTask } from './health.js';
 import { countOf, hasIndex, isService } from './policies.js';
 import {
-  addInstance, type ControllerState, forgetTask, type Instance, isWanted, type Job, setPhase, setTask,
+  addInstance,
+  type ControllerState,
+  forgetTask,
+  type Instance,
+  isWanted,
+  type Job,
+  setPhase,
+  setTask,
 } from './state.js';
 
 /** Smaller arrays would gain little, and clients print their output while they run. */
@@ -31,14 +38,41 @@ const MIN_DURATION_MS = 60_000;
 
 /** The fields of a job, not of its tasks, that mean the same in a range. With any other each index has its own task. */
 const JOB_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'name', 'count', 'restart', 'retries', 'unreachable', 'after', 'schedule', 'timezone', 'concurrencyPolicy',
-  'startingDeadline', 'maxPerAgent', 'notify', 'suspend', 'displayName', 'script', 'stdout', 'stderr', 'append',
-  'umask', 'envPatterns', 'indices', 'hold', 'notBefore',
+  'name',
+  'count',
+  'restart',
+  'retries',
+  'unreachable',
+  'after',
+  'schedule',
+  'timezone',
+  'concurrencyPolicy',
+  'startingDeadline',
+  'maxPerAgent',
+  'notify',
+  'suspend',
+  'displayName',
+  'script',
+  'stdout',
+  'stderr',
+  'append',
+  'umask',
+  'envPatterns',
+  'indices',
+  'hold',
+  'notBefore',
 ]);
 
 /** The parts of a TaskInfo that an agent applies to each index of a range. Containers and checks are not among them. */
 const TASK_PARTS: ReadonlySet<string> = new Set<keyof TaskInfo>([
-  'name', 'taskId', 'agentId', 'resources', 'command', 'maxCompletionTimeMs', 'killPolicy', 'labels',
+  'name',
+  'taskId',
+  'agentId',
+  'resources',
+  'command',
+  'maxCompletionTimeMs',
+  'killPolicy',
+  'labels',
 ]);
 
 /** The variables that the agent sets for each index. */

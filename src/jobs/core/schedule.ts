@@ -111,11 +111,7 @@ export function changeRun(state: ControllerState, job: Job, change: (run: Stored
 }
 
 /** Starts a run; `scheduledMs` null: a user has requested it. An index starts when its old task has ended. */
-export function startRun(
-  state: ControllerState,
-  job: Job,
-  scheduledMs: number | null,
-): void {
+export function startRun(state: ControllerState, job: Job, scheduledMs: number | null): void {
   const nowMs = timeOfDayMs(state);
   if (!isBetweenRuns(job)) {
     const message = 'it had not ended when the next run was due';

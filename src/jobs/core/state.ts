@@ -6,7 +6,12 @@ import type { TimeZones } from '../../base/cron.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type {
-  Address, EndedTask, StoredJob, StoredRun, StoredVersion, StoredVolume,
+  Address,
+  EndedTask,
+  StoredJob,
+  StoredRun,
+  StoredVersion,
+  StoredVolume,
 } from '../../protocol/stored/jobs.js';
 import type { SchedulerState } from '../../framework/driver/core/scheduler-state.js';
 import type { AgentList } from './agent-watch.js';
@@ -21,7 +26,16 @@ import { countOf, hasIndex } from './policies.js';
  * may run. `succeeded` and `failed` do not start again. `stopped` has run, but its job was stopped before its end.
  */
 export const PHASES = [
-  'queued', 'ready', 'delayed', 'storing', 'starting', 'running', 'unreachable', 'stopping', 'succeeded', 'failed',
+  'queued',
+  'ready',
+  'delayed',
+  'storing',
+  'starting',
+  'running',
+  'unreachable',
+  'stopping',
+  'succeeded',
+  'failed',
   'stopped',
 ] as const;
 export type Phase = (typeof PHASES)[number];
@@ -323,7 +337,14 @@ export function isStartable({ refusal, isEarly, stored }: Job): boolean {
 
 /** Instances that need the same agents wait in one request. Its id begins with the name of the job. */
 export function requestIdOf(instance: Instance): string {
-  const { job: { stored: { spec: { name, gang = false } } }, failedOn } = instance;
+  const {
+    job: {
+      stored: {
+        spec: { name, gang = false },
+      },
+    },
+    failedOn,
+  } = instance;
   const home = homeOf(instance);
   if (home !== null) return `${name}/on/${home}`;
   return failedOn === null || gang ? name : `${name}/not/${failedOn}`;

@@ -15,7 +15,14 @@ import { notifyFailing } from './notify.js';
 import { isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import {
-  type ControllerState, forgetTask, type Instance, isWanted, removeInstance, setCancelled, setHealthy, setPhase,
+  type ControllerState,
+  forgetTask,
+  type Instance,
+  isWanted,
+  removeInstance,
+  setCancelled,
+  setHealthy,
+  setPhase,
 } from './state.js';
 import { TIMERS } from './timers.js';
 import { continueUpdateSoon, move, retire, rollBack } from './update.js';
@@ -202,12 +209,7 @@ export function restartDelayMs(backoffs: number): number {
   return backoffs === 0 ? 0 : backoffMs(backoffs - 1, BACKOFF_MS, BACKOFF_MAX_MS);
 }
 
-function startAgain(
-  state: ControllerState,
-  instance: Instance,
-  backoffs: number,
-  effects: ControllerEffects,
-): void {
+function startAgain(state: ControllerState, instance: Instance, backoffs: number, effects: ControllerEffects): void {
   instance.backoffs = backoffs;
   instance.retryMs = backoffs === 0 ? 0 : state.nowMs + restartDelayMs(backoffs);
   state.changedInstances.add(instance);

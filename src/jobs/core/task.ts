@@ -85,9 +85,10 @@ export function taskOf(
   });
   const { container } = task;
   const network = containerPorts === undefined ? {} : { networkInfos: [{ name: 'bridge', portMappings: mappings }] };
-  const mount = volume?.path.startsWith('/') === true
-    ? { volumes: [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' as const }] }
-    : {};
+  const mount =
+    volume?.path.startsWith('/') === true
+      ? { volumes: [{ containerPath: volume.path, hostPath: volumeNameOf(volume.path), mode: 'RW' as const }] }
+      : {};
   return {
     ...task,
     // The JSON of a job's task always has this list.

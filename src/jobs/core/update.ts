@@ -13,8 +13,22 @@ import { stopTask } from './health.js';
 import { notify, notifyFailing } from './notify.js';
 import { indicesOf, isBatch, isService, maxSurgeOf, maxUnavailableOf, progressDeadlineOf } from './policies.js';
 import {
-  addInstance, amend, type ControllerState, forgetTask, homeOf, type Instance, isBetweenRuns, isIdle, isRegular,
-  isWanted, type Job, mayRun, removeInstance, setHeld, setPhase, wantedCount,
+  addInstance,
+  amend,
+  type ControllerState,
+  forgetTask,
+  homeOf,
+  type Instance,
+  isBetweenRuns,
+  isIdle,
+  isRegular,
+  isWanted,
+  type Job,
+  mayRun,
+  removeInstance,
+  setHeld,
+  setPhase,
+  wantedCount,
 } from './state.js';
 import { timerOf, TIMERS } from './timers.js';
 import { changeSpec, fallbackOf, nextVersion, restoredSpec } from './versions.js';
@@ -290,7 +304,11 @@ export function rollBack(
   why: string | null,
   effects: ControllerEffects,
 ): void {
-  const { spec: { name }, pending, revision } = job.stored;
+  const {
+    spec: { name },
+    pending,
+    revision,
+  } = job.stored;
   const reason = why ?? 'requested by a user';
   const message = `revision ${revision} was rolled back: ${reason}`;
   if (why !== null) notify(state, job, 'rolled-back', message);

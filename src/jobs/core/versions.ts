@@ -49,7 +49,14 @@ export function previousOf(job: Job): StoredVersion | undefined {
 }
 
 /** The description after a rollback, which keeps the count. */
-export function restoredSpec({ stored: { spec: { count } } }: Job, target: StoredVersion): JobSpec {
+export function restoredSpec(
+  {
+    stored: {
+      spec: { count },
+    },
+  }: Job,
+  target: StoredVersion,
+): JobSpec {
   const { count: _former, ...rest } = target.spec;
   return count === undefined ? rest : { ...rest, count };
 }

@@ -1,6 +1,13 @@
 /** Jobs as the HTTP API shows them. */
 import type {
-  InstanceView, JobState, JobSummary, JobView, RunView, ServiceView, VersionView, VolumeView,
+  InstanceView,
+  JobState,
+  JobSummary,
+  JobView,
+  RunView,
+  ServiceView,
+  VersionView,
+  VolumeView,
 } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { resource } from '../../protocol/messages/common.js';
@@ -13,7 +20,14 @@ import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId } from './ranges.js';
 import {
-  type ControllerState, type Instance, isBetweenRuns, isOver, type Job, lastRunOf, type Phase, wantedCount,
+  type ControllerState,
+  type Instance,
+  isBetweenRuns,
+  isOver,
+  type Job,
+  lastRunOf,
+  type Phase,
+  wantedCount,
 } from './state.js';
 import { delayOf, lacksAgents, overdueText, placeText } from './update.js';
 import { previousOf } from './versions.js';
@@ -84,7 +98,10 @@ function delayIn(state: ControllerState, job: Job): string {
 }
 
 function messageOf(state: ControllerState, job: Job): string {
-  const { spec: { name, notBefore, timezone = 'UTC' }, message = '' } = job.stored;
+  const {
+    spec: { name, notBefore, timezone = 'UTC' },
+    message = '',
+  } = job.stored;
   if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
@@ -176,8 +193,12 @@ function viewInstance(instance: Instance): InstanceView {
 
 function viewVersions({ stored, versions }: Job): VersionView[] {
   const current = { revision: stored.revision, healthy: stored.wasHealthy === true, replaced: null, fields: [] };
-  const former = versions.map(({ revision, healthy, replacedMs, spec }) =>
-    ({ revision, healthy, replaced: replacedMs / 1000, fields: changedFields(stored.spec, spec) }));
+  const former = versions.map(({ revision, healthy, replacedMs, spec }) => ({
+    revision,
+    healthy,
+    replaced: replacedMs / 1000,
+    fields: changedFields(stored.spec, spec),
+  }));
   return [current, ...former];
 }
 
@@ -190,10 +211,13 @@ function viewVolume(volume: StoredVolume): VolumeView {
 /** Instances that need attention come before those that have succeeded. */
 export function viewJob(state: ControllerState, job: Job, limit: number): JobView {
   const { stored, instances } = job;
-  const sorted = limit === 0 ? [] : [...instances.values()].sort((a, b) => {
-    const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
-    return isDone !== 0 ? isDone : a.index - b.index;
-  });
+  const sorted =
+    limit === 0
+      ? []
+      : [...instances.values()].sort((a, b) => {
+          const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
+          return isDone !== 0 ? isDone : a.index - b.index;
+        });
   return {
     ...summarizeJob(state, job),
     request_id: [...job.placement.waiting.keys()][0] ?? stored.spec.name,
@@ -214,7 +238,8 @@ export function viewService({ stored, instances }: Job): ServiceView {
   return {
     name: stored.spec.name,
     instances: healthy.flatMap(({ index, taskId, address }) =>
-      (taskId === null || address === null ? [] : [{ index, task_id: taskId, ...address }])),
+      taskId === null || address === null ? [] : [{ index, task_id: taskId, ...address }],
+    ),
   };
 }
 

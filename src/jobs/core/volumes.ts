@@ -52,11 +52,16 @@ export function shareWithVolume(
 /** Adds the volume of an instance to its task. If that is new, it is recorded, and made of `disk`. */
 export function withVolume(state: ControllerState, instance: Instance, task: TaskInfo, disk: Resources): Launch {
   const { job, index } = instance;
-  const { spec: { role = '*', volume }, volumes = [] } = job.stored;
+  const {
+    spec: { role = '*', volume },
+    volumes = [],
+  } = job.stored;
   if (volume === undefined) return { task, before: [] };
   const mount = { containerPath: volumeNameOf(volume.path), mode: 'RW' as const };
-  const mounting = (resource: Resource): TaskInfo =>
-    ({ ...task, resources: [...(task.resources ?? []), { ...resource, disk: { ...resource.disk, volume: mount } }] });
+  const mounting = (resource: Resource): TaskInfo => ({
+    ...task,
+    resources: [...(task.resources ?? []), { ...resource, disk: { ...resource.disk, volume: mount } }],
+  });
   const known = volumeOf(instance);
   if (known !== undefined) return { task: mounting(known.resource), before: [] };
   const plain = resourcesToMessages(disk)[0]!;

@@ -3,8 +3,18 @@ import { basename } from 'node:path';
 import { isObject } from '../../base/fields.js';
 import type { JobFile } from '../../protocol/messages/task-spec.js';
 import {
-  amountText, argsWithVariables, constraintsIn, fetchedFile, type Fields, filesIn, HOST_ASSIGNMENT, jobNameOf,
-  type Rules, unlessEmpty, withoutUndefined, withVariables,
+  amountText,
+  argsWithVariables,
+  constraintsIn,
+  fetchedFile,
+  type Fields,
+  filesIn,
+  HOST_ASSIGNMENT,
+  jobNameOf,
+  type Rules,
+  unlessEmpty,
+  withoutUndefined,
+  withVariables,
 } from './foreign-fields.js';
 import { isIsoSchedule, scheduleIn } from './iso-schedule.js';
 
@@ -38,8 +48,16 @@ export const CONTAINER_RULES: Rules = {
 
 /** Fields that a mistaken job file of mete is unlikely to have. */
 const OWN_FIELDS = [
-  'parents', 'scheduleTimeZone', 'environmentVariables', 'runAsUser', 'highPriority', 'maxCompletionTime', 'epsilon',
-  'ownerName', 'softError', 'successCount',
+  'parents',
+  'scheduleTimeZone',
+  'environmentVariables',
+  'runAsUser',
+  'highPriority',
+  'maxCompletionTime',
+  'epsilon',
+  'ownerName',
+  'softError',
+  'successCount',
 ];
 
 export function isChronos(value: unknown): boolean {
@@ -48,7 +66,9 @@ export function isChronos(value: unknown): boolean {
 
 /** Chronos' variables that depend on the task. */
 const ASSIGNMENTS = [
-  HOST_ASSIGNMENT, 'mesos_task_id=$MESOS_TASK_ID', 'CHRONOS_JOB_RUN_TIME=${METE_SCHEDULED:-$(date +%s)}000',
+  HOST_ASSIGNMENT,
+  'mesos_task_id=$MESOS_TASK_ID',
+  'CHRONOS_JOB_RUN_TIME=${METE_SCHEDULED:-$(date +%s)}000',
 ];
 
 interface Program {

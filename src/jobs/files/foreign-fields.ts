@@ -35,7 +35,11 @@ export class Fields {
   private readonly values: Readonly<Record<string, unknown>>;
   private readonly known = new Set<string>();
 
-  constructor(value: unknown, private readonly path: string, private readonly remarks: Remark[]) {
+  constructor(
+    value: unknown,
+    private readonly path: string,
+    private readonly remarks: Remark[],
+  ) {
     if (!isObject(value)) throw invalid(path || 'job', value, 'it is not an object', 'write {…}');
     this.values = value;
   }
@@ -120,7 +124,10 @@ export function jobNameOf(id: string): string {
 
 /** A file of Mesos' fetcher, which names it after the end of its path and does not extract an executable one. */
 export function fetchedFile(url: string, extract: boolean, executable = false, name?: string): JobFile {
-  const last = url.replace(/[?#].*/s, '').split('/').at(-1)!;
+  const last = url
+    .replace(/[?#].*/s, '')
+    .split('/')
+    .at(-1)!;
   const how = executable ? { executable } : extract ? { extract } : {};
   return { name: name ?? last, url: url.replace(/^file:\/\/(?=\/)/, ''), ...how };
 }
@@ -134,7 +141,13 @@ export function filesIn(job: Fields, nameFields: readonly string[]): JobFile[] {
     return file;
   });
   const urls = new Set(fetched.map(({ url }) => url));
-  return [...fetched, ...job.texts('uris').map((uri) => fetchedFile(uri, true)).filter(({ url }) => !urls.has(url))];
+  return [
+    ...fetched,
+    ...job
+      .texts('uris')
+      .map((uri) => fetchedFile(uri, true))
+      .filter(({ url }) => !urls.has(url)),
+  ];
 }
 
 /** Both schedulers set it to the hostname of the agent. Masters of earlier versions do not set `METE_HOST`. */

@@ -1,7 +1,16 @@
 /** Parses the text of a job file, JSON or YAML 1.2, and finds the line and column of a field for errors. */
 import {
-  type Alias, type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node as YamlNode, type Pair,
-  parseAllDocuments, visit,
+  type Alias,
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  type Node as YamlNode,
+  type Pair,
+  parseAllDocuments,
+  visit,
 } from 'yaml';
 import { MeteError } from '../../base/errors.js';
 import { isObject } from '../../base/fields.js';
@@ -33,7 +42,7 @@ interface Source {
 
 function placeAt({ path, text }: Source, offset: number): string {
   const lines = text.slice(0, offset).split('\n');
-  return printableCell(`${path}:${lines.length}:${[...lines.at(-1) ?? ''].length + 1}`);
+  return printableCell(`${path}:${lines.length}:${[...(lines.at(-1) ?? '')].length + 1}`);
 }
 
 function syntaxError(source: Source, offset: number | undefined, reason: string, hint: string): MeteError {
@@ -62,7 +71,11 @@ class YamlReader {
     const [first] = tops;
     if (first === undefined) throw syntaxError(this.source, undefined, 'it is empty', 'describe a job in it');
     if (tops.length === 1 && !isSeq(first)) return this.valueOf(first, job, 0);
-    return this.listOf(tops.flatMap((top) => (isSeq(top) ? top.items : [top])), job, 0);
+    return this.listOf(
+      tops.flatMap((top) => (isSeq(top) ? top.items : [top])),
+      job,
+      0,
+    );
   }
 
   offsetOf(root: unknown, field: string): number {
@@ -216,7 +229,7 @@ export function parseJobText(path: string, text: string, job: Shape): ParsedFile
   if (/\.json$/i.test(path) || (!/\.ya?ml$/i.test(path) && /^\s*[{[]/.test(text))) {
     // JSON is YAML, too.
     const placeOf = (field: string): string =>
-      (isSmall ? placeAt(source, reader.offsetOf(reader.read(undefined), field)) : printableCell(path));
+      isSmall ? placeAt(source, reader.offsetOf(reader.read(undefined), field)) : printableCell(path);
     return { value: parseJson(source), placeOf };
   }
   if (!isSmall) throw syntaxError(source, undefined, `it is over ${MAX_YAML_BYTES / MIB} MiB`, 'split it, or use JSON');

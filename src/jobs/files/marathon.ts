@@ -6,8 +6,17 @@ import { invalid } from '../../base/errors.js';
 import { isObject } from '../../base/fields.js';
 import { portVariable } from '../../framework/task/core/task-info.js';
 import {
-  amountText, argsWithVariables, constraintsIn, type Fields, filesIn, HOST_ASSIGNMENT, jobNameOf, type Rules,
-  unlessEmpty, withoutUndefined, withVariables,
+  amountText,
+  argsWithVariables,
+  constraintsIn,
+  type Fields,
+  filesIn,
+  HOST_ASSIGNMENT,
+  jobNameOf,
+  type Rules,
+  unlessEmpty,
+  withoutUndefined,
+  withVariables,
 } from './foreign-fields.js';
 
 const BACKOFF = 'the backoff is 1 s, doubled up to 5 minutes';
@@ -33,10 +42,21 @@ export const APP_RULES: Rules = {
   resourceLimits: ['unsupported', 'the resources of an instance are its limits'],
   storeUrls: ['unsupported', 'there is no artifact store; use fetch'],
   tty: ['unsupported', 'instances have no terminal'],
-  ...Object.fromEntries([
-    'versionInfo', 'tasks', 'tasksStaged', 'tasksRunning', 'tasksHealthy', 'tasksUnhealthy', 'tasksStats',
-    'taskStats', 'deployments', 'lastTaskFailure', 'readinessCheckResults',
-  ].map((name) => [name, 'output'])),
+  ...Object.fromEntries(
+    [
+      'versionInfo',
+      'tasks',
+      'tasksStaged',
+      'tasksRunning',
+      'tasksHealthy',
+      'tasksUnhealthy',
+      'tasksStats',
+      'taskStats',
+      'deployments',
+      'lastTaskFailure',
+      'readinessCheckResults',
+    ].map((name) => [name, 'output']),
+  ),
 };
 
 export const CONTAINER_RULES: Rules = {
@@ -135,7 +155,8 @@ const LABEL_PREFIX = 'MARATHON_APP_LABEL_';
 /** Marathon's variables that describe the app. */
 function descriptionOf(app: Fields, id: string, image: string | undefined): Record<string, string> {
   const labels = app.object('labels');
-  const short = labels.names()
+  const short = labels
+    .names()
     .map((name) => [name.replace(/\W+/g, '_').toUpperCase(), labels.text(name) ?? ''] as const)
     .filter(([name, value]) => LABEL_PREFIX.length + name.length <= MAX_LABEL && value.length <= MAX_LABEL);
   return withoutUndefined({
@@ -228,8 +249,18 @@ function variablesIn(app: Fields): { env: Record<string, unknown>; secrets: Reco
     throw invalid(`${env.pathOf(name)}.secret`, secret, 'the app has no such secret', 'add it to secrets');
   };
   return {
-    env: Object.fromEntries(env.names().filter((name) => !isSecret(name)).map((name) => [name, env.any(name)])),
-    secrets: Object.fromEntries(env.names().filter(isSecret).map((name) => [name, sourceOf(name)])),
+    env: Object.fromEntries(
+      env
+        .names()
+        .filter((name) => !isSecret(name))
+        .map((name) => [name, env.any(name)]),
+    ),
+    secrets: Object.fromEntries(
+      env
+        .names()
+        .filter(isSecret)
+        .map((name) => [name, sourceOf(name)]),
+    ),
   };
 }
 

@@ -119,7 +119,10 @@ export class JobArchive {
   }
 
   private fileToAppend(): ArchiveFile {
-    const { settings: { directory, maxBytes }, current } = this;
+    const {
+      settings: { directory, maxBytes },
+      current,
+    } = this;
     const nowMs = Math.floor(this.nowMs());
     const fileBytes = Math.min(MAX_FILE_BYTES, (maxBytes * SIZE_PART) / FILES);
     if (current !== null && current.bytes < fileBytes && nowMs - current.begunMs < MAX_FILE_MS) return current;
@@ -151,11 +154,13 @@ export class JobArchive {
   private list(): ArchiveFile[] {
     const { directory } = this.settings;
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    const files = readdirSync(directory).filter((name) => /^\d{1,15}\.jobs$/.test(name)).map((name) => {
-      const path = join(directory, name);
-      const { size: bytes, mtimeMs: changedMs } = statSync(path);
-      return { path, begunMs: parseInt(name, 10), changedMs, bytes, bounds: null };
-    });
+    const files = readdirSync(directory)
+      .filter((name) => /^\d{1,15}\.jobs$/.test(name))
+      .map((name) => {
+        const path = join(directory, name);
+        const { size: bytes, mtimeMs: changedMs } = statSync(path);
+        return { path, begunMs: parseInt(name, 10), changedMs, bytes, bounds: null };
+      });
     return files.sort((a, b) => a.begunMs - b.begunMs);
   }
 }

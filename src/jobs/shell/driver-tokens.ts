@@ -20,7 +20,9 @@ function keyOf({ sessionKey, credentials = new Map(), tls }: Trust): Uint8Array 
   const secrets = [...credentials.values()];
   const hasPlainSecrets = secrets.length > 0 && secrets.every((secret) => typeof secret === 'string');
   const source = sessionKey ?? (hasPlainSecrets ? deriveKey(credentials, 'master') : tls?.material.identity?.key);
-  return createHmac('sha256', source ?? randomBytes(32)).update('mete drivers').digest();
+  return createHmac('sha256', source ?? randomBytes(32))
+    .update('mete drivers')
+    .digest();
 }
 
 export class DriverTokens {
@@ -51,7 +53,9 @@ export class DriverTokens {
   };
 
   private jobOf(taskId: TaskId): Job | undefined {
-    return this.jobs()?.find(taskId.slice(0, taskId.indexOf('.')))?.state.byTask.get(taskId)?.job;
+    return this.jobs()
+      ?.find(taskId.slice(0, taskId.indexOf('.')))
+      ?.state.byTask.get(taskId)?.job;
   }
 
   private withToken(task: TaskInfo): TaskInfo {

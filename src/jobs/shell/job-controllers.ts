@@ -7,7 +7,12 @@ import type { LinkId, LogFunction } from '../../base/core.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
 import { createController } from '../core/create.js';
 import {
-  type ControllerEffect, type ControllerEvent, expectedVersion, type JobCall, namesOf, specsOf,
+  type ControllerEffect,
+  type ControllerEvent,
+  expectedVersion,
+  type JobCall,
+  namesOf,
+  specsOf,
 } from '../core/events.js';
 import type { Numbering } from '../core/numbers.js';
 import { reduceController } from '../core/reduce.js';

@@ -75,7 +75,10 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
 }
 
 function waitReasonOf({ state, job }: FoundJob, { warning = null }: JobSummary): WaitReason | null {
-  const { counts: { ready, queued, delayed }, stored: { spec } } = job;
+  const {
+    counts: { ready, queued, delayed },
+    stored: { spec },
+  } = job;
   if (isOver(job) || (!job.isHeld && ready + queued + delayed === 0)) return null;
   if (job.refusal !== '') return 'permission';
   if (spec.hold === true) return 'release';

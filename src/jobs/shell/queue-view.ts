@@ -17,8 +17,10 @@ import { awaitsAgent } from '../core/update.js';
 import type { FoundJob } from './found-job.js';
 
 function hasPort({ lots }: Resources, port: number): boolean {
-  return lots.some(({ descriptor, ranges }) =>
-    descriptor.name === 'ports' && ranges.some((first, i) => i % 2 === 0 && first <= port && port <= ranges[i + 1]!));
+  return lots.some(
+    ({ descriptor, ranges }) =>
+      descriptor.name === 'ports' && ranges.some((first, i) => i % 2 === 0 && first <= port && port <= ranges[i + 1]!),
+  );
 }
 
 /** For one response: it keeps what it has looked up. */
@@ -63,8 +65,11 @@ export class QueueView {
     const sizes = sizesOf((this.agents ??= watchAgents(this.master)(true))?.agents ?? null, spec);
     const most = Math.max(0, ...sizes.map(({ ids }) => ids.length));
     if (count > 1 && most < count) return `it needs ${count} agents of one size; there are at most ${most}`;
-    const excesses = sizes.filter(({ ids }) => ids.length >= count).map(({ size }) =>
-      this.compareLimit(role, new Map([...request.resources, ...quantitiesFromRecord(size)]), count));
+    const excesses = sizes
+      .filter(({ ids }) => ids.length >= count)
+      .map(({ size }) =>
+        this.compareLimit(role, new Map([...request.resources, ...quantitiesFromRecord(size)]), count),
+      );
     return excesses.includes(null) ? null : (excesses[0] ?? null);
   }
 

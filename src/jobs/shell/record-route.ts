@@ -28,5 +28,8 @@ export async function listRecords(exchange: Exchange, session: JobSession, queue
   const archived = isComplete ? [] : await session.archived({ ...filter, numbers: missing });
   const byKey = new Map([...archived, ...present].map((job) => [keyOf(job.facts), job]));
   const jobs = [...byKey.values()].sort((a, b) => a.facts.first - b.facts.first);
-  await respondPieces(exchange, printWithLists(() => '{}', { jobs: printItems(jobs, ({ json }) => json) }));
+  await respondPieces(
+    exchange,
+    printWithLists(() => '{}', { jobs: printItems(jobs, ({ json }) => json) }),
+  );
 }

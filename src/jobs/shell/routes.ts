@@ -166,14 +166,21 @@ const CHANGES: Readonly<Record<string, ReadCall>> = {
   '/jobs/:name/hold': (_exchange, name) => ({ type: 'HOLD', name }),
   '/jobs/:name/release': (_exchange, name) => ({ type: 'RELEASE', name }),
   '/jobs/:name/requeue': (exchange, name) => ({ type: 'REQUEUE', name, ...someIndicesIn(exchange) }),
-  '/jobs/:name/signal': (exchange, name) =>
-    ({ type: 'SIGNAL', name, ...signalOf(exchange), ...someIndicesIn(exchange) }),
+  '/jobs/:name/signal': (exchange, name) => ({
+    type: 'SIGNAL',
+    name,
+    ...signalOf(exchange),
+    ...someIndicesIn(exchange),
+  }),
   '/jobs/:name/restart': (_exchange, name) => ({ type: 'RESTART', name }),
   '/jobs/:name/retry': (_exchange, name) => ({ type: 'RETRY', name }),
   '/jobs/:name/rollback': (exchange, name) => ({ type: 'ROLLBACK', name, ...numberIn(exchange, 'revision') }),
   '/jobs/:name/cancel': (exchange, name) => ({ type: 'CANCEL', name, ...indicesIn(exchange) }),
-  '/jobs/:name/delete': (exchange, name) =>
-    ({ type: 'REMOVE', name, volumes: parameterIn(exchange, 'volumes') === 'forget' }),
+  '/jobs/:name/delete': (exchange, name) => ({
+    type: 'REMOVE',
+    name,
+    volumes: parameterIn(exchange, 'volumes') === 'forget',
+  }),
 };
 
 /** A handler reaches jobs only through the session of its client. */
@@ -267,8 +274,12 @@ function drainRoute({ access, leadershipStatus, state, jobs }: JobRouteOptions):
       const principal = authenticatePrincipal(access, exchange, 'readonly');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
       const visibility = visibilityOf(access.authorizer, principal);
-      const view = viewDrain(state, jobs, agent as AgentId, (task) =>
-        visibility === null || (visibility.framework(task.framework) && visibility.task(task)));
+      const view = viewDrain(
+        state,
+        jobs,
+        agent as AgentId,
+        (task) => visibility === null || (visibility.framework(task.framework) && visibility.task(task)),
+      );
       if (view === null) respondText(exchange, 404, 'There is no such agent');
       else respondJson(exchange, view);
     },

@@ -131,7 +131,10 @@ export class JobSession {
   }
 
   private mayView({ principal: owner, role, user }: JobFacts): boolean {
-    const { authorizer, client: { principal } } = this;
+    const {
+      authorizer,
+      client: { principal },
+    } = this;
     if (authorizer === null || (owner !== null && owner === principal)) return true;
     const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { name: JOBS_FRAMEWORK, user });
     return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);

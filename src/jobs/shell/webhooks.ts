@@ -87,8 +87,10 @@ export function createWebhooks(hosts: readonly string[], timeoutMs: number = TIM
       while (pauses.has(notification.url)) await pauses.get(notification.url);
       if (isClosed) return { outcome: 'failed', reason: 'the master is stopping' };
       // Node throws for a URL whose user or password is not properly escaped.
-      return new Promise<WebhookResult>((done) => send(notification, done))
-        .catch(() => ({ outcome: 'rejected', reason: 'the URL, or the proxy of the master, is invalid' }));
+      return new Promise<WebhookResult>((done) => send(notification, done)).catch(() => ({
+        outcome: 'rejected',
+        reason: 'the URL, or the proxy of the master, is invalid',
+      }));
     },
     close() {
       isClosed = true;

@@ -54,7 +54,7 @@ function readEntity(value: unknown, field: string, kind: ObjectKind | 'principal
     return reject(`${field}.values`, values, 'it is not a list of strings', hint);
   }
   if (values.length === 0) return reject(field, value, 'it is empty', hint);
-  const unknownPath = kind === 'path' ? (values).find((path) => !AUTHORIZABLE_PATHS.includes(path)) : undefined;
+  const unknownPath = kind === 'path' ? values.find((path) => !AUTHORIZABLE_PATHS.includes(path)) : undefined;
   if (unknownPath !== undefined) {
     const reason = `Path: '${unknownPath}' is not an authorizable path`;
     reject(`${field}.values`, unknownPath, reason, `use ${AUTHORIZABLE_PATHS.join(', ')}`);

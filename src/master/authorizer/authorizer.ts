@@ -55,7 +55,10 @@ export function createAuthorizer({ permissive, lists }: Acls): Authorizer {
     const instead = INSTEAD[action];
     const hasRules = instead === undefined || lists[ACTIONS[action].list] !== undefined;
     const { list, kind } = ACTIONS[hasRules ? action : instead];
-    rules.set(action, (lists[list] ?? []).flatMap((rule) => compileRule(rule, kind)));
+    rules.set(
+      action,
+      (lists[list] ?? []).flatMap((rule) => compileRule(rule, kind)),
+    );
   }
   return {
     approves(subject, action, object, container) {

@@ -11,7 +11,7 @@ import { TASK_USER } from './actions.js';
 import type { Authorizer, Subject } from './authorizer.js';
 
 export type ViewAction =
-  | 'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX' | 'ATTACH_CONTAINER_INPUT';
+  'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX' | 'ATTACH_CONTAINER_INPUT';
 
 export type ViewedFramework = Pick<FrameworkInfo, 'name' | 'user' | 'principal' | 'labels'>;
 

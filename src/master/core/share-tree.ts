@@ -86,7 +86,10 @@ export class ShareTree {
   /** The dominant share of amounts, together with what a node holds. */
   shareWith(amounts: readonly number[], node?: number): number {
     if (node === undefined) return dominantShare(amounts, this.totals);
-    return dominantShare(amounts.map((amount, kind) => this.held[node * amounts.length + kind]! + amount), this.totals);
+    return dominantShare(
+      amounts.map((amount, kind) => this.held[node * amounts.length + kind]! + amount),
+      this.totals,
+    );
   }
 
   /** The current holdings, to be changed by a future. */

@@ -32,8 +32,7 @@ import type { Listed, TaskList } from './tasks/task-list.js';
 
 /** The framework or agent of a connection. */
 export type LinkOwner =
-  | { readonly type: 'framework'; readonly framework: Framework }
-  | { readonly type: 'agent'; readonly agent: Agent };
+  { readonly type: 'framework'; readonly framework: Framework } | { readonly type: 'agent'; readonly agent: Agent };
 
 export type LinkRecord = RecordOfLink<LinkOwner>;
 

@@ -42,7 +42,8 @@ export function allocationsOf(agent: Agent): readonly Allocation[] {
     entry.sum.add(resources);
   }
   return [...sums].flatMap(([{ id: frameworkId }, ofFramework]) =>
-    ofFramework.map(({ role, sum }) => ({ frameworkId, role, resources: sum.total() })));
+    ofFramework.map(({ role, sum }) => ({ frameworkId, role, resources: sum.total() })),
+  );
 }
 
 /** A sum of many resources: plain scalars are added directly, all others are merged at the end. */

@@ -12,7 +12,10 @@ import { CoreLinks, type LinkEvent, type MessageLink } from '../../platform/runn
 import type { PushResult } from '../../platform/runner/runner.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
 import {
-  createLinkAuthenticator, DEFAULT_PROOF_TIMEOUT_MS, type LinkAuthenticator, type LinkAuthenticatorOptions,
+  createLinkAuthenticator,
+  DEFAULT_PROOF_TIMEOUT_MS,
+  type LinkAuthenticator,
+  type LinkAuthenticatorOptions,
 } from '../../platform/transport/link-authenticator.js';
 import type { MasterEvent } from '../core/events.js';
 import type { MasterState } from '../core/state.js';
@@ -47,9 +50,10 @@ export interface LinkAcceptors {
   open(link: MessageLink, principal: string | null): LinkId;
 }
 
-const ACCEPTED_TYPES: ReadonlySet<MessageType> = new Set(
-  [...Object.keys(SCHEDULER_CALLS), ...Object.keys(AGENT_CALLS)] as MessageType[],
-);
+const ACCEPTED_TYPES: ReadonlySet<MessageType> = new Set([
+  ...Object.keys(SCHEDULER_CALLS),
+  ...Object.keys(AGENT_CALLS),
+] as MessageType[]);
 
 /** Send buffer limit of an agent: it may receive many tasks with large data in a row. */
 const AGENT_SEND_BUFFER_BYTES = 2 ** 30;

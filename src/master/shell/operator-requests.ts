@@ -20,8 +20,11 @@ export interface OperatorRequests {
   execute(exchange: Exchange, principal: string | null, call: ExternalCall): void;
 }
 
-type PermissionsOf<T> =
-  (call: Extract<OperatorCall, { type: T }>, state: MasterState, principal: string | null) => Permission[];
+type PermissionsOf<T> = (
+  call: Extract<OperatorCall, { type: T }>,
+  state: MasterState,
+  principal: string | null,
+) => Permission[];
 
 const resourcePermissions = (call: ResourceCall): Permission[] => requiredPermissions(operationOf(call));
 

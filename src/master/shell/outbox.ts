@@ -99,7 +99,10 @@ export class Outbox {
   /** Secrets are hidden in the state; their receivers get the values. */
   private write(link: LinkId, messages: readonly Outgoing[]): void {
     this.delayed.delete(link);
-    this.options.links.send(link, messages.map((message) => mapSecrets(message, revealed)));
+    this.options.links.send(
+      link,
+      messages.map((message) => mapSecrets(message, revealed)),
+    );
   }
 
   private setTimer(): void {

@@ -19,12 +19,19 @@ import {
 } from '../../protocol/messages/operator-shapes.js';
 import { printV1Json } from '../../protocol/v1/json.js';
 import {
-  type Metrics, PROMETHEUS_TYPE, prometheusPieces, snapshotPieces,
+  type Metrics,
+  PROMETHEUS_TYPE,
+  prometheusPieces,
+  snapshotPieces,
 } from '../../platform/telemetry/prometheus.js';
 import { hostPort } from '../../platform/transport/transport.js';
 import * as views from '../core/views/index.js';
 import {
-  type Action, authorizeRequest, authenticatePrincipal, type Realm, REFUSED,
+  type Action,
+  authorizeRequest,
+  authenticatePrincipal,
+  type Realm,
+  REFUSED,
 } from '../../platform/http/access.js';
 import { isLeading, type LeadershipStatus } from './leadership-status.js';
 import type { RecentUse } from './recent-use.js';

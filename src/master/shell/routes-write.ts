@@ -12,7 +12,11 @@ import { parseJsonBody } from '../../platform/http/json-body.js';
 import type { PathParameters, Route } from '../../platform/http/router.js';
 import { type Resource, resource } from '../../protocol/messages/common.js';
 import {
-  type MachineId, machines, maintenanceSchedule, quotaRequest, weightInfos,
+  type MachineId,
+  machines,
+  maintenanceSchedule,
+  quotaRequest,
+  weightInfos,
 } from '../../protocol/messages/operator-shapes.js';
 import type { KillPolicy } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';

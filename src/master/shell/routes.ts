@@ -16,7 +16,11 @@ import type { TransportLimits } from '../../platform/transport/transport.js';
 import type { MasterState } from '../core/state.js';
 import * as views from '../core/views/index.js';
 import {
-  type AccessOptions, createAccess, authorizeRequest, mayToggleLevel, REFUSED,
+  type AccessOptions,
+  createAccess,
+  authorizeRequest,
+  mayToggleLevel,
+  REFUSED,
 } from '../../platform/http/access.js';
 import { agentTokenRoute } from './agent-keys.js';
 import type { MasterDriver } from './drive-master.js';

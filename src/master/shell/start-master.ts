@@ -21,7 +21,12 @@ import { sleepBlocking, watchProcess } from '../../platform/telemetry/process-me
 import { FULL_WARNING } from '../../platform/transport/connections.js';
 import { createLinkAdmission } from '../../platform/transport/link-admission.js';
 import {
-  hostPort, limitsWith, type LinkAdmission, type Listener, type Transport, type TransportLimits,
+  hostPort,
+  limitsWith,
+  type LinkAdmission,
+  type Listener,
+  type Transport,
+  type TransportLimits,
 } from '../../platform/transport/transport.js';
 import type { MasterConfig } from '../core/config.js';
 import { MASTER_CAPABILITIES } from '../core/recovery.js';
@@ -283,26 +288,30 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const hasStandbys = options.election !== undefined;
   const history = options.history && new TaskHistory(state, { ...options.history, nowMs, mayAct, log, hasStandbys });
   const tokens: DriverTokens = new DriverTokens(trustOf(options), () => jobs);
-  const driver = publishing(options.onEvent, driveMaster({
-    state,
-    config,
-    clock,
-    journal,
-    version,
-    log,
-    onDefect,
-    onExit: leave,
-    mayAct,
-    onTurn: () => history?.take(),
-    sleep: options.ownsProcess === true ? (ms) => process.nextTick(sleepBlocking, ms) : undefined,
-    readToken: tokens.read,
-    ...connectionRulesOf(options),
-  }));
+  const driver = publishing(
+    options.onEvent,
+    driveMaster({
+      state,
+      config,
+      clock,
+      journal,
+      version,
+      log,
+      onDefect,
+      onExit: leave,
+      mayAct,
+      onTurn: () => history?.take(),
+      sleep: options.ownsProcess === true ? (ms) => process.nextTick(sleepBlocking, ms) : undefined,
+      readToken: tokens.read,
+      ...connectionRulesOf(options),
+    }),
+  );
   const common = { state, driver: withTokens(driver, tokens), clock, log, onDefect, mayAct };
   const archive = options.history && new JobArchive(options.history, nowMs, log);
-  const jobs = options.jobs === false
-    ? null
-    : createJobControllers({ ...common, archive, ...jobOptions(options, masterInfo, state) });
+  const jobs =
+    options.jobs === false
+      ? null
+      : createJobControllers({ ...common, archive, ...jobOptions(options, masterInfo, state) });
   let registrar: MasterRegistrar | null = null;
   const leadership = new Leadership({
     election: options.election ?? createStandaloneElection(),
@@ -334,7 +343,10 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
   const served = { state, driver, jobs, history, metrics, recentUse, version, log, level, onFault, nowMs };
   handlers.routes = createRoutes({ ...served, ...routeOptions(options), leadershipStatus: () => leadership.status() });
   log('info', 'master listening', { address: masterInfo.pid, id: masterInfo.id, engine: state.allocator.engineName });
-  const failed = leadership.begin().then(() => null, (error: unknown) => ({ error }));
+  const failed = leadership.begin().then(
+    () => null,
+    (error: unknown) => ({ error }),
+  );
   const failure = options.election === undefined ? await failed : null;
   if (failure !== null) {
     await close();

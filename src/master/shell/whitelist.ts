@@ -10,7 +10,10 @@ const INTERVAL_MS = 5000;
 
 /** The hosts of a whitelist; null: all. */
 export function parseWhitelist(text: string): string[] | null {
-  const entries = text.replace(/#.*/g, '').split(/[\s,;]+/).filter((entry) => entry !== '');
+  const entries = text
+    .replace(/#.*/g, '')
+    .split(/[\s,;]+/)
+    .filter((entry) => entry !== '');
   return entries.includes('*') ? null : [...new Set(entries.map(hostnameOf))].sort();
 }
 

@@ -48,9 +48,7 @@ export function openEtcd(
 /** The library requires an authority. */
 function etcdCertificates(tls: TlsIdentity | null): NonNullable<IOptions['credentials']> {
   const { ca = [], identity = null } = tls?.material ?? {};
-  const own = identity === null
-    ? {}
-    : { privateKey: Buffer.from(identity.key), certChain: Buffer.from(identity.cert) };
+  const own = identity === null ? {} : { privateKey: Buffer.from(identity.key), certChain: Buffer.from(identity.cert) };
   return { rootCertificate: Buffer.from((ca.length === 0 ? rootCertificates : ca).join('\n')), ...own };
 }
 

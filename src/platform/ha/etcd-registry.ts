@@ -34,8 +34,7 @@ export function createEtcdRegistry(client: Etcd3, options: EtcdRegistryOptions):
       return found === null ? null : { data: found.value, token: Number(found.mod_revision) };
     },
     async exchange(token, data, cells) {
-      const isSame =
-        token === null ? client.if(head, 'Create', '==', 0) : client.if(head, 'Mod', '==', token);
+      const isSame = token === null ? client.if(head, 'Create', '==', 0) : client.if(head, 'Mod', '==', token);
       const puts = [[head, data] as const, ...cells.map(([name, cell]) => [root + name, cell] as const)];
       const writes = puts.map(([key, value]) => client.put(key).value(Buffer.from(value)));
       const { succeeded, header } = await request(() => isSame.then(...writes).commit());
@@ -51,7 +50,16 @@ export function createEtcdRegistry(client: Etcd3, options: EtcdRegistryOptions):
       return keys.map((key) => key.slice(root.length)).filter((name) => name !== 'head');
     },
     async remove(names) {
-      await Promise.all(names.map((name) => request(() => client.delete().key(root + name).exec())));
+      await Promise.all(
+        names.map((name) =>
+          request(() =>
+            client
+              .delete()
+              .key(root + name)
+              .exec(),
+          ),
+        ),
+      );
     },
     compactHistory: createHistoryCompactor(client, head, options.historyMs ?? HISTORY_MS),
     close: () => Promise.resolve(options.ownsClient === true ? client.close() : undefined),

@@ -19,7 +19,11 @@
 import { randomUUID } from 'node:crypto';
 import { MeteError } from '../../base/errors.js';
 import {
-  applyWrites, type RegistryBackend, type RegistryEntry, type RegistryImage, type RegistryWrite,
+  applyWrites,
+  type RegistryBackend,
+  type RegistryEntry,
+  type RegistryImage,
+  type RegistryWrite,
 } from '../../base/registry-backend.js';
 import { sleep } from '../../base/wait.js';
 import { conflict } from '../../protocol/stored/registry-conflict.js';
@@ -60,7 +64,14 @@ export type Cell = readonly [name: string, data: Uint8Array];
 
 /** Steps of a write; tests kill the process at each. */
 export const LOG_STEPS = [
-  'exchanging', 'exchanged', 'snapping', 'snapped-part', 'snapped', 'turned', 'removing', 'removed',
+  'exchanging',
+  'exchanged',
+  'snapping',
+  'snapped-part',
+  'snapped',
+  'turned',
+  'removing',
+  'removed',
 ] as const;
 export type LogStep = (typeof LOG_STEPS)[number];
 
@@ -162,7 +173,10 @@ export class LogRegistry implements RegistryBackend {
     const call = Symbol('call');
     try {
       for (;;) {
-        const outcome = await work().then((result) => ({ result }), (error: unknown) => ({ error }));
+        const outcome = await work().then(
+          (result) => ({ result }),
+          (error: unknown) => ({ error }),
+        );
         if ('result' in outcome) return outcome.result;
         const { error } = outcome;
         const code = error instanceof MeteError ? error.code : '';
@@ -298,8 +312,7 @@ export class LogRegistry implements RegistryBackend {
   private async readHeadSince(version: number, token: number | null): Promise<StoredHead | null> {
     for (let attempt = 1; ; attempt++) {
       const found = await this.retry(() => this.store.readHead());
-      const isStale = found === null || found.token === token ||
-        parseHead(found.data, this.location).version < version;
+      const isStale = found === null || found.token === token || parseHead(found.data, this.location).version < version;
       if (!isStale || attempt === STALE_READS) return found;
       await sleep(PAUSE_MS);
     }

@@ -58,8 +58,10 @@ export async function findMaster(
       let reason = `the election servers did not respond within ${FIND_MS / 1000} s`;
       timer = setTimeout(() => {
         const detail = { field: '--master', value: printEnsembleUrl(locator.url), reason: reason + cause };
-        const hint = locator.url.isSecure === true ? 'check that they are running, and --tls-ca, --tls-cert, --tls-key'
-          : 'check that they are running, or retry';
+        const hint =
+          locator.url.isSecure === true
+            ? 'check that they are running, and --tls-ca, --tls-cert, --tls-key'
+            : 'check that they are running, or retry';
         reject(new MeteError('UNAVAILABLE', { ...detail, hint }));
       }, FIND_MS);
       cancel = () => reject(signal?.reason as Error);

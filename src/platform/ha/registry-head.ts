@@ -32,8 +32,12 @@ export function parseHead(data: Uint8Array, location: string): RegistryHead {
   }
   const { layout, version, writer, snapshot, logFrom, staged } = head;
   const isHead =
-    layout === REGISTRY_LAYOUT && isCount(version) && typeof writer === 'string' && isCount(logFrom) &&
-    logFrom <= version + 1 && isSnapshot(snapshot);
+    layout === REGISTRY_LAYOUT &&
+    isCount(version) &&
+    typeof writer === 'string' &&
+    isCount(logFrom) &&
+    logFrom <= version + 1 &&
+    isSnapshot(snapshot);
   if (!isHead) throw corruptionError(location, 'head', 'malformed');
   return { layout, writer, version, snapshot, logFrom, ...(isCount(staged) ? { staged } : {}) };
 }

@@ -93,8 +93,12 @@ export class ZooKeeperSession {
     const { CreateMode } = zookeeper;
     const { ephemeral = false, sequential = false, isPrivate } = options;
     const mode = sequential
-      ? ephemeral ? CreateMode.EPHEMERAL_SEQUENTIAL : CreateMode.PERSISTENT_SEQUENTIAL
-      : ephemeral ? CreateMode.EPHEMERAL : CreateMode.PERSISTENT;
+      ? ephemeral
+        ? CreateMode.EPHEMERAL_SEQUENTIAL
+        : CreateMode.PERSISTENT_SEQUENTIAL
+      : ephemeral
+        ? CreateMode.EPHEMERAL
+        : CreateMode.PERSISTENT;
     const { api } = this.client;
     const [made] = await this.submit('create', path, false, (done) =>
       api.create(path, Buffer.from(data), this.aclsFor(isPrivate), mode, done as never),
@@ -111,11 +115,13 @@ export class ZooKeeperSession {
     const { api } = this.client;
     if (this.acls === this.privateAcls || paths.length === 0) return;
     const [found] = await this.submit('read the ACL of', paths[0]!, true, (done) =>
-      api.getACL(paths[0]!, done as never));
+      api.getACL(paths[0]!, done as never),
+    );
     if (!(found as zookeeper.ACL[]).some(({ id }) => id.scheme === 'world')) return;
     const set = (path: string): Promise<unknown> =>
-      this.submit('set the ACL of', path, false, (done) => api.setACL(path, this.privateAcls, -1, done as never))
-        .catch((error: unknown) => ignoreCode(error, 'NOT_FOUND'));
+      this.submit('set the ACL of', path, false, (done) => api.setACL(path, this.privateAcls, -1, done as never)).catch(
+        (error: unknown) => ignoreCode(error, 'NOT_FOUND'),
+      );
     await Promise.all(paths.slice(1).map(set));
     await set(paths[0]!); // last, so that it is repeated if this process ends before
   }
@@ -344,7 +350,7 @@ const AGAIN = 'open a new session when the servers are reachable';
 
 function statOf(stat: unknown): ZnodeStat {
   const { version, ephemeralOwner: owner } = stat as zookeeper.Stat;
-  return { version,  owner: owner.every((byte) => byte === 0) ? null : owner };
+  return { version, owner: owner.every((byte) => byte === 0) ? null : owner };
 }
 
 function checkSize(path: string, bytes: number): void {

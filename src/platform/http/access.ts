@@ -37,10 +37,7 @@ interface Challenge {
 /** An authentication method. */
 export interface Authenticator {
   readonly realms: ReadonlySet<Realm>;
-  authenticate(
-    request: ExchangeRequest,
-    realm: string,
-  ): { readonly subject: Subject } | Challenge;
+  authenticate(request: ExchangeRequest, realm: string): { readonly subject: Subject } | Challenge;
 }
 
 export interface AccessOptions {
@@ -154,8 +151,7 @@ export function createAccess(options: AccessOptions): Access {
     sessions,
     audit,
     canSignIn: credentials.size > 0,
-    approves: (subject, action, object, container) =>
-      authorizer?.approves(subject, action, object, container) ?? true,
+    approves: (subject, action, object, container) => authorizer?.approves(subject, action, object, container) ?? true,
   };
 }
 

@@ -209,11 +209,14 @@ function writeBody(exchange: Exchange, maxBytes: number, write: Write): Promise<
         });
       }
       if (last) {
-        written.then(() => {
-          if (isOver) return;
-          isOver = true;
-          resolve({ bytes, sha256: hash.digest('hex') });
-        }, () => undefined);
+        written.then(
+          () => {
+            if (isOver) return;
+            isOver = true;
+            resolve({ bytes, sha256: hash.digest('hex') });
+          },
+          () => undefined,
+        );
       }
       return true;
     });

@@ -193,9 +193,8 @@ async function* chunksOf(
     state.isOver = true;
     state.wake();
   });
-  response.on(
-    'error',
-    (cause) => fail(failed('PEER_GONE', url, 'the connection was closed before the end of the body', cause)),
+  response.on('error', (cause) =>
+    fail(failed('PEER_GONE', url, 'the connection was closed before the end of the body', cause)),
   );
   try {
     while (!state.isOver) {

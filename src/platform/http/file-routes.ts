@@ -117,7 +117,11 @@ export function fileRoutes(
         return;
       }
       const file = await files.open(path);
-      const name = path.split('/').at(-1)?.replace(/[^\w.-]/g, '_') ?? 'file';
+      const name =
+        path
+          .split('/')
+          .at(-1)
+          ?.replace(/[^\w.-]/g, '_') ?? 'file';
       await respondOpenFile(exchange, file, { headers: { 'content-disposition': `attachment; filename=${name}` } });
     }),
   ];

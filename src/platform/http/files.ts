@@ -64,7 +64,7 @@ export async function respondOpenFile(exchange: Exchange, file: FileHandle, opti
     const { status, head, from, to } = response;
     const stream = exchange.stream(status, head);
     drain = createDrain(stream, null);
-    for (let at = from; at < to && !isGone && exchange.request.method !== 'HEAD'; ) {
+    for (let at = from; at < to && !isGone && exchange.request.method !== 'HEAD';) {
       const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, to - at));
       const { bytesRead } = await file.read(piece, 0, piece.length, at);
       if (bytesRead === 0 || isGone) break;

@@ -30,11 +30,7 @@ export interface TextResponse {
 type Pieces = Iterable<string> | AsyncIterable<string>;
 
 /** Sends JSON in pieces; resolves when all was written or the client disconnected. */
-export async function respondPieces(
-  exchange: Exchange,
-  pieces: Pieces,
-  options: TextResponse = {},
-): Promise<void> {
+export async function respondPieces(exchange: Exchange, pieces: Pieces, options: TextResponse = {}): Promise<void> {
   const { status = 200 } = options;
   const callback = jsonpOf(exchange);
   const contentType = callback === null ? (options.contentType ?? 'application/json') : 'text/javascript';

@@ -23,7 +23,9 @@ export interface KnownHostsOptions {
 export type IsKnownHost = (request: ExchangeRequest) => boolean;
 
 function readLines(path: string): string[][] {
-  return readOrEmpty(path, 'utf8').split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
+  return readOrEmpty(path, 'utf8')
+    .split('\n')
+    .map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
 }
 
 /** The names of this machine: its own, that with its domain, and those beside it in /etc/hosts. */
@@ -39,7 +41,12 @@ export function machineNames(
 
 /** The name in a `Host` header, without the port and a final dot. */
 export function nameIn(host: string): string {
-  return host.trim().toLowerCase().replace(/:\d*$/, '').replace(/^\[|\]$/g, '').replace(/\.$/, '');
+  return host
+    .trim()
+    .toLowerCase()
+    .replace(/:\d*$/, '')
+    .replace(/^\[|\]$/g, '')
+    .replace(/\.$/, '');
 }
 
 export function createKnownHosts({ own = [], allowed = [] }: KnownHostsOptions, names = machineNames()): IsKnownHost {

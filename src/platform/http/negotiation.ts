@@ -15,7 +15,11 @@ export function contentTypeOf(headers: Readonly<Record<string, string>>): string
  */
 export function accepts(accept: string | undefined, type: string): boolean {
   if (accept === undefined) return true;
-  const items = accept.replace(/[ \t]/g, '').toLowerCase().split(',').map((item) => item.split(';'));
+  const items = accept
+    .replace(/[ \t]/g, '')
+    .toLowerCase()
+    .split(',')
+    .map((item) => item.split(';'));
   for (const range of [type, `${type.slice(0, type.indexOf('/'))}/*`, '*/*']) {
     const item = items.find(([name]) => name === range);
     if (item !== undefined) return !item.some(isExcluding);

@@ -127,9 +127,10 @@ async function request(
 ): Promise<IncomingMessage> {
   const getSecure = tls === null ? null : (await import('node:https')).get;
   return new Promise((resolve, reject) => {
-    const call = tls === null || getSecure === null
-      ? get(url, { headers, signal }, resolve)
-      : getSecure(url, { headers, signal, agent: false, ...clientOptions(tls, 'agent') }, resolve);
+    const call =
+      tls === null || getSecure === null
+        ? get(url, { headers, signal }, resolve)
+        : getSecure(url, { headers, signal, agent: false, ...clientOptions(tls, 'agent') }, resolve);
     call.once('error', reject);
   });
 }

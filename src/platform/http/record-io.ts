@@ -57,7 +57,7 @@ export function createRecordReader(maxRecordBytes = MAX_RECORD_BYTES): RecordRea
     },
     read(chunk) {
       const records: Uint8Array[] = [];
-      for (let at = 0; at < chunk.length || record?.length === 0; ) {
+      for (let at = 0; at < chunk.length || record?.length === 0;) {
         if (record === null) {
           readLength(chunk[at++]!);
           continue;

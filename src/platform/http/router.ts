@@ -106,13 +106,16 @@ function childOf(node: Node, segment: string): Node {
 
 /** Throws MeteError (INVALID_ARGUMENT) for invalid percent-encoding. */
 function segmentsOf(path: string): string[] {
-  return path.split('/').slice(1).map((segment) => {
-    try {
-      return decodeURIComponent(segment);
-    } catch (cause) {
-      throw invalid('path', path, 'invalid percent-encoding', 'write a percent sign as %25', cause);
-    }
-  });
+  return path
+    .split('/')
+    .slice(1)
+    .map((segment) => {
+      try {
+        return decodeURIComponent(segment);
+      } catch (cause) {
+        throw invalid('path', path, 'invalid percent-encoding', 'write a percent sign as %25', cause);
+      }
+    });
 }
 
 function find(node: Node, segments: readonly string[], at: number, parameters: PathParameters): Match | null {

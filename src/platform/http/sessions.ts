@@ -82,7 +82,10 @@ export class WebSessions {
   private sessionOf({ headers }: ExchangeRequest): Session | null {
     if (this.credentials.size === 0 || headers['cookie'] === undefined) return null;
     const name = `${this.cookieName()}=`;
-    const cookie = headers['cookie'].split(';').map((text) => text.trim()).find((text) => text.startsWith(name));
+    const cookie = headers['cookie']
+      .split(';')
+      .map((text) => text.trim())
+      .find((text) => text.startsWith(name));
     return cookie === undefined ? null : this.read(cookie.slice(name.length));
   }
 

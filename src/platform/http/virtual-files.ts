@@ -62,7 +62,10 @@ const FLAGS = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Normalizes a virtual path: leading slash, without empty and `.` segments. `..` stays. */
 export function cleanPath(path: string): string {
-  return `/${path.split('/').filter((part) => part !== '' && part !== '.').join('/')}`;
+  return `/${path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/')}`;
 }
 
 /** An open file, and a path that leads to it. */

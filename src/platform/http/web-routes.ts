@@ -54,7 +54,12 @@ function readWebFile(path: string): WebFile {
 
 function respondWebFile(exchange: Exchange, { type, etag, forms }: WebFile, caching: string): void {
   const { 'accept-encoding': accepted = '', 'if-none-match': known = '' } = exchange.request.headers;
-  const taken = new Set(accepted.toLowerCase().split(',').map((item) => item.trim()));
+  const taken = new Set(
+    accepted
+      .toLowerCase()
+      .split(',')
+      .map((item) => item.trim()),
+  );
   const [encoding, bytes] = [...forms].find(([name]) => name === '' || taken.has(name))!;
   // Each encoding has its own ETag.
   const tag = `"${etag}${encoding === '' ? '' : `-${encoding}`}"`;

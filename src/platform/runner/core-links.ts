@@ -12,7 +12,12 @@ import type { DriverEvent, LinkId } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import {
-  decodeEach, encodeFrames, firstOpcode, type FrameFault, type InvalidMessage, type Peer,
+  decodeEach,
+  encodeFrames,
+  firstOpcode,
+  type FrameFault,
+  type InvalidMessage,
+  type Peer,
 } from '../../protocol/codec/codec.js';
 import { countRows, intoRows, type WithColumns } from '../../protocol/codec/columns.js';
 import type { Message, MessageType } from '../../protocol/messages/messages.js';

@@ -51,4 +51,3 @@ export function frameOf(payload: Uint8Array): Uint8Array {
   frame.set(payload, FRAME_HEAD_BYTES);
   return frame;
 }
-

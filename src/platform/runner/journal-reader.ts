@@ -7,7 +7,12 @@ import { crc32 } from '../../base/crc32.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import { readAt } from '../system/files.js';
 import {
-  FRAME_HEAD_BYTES, FRAME_LIMIT_BYTES, JOURNAL_VERSION, type JournalHeader, MAGIC, unpackValue,
+  FRAME_HEAD_BYTES,
+  FRAME_LIMIT_BYTES,
+  JOURNAL_VERSION,
+  type JournalHeader,
+  MAGIC,
+  unpackValue,
 } from './journal-format.js';
 
 /** The skipped tail of a journal. */

@@ -10,7 +10,10 @@ export function createMemoryRegistrar(later: (callback: () => void) => void = se
     store(operations, done) {
       const outcomes = operations.map((operation) => applyToRegistry(registry, operation));
       later(() => {
-        done(outcomes.every((outcome) => outcome.ok), outcomes);
+        done(
+          outcomes.every((outcome) => outcome.ok),
+          outcomes,
+        );
       });
     },
     metrics: () => ({}),

@@ -13,7 +13,11 @@ import { timerMetrics } from '../../base/timer-metrics.js';
 import { withTimeout } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
 import {
-  applyToRegistry, emptyRegistry, type Registry, type RegistryOperation, type RegistryOutcome,
+  applyToRegistry,
+  emptyRegistry,
+  type Registry,
+  type RegistryOperation,
+  type RegistryOutcome,
 } from '../../protocol/stored/registry.js';
 import { bad } from '../../protocol/stored/registry-entries.js';
 import { readRegistry, RegistryForm } from '../../protocol/stored/registry-form.js';
@@ -167,7 +171,10 @@ class StoringRegistrar implements Registrar {
       }
       batch.forEach(({ operations, done }, i) => {
         this.queuedOperations -= operations.length;
-        done(outcomes[i]!.every(({ ok }) => ok), outcomes[i]!);
+        done(
+          outcomes[i]!.every(({ ok }) => ok),
+          outcomes[i]!,
+        );
       });
     }
     this.pendingWrite = null;

@@ -38,7 +38,7 @@ const FLUSH_MS = 500;
 
 /** Applies the entries of a body at a position of the file. */
 function applyBody(live: LiveRecords, bytes: Buffer, start: number, end: number): void {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const length = bytes.readUInt32LE(at);
     const keyEnd = at + ENTRY_BYTES + bytes.readUInt16LE(at + 4);
     const key = bytes.toString('utf8', at + ENTRY_BYTES, keyEnd);
@@ -69,7 +69,7 @@ function replay(path: string, upToDamage: boolean): Content {
 }
 
 function replayBatches(path: string, { live, bytes, damage }: Content, upToDamage: boolean): void {
-  for (let at = MAGIC.length; at + HEAD_BYTES <= bytes.length; ) {
+  for (let at = MAGIC.length; at + HEAD_BYTES <= bytes.length;) {
     const start = at + HEAD_BYTES;
     if (crc32(bytes.subarray(at, at + 8)) !== bytes.readUInt32LE(at + 8)) {
       damage.push(`${path}: corrupted from byte ${at} on`);
@@ -211,7 +211,7 @@ export class RunLog {
     const bytes = batches.written();
     this.onStep?.('append to the log');
     try {
-      for (let at = 0; at < bytes.length; ) at += writeSync(file.fd, bytes, at);
+      for (let at = 0; at < bytes.length;) at += writeSync(file.fd, bytes, at);
     } catch (cause) {
       this.failure = cause;
       throw this.failed(cause);

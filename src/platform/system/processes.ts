@@ -123,5 +123,9 @@ export function isAlive(pid: number, startTicks: number): boolean {
 /** All visible processes except zombies and dead ones. */
 export function listProcesses(): ProcessEntry[] {
   if (!hasProc()) return [...runPs().values()].filter(runs);
-  return namesIn('/proc').filter((name) => /^\d+$/.test(name)).map(Number).map(readFromProc).filter(runs);
+  return namesIn('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number)
+    .map(readFromProc)
+    .filter(runs);
 }

@@ -97,7 +97,9 @@ const headOf = ({ names, next }: Run): string => names[next]!;
 export function* snapshotPieces(groups: MetricGroups): Generator<string> {
   const runs: Run[] = [];
   for (const figures of groups) {
-    const names = Object.keys(figures).filter((name) => Number.isFinite(figures[name])).sort();
+    const names = Object.keys(figures)
+      .filter((name) => Number.isFinite(figures[name]))
+      .sort();
     if (names.length > 0) runs.push({ figures, names, next: 0 });
     yield '';
   }

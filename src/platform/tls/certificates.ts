@@ -3,7 +3,13 @@
  * ECDSA with SHA-256: all clients of TLS 1.2 know them, and a handshake costs the server little.
  */
 import {
-  createHash, createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, sign,
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
   X509Certificate,
 } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -48,7 +54,10 @@ function extension(id: string, value: Uint8Array, isCritical = false): Buffer {
 }
 
 function keyIdOf(publicKey: KeyObject): Buffer {
-  return createHash('sha256').update(publicKey.export({ type: 'spki', format: 'der' })).digest().subarray(0, 20);
+  return createHash('sha256')
+    .update(publicKey.export({ type: 'spki', format: 'der' }))
+    .digest()
+    .subarray(0, 20);
 }
 
 /** The bytes of an IP address. */
@@ -88,11 +97,14 @@ function make(subject: Subject, issuer: Issuer | null, extensions: readonly Buff
     sequence(time(new Date(nowMs - SKEW_MS)), time(new Date(nowMs + subject.days * DAY_MS))),
     nameOf(subject.name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    tagged(3, sequence(
-      ...extensions,
-      extension('2.5.29.14', octets(keyIdOf(publicKey))),
-      extension('2.5.29.35', sequence(implicit(0, keyIdOf(createPublicKey(key))))),
-    )),
+    tagged(
+      3,
+      sequence(
+        ...extensions,
+        extension('2.5.29.14', octets(keyIdOf(publicKey))),
+        extension('2.5.29.35', sequence(implicit(0, keyIdOf(createPublicKey(key))))),
+      ),
+    ),
   );
   const pemKey = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
   return { cert: pem('CERTIFICATE', signed(content, key)), key: pemKey };
@@ -163,14 +175,18 @@ export function revocationList(authority: Certificate, revoked: readonly Revocat
   const { name, key } = issuerOf(authority);
   const end = new Date(new X509Certificate(authority.cert).validTo);
   const entries = revoked.map(({ serialNumber, atMs }) =>
-    sequence(integer(Buffer.from(serialNumber, 'hex')), time(new Date(atMs))));
+    sequence(integer(Buffer.from(serialNumber, 'hex')), time(new Date(atMs))),
+  );
   const content = sequence(
     ...[VERSION_2, ECDSA_SHA256, nameOf(name), time(new Date(nowMs - SKEW_MS)), time(end)],
     ...(entries.length === 0 ? [] : [sequence(...entries)]),
-    tagged(0, sequence(
-      extension('2.5.29.35', sequence(implicit(0, keyIdOf(createPublicKey(key))))),
-      extension('2.5.29.20', integer(Buffer.from(nowMs.toString(16).padStart(12, '0'), 'hex'))),
-    )),
+    tagged(
+      0,
+      sequence(
+        extension('2.5.29.35', sequence(implicit(0, keyIdOf(createPublicKey(key))))),
+        extension('2.5.29.20', integer(Buffer.from(nowMs.toString(16).padStart(12, '0'), 'hex'))),
+      ),
+    ),
   );
   return pem('X509 CRL', signed(content, key));
 }

@@ -60,7 +60,7 @@ export interface DerValue {
 /** Splits bytes into consecutive values. A truncated value ends the list. */
 export function readValues(bytes: Uint8Array = new Uint8Array()): DerValue[] {
   const values: DerValue[] = [];
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const [tag = 0, first = 0] = bytes.subarray(at);
     const start = at + 2 + (first < 0x80 ? 0 : first & 0x7f);
     const length = first < 0x80 ? first : bytes.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0);
@@ -71,6 +71,8 @@ export function readValues(bytes: Uint8Array = new Uint8Array()): DerValue[] {
 }
 
 export function pem(label: string, bytes: Uint8Array): string {
-  const lines = Buffer.from(bytes).toString('base64').match(/.{1,64}/g)!;
+  const lines = Buffer.from(bytes)
+    .toString('base64')
+    .match(/.{1,64}/g)!;
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }

@@ -127,7 +127,12 @@ export function checkChain(identity: Certificate | null, authorities: readonly s
   if (trusted[0] === undefined) return;
   if (roots.size === 0) return lacksRoot(trusted[0]);
   if (identity === null) return;
-  const known = [...trusted, ...blocksOf(identity.cert, 'CERTIFICATE').slice(1).map((pem) => new X509Certificate(pem))];
+  const known = [
+    ...trusted,
+    ...blocksOf(identity.cert, 'CERTIFICATE')
+      .slice(1)
+      .map((pem) => new X509Certificate(pem)),
+  ];
   let last = new X509Certificate(identity.cert);
   for (let length = 0; length <= known.length; length++) {
     if (roots.has(last.fingerprint256)) return;

@@ -5,7 +5,13 @@
  * strings: `$scrypt$ln=15,r=8,p=1$salt$values`.
  */
 import {
-  createHash, createHmac, randomBytes, scrypt, type ScryptOptions, scryptSync, timingSafeEqual,
+  createHash,
+  createHmac,
+  randomBytes,
+  scrypt,
+  type ScryptOptions,
+  scryptSync,
+  timingSafeEqual,
 } from 'node:crypto';
 
 /** How to derive the key from a password: the first part of a hash. */

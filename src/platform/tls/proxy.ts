@@ -40,7 +40,10 @@ export function proxyFor(url: URL, environment: Environment = process.env): URL 
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1').toLowerCase();
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   if (host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host)) return null;
-  const exceptions = variable(environment, 'no_proxy').toLowerCase().split(/[\s,]+/).filter(Boolean);
+  const exceptions = variable(environment, 'no_proxy')
+    .toLowerCase()
+    .split(/[\s,]+/)
+    .filter(Boolean);
   if (exceptions.some((item) => isNamed(item, host, port))) return null;
   const name = `${url.protocol.slice(0, -1)}_proxy`;
   const given = variable(environment, name) || variable(environment, 'all_proxy');
@@ -56,8 +59,10 @@ function authorizationOf({ username, password }: URL): OutgoingHttpHeaders {
   return { 'proxy-authorization': `Basic ${Buffer.from(credentials).toString('base64')}` };
 }
 
-const addressOf = (proxy: URL): RequestOptions =>
-  ({ hostname: proxy.hostname.replace(/^\[(.*)\]$/, '$1'), port: proxy.port || 80 });
+const addressOf = (proxy: URL): RequestOptions => ({
+  hostname: proxy.hostname.replace(/^\[(.*)\]$/, '$1'),
+  port: proxy.port || 80,
+});
 
 type Connected = (error: Error | null, socket: Duplex) => void;
 

@@ -44,8 +44,6 @@ export function purposeFault(
   const name = [subject?.CN].flat().join(' ');
   const { purposes } = purposesIn(dnsNamesIn(subjectaltname));
   const reason =
-    purposes === undefined && isRequired
-      ? noPurposeText(name)
-      : purposeRefusal({ name, purposes }, wanted);
+    purposes === undefined && isRequired ? noPurposeText(name) : purposeRefusal({ name, purposes }, wanted);
   return reason === null ? undefined : Object.assign(new Error(reason), { code: WRONG_PURPOSE, wanted });
 }

@@ -60,8 +60,11 @@ export interface TlsMaterial {
 export const MIN_VERSION = 'TLSv1.2';
 
 /** Suites of TLS 1.2 with forward secrecy and authenticated encryption, as RFC 9325 recommends: none with CBC. */
-const CIPHERS_OF_1_2 = ['ECDSA', 'RSA'].flatMap((kind) =>
-  ['AES128-GCM-SHA256', 'AES256-GCM-SHA384', 'CHACHA20-POLY1305'].map((cipher) => `ECDHE-${kind}-${cipher}`)).join(':');
+const CIPHERS_OF_1_2 = ['ECDSA', 'RSA']
+  .flatMap((kind) =>
+    ['AES128-GCM-SHA256', 'AES256-GCM-SHA384', 'CHACHA20-POLY1305'].map((cipher) => `ECDHE-${kind}-${cipher}`),
+  )
+  .join(':');
 
 /** Options of all connections. */
 export const COMMON_OPTIONS = {
@@ -252,10 +255,12 @@ export class Tls implements TlsIdentity {
     try {
       const { cert, key, ca } = this.files;
       const paths = [cert, key, ...(ca === undefined ? [] : filesIn(ca))].filter((path) => path !== undefined);
-      return paths.map((path) => {
-        const { mtimeMs = 0, ino = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
-        return `${path} ${mtimeMs} ${ino} ${size}`;
-      }).join('\n');
+      return paths
+        .map((path) => {
+          const { mtimeMs = 0, ino = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
+          return `${path} ${mtimeMs} ${ino} ${size}`;
+        })
+        .join('\n');
     } catch (error) {
       return (error as Error).message;
     }

@@ -14,11 +14,7 @@ export function openFileLimit(limits: string = readOrEmpty('/proc/self/limits'))
 }
 
 /** Returns the effective limit; warns if the system allows less than `wanted`. */
-export function clientLimit(
-  wanted: number | undefined,
-  warn: (text: string) => void,
-  limits?: string,
-): number {
+export function clientLimit(wanted: number | undefined, warn: (text: string) => void, limits?: string): number {
   const openFiles = openFileLimit(limits);
   const maxClients = Math.max(1, Math.floor(openFiles * PART));
   const requested = wanted ?? DEFAULT_LIMITS.maxConnections;

@@ -41,7 +41,6 @@ const REAL: Runtime = {
   pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref()),
 };
 
-
 function failed(url: string, reason: string): MeteError {
   const hint = 'check that both sides have the same secret for this principal';
   return new MeteError('NOT_AUTHENTICATED', { field: 'credential', value: url, reason, hint });
@@ -210,10 +209,13 @@ class Attempt implements LinkHandlers {
   private proveWithKeys(link: Link, secret: string, derivation: string, exchanged: Exchanged): void {
     const derived = this.keys.of(secret, derivation);
     if (derived === null) return this.fail(`the server names an unknown derivation of keys (${derivation})`);
-    derived.then(({ client, server }) => {
-      if (this.state !== 'proving') return;
-      this.prove(link, proofOfKey(client, exchanged), proofOf('server', server, exchanged));
-    }, (error: unknown) => this.fail(`the keys cannot be derived from the secret: ${String(error)}`));
+    derived.then(
+      ({ client, server }) => {
+        if (this.state !== 'proving') return;
+        this.prove(link, proofOfKey(client, exchanged), proofOf('server', server, exchanged));
+      },
+      (error: unknown) => this.fail(`the keys cannot be derived from the secret: ${String(error)}`),
+    );
   }
 
   /** The server must prove that it has the secret; with a token it cannot. */

@@ -22,7 +22,12 @@ import { Pipelines } from './pipelines.js';
 import { limitReports } from './refusal-reports.js';
 import { isTls, TlsPort } from './tls-port.js';
 import {
-  LINK_PATH, type ListenOptions, NATIVE_HEADER, TICKET_HEADER, type TransportLimits, VERSION_HEADER,
+  LINK_PATH,
+  type ListenOptions,
+  NATIVE_HEADER,
+  TICKET_HEADER,
+  type TransportLimits,
+  VERSION_HEADER,
 } from './transport.js';
 import { limitUnauthenticated, versionIn, wireUp, wsOptions, wsWire } from './ws-wire.js';
 

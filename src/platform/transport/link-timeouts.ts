@@ -18,7 +18,10 @@ export class LinkTimeouts {
   private readonly firstSweeps: number;
 
   /** `awaitsFirst`: new connections must send a frame within `firstFrameTimeoutMs`. */
-  constructor(private readonly limits: TransportLimits, awaitsFirst: boolean) {
+  constructor(
+    private readonly limits: TransportLimits,
+    awaitsFirst: boolean,
+  ) {
     const { idleTimeoutMs, firstFrameTimeoutMs } = limits;
     this.sweepMs = Math.max(1, Math.min(idleTimeoutMs, awaitsFirst ? firstFrameTimeoutMs : Infinity) / SWEEPS);
     this.idleSweeps = Math.ceil(idleTimeoutMs / this.sweepMs);

@@ -17,7 +17,12 @@ import { NO_PAGES } from './exchange-text.js';
 import { LinkEnd, ownCopy, type Wire } from './link-end.js';
 import { loadUwsLibrary, type Uws } from './load-uws.js';
 import {
-  LINK_PATH, PROOF_HEADER, TICKET_HEADER, type TransportLimits, type TransportLoad, VERSION_HEADER,
+  LINK_PATH,
+  PROOF_HEADER,
+  TICKET_HEADER,
+  type TransportLimits,
+  type TransportLoad,
+  VERSION_HEADER,
 } from './transport.js';
 import { addressText } from './uws-text.js';
 import { connect } from './ws-connect.js';
@@ -172,7 +177,10 @@ class UwsWire implements Wire {
   /** The buffer is known to be empty, so the library is not queried. */
   private isClear = true;
 
-  constructor(private readonly ws: NativeSocket, readonly protocolVersion: number) {
+  constructor(
+    private readonly ws: NativeSocket,
+    readonly protocolVersion: number,
+  ) {
     this.remote = addressText(ws.getRemoteAddress());
   }
 

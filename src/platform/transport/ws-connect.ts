@@ -16,7 +16,13 @@ import { LinkEnd } from './link-end.js';
 import { LinkTimeouts } from './link-timeouts.js';
 import { connectWithSession } from './tls-sessions.js';
 import {
-  type ConnectOptions, LINK_PATH, limitsWith, NATIVE_HEADER, PROOF_HEADER, TICKET_HEADER, type TransportLimits,
+  type ConnectOptions,
+  LINK_PATH,
+  limitsWith,
+  NATIVE_HEADER,
+  PROOF_HEADER,
+  TICKET_HEADER,
+  type TransportLimits,
   VERSION_HEADER,
 } from './transport.js';
 import { versionIn, wireUp, wsOptions, wsWire } from './ws-wire.js';
@@ -86,10 +92,7 @@ function nativePortOf({ headers }: IncomingMessage): NativePort | null {
 }
 
 /** `ws` passes on the host without brackets, the port and the local address. */
-function connectorOf(
-  tls: TlsIdentity,
-  server: Purpose | undefined,
-): NonNullable<ClientOptions['createConnection']> {
+function connectorOf(tls: TlsIdentity, server: Purpose | undefined): NonNullable<ClientOptions['createConnection']> {
   return (options: unknown) => {
     const { host, port, localAddress } = options as { host: string; port: number; localAddress?: string };
     const address = { host, port: Number(port), server };

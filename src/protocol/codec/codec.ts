@@ -12,7 +12,14 @@ import { Unpackr } from 'msgpackr';
 import { MeteError } from '../../base/errors.js';
 import type { Fields } from '../../base/fields.js';
 import {
-  addColumns, appendRows, canFollow, type Columns, COLUMNS_OPCODE, columnsSchema, intoColumns, intoRows,
+  addColumns,
+  appendRows,
+  canFollow,
+  type Columns,
+  COLUMNS_OPCODE,
+  columnsSchema,
+  intoColumns,
+  intoRows,
   type WithColumns,
 } from './columns.js';
 import { NOT_CANONICAL, type Read } from './frame-reader.js';
@@ -361,9 +368,10 @@ function invalidFrame(bytes: Uint8Array, reason: string, cause?: unknown): MeteE
 function checkCounts(bytes: Uint8Array): void {
   const { values, definitions } = countFrame(bytes);
   if (values <= FRAME_LIMITS.values && definitions <= FRAME_LIMITS.definitions) return;
-  const [limit, what] = values > FRAME_LIMITS.values
-    ? [FRAME_LIMITS.values, 'values']
-    : [FRAME_LIMITS.definitions, 'definitions of records'];
+  const [limit, what] =
+    values > FRAME_LIMITS.values
+      ? [FRAME_LIMITS.values, 'values']
+      : [FRAME_LIMITS.definitions, 'definitions of records'];
   const hint = 'send fewer messages in a frame, or encode objects as maps';
   const detail = { field: 'frame', value: `${bytes.length} bytes`, reason: `it has more than ${limit} ${what}`, hint };
   throw new MeteError('LIMIT_EXCEEDED', detail);

@@ -99,7 +99,7 @@ function isLikeStatus(a: TaskStatus, b: TaskStatus): boolean {
 export function intoColumns(messages: readonly WithColumns<Message>[]): readonly WithColumns<Message>[] | null {
   const joined: WithColumns<Message>[] = [];
   let hasColumns = false;
-  for (let i = 0; i < messages.length; ) {
+  for (let i = 0; i < messages.length;) {
     const first = messages[i++]!;
     const rows = first.more === undefined ? rowsLike(first, messages, i) : null;
     if (rows !== null) i += rows.length;

@@ -266,8 +266,12 @@ export class FrameReader {
     const end = start + length;
     if (!(end <= bytes.length)) throw NOT_CANONICAL;
     this.at = end;
-    const text = length > SLOT_BYTES ? this.longText(start, end)
-      : isCached ? this.shortText(start, end) : this.newText(start, end);
+    const text =
+      length > SLOT_BYTES
+        ? this.longText(start, end)
+        : isCached
+          ? this.shortText(start, end)
+          : this.newText(start, end);
     // A text has no more characters than bytes, and reading a cached one would miss the processor's cache.
     if (length > most && text.length > most) throw NOT_CANONICAL;
     return text;

@@ -37,7 +37,8 @@ export function compileReads(bodies: readonly { readonly type: string | null; re
   const functions = new LazyFunctions<Read>({ sets });
   const parts: Parts = { functions, names: new Map(), schemas: [], sets, setOf: new Map(), words: new Map() };
   const reads = bodies.map(({ type, node }) =>
-    functions.onDemand(() => functionFor(node, parts, type === null ? '' : `type: '${type}', `)));
+    functions.onDemand(() => functionFor(node, parts, type === null ? '' : `type: '${type}', `)),
+  );
   return { reader: new FrameReader(parts.schemas, parts.words), reads };
 }
 
@@ -46,12 +47,16 @@ function readerFor(schema: Schema, mask: number, parts: Parts): Read {
   const { first, required, optional } = schema;
   const present = [...required, ...optional.filter((_field, bit) => (mask & (1 << bit)) !== 0)];
   const values = present.map((field) => `${field.name}: ${fieldExpression(field, positionIn(schema, field), parts)}`);
-  parts.functions.define('exact', 'r', `
+  parts.functions.define(
+    'exact',
+    'r',
+    `
   const k = r.slot, p = r.lasts[k], s = r.sizes[k]; let z, x;
   const v = { ${first}${values.join(', ')} };
   r.lasts[k] = v;
   return v;
-`);
+`,
+  );
   return parts.functions.get('exact');
 }
 

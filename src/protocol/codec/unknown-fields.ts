@@ -11,7 +11,12 @@ export function withoutUnknownFields(node: Node, value: unknown): unknown {
     case 'object':
       return Object.getPrototypeOf(value) === Object.prototype ? knownFields(node, value) : value;
     case 'list':
-      return Array.isArray(value) ? sameOr(value, value.map((item) => withoutUnknownFields(node.item, item))) : value;
+      return Array.isArray(value)
+        ? sameOr(
+            value,
+            value.map((item) => withoutUnknownFields(node.item, item)),
+          )
+        : value;
     case 'map': {
       if (Object.getPrototypeOf(value) !== Object.prototype) return value;
       const entries = Object.entries(value);

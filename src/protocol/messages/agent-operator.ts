@@ -9,8 +9,21 @@ import { agentInfo, frameworkInfo } from './framework.js';
 import { drainConfig, operationRecord } from './operator-shapes.js';
 import { bare, form, OPERATOR_CALLS, OPERATOR_RESPONSES, type OperatorForm } from './operator.js';
 import {
-  bytes, containerId, durationMs, executorId, flag, frameworkId, integer, list, number, object, oneOf, optional,
-  resourceProviderId, text, timeMs,
+  bytes,
+  containerId,
+  durationMs,
+  executorId,
+  flag,
+  frameworkId,
+  integer,
+  list,
+  number,
+  object,
+  oneOf,
+  optional,
+  resourceProviderId,
+  text,
+  timeMs,
 } from '../schema/schema.js';
 import { executorInfo, task } from './task.js';
 

@@ -6,7 +6,19 @@ import { executorRunInfo, executorInfo, killPolicy, statusUpdate, task, taskInfo
 import { resourceList } from './common.js';
 import { agentInfo, frameworkInfo } from './framework.js';
 import {
-  agentId, bytes, executorId, flag, frameworkId, integer, list, number, object, optional, since, taskId, text,
+  agentId,
+  bytes,
+  executorId,
+  flag,
+  frameworkId,
+  integer,
+  list,
+  number,
+  object,
+  optional,
+  since,
+  taskId,
+  text,
 } from '../schema/schema.js';
 import type { Type } from 'typebox';
 import { operation, operationStatus, taskGroup } from './offer.js';
@@ -19,10 +31,7 @@ const defaultUsers = since(
   optional(list(text('Name.'), 'Users that may run tasks that would run as root without naming it, the best first.')),
 );
 const defaultUser = since(3, optional(text('The one of these users that the ACLs permit; absent: the first.')));
-const advertisedIp = since(
-  3,
-  optional(text('Address of the agent, if it was set; absent: that of the connection.')),
-);
+const advertisedIp = since(3, optional(text('Address of the agent, if it was set; absent: that of the connection.')));
 const agentKey = since(
   3,
   optional(bytes('With this key, the master signs tokens of operators who read from the agent; new after each start.')),
@@ -130,10 +139,13 @@ export const AGENT_CALLS = {
     operation: agentOperation,
   }),
   PONG: message('PONG', 'Response to PING.', {}),
-  COMPLETED_TASKS: since(3, message('COMPLETED_TASKS', 'Response to LIST_COMPLETED_TASKS.', {
-    frameworks: list(frameworkInfo, 'Frameworks of the tasks.'),
-    tasks: list(reportedTask, 'The latest completed tasks, with their first and last status.'),
-  })),
+  COMPLETED_TASKS: since(
+    3,
+    message('COMPLETED_TASKS', 'Response to LIST_COMPLETED_TASKS.', {
+      frameworks: list(frameworkInfo, 'Frameworks of the tasks.'),
+      tasks: list(reportedTask, 'The latest completed tasks, with their first and last status.'),
+    }),
+  ),
 } as const;
 
 /** Master to agent. */
@@ -210,9 +222,12 @@ export const AGENT_EVENTS = {
   DRAIN: message('DRAIN', 'Drain: kill all tasks within the grace period, and start no new ones.', {
     config: drainConfig,
   }),
-  LIST_COMPLETED_TASKS: since(3, message('LIST_COMPLETED_TASKS', 'A new master requests the completed tasks.', {
-    limit: integer('Maximum number of tasks.'),
-  })),
+  LIST_COMPLETED_TASKS: since(
+    3,
+    message('LIST_COMPLETED_TASKS', 'A new master requests the completed tasks.', {
+      limit: integer('Maximum number of tasks.'),
+    }),
+  ),
 } as const;
 
 export { taskState };

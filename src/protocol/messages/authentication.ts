@@ -22,9 +22,12 @@ export const AUTHENTICATION_CALLS = {
 export const AUTHENTICATION_EVENTS = {
   AUTHENTICATION_CHALLENGE: message('AUTHENTICATION_CHALLENGE', 'Challenge, to be answered with a proof.', {
     nonce: bytes('32 random bytes.'),
-    derivation: since(3, optional(text(
-      'How to derive the keys for the proofs, as `$scrypt$ln=15,r=8,p=1$SALT`, if the server has only a hash.',
-    ))),
+    derivation: since(
+      3,
+      optional(
+        text('How to derive the keys for the proofs, as `$scrypt$ln=15,r=8,p=1$SALT`, if the server has only a hash.'),
+      ),
+    ),
   }),
   AUTHENTICATED: message('AUTHENTICATED', 'Authentication succeeded.', {
     proof: optional(bytes('Proof of the server: the same HMAC, of `mete server`; absent after a token.')),

@@ -4,7 +4,19 @@
  */
 import type { Type } from 'typebox';
 import {
-  durationMs, flag, integer, list, number, object, oneOf, optional, presence, resourceProviderId, since, text, timeMs,
+  durationMs,
+  flag,
+  integer,
+  list,
+  number,
+  object,
+  oneOf,
+  optional,
+  presence,
+  resourceProviderId,
+  since,
+  text,
+  timeMs,
 } from '../schema/schema.js';
 import { secret } from './secret.js';
 

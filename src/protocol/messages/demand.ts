@@ -5,7 +5,17 @@
 import type { Type } from 'typebox';
 import { quantities, roleConstraints } from './framework.js';
 import {
-  agentId, durationMs, flag, integer, list, map, number, object, optional, since, text,
+  agentId,
+  durationMs,
+  flag,
+  integer,
+  list,
+  map,
+  number,
+  object,
+  optional,
+  since,
+  text,
 } from '../schema/schema.js';
 
 export const demandRequest = object(

@@ -1,7 +1,17 @@
 /** Messages between executors and their agent: calls and events of Mesos' executor API, flat as in scheduler.ts. */
 import { agentInfo, frameworkInfo } from './framework.js';
 import {
-  bytes, containerId, executorId, flag, frameworkId, list, object, optional, since, taskId, text,
+  bytes,
+  containerId,
+  executorId,
+  flag,
+  frameworkId,
+  list,
+  object,
+  optional,
+  since,
+  taskId,
+  text,
 } from '../schema/schema.js';
 import { message } from './scheduler.js';
 import { taskGroup } from './offer.js';

@@ -33,17 +33,9 @@ export type AgentCall = MessagesOf<typeof AGENT_CALLS>;
 export type AgentEvent = MessagesOf<typeof AGENT_EVENTS>;
 export type ExecutorCall = MessagesOf<typeof EXECUTOR_CALLS>;
 export type ExecutorEvent = MessagesOf<typeof EXECUTOR_EVENTS>;
-export type AuthenticationMessage =
-  | MessagesOf<typeof AUTHENTICATION_CALLS>
-  | MessagesOf<typeof AUTHENTICATION_EVENTS>;
+export type AuthenticationMessage = MessagesOf<typeof AUTHENTICATION_CALLS> | MessagesOf<typeof AUTHENTICATION_EVENTS>;
 export type Message =
-  | SchedulerCall
-  | SchedulerEvent
-  | AgentCall
-  | AgentEvent
-  | ExecutorCall
-  | ExecutorEvent
-  | AuthenticationMessage;
+  SchedulerCall | SchedulerEvent | AgentCall | AgentEvent | ExecutorCall | ExecutorEvent | AuthenticationMessage;
 
 /**
  * Ranges: from 1 framework to master, 50 master to framework; from 100 agent to master, 150 master to agent; from 200

@@ -2,8 +2,20 @@
 import type { Type } from 'typebox';
 import { attribute, domainInfo, resource, resourceList, unavailability, url } from './common.js';
 import {
-  agentId, bytes, executorId, frameworkId, list, number, object, offerId, oneOf, operationId, optional,
-  resourceProviderId, since, text,
+  agentId,
+  bytes,
+  executorId,
+  frameworkId,
+  list,
+  number,
+  object,
+  offerId,
+  oneOf,
+  operationId,
+  optional,
+  resourceProviderId,
+  since,
+  text,
 } from '../schema/schema.js';
 import { executorInfo, taskInfo } from './task.js';
 

@@ -4,7 +4,20 @@ import { resourceList, unavailability } from './common.js';
 import { agentInfo, frameworkInfo, offerConstraints, quantities } from './framework.js';
 import { inverseOffer, offer, operation, operationStatus } from './offer.js';
 import {
-  agentId, bytes, durationMs, flag, frameworkId, integer, list, map, number, object, oneOf, optional, text, timeMs,
+  agentId,
+  bytes,
+  durationMs,
+  flag,
+  frameworkId,
+  integer,
+  list,
+  map,
+  number,
+  object,
+  oneOf,
+  optional,
+  text,
+  timeMs,
 } from '../schema/schema.js';
 import { executorInfo, task } from './task.js';
 

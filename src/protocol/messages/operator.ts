@@ -7,11 +7,36 @@ import type { Type } from 'typebox';
 import { resource, resourceList } from './common.js';
 import { frameworkInfo, masterInfo } from './framework.js';
 import {
-  clusterStatus, fileInfo, getAgents, getExecutors, getFrameworks, getState, getTasks, machines, maintenanceSchedule,
-  operationRecord, operatorAgent, operatorFramework, quotaConfig, quotaRequest, quotaStatus, role, weightInfos,
+  clusterStatus,
+  fileInfo,
+  getAgents,
+  getExecutors,
+  getFrameworks,
+  getState,
+  getTasks,
+  machines,
+  maintenanceSchedule,
+  operationRecord,
+  operatorAgent,
+  operatorFramework,
+  quotaConfig,
+  quotaRequest,
+  quotaStatus,
+  role,
+  weightInfos,
 } from './operator-shapes.js';
 import {
-  agentId, bytes, durationMs, flag, frameworkId, integer, list, number, object, optional, text,
+  agentId,
+  bytes,
+  durationMs,
+  flag,
+  frameworkId,
+  integer,
+  list,
+  number,
+  object,
+  optional,
+  text,
 } from '../schema/schema.js';
 import { task, taskState, taskStatus } from './task.js';
 

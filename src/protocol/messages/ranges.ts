@@ -53,9 +53,10 @@ export function lastIndexLabel(index: number): Label {
 }
 
 /** The indices that a task should run; null if it is no range. */
-export function rangeOf(
-  { taskId, labels }: Pick<TaskInfo, 'taskId' | 'labels'>,
-): (RangeIds & { readonly last: number }) | null {
+export function rangeOf({
+  taskId,
+  labels,
+}: Pick<TaskInfo, 'taskId' | 'labels'>): (RangeIds & { readonly last: number }) | null {
   const label = labels?.find(({ key }) => key === LAST_KEY);
   const ids = label === undefined ? null : rangeIdsOf(taskId);
   const last = Number(label?.value);

@@ -9,8 +9,22 @@ import { demand, queueChanges, unmetRequest } from './demand.js';
 import { frameworkInfo, masterInfo, offerConstraints } from './framework.js';
 import { allocationInfo, inverseOffer, offer, operation, operationStatus } from './offer.js';
 import {
-  agentId, bytes, executorId, flag, frameworkId, integer, list, number, object, offerId, operationId, optional,
-  resourceProviderId, since, taskId, text,
+  agentId,
+  bytes,
+  executorId,
+  flag,
+  frameworkId,
+  integer,
+  list,
+  number,
+  object,
+  offerId,
+  operationId,
+  optional,
+  resourceProviderId,
+  since,
+  taskId,
+  text,
 } from '../schema/schema.js';
 import { killPolicy, taskStatus } from './task.js';
 
@@ -148,10 +162,15 @@ export const SCHEDULER_EVENTS = {
   }),
   ERROR: message('ERROR', 'The master has rejected or ended the subscription.', { message: text('Reason.') }),
   HEARTBEAT: message('HEARTBEAT', 'Heartbeat.', {
-    othersWait: since(4, optional(flag(
-      `For a framework with the label \`${LEASES_LABEL}\`, when it changes: whether others wait with a stated demand.`,
-      { native: true },
-    ))),
+    othersWait: since(
+      4,
+      optional(
+        flag(
+          `For a framework with the label \`${LEASES_LABEL}\`, when it changes: whether others wait with a stated demand.`,
+          { native: true },
+        ),
+      ),
+    ),
   }),
   DEMAND_UNMET: since(
     2,

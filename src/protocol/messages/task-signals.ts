@@ -6,7 +6,21 @@ import { labelValue } from './preemption-labels.js';
 import type { TaskInfo } from './task.js';
 
 export const SIGNALS = [
-  'HUP', 'INT', 'QUIT', 'ABRT', 'KILL', 'USR1', 'USR2', 'ALRM', 'TERM', 'CONT', 'STOP', 'TSTP', 'URG', 'XCPU', 'WINCH',
+  'HUP',
+  'INT',
+  'QUIT',
+  'ABRT',
+  'KILL',
+  'USR1',
+  'USR2',
+  'ALRM',
+  'TERM',
+  'CONT',
+  'STOP',
+  'TSTP',
+  'URG',
+  'XCPU',
+  'WINCH',
 ] as const;
 
 /** `command`: its first process. `steps`: its processes that were started with `STEP_VARIABLE`. */

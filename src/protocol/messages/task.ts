@@ -2,8 +2,23 @@
 import type { Type } from 'typebox';
 import { commandInfo, labels, resourceList } from './common.js';
 import {
-  agentId, bytes, containerId, durationMs, executorId, flag, frameworkId, integer, list, map, number, object, oneOf,
-  optional, taskId, text, timeMs,
+  agentId,
+  bytes,
+  containerId,
+  durationMs,
+  executorId,
+  flag,
+  frameworkId,
+  integer,
+  list,
+  map,
+  number,
+  object,
+  oneOf,
+  optional,
+  taskId,
+  text,
+  timeMs,
 } from '../schema/schema.js';
 import { checkInfo, checkStatusInfo, containerInfo, containerStatus, discoveryInfo, healthCheck } from './container.js';
 

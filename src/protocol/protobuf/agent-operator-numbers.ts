@@ -1,7 +1,14 @@
 /** Protobuf field numbers of the agents' operator API, and of the schemas of agent-operator.ts. */
 import {
-  agentContainer, agentExecutors, agentFrameworks, type AgentOperatorCallType, type AgentOperatorResponseType,
-  agentState, agentTasks, nestedId, resourceStatistics,
+  agentContainer,
+  agentExecutors,
+  agentFrameworks,
+  type AgentOperatorCallType,
+  type AgentOperatorResponseType,
+  agentState,
+  agentTasks,
+  nestedId,
+  resourceStatistics,
 } from '../messages/agent-operator.js';
 import type { Numbers, SchemaNumbers } from './layout.js';
 import { OPERATOR_CALL_NUMBERS, OPERATOR_RESPONSE_NUMBERS } from './operator-numbers.js';
@@ -15,13 +22,29 @@ export const AGENT_OPERATOR_SCHEMA_NUMBERS: readonly SchemaNumbers[] = [
   [agentTasks, { pending_tasks: 1, queued_tasks: 2, launched_tasks: 3, terminated_tasks: 4, completed_tasks: 5 }],
   [agentExecutors, { executors: [1, EXECUTOR], completed_executors: [2, EXECUTOR] }],
   [agentFrameworks, { frameworks: [1, FRAMEWORK], completed_frameworks: [2, FRAMEWORK] }],
-  [resourceStatistics, {
-    timestamp: 1, cpus_user_time_secs: 2, cpus_system_time_secs: 3, cpus_limit: 4, mem_rss_bytes: [5, 'uint64'],
-    mem_limit_bytes: [6, 'uint64'], processes: [30, 'uint32'],
-  }],
-  [agentContainer, {
-    framework_id: 1, executor_id: 2, executor_name: 3, container_id: 4, container_status: 5, resource_statistics: 6,
-  }],
+  [
+    resourceStatistics,
+    {
+      timestamp: 1,
+      cpus_user_time_secs: 2,
+      cpus_system_time_secs: 3,
+      cpus_limit: 4,
+      mem_rss_bytes: [5, 'uint64'],
+      mem_limit_bytes: [6, 'uint64'],
+      processes: [30, 'uint32'],
+    },
+  ],
+  [
+    agentContainer,
+    {
+      framework_id: 1,
+      executor_id: 2,
+      executor_name: 3,
+      container_id: 4,
+      container_status: 5,
+      resource_statistics: 6,
+    },
+  ],
   [agentState, { get_tasks: 1, get_executors: 2, get_frameworks: 3 }],
 ];
 

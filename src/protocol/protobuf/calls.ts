@@ -5,12 +5,24 @@
 import { MeteError } from '../../base/errors.js';
 import { attribute, resource, url } from '../messages/common.js';
 import {
-  type ExecutorCall, type ExecutorEvent, MESSAGES, type SchedulerCall, type SchedulerEvent,
+  type ExecutorCall,
+  type ExecutorEvent,
+  MESSAGES,
+  type SchedulerCall,
+  type SchedulerEvent,
 } from '../messages/messages.js';
 import { nodeOf } from '../schema/shape.js';
 import type { ObjectNode } from '../v1/fields.js';
 import {
-  absent, absentType, type Caller, completeCall, eventForm, type FormTable, TABLES, type V1Api, type V1Call,
+  absent,
+  absentType,
+  type Caller,
+  completeCall,
+  eventForm,
+  type FormTable,
+  TABLES,
+  type V1Api,
+  type V1Call,
 } from '../v1/forms.js';
 import { checkMessage } from '../schema/validate.js';
 import { CALL_NUMBERS, EVENT_NUMBERS, type FormNumbers } from './call-numbers.js';

@@ -3,16 +3,41 @@
  * of types and bodies are in messages/operator.ts, beside the schemas.
  */
 import {
-  clusterStatus, drainConfig, drainInfo, fileInfo, getAgents, getExecutors, getFrameworks, getState, getTasks,
-  machineId, maintenanceSchedule, maintenanceWindow, operationRecord, operatorAgent, operatorExecutor,
-  operatorFramework, quotaConfig, quotaRequest, quotaStatus, role, weightInfo,
+  clusterStatus,
+  drainConfig,
+  drainInfo,
+  fileInfo,
+  getAgents,
+  getExecutors,
+  getFrameworks,
+  getState,
+  getTasks,
+  machineId,
+  maintenanceSchedule,
+  maintenanceWindow,
+  operationRecord,
+  operatorAgent,
+  operatorExecutor,
+  operatorFramework,
+  quotaConfig,
+  quotaRequest,
+  quotaStatus,
+  role,
+  weightInfo,
 } from '../messages/operator-shapes.js';
 import type { OperatorCallType, OperatorEventType, OperatorResponseType } from '../messages/operator.js';
 import type { Numbers, SchemaNumbers } from './layout.js';
 
 const AGENT_CAPABILITIES: Numbers = {
-  UNKNOWN: 0, MULTI_ROLE: 1, HIERARCHICAL_ROLE: 2, RESERVATION_REFINEMENT: 3, RESOURCE_PROVIDER: 4, RESIZE_VOLUME: 5,
-  AGENT_OPERATION_FEEDBACK: 6, AGENT_DRAINING: 7, TASK_RESOURCE_LIMITS: 8,
+  UNKNOWN: 0,
+  MULTI_ROLE: 1,
+  HIERARCHICAL_ROLE: 2,
+  RESERVATION_REFINEMENT: 3,
+  RESOURCE_PROVIDER: 4,
+  RESIZE_VOLUME: 5,
+  AGENT_OPERATION_FEEDBACK: 6,
+  AGENT_DRAINING: 7,
+  TASK_RESOURCE_LIMITS: 8,
 };
 const MACHINE_STATUS: Numbers = { status: [1, { UNKNOWN: 1, ACCEPT: 2, DECLINE: 3 }], framework_id: 2, timestamp: 3 };
 
@@ -29,19 +54,53 @@ export const OPERATOR_SCHEMA_NUMBERS: readonly SchemaNumbers[] = [
   [role, { name: 1, weight: 2, frameworks: 3, resources: 4 }],
   [drainConfig, { max_grace_period: 1, mark_gone: 2 }],
   [drainInfo, { state: [1, { UNKNOWN: 0, DRAINING: 1, DRAINED: 2 }], config: 2 }],
-  [operatorAgent, {
-    agent_info: 1, active: 2, version: 3, pid: 4, registered_time: 5, reregistered_time: 6, total_resources: 7,
-    allocated_resources: 8, offered_resources: 9, capabilities: [10, { type: [1, AGENT_CAPABILITIES, 'open'] }],
-    deactivated: 12, drain_info: 13, estimated_drain_start_time: 14,
-  }],
-  [operatorFramework, {
-    framework_info: 1, active: 2, connected: 3, registered_time: 4, reregistered_time: 5, unregistered_time: 6,
-    offers: 7, inverse_offers: 8, allocated_resources: 9, offered_resources: 10, recovered: 11, offer_constraints: 12,
-  }],
+  [
+    operatorAgent,
+    {
+      agent_info: 1,
+      active: 2,
+      version: 3,
+      pid: 4,
+      registered_time: 5,
+      reregistered_time: 6,
+      total_resources: 7,
+      allocated_resources: 8,
+      offered_resources: 9,
+      capabilities: [10, { type: [1, AGENT_CAPABILITIES, 'open'] }],
+      deactivated: 12,
+      drain_info: 13,
+      estimated_drain_start_time: 14,
+    },
+  ],
+  [
+    operatorFramework,
+    {
+      framework_info: 1,
+      active: 2,
+      connected: 3,
+      registered_time: 4,
+      reregistered_time: 5,
+      unregistered_time: 6,
+      offers: 7,
+      inverse_offers: 8,
+      allocated_resources: 9,
+      offered_resources: 10,
+      recovered: 11,
+      offer_constraints: 12,
+    },
+  ],
   [operatorExecutor, { executor_info: 1, agent_id: 2 }],
-  [operationRecord, {
-    framework_id: 1, agent_id: 2, info: 3, latest_status: 4, statuses: 5, uuid: 6,
-  }],
+  [
+    operationRecord,
+    {
+      framework_id: 1,
+      agent_id: 2,
+      info: 3,
+      latest_status: 4,
+      statuses: 5,
+      uuid: 6,
+    },
+  ],
   [getTasks, { tasks: 2, completed_tasks: 3, unreachable_tasks: 5 }],
   [getExecutors, { executors: 1 }],
   [getFrameworks, { frameworks: 1, completed_frameworks: 2 }],

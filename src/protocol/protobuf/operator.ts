@@ -7,7 +7,12 @@ import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
 import type { OperatorRequest } from '../v1/operator-json.js';
 import {
-  OPERATOR_CALLS, OPERATOR_EVENTS, OPERATOR_RESPONSES, type OperatorEvent, type OperatorForm, type OperatorResponseBody,
+  OPERATOR_CALLS,
+  OPERATOR_EVENTS,
+  OPERATOR_RESPONSES,
+  type OperatorEvent,
+  type OperatorForm,
+  type OperatorResponseBody,
   type OperatorResponseType,
 } from '../messages/operator.js';
 import { nodeOf } from '../schema/shape.js';
@@ -15,7 +20,10 @@ import { operatorEnvelope } from './envelope.js';
 import { createLayouts } from './layout.js';
 import { SCHEMA_NUMBERS } from './numbers.js';
 import {
-  OPERATOR_CALL_NUMBERS, OPERATOR_EVENT_NUMBERS, OPERATOR_RESPONSE_NUMBERS, OPERATOR_SCHEMA_NUMBERS,
+  OPERATOR_CALL_NUMBERS,
+  OPERATOR_EVENT_NUMBERS,
+  OPERATOR_RESPONSE_NUMBERS,
+  OPERATOR_SCHEMA_NUMBERS,
 } from './operator-numbers.js';
 import { ProtobufWriter } from './protobuf-writer.js';
 import { compileProtobufWrites, type WriteMessage } from './write.js';

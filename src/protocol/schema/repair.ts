@@ -24,7 +24,10 @@ function repair(node: Node, value: unknown): unknown {
       return typeof value === 'string' ? value.slice(0, node.maxLength) : undefined;
     case 'list':
       if (!Array.isArray(value)) return undefined;
-      return value.slice(0, node.maxLength).map((item) => repair(node.item, item)).filter((item) => item !== undefined);
+      return value
+        .slice(0, node.maxLength)
+        .map((item) => repair(node.item, item))
+        .filter((item) => item !== undefined);
     case 'object': {
       if (typeof value !== 'object' || value === null) return undefined;
       const fields: Record<string, unknown> = {};

@@ -6,8 +6,15 @@
  */
 // By name, so that bundles leave out the rest of the package, which is most of it.
 import {
-  Array as makeArray, Boolean as makeBoolean, Enum as makeEnum, Integer as makeInteger, Number as makeNumber,
-  Object as makeObject, Record as makeRecord, String as makeString, type Type,
+  Array as makeArray,
+  Boolean as makeBoolean,
+  Enum as makeEnum,
+  Integer as makeInteger,
+  Number as makeNumber,
+  Object as makeObject,
+  Record as makeRecord,
+  String as makeString,
+  type Type,
 } from 'typebox';
 
 /** Format of a value in Mesos v1 JSON. */
@@ -143,11 +150,7 @@ export function longList<T extends Type.TSchema>(item: T, description: string): 
 }
 
 /** A map from names to values. */
-export function map<T extends Type.TSchema>(
-  value: T,
-  description: string,
-  v1?: V1,
-): Type.TRecord<'^.*$', T> {
+export function map<T extends Type.TSchema>(value: T, description: string, v1?: V1): Type.TRecord<'^.*$', T> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }) };
   return makeRecord(makeString({ maxLength: LIMITS.keyLength }), value, options);
 }

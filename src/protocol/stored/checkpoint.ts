@@ -41,10 +41,13 @@ export const CHECKPOINTS = {
   RESOURCES: message('RESOURCES', 'Dynamic reservations and volumes (resources.info, resources.target).', {
     resources: resourceList,
   }),
-  RESOURCES_CHANGE: since(3, message('RESOURCES_CHANGE', 'A change of the dynamic reservations and volumes.', {
-    removed: since(3, resourceList),
-    added: since(3, resourceList),
-  })),
+  RESOURCES_CHANGE: since(
+    3,
+    message('RESOURCES_CHANGE', 'A change of the dynamic reservations and volumes.', {
+      removed: since(3, resourceList),
+      added: since(3, resourceList),
+    }),
+  ),
   DRAIN: message('DRAIN', 'How the agent is drained (drain_config).', { config: drainConfig }),
   FRAMEWORK: message('FRAMEWORK', 'A framework that has executors here (framework.info).', { frameworkInfo }),
   EXECUTOR: message('EXECUTOR', 'A run of an executor (executor.info).', {

@@ -8,8 +8,21 @@ import { RUN_STATES } from '../job-responses.js';
 import { resource } from '../messages/common.js';
 import { jobSpec } from '../messages/job.js';
 import {
-  agentId, flag, type FrameworkId, frameworkId, integer, list, longList, map, object, oneOf, optional, since, taskId,
-  text, timeMs,
+  agentId,
+  flag,
+  type FrameworkId,
+  frameworkId,
+  integer,
+  list,
+  longList,
+  map,
+  object,
+  oneOf,
+  optional,
+  since,
+  taskId,
+  text,
+  timeMs,
 } from '../schema/schema.js';
 
 const storedRun = object(
@@ -94,9 +107,7 @@ export const storedJob = object(
     credential: since(4, optional(text('If the master accepts certificates: the id of that used, or `password`.'))),
     revision: integer('Counts the changes that replace its instances.'),
     version: integer('Counts all changes.'),
-    previous: optional(
-      object({ spec: jobSpec, revision: integer('Its revision.') }, 'Format 3: the former version.'),
-    ),
+    previous: optional(object({ spec: jobSpec, revision: integer('Its revision.') }, 'Format 3: the former version.')),
     stopped: optional(flag('No instance is wanted.')),
     createdMs: timeMs('When it was submitted.', 'created'),
     changedMs: timeMs('When it was last changed.', 'changed'),

@@ -84,7 +84,11 @@ function ordered(node: Node, value: unknown): unknown {
   if (node.kind === 'list') return (value as readonly unknown[]).map((item) => ordered(node.item, item));
   if (node.kind === 'map') {
     const map = value as Readonly<Record<string, unknown>>;
-    return Object.fromEntries(Object.keys(map).sort().map((key) => [key, ordered(node.value, map[key])]));
+    return Object.fromEntries(
+      Object.keys(map)
+        .sort()
+        .map((key) => [key, ordered(node.value, map[key])]),
+    );
   }
   if (node.kind !== 'object') return value;
   const out: Record<string, unknown> = {};

@@ -27,12 +27,25 @@ import { nodeOf } from '../schema/shape.js';
 import { nodesAt, PROTOCOL_VERSION } from '../versions.js';
 import { type Digest, digestOf, minus, plus, printDigest } from './registry-digest.js';
 import {
-  bad, decodeEntry, encodeEntry, type EntryOf, type Kind, parseEntry, versionOfEntry,
+  bad,
+  decodeEntry,
+  encodeEntry,
+  type EntryOf,
+  type Kind,
+  parseEntry,
+  versionOfEntry,
 } from './registry-entries.js';
 import { emptyRegistry, type Registry, type RegistryOperation } from './registry.js';
 import { registrySnapshot, type RegistrySnapshot } from './registry-snapshot.js';
 import {
-  addStoredJob, allJobKeys, isJobKey, jobKindOf, jobNameIn, type JobKind, type JobRegistry, jobValueAt,
+  addStoredJob,
+  allJobKeys,
+  isJobKey,
+  jobKindOf,
+  jobNameIn,
+  type JobKind,
+  type JobRegistry,
+  jobValueAt,
   keysOfJobOperation,
 } from './jobs.js';
 import { versionFinder } from './stored-version.js';
@@ -160,7 +173,10 @@ export class RegistryForm {
       case 'leader':
         return this.leader === null ? null : this.encoded('leader', adapted(atFirst(nodeOf(masterInfo)), this.leader));
       case 'weights':
-        return this.unlessEmpty('weights', [...registry.weights].map(([role, weight]) => ({ role, weight })));
+        return this.unlessEmpty(
+          'weights',
+          [...registry.weights].map(([role, weight]) => ({ role, weight })),
+        );
       case 'quotas':
         return this.unlessEmpty('quotas', [...registry.quotas.values()]);
       case 'usages':

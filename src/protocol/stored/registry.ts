@@ -8,10 +8,18 @@ import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
 import type { AgentInfo } from '../messages/framework.js';
 import {
-  type Maintenance, noMaintenance, setSchedule, startMaintenance, stopMaintenance,
+  type Maintenance,
+  noMaintenance,
+  setSchedule,
+  startMaintenance,
+  stopMaintenance,
 } from '../messages/maintenance.js';
 import type {
-  DrainConfig, DrainInfo, MachineId, MaintenanceSchedule, quotaConfig,
+  DrainConfig,
+  DrainInfo,
+  MachineId,
+  MaintenanceSchedule,
+  quotaConfig,
 } from '../messages/operator-shapes.js';
 import { applyJobOperation, type JobOperation, type JobRegistry, noJobs } from './jobs.js';
 import { type AgentId, longList, number, object, since, text, timeMs } from '../schema/schema.js';
@@ -45,17 +53,20 @@ export type QuotaEntry = Type.Static<typeof quotaConfig>;
 export const roleUsages = object(
   {
     atMs: timeMs('When the master computed them.', 'timestamp'),
-    roles: since(2, longList(
-      object(
-        {
-          role: text('Role.'),
-          usage: number('Average dominant share of the role and those below it.'),
-          ownUsage: number('Average dominant share of the role itself.'),
-        },
-        'A role.',
+    roles: since(
+      2,
+      longList(
+        object(
+          {
+            role: text('Role.'),
+            usage: number('Average dominant share of the role and those below it.'),
+            ownUsage: number('Average dominant share of the role itself.'),
+          },
+          'A role.',
+        ),
+        'Roles that have used resources.',
       ),
-      'Roles that have used resources.',
-    )),
+    ),
   },
   'Past use of roles.',
 );
@@ -91,8 +102,7 @@ export type RegistryOperation =
 
 /** Result of an operation. A rejected operation does not change the registry. */
 export type RegistryOutcome =
-  | { readonly ok: true; readonly changed: boolean }
-  | { readonly ok: false; readonly refusal: string };
+  { readonly ok: true; readonly changed: boolean } | { readonly ok: false; readonly refusal: string };
 
 const CHANGED: RegistryOutcome = { ok: true, changed: true };
 const UNCHANGED: RegistryOutcome = { ok: true, changed: false };
@@ -150,12 +160,7 @@ export function applyToRegistry(registry: Registry, operation: RegistryOperation
 }
 
 type AgentOperation =
-  | 'ADMIT_AGENT'
-  | 'UPDATE_AGENT'
-  | 'MARK_AGENT_UNREACHABLE'
-  | 'MARK_AGENT_REACHABLE'
-  | 'REMOVE_AGENT'
-  | 'PRUNE_AGENTS';
+  'ADMIT_AGENT' | 'UPDATE_AGENT' | 'MARK_AGENT_UNREACHABLE' | 'MARK_AGENT_REACHABLE' | 'REMOVE_AGENT' | 'PRUNE_AGENTS';
 type OperatorOperation = Exclude<RegistryOperation, JobOperation | { readonly type: AgentOperation }>;
 
 /** Applies operations of operators. */

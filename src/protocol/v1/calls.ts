@@ -4,13 +4,27 @@
  */
 import { type Fields, isObject } from '../../base/fields.js';
 import {
-  type ExecutorCall, type ExecutorEvent, MESSAGES, type SchedulerCall, type SchedulerEvent,
+  type ExecutorCall,
+  type ExecutorEvent,
+  MESSAGES,
+  type SchedulerCall,
+  type SchedulerEvent,
 } from '../messages/messages.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import { type ObjectNode, snakeCase } from './fields.js';
 import {
-  absent, absentType, type Caller, CALLER_NAMES, completeCall, eventForm, type Form, type FormTable, type ReadCall,
-  TABLES, type V1Api, type V1Call,
+  absent,
+  absentType,
+  type Caller,
+  CALLER_NAMES,
+  completeCall,
+  eventForm,
+  type Form,
+  type FormTable,
+  type ReadCall,
+  TABLES,
+  type V1Api,
+  type V1Call,
 } from './forms.js';
 import { type Json, textOf, treeOf } from './json.js';
 import { type Reading, readV1, refusal, refuseMissing } from './read.js';

@@ -7,7 +7,12 @@
 import { MeteError } from '../../base/errors.js';
 import { EXECUTOR_CALLS, EXECUTOR_EVENTS } from '../messages/executor.js';
 import {
-  type ExecutorCall, type ExecutorEvent, MESSAGES, type MessageType, type SchedulerCall, type SchedulerEvent,
+  type ExecutorCall,
+  type ExecutorEvent,
+  MESSAGES,
+  type MessageType,
+  type SchedulerCall,
+  type SchedulerEvent,
 } from '../messages/messages.js';
 import { SCHEDULER_CALLS, SCHEDULER_EVENTS } from '../messages/scheduler.js';
 import type { ExecutorId, FrameworkId } from '../schema/schema.js';

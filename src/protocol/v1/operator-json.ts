@@ -1,12 +1,24 @@
 /** Calls, responses and events of the operator APIs of master and agents, in v1 JSON. */
 import { MeteError } from '../../base/errors.js';
 import {
-  AGENT_OPERATOR_CALLS, AGENT_OPERATOR_RESPONSES, type AgentOperatorRequest, type AgentOperatorResponseBody,
-  type AgentOperatorResponseType, PROCESS_IO, type ProcessIo,
+  AGENT_OPERATOR_CALLS,
+  AGENT_OPERATOR_RESPONSES,
+  type AgentOperatorRequest,
+  type AgentOperatorResponseBody,
+  type AgentOperatorResponseType,
+  PROCESS_IO,
+  type ProcessIo,
 } from '../messages/agent-operator.js';
 import {
-  OPERATOR_CALLS, OPERATOR_EVENTS, OPERATOR_RESPONSES, type OperatorCallBody, type OperatorCallType, type OperatorEvent,
-  type OperatorForm, type OperatorResponseBody, type OperatorResponseType,
+  OPERATOR_CALLS,
+  OPERATOR_EVENTS,
+  OPERATOR_RESPONSES,
+  type OperatorCallBody,
+  type OperatorCallType,
+  type OperatorEvent,
+  type OperatorForm,
+  type OperatorResponseBody,
+  type OperatorResponseType,
 } from '../messages/operator.js';
 import { findFault } from '../schema/refusal.js';
 import { type Node, nodeOf } from '../schema/shape.js';

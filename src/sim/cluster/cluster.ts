@@ -9,7 +9,10 @@ import { attributesToMessages } from '../../resources/message-form.js';
 import { parseResources } from '../../resources/parse-text.js';
 import { reduceFrameworkModel } from '../faults/framework-model.js';
 import {
-  createFrameworkModel, type FrameworkModelConfig, type FrameworkModelEffect, type FrameworkModelEvent,
+  createFrameworkModel,
+  type FrameworkModelConfig,
+  type FrameworkModelEffect,
+  type FrameworkModelEvent,
   type FrameworkModelState,
 } from '../faults/framework-state.js';
 import { type ClusterOptions, processOptions } from './cluster-options.js';

@@ -9,7 +9,11 @@ import type { ExecutorCall, ExecutorEvent } from '../../protocol/messages/messag
 import { rangeOf, succeededLabel } from '../../protocol/messages/ranges.js';
 import type { ExecutorId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import {
-  isTerminal, type Reason, type TaskInfo, type TaskState, type TaskStatus,
+  isTerminal,
+  type Reason,
+  type TaskInfo,
+  type TaskState,
+  type TaskStatus,
 } from '../../protocol/messages/task.js';
 import type { Connected } from './process.js';
 import { healthOf, behaviorOf, type TaskBehavior } from './task-behavior.js';

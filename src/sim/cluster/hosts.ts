@@ -14,7 +14,11 @@ import type { ContainerId } from '../../protocol/schema/schema.js';
 import { AgentDisk } from './agent-disk.js';
 import { type ClusterOptions, processOptions } from './cluster-options.js';
 import {
-  createExecutorModel, type ExecutorModelEffect, type ExecutorModelEvent, type ExecutorModelState, reduceExecutorModel,
+  createExecutorModel,
+  type ExecutorModelEffect,
+  type ExecutorModelEvent,
+  type ExecutorModelState,
+  reduceExecutorModel,
 } from './executor-model.js';
 import { connectModel, type Process, startProcess } from './process.js';
 

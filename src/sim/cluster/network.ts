@@ -86,7 +86,7 @@ export class Network {
     const tryConnect = (): void => {
       const to = this.listeners.get(address);
       if (to === undefined || this.isCut(from.host, to.host)) {
-        world.after((to === undefined ? 1 : this.options.timeoutMs()), () => {
+        world.after(to === undefined ? 1 : this.options.timeoutMs(), () => {
           done(null);
         });
         return;

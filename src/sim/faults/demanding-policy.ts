@@ -11,7 +11,11 @@ import { PREEMPTION_LABELS } from '../../protocol/messages/preemption-labels.js'
 import type { TaskInfo } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import {
-  accept, call, type FrameworkEffects, type FrameworkModelConfig, type FrameworkModelState,
+  accept,
+  call,
+  type FrameworkEffects,
+  type FrameworkModelConfig,
+  type FrameworkModelState,
 } from './framework-state.js';
 import { KILL_MANNERS, behaviorLabels } from '../cluster/task-behavior.js';
 
@@ -98,7 +102,10 @@ function place(state: FrameworkModelState, job: Job, free: Map<OfferMessage, num
       name: `${job.name}-${member}`,
       taskId: taskIdOf(job, run, member),
       agentId: offer.agentId,
-      resources: [{ name: 'cpus', type: 'SCALAR', scalar: job.cpus }, { name: 'mem', type: 'SCALAR', scalar: MEM }],
+      resources: [
+        { name: 'cpus', type: 'SCALAR', scalar: job.cpus },
+        { name: 'mem', type: 'SCALAR', scalar: MEM },
+      ],
       labels: [...job.labels, { key: PREEMPTION_LABELS.priority, value: String(job.priority) }],
       command: { value: 'sleep' },
     };

@@ -9,7 +9,11 @@ import type { FrameworkId } from '../../protocol/schema/schema.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
 import { actOnOffers, actOnTimer } from './framework-policies.js';
 import {
-  call, type FrameworkEffects, type FrameworkModelEvent, type FrameworkModelState, leave,
+  call,
+  type FrameworkEffects,
+  type FrameworkModelEvent,
+  type FrameworkModelState,
+  leave,
 } from './framework-state.js';
 import { isSettled, recordStatus, type TaskRecord } from './task-record.js';
 import { shortUuid } from '../cluster/uuid.js';

@@ -52,8 +52,9 @@ function isOf(operation: RegistryOperation, call: OperatorCall): boolean {
   if (operation.type === 'UPDATE_QUOTA' && call.type === 'UPDATE_QUOTA') {
     return isDeepStrictEqual(operation.configs, call.configs);
   }
-  return operation.type === call.type && 'agentId' in operation && 'agentId' in call
-    && operation.agentId === call.agentId;
+  return (
+    operation.type === call.type && 'agentId' in operation && 'agentId' in call && operation.agentId === call.agentId
+  );
 }
 
 function notOnDisk(call: OperatorCall, registry: Registry): string | null {

@@ -6,7 +6,11 @@ import type { MasterEffect } from '../../master/core/events.js';
 import { isLive, MAX_PREEMPTIONS } from '../../master/core/preemption/candidates.js';
 import type { PreemptionState } from '../../master/core/preemption/model.js';
 import {
-  claimantLabel, gangOf, minRuntimeMs, priorityOf, progressOf,
+  claimantLabel,
+  gangOf,
+  minRuntimeMs,
+  priorityOf,
+  progressOf,
 } from '../../master/core/preemption/task-facts.js';
 import type { MasterState, Task } from '../../master/core/state.js';
 

@@ -27,7 +27,11 @@ export function checkRegisteredAgents(state: MasterState, registry: Registry): s
     ...differ('unreachable agents', state.unreachableAgents.keys(), registry.unreachable.keys()),
     ...differ('gone agents', state.goneAgents.keys(), registry.gone.keys()),
     ...differ('deactivated agents', state.deactivatedAgents, registry.deactivated),
-    ...differ('drained agents', drains, [...registry.draining].map(([id, { state: is }]) => `${id} ${is}`)),
+    ...differ(
+      'drained agents',
+      drains,
+      [...registry.draining].map(([id, { state: is }]) => `${id} ${is}`),
+    ),
   ];
 }
 

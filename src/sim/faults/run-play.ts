@@ -72,7 +72,10 @@ class PlayRun {
   /** Operator calls by request, with the number of registry operations before each. */
   private readonly operatorCalls = new Map<number, { readonly call: OperatorCall; readonly written: number }>();
 
-  constructor(private readonly play: Play, options: RunOptions) {
+  constructor(
+    private readonly play: Play,
+    options: RunOptions,
+  ) {
     this.world = createWorld();
     this.random = createRandom(play.seed).split('play');
     this.log = options.log ?? (() => undefined);

@@ -116,7 +116,10 @@ const MAX_SHRINK_RUNS = 200;
 /** Normalizes a failure by removing values that differ between runs: equal failures probably have the same cause. */
 export function failureKind(failure: string): string {
   const what = failure.replace(/^at \S+ ms/, '').replace(/\{.*\}/, '');
-  return what.replace(/[a-z]\d+(-\w+)?/g, 'x').replace(/[\d.]+/g, 'n').slice(0, 100);
+  return what
+    .replace(/[a-z]\d+(-\w+)?/g, 'x')
+    .replace(/[\d.]+/g, 'n')
+    .slice(0, 100);
 }
 
 /**
@@ -133,7 +136,7 @@ export function shrinkPlay(play: Play, failure: string, engine: EngineFactory): 
     best = candidate;
     return true;
   };
-  for (let improved = true; improved && runs < MAX_SHRINK_RUNS; ) {
+  for (let improved = true; improved && runs < MAX_SHRINK_RUNS;) {
     improved = false;
     for (const key of ['faults', 'frameworks', 'agents'] as const) {
       for (let i = best[key].length - 1; i >= 0; i--) {

@@ -8,8 +8,14 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import { eachAgent } from '../workloads/model/agent-groups.js';
 import { countAgents } from '../workloads/model/amounts.js';
 import {
-  agentReceives, createSimulatedAgent, onTaskTimer, registration, retryUpdates, type SimulatedAgent,
-  type SimulatedAgentOptions, UPDATE_RETRY_MS,
+  agentReceives,
+  createSimulatedAgent,
+  onTaskTimer,
+  registration,
+  retryUpdates,
+  type SimulatedAgent,
+  type SimulatedAgentOptions,
+  UPDATE_RETRY_MS,
 } from '../workloads/model/simulated-agent.js';
 import type { AgentGroup } from '../workloads/model/workload.js';
 import type { Outbox } from './message-batcher.js';

@@ -1,7 +1,11 @@
 /** The simulated frameworks of one process, and the tasks submitted to them. */
 import { createBacklog } from '../workloads/model/backlog.js';
 import {
-  createSimulatedFramework, type FrameworkOutlet, type LaunchedTask, type SimulatedFramework, type TaskStep,
+  createSimulatedFramework,
+  type FrameworkOutlet,
+  type LaunchedTask,
+  type SimulatedFramework,
+  type TaskStep,
 } from '../workloads/model/framework-state.js';
 import { frameworkReceives, onFrameworkTimer, submit, subscription } from '../workloads/model/simulated-framework.js';
 import type { FrameworkPlan, TaskBatch, Workload } from '../workloads/model/workload.js';
@@ -229,7 +233,7 @@ function createKiller({ framework, outlet }: Driven): (nowMs: number) => void {
   let retryMs = 0;
   return (nowMs) => {
     if (nowMs < retryMs) return;
-    for (let killed = 0; killed < MAX_KILLS_PER_TICK; ) {
+    for (let killed = 0; killed < MAX_KILLS_PER_TICK;) {
       const next = tasks.next();
       if (next.done === true) {
         tasks = framework.tasks.entries();

@@ -151,7 +151,9 @@ function headersOf({ type }: Encoding, { credential }: WorkerContext): Record<st
 }
 
 function headerLines(headers: Readonly<Record<string, string>>): string {
-  return Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`).join('');
+  return Object.entries(headers)
+    .map(([name, value]) => `${name}: ${value}\r\n`)
+    .join('');
 }
 
 /** Reports a rejection (4xx). Other statuses mean that the master is unavailable: null. */

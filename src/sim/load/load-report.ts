@@ -27,23 +27,58 @@ const WORK: readonly Chart[] = [
   {
     title: 'Tasks per second',
     unit: 'tasks/s',
-    lines: [['submittedPerSecond', 'submitted'], ['launchesPerSecond', 'launched'], ['endsPerSecond', 'ended']],
+    lines: [
+      ['submittedPerSecond', 'submitted'],
+      ['launchesPerSecond', 'launched'],
+      ['endsPerSecond', 'ended'],
+    ],
   },
-  { title: 'Tasks', unit: '', lines: [['liveTasks', 'launched, not ended'], ['waitingTasks', 'waiting for an offer']] },
+  {
+    title: 'Tasks',
+    unit: '',
+    lines: [
+      ['liveTasks', 'launched, not ended'],
+      ['waitingTasks', 'waiting for an offer'],
+    ],
+  },
 ];
 
 const MASTER: readonly Chart[] = [
-  { title: 'CPUs used', unit: 'cpus', lines: [['masterCpus', 'master'], ['generatorCpus', 'generator']] },
+  {
+    title: 'CPUs used',
+    unit: 'cpus',
+    lines: [
+      ['masterCpus', 'master'],
+      ['generatorCpus', 'generator'],
+    ],
+  },
   { title: 'Cluster utilization', unit: 'share', lines: [['clusterUse', 'cpus or memory']] },
-  { title: 'Memory', unit: 'bytes', lines: [['masterRssBytes', 'master'], ['generatorRssBytes', 'generator']] },
+  {
+    title: 'Memory',
+    unit: 'bytes',
+    lines: [
+      ['masterRssBytes', 'master'],
+      ['generatorRssBytes', 'generator'],
+    ],
+  },
   {
     title: 'Event loop and allocations',
     unit: 'ms',
-    lines: [['masterLoopDelayMs', 'event loop delay, maximum'], ['allocationMs', 'allocation cycle, p99']],
+    lines: [
+      ['masterLoopDelayMs', 'event loop delay, maximum'],
+      ['allocationMs', 'allocation cycle, p99'],
+    ],
   },
   { title: 'Events queued in the master', unit: '', lines: [['masterQueue', 'events']] },
   { title: 'Messages per second', unit: 'messages/s', lines: [['messagesPerSecond', 'in and out']] },
-  { title: 'Registered agents and frameworks', unit: '', lines: [['agents', 'agents'], ['frameworks', 'frameworks']] },
+  {
+    title: 'Registered agents and frameworks',
+    unit: '',
+    lines: [
+      ['agents', 'agents'],
+      ['frameworks', 'frameworks'],
+    ],
+  },
 ];
 
 export function pointsOf({ rows }: LoadResult, figures: readonly string[]): Point[] {
@@ -65,7 +100,10 @@ function marksOf({ marks, setup }: LoadResult): NonNullable<LineChart['marks']> 
 function latencyCharts(result: LoadResult): LineChart[] {
   const levels = ['p50', 'p90', 'p99'];
   return LATENCY_NAMES.filter((name) => result.latencies[name] !== undefined).map((name) => {
-    const points = pointsOf(result, levels.map((level) => `${name}.${level}`));
+    const points = pointsOf(
+      result,
+      levels.map((level) => `${name}.${level}`),
+    );
     const series = [{ name: LATENCY_TITLES[name], levels, points }];
     return { kind: 'lines', title: LATENCY_TITLES[name], unit: 'ms', scale: 'log', series, marks: marksOf(result) };
   });
@@ -125,7 +163,10 @@ function preemptionFacts({ lostWork }: LoadResult): [name: string, value: string
 }
 
 function settingFacts({ setup }: LoadResult): [name: string, value: string][] {
-  const { parameters: { masterFlag }, trace } = setup;
+  const {
+    parameters: { masterFlag },
+    trace,
+  } = setup;
   return [
     ...(trace === undefined ? [] : [['trace', trace.files.join(', ')] as [string, string]]),
     ...(masterFlag === undefined ? [] : [['master settings', masterFlag.join(', ')] as [string, string]]),

@@ -50,7 +50,11 @@ export function rampFacts(result: LoadResult): [name: string, value: string][] {
   const held = heldRate(result);
   const heldText = held === null ? 'none' : valueText(held, 'tasks/s');
   const lastText = valueText(last.rate, 'tasks/s');
-  if (!isReached) return [['sustained rate', heldText], ['objective', `${text}: not reached up to ${lastText}`]];
+  if (!isReached)
+    return [
+      ['sustained rate', heldText],
+      ['objective', `${text}: not reached up to ${lastText}`],
+    ];
   return [
     ['sustained rate', heldText],
     ['objective', `${text}: reached at ${lastText}`],

@@ -39,7 +39,7 @@ export class TimerWheel {
 
   /** Fires all timers whose slot has passed, in slot order. */
   advance(nowMs: number): void {
-    for (const end = Math.floor(nowMs / SLOT_MS); this.next <= end; ) {
+    for (const end = Math.floor(nowMs / SLOT_MS); this.next <= end;) {
       const number = this.next++; // timers added meanwhile go into a later slot
       const slot = this.slots.get(number);
       if (slot === undefined) continue;

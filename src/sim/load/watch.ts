@@ -83,7 +83,10 @@ export class Watch {
     const end = async (): Promise<Row> => {
       await this.sample('steady', true);
       this.windows.delete(latencies);
-      return overSeconds(this.figuresSince(from, latencies), this.rows.slice(firstRow).map(({ figures }) => figures));
+      return overSeconds(
+        this.figuresSince(from, latencies),
+        this.rows.slice(firstRow).map(({ figures }) => figures),
+      );
     };
     return { latencies, end };
   }

@@ -90,11 +90,13 @@ export function serveParent(open: (setup: Setup) => Promise<Workload>): () => vo
   // In order: a trace is read before the commands that follow.
   let handled = Promise.resolve();
   process.on('message', (message) => {
-    handled = handled.then(() => handle(message as Command)).catch((error: unknown) => {
-      reply({ fault: errorMessage(error) });
-      process.exitCode = 1;
-      process.disconnect(); // the parent reports that this process has gone
-    });
+    handled = handled
+      .then(() => handle(message as Command))
+      .catch((error: unknown) => {
+        reply({ fault: errorMessage(error) });
+        process.exitCode = 1;
+        process.disconnect(); // the parent reports that this process has gone
+      });
   });
   return () => worker?.close(leaves);
 }

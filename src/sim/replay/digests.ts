@@ -49,7 +49,10 @@ export function compareDigests(before: readonly string[], now: readonly string[]
     return old.findIndex((row, i) => young[i] !== undefined && row[column] !== young[i][column]);
   };
   const at = (row: number): number => Number(old[row]?.[0] ?? 0);
-  for (const [column, what] of [[1, 'effects'], [2, 'state']] as const) {
+  for (const [column, what] of [
+    [1, 'effects'],
+    [2, 'state'],
+  ] as const) {
     const row = first(column);
     if (row >= 0) return { from: row === 0 ? 0 : at(row - 1) + 1, to: at(row), what };
   }

@@ -71,8 +71,16 @@ const CALLS: { readonly [K in MessageType]?: ExportCall<MessageOf<K>> } = {
 };
 
 /** Calls that simulated frameworks and agents make automatically. */
-const AUTOMATIC_CALLS = ['SUBSCRIBE', 'ACKNOWLEDGE', 'REGISTER_AGENT', 'REREGISTER_AGENT', 'STATUS_UPDATE', 'PONG',
-  'EXITED_EXECUTOR', 'COMPLETED_TASKS'];
+const AUTOMATIC_CALLS = [
+  'SUBSCRIBE',
+  'ACKNOWLEDGE',
+  'REGISTER_AGENT',
+  'REREGISTER_AGENT',
+  'STATUS_UPDATE',
+  'PONG',
+  'EXITED_EXECUTOR',
+  'COMPLETED_TASKS',
+];
 
 const AGENT_CALLS = ['DEACTIVATE_AGENT', 'REACTIVATE_AGENT', 'DRAIN_AGENT', 'MARK_AGENT_GONE'];
 

@@ -11,7 +11,7 @@ export interface PlotPoint {
 /** Points sorted by x; columns are one unit wide. */
 export function downsample(points: readonly PlotPoint[]): PlotPoint[] {
   const kept: PlotPoint[] = [];
-  for (let start = 0; start < points.length; ) {
+  for (let start = 0; start < points.length;) {
     const column = Math.floor(points[start]!.x);
     let low = start;
     let high = start;

@@ -26,7 +26,7 @@ export interface Section {
   readonly parts: readonly Part[];
 }
 
-export type Part = LineChart | Figure | Table | Comparison | Paragraph ;
+export type Part = LineChart | Figure | Table | Comparison | Paragraph;
 
 /** Lines over time. Consecutive charts are shown side by side if the page is wide enough. */
 export interface LineChart {

@@ -141,7 +141,11 @@ const runAccept: Run = (scenario, command) => {
   const agentId = agentName === undefined ? held[0] : agentIdOf(scenario, command, agentName);
   if (agentId === undefined) throw invalid(command, 'the offer is unknown', 'set agent=NAME for an offer that is gone');
   const tasks = command.words.slice(2).map((text) => parseTask(command, text, agentId));
-  const call = accept(ids.map((id) => ({ id })), tasks, refuseSecondsOf(command));
+  const call = accept(
+    ids.map((id) => ({ id })),
+    tasks,
+    refuseSecondsOf(command),
+  );
   sendCall(process, tasks.length === 0 && call.type === 'ACCEPT' ? { ...call, operations: [] } : call);
 };
 

@@ -49,7 +49,10 @@ export function simulateSnapshot({ state, atMs, demand }: ClusterSnapshot, seed:
     agents.set(agentInfo.id!, made);
     if (!active) withheld.add(made);
   }
-  const running = groupBy((state.getTasks.tasks ?? []).filter((task) => !isTerminal(task.state)), frameworkOf);
+  const running = groupBy(
+    (state.getTasks.tasks ?? []).filter((task) => !isTerminal(task.state)),
+    frameworkOf,
+  );
   const completed = groupBy(state.getTasks.completedTasks ?? [], frameworkOf);
   const executors = groupBy(state.getExecutors.executors ?? [], ({ executorInfo }) => executorInfo.frameworkId);
   const frameworks = new Map<FrameworkId, SimulatedFramework>();

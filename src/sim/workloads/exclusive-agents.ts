@@ -27,9 +27,11 @@ function withMarker<T extends { readonly resources?: Resource[] }>(owner: T, sca
 const usingMarker = <T extends { readonly resources?: Resource[] }>(task: T): T => withMarker(task, TASK_AMOUNT);
 
 function needingMarker(demand: DemandMessage): DemandMessage {
-  return Object.fromEntries(Object.entries(demand).map(([role, requests]) => {
-    return [role, requests.map((one) => ({ ...one, resources: { ...one.resources, [MARKER]: TASK_AMOUNT } }))];
-  }));
+  return Object.fromEntries(
+    Object.entries(demand).map(([role, requests]) => {
+      return [role, requests.map((one) => ({ ...one, resources: { ...one.resources, [MARKER]: TASK_AMOUNT } }))];
+    }),
+  );
 }
 
 /** Adds the marker to messages of agents and frameworks. */

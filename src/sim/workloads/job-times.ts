@@ -63,7 +63,11 @@ export class JobTimes {
 
   /** The wait of a job ends. Tasks that were lost are no new job. */
   addJob(batch: TaskBatch, elapsedMs: number): void {
-    const { count, need: { cpus, mem, gpus = 0 }, lostMs } = batch;
+    const {
+      count,
+      need: { cpus, mem, gpus = 0 },
+      lostMs,
+    } = batch;
     this.launched.delete(batch);
     if (lostMs !== undefined) return;
     const job = jobResult(batch, elapsedMs);

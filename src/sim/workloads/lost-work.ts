@@ -1,6 +1,10 @@
 /** Measures what preemption costs and gains in a simulation: lost work, and waiting times by priority. */
 import {
-  createDurationHistogram, type DurationHistogram, type Percentiles, percentilesOf, recordDuration,
+  createDurationHistogram,
+  type DurationHistogram,
+  type Percentiles,
+  percentilesOf,
+  recordDuration,
 } from './model/duration-histogram.js';
 import type { LaunchedTask, TaskStep } from './model/framework-state.js';
 import type { TaskBatch } from './model/workload.js';

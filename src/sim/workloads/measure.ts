@@ -16,7 +16,13 @@ import {
 } from './model/duration-histogram.js';
 import type { TaskBatch, Workload } from './model/workload.js';
 import {
-  type Amounts, createUsageLedger, fairness, recordTask, strandedShares, type UsageLedger, waitingNeeds,
+  type Amounts,
+  createUsageLedger,
+  fairness,
+  recordTask,
+  strandedShares,
+  type UsageLedger,
+  waitingNeeds,
 } from './usage-ledger.js';
 import { type JobResults, JobTimes } from './job-times.js';
 import type { Simulation } from './simulation.js';
@@ -176,7 +182,14 @@ export class Measure {
 
   /** The final result; call it once. */
   result(simulation: Simulation): Measured {
-    const { ledger: { total }, whole, probes, jobs, contendedMs, warmUpMs } = this;
+    const {
+      ledger: { total },
+      whole,
+      probes,
+      jobs,
+      contendedMs,
+      warmUpMs,
+    } = this;
     this.moment(simulation);
     const elapsedMs = simulation.world.nowMs - this.startMs;
     const startedJobs = jobs.all.count;
@@ -203,8 +216,14 @@ export class Measure {
       jobs: { all: jobs.all, large: jobs.large, waiting: jobs.all.count - startedJobs },
       ended: whole.ended,
       lost: this.lost,
-      used: byKind(this.usedMs.map((sum) => sum / span), total),
-      stranded: byKind(this.strandedMs.map((sum) => sum / span), total),
+      used: byKind(
+        this.usedMs.map((sum) => sum / span),
+        total,
+      ),
+      stranded: byKind(
+        this.strandedMs.map((sum) => sum / span),
+        total,
+      ),
       fairness: contendedMs === 0 ? null : this.fairMs / contendedMs,
       roles: this.roles.map(resultOf),
       frameworks: this.frameworks.map(resultOf),
@@ -221,7 +240,10 @@ export class Measure {
     for (const { id, total } of master.state.agents.values()) {
       if (this.agents.has(id)) continue;
       const amounts = amountsOfMessages(resourcesToMessages(total));
-      this.agents.set(id, Float64Array.from(KINDS, (kind) => amounts[kind] ?? 0));
+      this.agents.set(
+        id,
+        Float64Array.from(KINDS, (kind) => amounts[kind] ?? 0),
+      );
     }
   }
 }

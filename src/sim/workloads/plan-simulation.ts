@@ -3,7 +3,12 @@
  * start. There are no offers; a job starts as soon as its planned start is due.
  */
 import {
-  countOf, type PlanInput, type PlannedStart, type PlanOrder, type PlanRequest, type RunningWork,
+  countOf,
+  type PlanInput,
+  type PlannedStart,
+  type PlanOrder,
+  type PlanRequest,
+  type RunningWork,
 } from '../../allocator/planner/search/plan-model.js';
 import { makePlan } from '../../allocator/planner/search/planner.js';
 import { Heap } from '../../base/heap.js';
@@ -55,7 +60,7 @@ export function overstated(workload: Workload, most: number, seed: number): Work
   const salt = mix32(seed);
   return {
     ...workload,
-    * batches() {
+    *batches() {
       let number = 0;
       for (const batch of workload.batches()) {
         const { statedMs = batch.lengthMs } = batch;
@@ -69,7 +74,7 @@ export function overstated(workload: Workload, most: number, seed: number): Work
 export function sampled(workload: Workload, from: number, count: number): Workload {
   return {
     ...workload,
-    * batches() {
+    *batches() {
       let number = 0;
       let startMs: number | null = null;
       for (const batch of workload.batches()) {

@@ -13,10 +13,18 @@ import type { TaskId } from '../../protocol/schema/schema.js';
 import { eachAgent } from './model/agent-groups.js';
 import { quotasOfWorkload } from './model/amounts.js';
 import {
-  agentReceives, createSimulatedAgent, onTaskTimer, registration, type SimulatedAgent,
+  agentReceives,
+  createSimulatedAgent,
+  onTaskTimer,
+  registration,
+  type SimulatedAgent,
 } from './model/simulated-agent.js';
 import {
-  createSimulatedFramework, type FrameworkOutlet, type LaunchedTask, type SimulatedFramework, type TaskStep,
+  createSimulatedFramework,
+  type FrameworkOutlet,
+  type LaunchedTask,
+  type SimulatedFramework,
+  type TaskStep,
 } from './model/framework-state.js';
 import { frameworkReceives, onFrameworkTimer, submit, subscription } from './model/simulated-framework.js';
 import { sleepMs } from './model/sleep-task.js';

@@ -68,7 +68,7 @@ async function* contentsOf(path: string, bytes: AsyncIterable<Buffer>, isWanted:
 
 /** The first bytes of compressed files in hexadecimal, and the commands for those that are not read here. */
 const GZIP = '1f8b';
-const UNPACKERS = { 'fd377a585a00': 'unxz', '425a683.3141': 'bunzip2', '28b52ffd': 'unzstd', '504b0304': 'unzip' };
+const UNPACKERS = { fd377a585a00: 'unxz', '425a683.3141': 'bunzip2', '28b52ffd': 'unzstd', '504b0304': 'unzip' };
 const MAGIC_BYTES = 6;
 
 /** Compression is also recognized by the content, since the name of a pipe does not tell it. Throws MeteError. */

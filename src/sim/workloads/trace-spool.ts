@@ -92,14 +92,14 @@ class TemporaryFile {
   write(values: Float64Array): void {
     const { file, bytes } = this;
     const data = new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
-    for (let done = 0; done < data.length; ) done += writeSync(file, data, done, data.length - done, bytes + done);
+    for (let done = 0; done < data.length;) done += writeSync(file, data, done, data.length - done, bytes + done);
     this.bytes += data.length;
   }
 
   read(into: Float64Array, fromByte: number): void {
     const { file } = this;
     const data = new Uint8Array(into.buffer, into.byteOffset, into.byteLength);
-    for (let done = 0; done < data.length; ) done += readSync(file, data, done, data.length - done, fromByte + done);
+    for (let done = 0; done < data.length;) done += readSync(file, data, done, data.length - done, fromByte + done);
   }
 
   close(): void {

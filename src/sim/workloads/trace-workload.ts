@@ -14,7 +14,12 @@ import { copyText, type TraceLine } from './model/trace-line.js';
 import type { DecimalSign } from './model/trace-number.js';
 import type { TraceTasks } from './model/trace-reader.js';
 import {
-  type AgentGroup, DEFAULT_BEHAVIOR, isGang, type Need, type TaskBatch, type Workload,
+  type AgentGroup,
+  DEFAULT_BEHAVIOR,
+  isGang,
+  type Need,
+  type TaskBatch,
+  type Workload,
 } from './model/workload.js';
 import { detectShape, fileSize, readTrace } from './trace-file.js';
 import { Spool } from './trace-spool.js';
@@ -86,7 +91,16 @@ export async function openTrace(options: TraceOptions): Promise<Trace> {
   const batches = (): Iterable<TaskBatch> => batchesOf(spool, speedUp);
   const workload = { name: files[0]!.replace(/^.*[\\/]/, ''), agents, frameworks: plans, batches };
   const { tasks, leftOut } = found;
-  return { workload, format: name, tasks, leftOut, summary: summaryOf(name, found), close: () => { spool.close(); } };
+  return {
+    workload,
+    format: name,
+    tasks,
+    leftOut,
+    summary: summaryOf(name, found),
+    close: () => {
+      spool.close();
+    },
+  };
 }
 
 function summaryOf(format: string, { tasks, leftOut, splitGangs, unknownColumns }: Found): string {

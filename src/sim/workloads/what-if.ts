@@ -11,7 +11,12 @@ import { amountsOf } from './model/amounts.js';
 import { createSimulatedAgent, type SimulatedAgent } from './model/simulated-agent.js';
 import { createSimulatedFramework, type SimulatedFramework } from './model/framework-state.js';
 import {
-  type AgentGroup, DEFAULT_BEHAVIOR, type FrameworkPlan, type Need, type TaskBatch, type Workload,
+  type AgentGroup,
+  DEFAULT_BEHAVIOR,
+  type FrameworkPlan,
+  type Need,
+  type TaskBatch,
+  type Workload,
 } from './model/workload.js';
 import { type Amounts, createUsageLedger, recordTask } from './usage-ledger.js';
 import { type ClusterSnapshot, needOf, type SimulatedCluster, simulateSnapshot } from './cluster-snapshot.js';

@@ -21,7 +21,10 @@ test('[C48] reports the latest completed tasks with the times of the agent, not 
     if (id !== 't4') agent.acknowledge(id, i + 1);
   });
   const { frameworks, tasks } = report(agent, 2);
-  assert.deepEqual(frameworks.map(({ id }) => id), [FRAMEWORK]);
+  assert.deepEqual(
+    frameworks.map(({ id }) => id),
+    [FRAMEWORK],
+  );
   assert.deepEqual(
     tasks.map((one) => [one.taskId, one.state, one.launchedMs, one.endedMs, one.statuses!.at(-1)!.message!.length]),
     [3, 2].map((n) => [`t${n}`, 'TASK_FAILED', launchedMs, launchedMs + n * 1000, 1000]),
@@ -38,10 +41,13 @@ test('[C48] reports tasks that ended with their framework as killed', () => {
   agent.advance(100);
   agent.exit();
   const [killed] = report(agent, 10).tasks;
-  assert.deepEqual(killed!.statuses!.map(({ state, reason }) => [state, reason]), [
-    ['TASK_RUNNING', undefined],
-    ['TASK_KILLED', 'REASON_FRAMEWORK_REMOVED'],
-  ]);
+  assert.deepEqual(
+    killed!.statuses!.map(({ state, reason }) => [state, reason]),
+    [
+      ['TASK_RUNNING', undefined],
+      ['TASK_KILLED', 'REASON_FRAMEWORK_REMOVED'],
+    ],
+  );
   assert.equal(killed!.state, 'TASK_KILLED');
   assert.ok(killed!.endedMs! >= START_MS + 100);
 });

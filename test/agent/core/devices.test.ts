@@ -51,7 +51,9 @@ test('[C88] each task gets its own GPUs, and a task without GPUs gets none', () 
   for (const info of [command('a', 1), command('b', 2), command('c', 0)]) agent.run(info);
   const effects = agent.take();
   assert.deepEqual(started(effects), { a: '0', b: '1,2', c: '' });
-  const holders = sent(effects, 'UPDATE_AGENT').at(-1)?.devices?.map((device) => device.taskId);
+  const holders = sent(effects, 'UPDATE_AGENT')
+    .at(-1)
+    ?.devices?.map((device) => device.taskId);
   assert.deepEqual(holders, ['a', 'b', 'b', undefined]);
   agent.update(agent.subscribe('a'), 'a', 'TASK_FINISHED', 1);
   assert.equal(valueIn(sent(agent.take(), 'LAUNCH')[0]!.task), '0');
@@ -81,7 +83,10 @@ test('a custom executor is told the GPUs of its first tasks, and each task has i
   agent.subscribe();
   agent.run(task('b', { resources: gpus(1) }));
   const labels = sent(agent.take(), 'LAUNCH').map((launch) => deviceVariablesIn(launch.task.labels));
-  assert.deepEqual(labels.map((variables) => variables[VARIABLE]), ['1', '2']);
+  assert.deepEqual(
+    labels.map((variables) => variables[VARIABLE]),
+    ['1', '2'],
+  );
 });
 
 test('a task waits for the GPU of a removed framework until its process has exited', () => {
@@ -118,7 +123,9 @@ test('a lost GPU is neither offered nor assigned until it works again', () => {
   const check = (...lostIds: string[]): number | undefined => {
     const devices = agent.state.devices.all.map((device) => ({ ...device, isLost: lostIds.includes(device.id) }));
     agent.event({ type: 'DevicesChecked', at: agent.nowMs, devices });
-    return sent(agent.take(), 'UPDATE_AGENT').at(-1)?.totalResources?.find(({ name }) => name === 'gpus')?.scalar;
+    return sent(agent.take(), 'UPDATE_AGENT')
+      .at(-1)
+      ?.totalResources?.find(({ name }) => name === 'gpus')?.scalar;
   };
   assert.equal(check('GPU-0'), 1);
   agent.run(command('a', 1));
@@ -143,7 +150,9 @@ test('an agent registers without its lost GPUs', () => {
 test('a lost GPU counts while a task has it, so that the master still offers the other one', () => {
   const agent = Harness.registered(machine('T4', 'T4'));
   const total = (): number | undefined =>
-    sent(agent.take(), 'UPDATE_AGENT').at(-1)?.totalResources?.find(({ name }) => name === 'gpus')?.scalar;
+    sent(agent.take(), 'UPDATE_AGENT')
+      .at(-1)
+      ?.totalResources?.find(({ name }) => name === 'gpus')?.scalar;
   agent.run(command('a', 1));
   const executor = agent.subscribe('a');
   const devices = agent.state.devices.all.map((device) => ({ ...device, isLost: device.id === 'GPU-0' }));
@@ -163,7 +172,9 @@ test('[C88] assignments survive a restart of the agent', () => {
   agent.exit('a');
   agent.subscribe('b');
   agent.reregister();
-  const holders = sent(agent.take(), 'UPDATE_AGENT').at(-1)?.devices?.map((device) => device.taskId);
+  const holders = sent(agent.take(), 'UPDATE_AGENT')
+    .at(-1)
+    ?.devices?.map((device) => device.taskId);
   assert.deepEqual(holders, [undefined, 'b', undefined, undefined]);
   agent.run(command('c', 3), checkpointing);
   assert.deepEqual(started(agent.take()), { c: '0,2,3' });
@@ -175,7 +186,9 @@ test('a task keeps, and is listed with, a GPU that its agent no longer offers af
   before.update(before.subscribe('a'), 'a', 'TASK_RUNNING', 1);
   const agent = before.restart({ ...FOUR, devices: FOUR.devices!.map((one, n) => ({ ...one, isWithheld: n < 2 })) });
   const listed = (): string[] | undefined =>
-    sent(agent.take(), 'UPDATE_AGENT').at(-1)?.devices?.map((device) => `${device.id} ${device.taskId ?? 'free'}`);
+    sent(agent.take(), 'UPDATE_AGENT')
+      .at(-1)
+      ?.devices?.map((device) => `${device.id} ${device.taskId ?? 'free'}`);
   agent.subscribe('a');
   agent.reregister();
   assert.deepEqual(listed(), ['GPU-0 a', 'GPU-2 free', 'GPU-3 free']);
@@ -192,45 +205,51 @@ test('tasks of a former release keep the devices of their containers, and the ot
   const agent = before.restart(FOUR);
   adoptDevices(agent.state, (id) => (id === agent.executor('image').containerId ? ['x/gpu=0'] : []));
   const held = [...agent.state.frameworks.get(FRAMEWORK)!.tasks.values()].map(({ id, deviceIds }) => [id, deviceIds]);
-  assert.deepEqual(held, [['plain', ['GPU-1']], ['image', ['GPU-0']]]);
+  assert.deepEqual(held, [
+    ['plain', ['GPU-1']],
+    ['image', ['GPU-0']],
+  ]);
 });
 
 test('random launches, kills and ends: no GPU is in two processes, and every launch starts or ends', () => {
   const MODELS = ['a', 'a', 'a', 'b', 'b'];
   const step = fc.tuple(fc.constantFrom('run', 'run', 'kill', 'exit'), fc.nat(7), fc.constantFrom('a', 'b', undefined));
-  fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-    const agent = Harness.registered(machine(...MODELS));
-    const wanted = new Map<string, { count: number; model: string | undefined }>();
-    const running = new Map<string, number[]>();
-    const observe = (): void => {
-      const effects = agent.take();
-      for (const line of ends(effects)) wanted.delete(line.split(' ')[0]!);
-      for (const [id, value = ''] of Object.entries(started(effects))) {
-        const own = value === '' ? [] : value.split(',').map(Number);
-        const { count, model } = wanted.get(id)!;
-        assert.equal(own.filter((n) => MODELS[n] === (model ?? MODELS[n])).length, count);
-        assert.ok(![...running.values()].flat().some((n) => own.includes(n)));
-        running.set(id, own);
-        wanted.delete(id);
-        agent.subscribe(id);
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+      const agent = Harness.registered(machine(...MODELS));
+      const wanted = new Map<string, { count: number; model: string | undefined }>();
+      const running = new Map<string, number[]>();
+      const observe = (): void => {
+        const effects = agent.take();
+        for (const line of ends(effects)) wanted.delete(line.split(' ')[0]!);
+        for (const [id, value = ''] of Object.entries(started(effects))) {
+          const own = value === '' ? [] : value.split(',').map(Number);
+          const { count, model } = wanted.get(id)!;
+          assert.equal(own.filter((n) => MODELS[n] === (model ?? MODELS[n])).length, count);
+          assert.ok(![...running.values()].flat().some((n) => own.includes(n)));
+          running.set(id, own);
+          wanted.delete(id);
+          agent.subscribe(id);
+        }
+      };
+      const exit = (id: string | undefined): void => {
+        if (id !== undefined && running.delete(id)) agent.exit(id);
+      };
+      for (const [i, [what, n, model]] of steps.entries()) {
+        const waiting = [...wanted.keys()].map(taskId)[n];
+        if (what === 'run') {
+          wanted.set(`t${i}`, { count: n % 4, model });
+          agent.run(command(`t${i}`, n % 4, model));
+        } else if (what === 'exit') exit([...running.keys()][n % running.size]);
+        else if (waiting !== undefined)
+          agent.fromMaster({ type: 'KILL_TASK', frameworkId: FRAMEWORK, taskId: waiting });
+        observe();
       }
-    };
-    const exit = (id: string | undefined): void => {
-      if (id !== undefined && running.delete(id)) agent.exit(id);
-    };
-    for (const [i, [what, n, model]] of steps.entries()) {
-      const waiting = [...wanted.keys()].map(taskId)[n];
-      if (what === 'run') {
-        wanted.set(`t${i}`, { count: n % 4, model });
-        agent.run(command(`t${i}`, n % 4, model));
-      } else if (what === 'exit') exit([...running.keys()][n % running.size]);
-      else if (waiting !== undefined) agent.fromMaster({ type: 'KILL_TASK', frameworkId: FRAMEWORK, taskId: waiting });
-      observe();
-    }
-    for (const id of running.keys()) {
-      exit(id);
-      observe();
-    }
-    assert.deepEqual([wanted.size, agent.state.devices.holders.size, agent.state.devices.waiting.size], [0, 0, 0]);
-  }));
+      for (const id of running.keys()) {
+        exit(id);
+        observe();
+      }
+      assert.deepEqual([wanted.size, agent.state.devices.holders.size, agent.state.devices.waiting.size], [0, 0, 0]);
+    }),
+  );
 });

@@ -2,8 +2,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  executorId, executorInfo, FRAMEWORK, frameworkId, frameworkInfo, Harness, launched, only, sent, sentTypes, task,
-  taskId, updates, uuid,
+  executorId,
+  executorInfo,
+  FRAMEWORK,
+  frameworkId,
+  frameworkInfo,
+  Harness,
+  launched,
+  only,
+  sent,
+  sentTypes,
+  task,
+  taskId,
+  updates,
+  uuid,
 } from './harness.js';
 
 const shutdown = { type: 'SHUTDOWN_EXECUTOR', frameworkId: FRAMEWORK, executorId: executorId('e1') } as const;
@@ -58,7 +70,10 @@ test('[C28] [D57] an unknown executor is rejected', () => {
   const other = agent.subscribe('e9');
   const errors = sent(agent.effects, 'EXECUTOR_ERROR').map(({ message }) => message);
   assert.deepEqual(errors, ['Framework cannot be found', 'Executor cannot be found']);
-  assert.deepEqual(only(agent.take(), 'CloseLink').map(({ link }) => link), [unknownExecutor, other]);
+  assert.deepEqual(
+    only(agent.take(), 'CloseLink').map(({ link }) => link),
+    [unknownExecutor, other],
+  );
 });
 
 test('[C28] a resubscription replaces the older connection', () => {
@@ -300,7 +315,10 @@ test('[C48] histories of tasks, executors and frameworks are bounded; a returnin
     agent.acknowledge(`t${i}`, i);
   }
   const executor = agent.executor();
-  assert.deepEqual(executor.completed.map(({ id }) => id), ['t2', 't3']);
+  assert.deepEqual(
+    executor.completed.map(({ id }) => id),
+    ['t2', 't3'],
+  );
   agent.exit();
   for (const id of ['F2', 'F3']) {
     agent.run(task('x'), { frameworkInfo: frameworkInfo(id) });
@@ -335,12 +353,18 @@ test('exits of unknown executors change nothing', () => {
 });
 
 test('the disconnect of an executor is a warning only while a task runs', () => {
-  for (const [state, warns] of [['TASK_RUNNING', true], ['TASK_FINISHED', false]] as const) {
+  for (const [state, warns] of [
+    ['TASK_RUNNING', true],
+    ['TASK_FINISHED', false],
+  ] as const) {
     const agent = Harness.registered();
     const link = agent.running('t1');
     agent.update(link, 't1', state, 1);
     agent.take();
     agent.close(link);
-    assert.equal(only(agent.take(), 'Log').some(({ text }) => text === 'executor disconnected'), warns);
+    assert.equal(
+      only(agent.take(), 'Log').some(({ text }) => text === 'executor disconnected'),
+      warns,
+    );
   }
 });

@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  AGENT, executorId, FRAMEWORK, frameworkInfo, Harness, MASTER_LINK, sent, sentTypes, task, updates, uuid,
+  AGENT,
+  executorId,
+  FRAMEWORK,
+  frameworkInfo,
+  Harness,
+  MASTER_LINK,
+  sent,
+  sentTypes,
+  task,
+  updates,
+  uuid,
 } from './harness.js';
 
 const DATA = uuid(77);
@@ -56,7 +66,10 @@ test('an updated framework gets its pending updates again at once', () => {
   agent.update(link, 't1', 'TASK_RUNNING', 1);
   agent.take();
   agent.fromMaster({ type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: frameworkInfo(FRAMEWORK, 'PARTITION_AWARE') });
-  assert.deepEqual(updates(agent.take()).map(([id]) => id), ['t1']);
+  assert.deepEqual(
+    updates(agent.take()).map(([id]) => id),
+    ['t1'],
+  );
   agent.run(task('t2'), { resourceVersion: 'old' });
   assert.equal(updates(agent.take())[0]?.[1], 'TASK_DROPPED');
   agent.fromMaster({ type: 'UPDATE_FRAMEWORK_INFO', frameworkInfo: frameworkInfo('F9') });

@@ -11,7 +11,10 @@ import { reduceAgent } from '../../../src/agent/core/reduce.js';
 import type { AgentState } from '../../../src/agent/core/state.js';
 import type { FrameworkInfo } from '../../../src/protocol/messages/framework.js';
 import type {
-  AgentEvent as AgentMessage, Message, MessageOf, MessageType,
+  AgentEvent as AgentMessage,
+  Message,
+  MessageOf,
+  MessageType,
 } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, ExecutorId, FrameworkId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { ExecutorInfo, TaskInfo, TaskState, TaskStatus } from '../../../src/protocol/messages/task.js';

@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  executorId, executorInfo, FRAMEWORK, frameworkId, frameworkInfo, Harness, sent, sentTypes, task, taskId, updates,
+  executorId,
+  executorInfo,
+  FRAMEWORK,
+  frameworkId,
+  frameworkInfo,
+  Harness,
+  sent,
+  sentTypes,
+  task,
+  taskId,
+  updates,
 } from './harness.js';
 import type { KillPolicy } from '../../../src/protocol/messages/task.js';
 
@@ -20,7 +30,10 @@ test('[C42] a task killed before delivery never reaches its executor', () => {
   kill(agent, 't1');
   assert.deepEqual(updates(agent.take()), [['t1', 'TASK_KILLED', DURING, 'Killed before delivery to the executor']]);
   agent.subscribe();
-  assert.deepEqual(sent(agent.take(), 'LAUNCH').map((message) => message.task.taskId), ['t2']);
+  assert.deepEqual(
+    sent(agent.take(), 'LAUNCH').map((message) => message.task.taskId),
+    ['t2'],
+  );
   assert.equal(agent.state.tasksEnded.get('TASK_KILLED'), 1);
 });
 

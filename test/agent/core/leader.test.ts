@@ -12,7 +12,10 @@ test('[E17] without a leader tasks keep running and updates are buffered; the ol
   agent.update(executor, 't1', 'TASK_RUNNING', 1);
   assert.equal(sent(agent.take(), 'STATUS_UPDATE').length, 1);
   agent.event({ type: 'MasterDetected', at: agent.nowMs, master: null });
-  assert.deepEqual(only(agent.take(), 'CloseLink').map(({ link }) => link), [MASTER_LINK]);
+  assert.deepEqual(
+    only(agent.take(), 'CloseLink').map(({ link }) => link),
+    [MASTER_LINK],
+  );
   agent.fromMaster({ type: 'RUN_TASK', frameworkInfo: frameworkInfo(), task: task('t2') }, MASTER_LINK);
   agent.fromMaster({ type: 'KILL_TASK', frameworkId: FRAMEWORK, taskId: taskId('t1') }, MASTER_LINK);
   agent.fromMaster({ type: 'SHUTDOWN_AGENT', message: 'x' }, MASTER_LINK);
@@ -37,7 +40,10 @@ test('[E17] a new leader gets the tasks and the buffered updates in order', () =
   assert.equal(only(agent.take(), 'ConnectMaster')[0]?.address, 'm:2');
   agent.openMaster(99);
   const [call] = sent(agent.take(), 'REREGISTER_AGENT', 99);
-  assert.deepEqual(call?.tasks?.map(({ taskId: id, state }) => [id, state]), [['t1', 'TASK_FINISHED']]);
+  assert.deepEqual(
+    call?.tasks?.map(({ taskId: id, state }) => [id, state]),
+    [['t1', 'TASK_FINISHED']],
+  );
   assert.equal(call.tasks[0]?.statusUpdateState, 'TASK_RUNNING', 'updates not yet delivered to the framework');
   agent.fromMaster({ type: 'AGENT_REREGISTERED', agentId: AGENT, masterId: 'M2', totalPingTimeoutSeconds: 75 }, 99);
   const states = (): string[] => sent(agent.take(), 'STATUS_UPDATE', 99).map((m) => m.update.status.state);

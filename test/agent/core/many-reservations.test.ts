@@ -54,7 +54,12 @@ test('a change of many reservations is one small record, which survives a restar
     agent.reregister();
   };
   restarted();
-  for (const [type, team] of [['RESERVE', 500], ['UNRESERVE', 3], ['RESERVE', 3], ['RESERVE', 3]] as const) {
+  for (const [type, team] of [
+    ['RESERVE', 500],
+    ['UNRESERVE', 3],
+    ['RESERVE', 3],
+    ['RESERVE', 3],
+  ] as const) {
     const [record, ...more] = apply(type, team);
     assert.deepEqual(more, []);
     assert.ok(record!.size < whole.size / 20, `${record!.key} has ${record!.size} bytes`);
@@ -65,7 +70,10 @@ test('a change of many reservations is one small record, which survives a restar
   assert.ok(total < 20 * whole.size, 'the whole list is written rarely');
   restarted();
   apply('UNRESERVE', ...teams, 500, ...Array.from({ length: 3 * SHORT_LIST - 1 }, (_, i) => 600 + i));
-  assert.deepEqual([...agent.disk.keys()].filter((key) => key.startsWith('resources')), ['resources.info']);
+  assert.deepEqual(
+    [...agent.disk.keys()].filter((key) => key.startsWith('resources')),
+    ['resources.info'],
+  );
   restarted();
 });
 

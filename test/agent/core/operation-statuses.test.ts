@@ -29,7 +29,10 @@ test('[B81] [D42] an applied operation is reported, and retried until it is ackn
   const { latestStatus, operationUuid, info, frameworkId } = message!.operation;
   assert.deepEqual([latestStatus.operationId, latestStatus.state], [ID, 'OPERATION_FINISHED']);
   assert.deepEqual([message!.agentId, frameworkId, info], [AGENT, FRAMEWORK, operation]);
-  assert.deepEqual(describeOperations(agent.state).map(({ uuid: of }) => of), [operationUuid]);
+  assert.deepEqual(
+    describeOperations(agent.state).map(({ uuid: of }) => of),
+    [operationUuid],
+  );
   agent.advance(10_000, 'operations');
   assert.deepEqual(statesOf(agent.take()), ['OPERATION_FINISHED']);
   agent.advance(20_000, 'operations');
@@ -61,7 +64,10 @@ test('[B81] pending operations are reported at once after a reregistration and a
     of.take();
     of.advance(2_000, 'register');
     const [call] = sent(of.effects, 'REREGISTER_AGENT');
-    assert.deepEqual(call?.operations?.map(({ info }) => info), [operation]);
+    assert.deepEqual(
+      call?.operations?.map(({ info }) => info),
+      [operation],
+    );
     of.fromMaster({ type: 'AGENT_REREGISTERED', ...answer });
     return of.take();
   };

@@ -36,10 +36,11 @@ test('[C23] the total is the configured resources with all operations applied', 
   assert.equal(total.unreserved().toString(), 'cpus:3; disk:40; mem:1024');
   assert.equal(total.reserved('dev').get('disk'), 60_000);
   const checkpointed = resourcesToMessages(agent.state.checkpointedResources);
-  assert.deepEqual(
-    checkpointed.map(({ name, scalar: amount, disk }) => [name, amount, disk?.persistence?.id]).sort(),
-    [['cpus', 1, undefined], ['disk', 25, undefined], ['disk', 35, 'v1']],
-  );
+  assert.deepEqual(checkpointed.map(({ name, scalar: amount, disk }) => [name, amount, disk?.persistence?.id]).sort(), [
+    ['cpus', 1, undefined],
+    ['disk', 25, undefined],
+    ['disk', 35, 'v1'],
+  ]);
   apply(agent, { type: 'DESTROY', destroy: { volumes: [volume(35)] } });
   apply(agent, { type: 'UNRESERVE', unreserve: { resources: [reserved('cpus', 1), reserved('disk', 60)] } });
   assert.equal(agent.state.totalResources.toString(), RESOURCES.toString());
@@ -61,9 +62,10 @@ test('[A84] a running executor gets the persistent volumes of later tasks', () =
   const agent = Harness.registered({ resources: RESOURCES });
   agent.fromMaster({ type: 'CHECKPOINT_RESOURCES', resources: [volume(30)] });
   agent.run(task('t1'));
-  const links = (): unknown[] => only(agent.take(), 'LinkVolumes').map(({ directory, volumes }) => {
-    return [directory, volumes.map(({ disk }) => disk?.persistence?.id)];
-  });
+  const links = (): unknown[] =>
+    only(agent.take(), 'LinkVolumes').map(({ directory, volumes }) => {
+      return [directory, volumes.map(({ disk }) => disk?.persistence?.id)];
+    });
   assert.deepEqual(links(), [], 'a new executor finds those of its first task');
   agent.run({ ...task('t2'), resources: [scalar('cpus', 1), volume(30)] });
   assert.deepEqual(links(), [[agent.executor().directory, ['v1']]]);
@@ -78,7 +80,10 @@ test('[C23] a registration has the configured resources and the reservations sep
   agent.take();
   agent.advance(1_000, 'register');
   const [message] = sent(agent.take(), 'REREGISTER_AGENT');
-  assert.deepEqual(message?.agentInfo.resources?.find(({ name }) => name === 'cpus'), scalar('cpus', 4));
+  assert.deepEqual(
+    message?.agentInfo.resources?.find(({ name }) => name === 'cpus'),
+    scalar('cpus', 4),
+  );
   assert.deepEqual(message.checkpointedResources, [reserved('cpus', 1)]);
 });
 

@@ -8,7 +8,18 @@ import type { FrameworkInfo } from '../../../src/protocol/messages/framework.js'
 import type { Resource } from '../../../src/protocol/messages/common.js';
 import { Checkpointed, entries } from './checkpointed.js';
 import {
-  AGENT, executorId, FRAMEWORK, frameworkInfo, Harness, only, sent, sentTypes, task, taskId, updates, uuid,
+  AGENT,
+  executorId,
+  FRAMEWORK,
+  frameworkInfo,
+  Harness,
+  only,
+  sent,
+  sentTypes,
+  task,
+  taskId,
+  updates,
+  uuid,
 } from './harness.js';
 
 const CHECKPOINTING: FrameworkInfo = { ...frameworkInfo(FRAMEWORK, 'PARTITION_AWARE'), checkpoint: true };
@@ -79,7 +90,10 @@ test('[C67] a restarted agent reregisters with all its tasks after its executors
   assert.ok(message);
   assert.equal(message.agentInfo.id, AGENT);
   assert.deepEqual(message.frameworks, [CHECKPOINTING]);
-  assert.deepEqual(message.executors?.map(({ pid, executorInfo: { executorId: id } }) => [id, pid]), [['e1', 42]]);
+  assert.deepEqual(
+    message.executors?.map(({ pid, executorInfo: { executorId: id } }) => [id, pid]),
+    [['e1', 42]],
+  );
   assert.deepEqual(
     message.tasks?.map(({ taskId: id, state, statusUpdateState }) => [id, state, statusUpdateState]),
     [['t1', 'TASK_RUNNING', 'TASK_RUNNING']],
@@ -92,7 +106,10 @@ test('the duration of the recovery counts toward the registration backoff', () =
   again.nowMs += again.state.config.registrationBackoffMs;
   again.subscribe('e1');
   const due = only(again.take(), 'SetTimer').filter(({ timer }) => timer === 'register');
-  assert.deepEqual(due.map(({ atMs }) => atMs), [again.nowMs]);
+  assert.deepEqual(
+    due.map(({ atMs }) => atMs),
+    [again.nowMs],
+  );
 });
 
 test('[C54] [D61] after a restart updates continue with the same UUIDs, in order and without loss', () => {
@@ -106,16 +123,28 @@ test('[C54] [D61] after a restart updates continue with the same UUIDs, in order
   assert.equal(sent(known, 'ACKNOWLEDGED', back).length, 1, 'a duplicate is acknowledged');
   assert.equal(only(known, 'Checkpoint').length, 0, 'and not stored again');
   again.reregister();
-  assert.deepEqual(sent(again.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid), [uuid(1)]);
+  assert.deepEqual(
+    sent(again.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid),
+    [uuid(1)],
+  );
   again.acknowledge('t1', 1);
-  assert.deepEqual(sent(again.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid), [uuid(2)]);
+  assert.deepEqual(
+    sent(again.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid),
+    [uuid(2)],
+  );
   const third = again.restart();
   third.subscribe('e1');
   third.reregister();
-  assert.deepEqual(sent(third.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid), [uuid(2)]);
+  assert.deepEqual(
+    sent(third.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid),
+    [uuid(2)],
+  );
   third.acknowledge('t1', 2);
   third.take();
-  assert.equal([...third.disk.keys()].some((key) => key.includes('/tasks/')), false);
+  assert.equal(
+    [...third.disk.keys()].some((key) => key.includes('/tasks/')),
+    false,
+  );
 });
 
 test('[C28] updates and unseen tasks of a reconnecting executor are processed', () => {
@@ -210,7 +239,10 @@ test('[C51] a draining agent kills its tasks, rejects new ones, and survives a r
   agent.take();
   agent.fromMaster({ type: 'DRAIN', config: { maxGracePeriodMs: 100, markGone: true } });
   const effects = agent.take();
-  assert.deepEqual(sent(effects, 'EXECUTOR_KILL', link).map(({ killPolicy }) => killPolicy), [{ gracePeriodMs: 100 }]);
+  assert.deepEqual(
+    sent(effects, 'EXECUTOR_KILL', link).map(({ killPolicy }) => killPolicy),
+    [{ gracePeriodMs: 100 }],
+  );
   agent.run(task('t2'), { frameworkInfo: CHECKPOINTING });
   const text = 'Task was received while agent was already draining';
   assert.deepEqual(updates(agent.take()), [['t2', 'TASK_DROPPED', 'REASON_AGENT_DRAINING', text]]);
@@ -289,11 +321,17 @@ test('[C56] after a thousand updates of one task its checkpoint is small and has
   again.update(back, 't1', 'TASK_RUNNING', 990);
   assert.deepEqual(only(again.take(), 'Checkpoint'), []);
   again.reregister();
-  assert.deepEqual(sent(again.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid), [uuid(1000)]);
+  assert.deepEqual(
+    sent(again.take(), 'STATUS_UPDATE').map(({ update }) => update.uuid),
+    [uuid(1000)],
+  );
   again.acknowledge('t1', 1000);
   again.update(back, 't1', 'TASK_FINISHED', 1001);
   again.acknowledge('t1', 1001);
   again.take();
-  assert.equal([...again.disk.keys()].some((key) => key.includes('/tasks/')), false);
+  assert.equal(
+    [...again.disk.keys()].some((key) => key.includes('/tasks/')),
+    false,
+  );
   assert.equal(again.executor().id, executorId('e1'));
 });

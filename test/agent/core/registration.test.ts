@@ -2,8 +2,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  AGENT, executorInfo, FRAMEWORK, frameworkId, frameworkInfo, Harness, MASTER_LINK, only, sent, sentTypes, START_MS,
-  task, taskId, updates,
+  AGENT,
+  executorInfo,
+  FRAMEWORK,
+  frameworkId,
+  frameworkInfo,
+  Harness,
+  MASTER_LINK,
+  only,
+  sent,
+  sentTypes,
+  START_MS,
+  task,
+  taskId,
+  updates,
 } from './harness.js';
 
 const ANSWER = { agentId: AGENT, masterId: 'M', totalPingTimeoutSeconds: 75 };
@@ -81,7 +93,10 @@ test('after a disconnect the agent reregisters with its tasks, executors and fra
   const [message] = sent(agent.take(), 'REREGISTER_AGENT', 90);
   assert.equal(message?.agentInfo.id, AGENT);
   assert.deepEqual(message.frameworks, [frameworkInfo()]);
-  assert.deepEqual(message.executors?.map(({ executorInfo: { executorId } }) => executorId), ['e1', 'e2']);
+  assert.deepEqual(
+    message.executors?.map(({ executorInfo: { executorId } }) => executorId),
+    ['e1', 'e2'],
+  );
   assert.deepEqual(
     message.tasks?.map(({ taskId: id, state, executorId, statusUpdateState }) => [
       id,
@@ -206,7 +221,10 @@ test('only messages on the connection to the leading master are accepted', () =>
   agent.event({ type: 'LinkOpened', at: START_MS, link: 70, remote: 'r' });
   agent.fromMaster({ type: 'RUN_TASK', frameworkInfo: frameworkInfo(), task: task('t1') }, 70);
   const effects = agent.take();
-  assert.deepEqual(only(effects, 'CloseLink').map(({ link }) => link), [70]);
+  assert.deepEqual(
+    only(effects, 'CloseLink').map(({ link }) => link),
+    [70],
+  );
   assert.equal(only(effects, 'LaunchExecutor').length, 0);
   assert.equal(agent.state.counters.droppedMessages, 1);
 });

@@ -2,7 +2,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  executorId, executorInfo, FRAMEWORK, frameworkInfo, Harness, launched, only, sent, sentTypes, task, taskId, updates,
+  executorId,
+  executorInfo,
+  FRAMEWORK,
+  frameworkInfo,
+  Harness,
+  launched,
+  only,
+  sent,
+  sentTypes,
+  task,
+  taskId,
+  updates,
   uuid,
 } from './harness.js';
 import type { AgentConfig } from '../../../src/agent/core/config.js';
@@ -24,9 +35,15 @@ test('[C25] tasks are queued and delivered in order after the subscription of th
   assert.equal(only(agent.effects, 'LaunchExecutor').length, 1);
   assert.deepEqual(sentTypes(agent.take()), []);
   const link = agent.subscribe();
-  assert.deepEqual(sent(agent.take(), 'LAUNCH', link).map((message) => message.task.taskId), ['t1', 't2']);
+  assert.deepEqual(
+    sent(agent.take(), 'LAUNCH', link).map((message) => message.task.taskId),
+    ['t1', 't2'],
+  );
   agent.run(task('t3'));
-  assert.deepEqual(sent(agent.take(), 'LAUNCH', link).map((message) => message.task.taskId), ['t3']);
+  assert.deepEqual(
+    sent(agent.take(), 'LAUNCH', link).map((message) => message.task.taskId),
+    ['t3'],
+  );
 });
 
 test('[C25] a duplicate launch is ignored', () => {
@@ -42,7 +59,10 @@ test('[C25] a duplicate launch is ignored', () => {
 test('[C25] a task for the former agent id is ignored', () => {
   const agent = Harness.registered();
   agent.run(task('t1', { agentId: 'S-old' as AgentId }));
-  assert.deepEqual(agent.take().map(({ type }) => type), ['Log']);
+  assert.deepEqual(
+    agent.take().map(({ type }) => type),
+    ['Log'],
+  );
 });
 
 test('[C25] invalid launches are rejected with a status: stale resources, ids, unknown reservations, executors', () => {
@@ -112,7 +132,10 @@ test('[C26] a task group is delivered in one message after the subscription of t
   const link = agent.subscribe();
   assert.deepEqual(sentTypes(agent.effects, link), ['EXECUTOR_SUBSCRIBED', 'LAUNCH_GROUP']);
   const [message] = sent(agent.take(), 'LAUNCH_GROUP');
-  assert.deepEqual(message?.taskGroup.tasks.map((info) => info.taskId), ['a', 'b']);
+  assert.deepEqual(
+    message?.taskGroup.tasks.map((info) => info.taskId),
+    ['a', 'b'],
+  );
   assert.deepEqual([...agent.executor().launched.keys()], ['a', 'b']);
   group(agent, [task('c')]);
   assert.deepEqual(sentTypes(agent.take(), link), ['LAUNCH_GROUP']);
@@ -121,10 +144,13 @@ test('[C26] a task group is delivered in one message after the subscription of t
 test('[C26] a rejected task group gets a status for each task', () => {
   const agent = Harness.registered();
   group(agent, [task('a'), task('/')]);
-  assert.deepEqual(updates(agent.take()).map(([id, state]) => [id, state]), [
-    ['a', 'TASK_LOST'],
-    ['/', 'TASK_LOST'],
-  ]);
+  assert.deepEqual(
+    updates(agent.take()).map(([id, state]) => [id, state]),
+    [
+      ['a', 'TASK_LOST'],
+      ['/', 'TASK_LOST'],
+    ],
+  );
   assert.equal(agent.state.containers.size, 0);
 });
 
@@ -225,8 +251,11 @@ test('[C40] an executor has all MESOS_* variables and those of its command', () 
   });
 });
 
-test("variables of a command task are not passed to its generated executor", () => {
-  const variables = [{ name: 'NODE_OPTIONS', value: '--require ./x.js' }, { name: 'MESOS_SANDBOX', value: '/mnt' }];
+test('variables of a command task are not passed to its generated executor', () => {
+  const variables = [
+    { name: 'NODE_OPTIONS', value: '--require ./x.js' },
+    { name: 'MESOS_SANDBOX', value: '/mnt' },
+  ];
   const agent = Harness.registered({ executorEnvironment: { TZ: 'UTC' } });
   const command = { value: 'true', environment: { variables } };
   agent.run(task('c1', { command }), { launchExecutor: true });
@@ -246,7 +275,7 @@ test('[C40] without checkpointing there are no recovery variables; the grace per
   assert.equal(environment['MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD'], '90secs');
 });
 
-test("[C41] an executor runs as the user of its command, else of the framework, or as the agent", () => {
+test('[C41] an executor runs as the user of its command, else of the framework, or as the agent', () => {
   const user = (config: Partial<AgentConfig>, command: { value: string; user?: string }): string | null => {
     const agent = Harness.registered(config);
     agent.run(task('t1', { executor: executorInfo('e1', { command }) }));

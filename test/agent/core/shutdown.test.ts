@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  AGENT, executorInfo, FRAMEWORK, frameworkId, Harness, launched, only, sent, sentTypes, task, taskId,
+  AGENT,
+  executorInfo,
+  FRAMEWORK,
+  frameworkId,
+  Harness,
+  launched,
+  only,
+  sent,
+  sentTypes,
+  task,
+  taskId,
 } from './harness.js';
 
 test('[C32] all executors of a framework are shut down, without further updates', () => {

@@ -4,8 +4,21 @@ import { test } from 'node:test';
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { MAX_PENDING } from '../../../src/agent/core/status-updates.js';
 import {
-  AGENT, executorId, executorInfo, FRAMEWORK, frameworkInfo, Harness, launched, MASTER_LINK, only, sent, sentTypes,
-  task, taskId, updates, uuid,
+  AGENT,
+  executorId,
+  executorInfo,
+  FRAMEWORK,
+  frameworkInfo,
+  Harness,
+  launched,
+  MASTER_LINK,
+  only,
+  sent,
+  sentTypes,
+  task,
+  taskId,
+  updates,
+  uuid,
 } from './harness.js';
 
 function states(agent: Harness): string[] {

@@ -28,7 +28,10 @@ test('a task is launched, delivered, reported, acknowledged and moved to the his
   agent.acknowledge('t1', 2);
   const executor = agent.executor();
   assert.equal(executor.state, 'RUNNING');
-  assert.deepEqual(executor.completed.map(({ id }) => id), ['t1']);
+  assert.deepEqual(
+    executor.completed.map(({ id }) => id),
+    ['t1'],
+  );
   assert.equal(agent.state.frameworks.get(FRAMEWORK)?.tasks.size, 0);
   assert.equal(agent.state.tasksEnded.get('TASK_FINISHED'), 1);
 });

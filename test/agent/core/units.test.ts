@@ -34,7 +34,10 @@ test('deadlines are returned in order', () => {
         assert.ok((heap.first()?.atMs ?? Infinity) > atMs);
       }
       const left = [...heap.values()].map(({ atMs }) => atMs).sort((a, b) => a - b);
-      assert.deepEqual([...taken, ...left], times.sort((a, b) => a - b));
+      assert.deepEqual(
+        [...taken, ...left],
+        times.sort((a, b) => a - b),
+      );
     }),
   );
 });

@@ -57,7 +57,10 @@ test('/state: frameworks, executors, tasks; a command task has no executor id', 
   const [status] = running!.statuses;
   assert.deepEqual(Object.keys(status!), ['state', 'timestamp', 'labels', 'container_status', 'healthy']);
   assert.deepEqual(status?.labels, [{ key: 'k' }]);
-  assert.deepEqual(first.completed_tasks.map((ended) => [ended.id, ended.state]), [['t2', 'TASK_FINISHED']]);
+  assert.deepEqual(
+    first.completed_tasks.map((ended) => [ended.id, ended.state]),
+    [['t2', 'TASK_FINISHED']],
+  );
   assert.deepEqual(second?.queued_tasks, [
     {
       id: 'c1',

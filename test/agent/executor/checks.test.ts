@@ -84,7 +84,10 @@ test('[C49] failures during the grace period do not count, later ones do', async
   launch({ healthCheck: { ...SOON, type: 'COMMAND', command, consecutiveFailures: 1, gracePeriodSeconds: 1000 } });
   await status(({ healthy }) => healthy === true);
   const updates = agent.received.filter((message) => message.type === 'EXECUTOR_UPDATE');
-  assert.deepEqual(updates.map((message) => message.status.healthy), [undefined, true]);
+  assert.deepEqual(
+    updates.map((message) => message.status.healthy),
+    [undefined, true],
+  );
 });
 
 test('[C49] an HTTP health check needs a success status, a TCP one a connection', async (t) => {

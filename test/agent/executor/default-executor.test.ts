@@ -61,7 +61,9 @@ function statusesOf({ received }: FakeAgent): TaskStatus[] {
 }
 
 function statesOf(agent: FakeAgent, taskId: string): TaskState[] {
-  return statusesOf(agent).filter((status) => status.taskId === taskId).map(({ state }) => state);
+  return statusesOf(agent)
+    .filter((status) => status.taskId === taskId)
+    .map(({ state }) => state);
 }
 
 async function filled(path: string): Promise<void> {
@@ -78,10 +80,15 @@ test('[C37] all tasks of a group are TASK_STARTING before one runs; the executor
   await agent.status('a', 'TASK_FINISHED');
   await agent.status('b', 'TASK_RUNNING');
   assert.deepEqual(statesOf(agent, 'b'), ['TASK_STARTING', 'TASK_RUNNING'], 'a finished task does not affect others');
-  assert.deepEqual(statusesOf(agent).slice(0, 2).map(({ taskId, state }) => [taskId, state]), [
-    ['a', 'TASK_STARTING'],
-    ['b', 'TASK_STARTING'],
-  ]);
+  assert.deepEqual(
+    statusesOf(agent)
+      .slice(0, 2)
+      .map(({ taskId, state }) => [taskId, state]),
+    [
+      ['a', 'TASK_STARTING'],
+      ['b', 'TASK_STARTING'],
+    ],
+  );
   writeFileSync(join(directory, 'tasks/b/go'), '');
   assert.equal((await agent.status('b', 'TASK_FINISHED')).message, 'Command exited with status 0');
   assert.equal(await code, 0);

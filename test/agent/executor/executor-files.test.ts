@@ -23,7 +23,11 @@ test('the files import only built-in modules of Node and list the licenses of th
   for (const script of scripts) {
     const text = readFileSync(join(files, script), 'utf8');
     const imported = [...text.matchAll(/\bfrom\s?["']([^"']+)["']/g)].map(([, name]) => name!);
-    assert.deepEqual(imported.filter((name) => !builtIn.has(name)), [], script);
+    assert.deepEqual(
+      imported.filter((name) => !builtIn.has(name)),
+      [],
+      script,
+    );
   }
   assert.match(readFileSync(join(files, 'LICENSES.txt'), 'utf8'), /^piscina \d.*\n\n(.*\n)*?.*MIT/m);
 });

@@ -96,8 +96,14 @@ test('[C28] [C55] an executor resends unacknowledged updates after each reconnec
   const other = await agent.status('y', 'TASK_RUNNING');
   agent.hangUp();
   const second = await agent.subscribed(2);
-  assert.deepEqual(second.unacknowledgedTasks!.map(({ taskId }) => taskId), ['x', 'y']);
-  assert.deepEqual(second.unacknowledgedUpdates!.map(({ status }) => status), [running, failed, other].sort(byTime));
+  assert.deepEqual(
+    second.unacknowledgedTasks!.map(({ taskId }) => taskId),
+    ['x', 'y'],
+  );
+  assert.deepEqual(
+    second.unacknowledgedUpdates!.map(({ status }) => status),
+    [running, failed, other].sort(byTime),
+  );
   agent.send(
     { type: 'ACKNOWLEDGED', taskId: running.taskId, uuid: running.uuid! },
     { type: 'ACKNOWLEDGED', taskId: running.taskId, uuid: failed.uuid! },
@@ -106,8 +112,15 @@ test('[C28] [C55] an executor resends unacknowledged updates after each reconnec
   await new Promise((resolve) => setTimeout(resolve, 20));
   agent.hangUp();
   const third = await agent.subscribed(3);
-  assert.deepEqual(third.unacknowledgedTasks!.map(({ taskId }) => taskId), ['y'], 'a UUID is valid for its task only');
-  assert.deepEqual(third.unacknowledgedUpdates!.map(({ status }) => status), [other]);
+  assert.deepEqual(
+    third.unacknowledgedTasks!.map(({ taskId }) => taskId),
+    ['y'],
+    'a UUID is valid for its task only',
+  );
+  assert.deepEqual(
+    third.unacknowledgedUpdates!.map(({ status }) => status),
+    [other],
+  );
   agent.acknowledges = true;
   agent.send({ type: 'EXECUTOR_SHUTDOWN' });
   const { message } = await agent.status('y', 'TASK_KILLED');
@@ -268,7 +281,11 @@ test('a failed start fails only its own task', async () => {
   const missing = { shell: false, value: '/no/such' };
   const user = { value: 'true', user: 'no-such-user' };
   agent.send(group(member('m', '', { command: missing }), member('u', '', { command: user }), member('e', '')));
-  for (const [taskId, text] of [['m', /ENOENT/], ['u', /no such user/], ['e', /command is empty/]] as const) {
+  for (const [taskId, text] of [
+    ['m', /ENOENT/],
+    ['u', /no such user/],
+    ['e', /command is empty/],
+  ] as const) {
     const status = await agent.status(taskId, 'TASK_FAILED');
     assert.equal(status.reason, 'REASON_CONTAINER_LAUNCH_FAILED');
     assert.match(status.message!, text);

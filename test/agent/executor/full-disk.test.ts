@@ -62,7 +62,7 @@ test('a command with incomplete output fails also without the native launcher', 
   const run = runnerOn(t, new SpawnLauncher());
   if (run === null) return t.skip('this machine does not permit mounts');
   assert.deepEqual(await run('echo small'), SMALL);
-  const message = 'Command exited with status 0, but some bytes of its output are missing, since the disk of the ' +
-    'agent was full';
+  const message =
+    'Command exited with status 0, but some bytes of its output are missing, since the disk of the ' + 'agent was full';
   assert.deepEqual(await run('head -c 1000000 /dev/zero'), { state: 'TASK_FAILED', message });
 });

@@ -90,7 +90,11 @@ test('[C49] a health check over https does not verify certificates, also after a
 });
 
 test('[C49] health checks with protocol IPv6 reach servers on ::1', async (t) => {
-  const port = await listen(t, createServer((_request, response) => response.end()), '::1');
+  const port = await listen(
+    t,
+    createServer((_request, response) => response.end()),
+    '::1',
+  );
   if (port === null) return t.skip('this machine has no ::1');
   const protocol = 'IPv6';
   assert.deepEqual(await find({ type: 'HTTP', port, protocol }), { type: 'HTTP', statusCode: 200 });

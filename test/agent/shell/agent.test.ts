@@ -210,7 +210,10 @@ test('[C101] an executor that fails to launch fails its task with the reason', a
   await scheduler.launch([{ taskId: 'bad' as TaskId, executor: bad }]);
   await scheduler.launch([{ taskId: 'uris' as TaskId, executor: uris }]);
   const notFetched = /^Failed to launch container: Failed to fetch all URIs for container '[-0-9a-f]+': .*ECONNREFUSED/;
-  for (const [taskId, text] of [['bad', /ENOENT/], ['uris', notFetched]] as const) {
+  for (const [taskId, text] of [
+    ['bad', /ENOENT/],
+    ['uris', notFetched],
+  ] as const) {
     const end = await scheduler.ended(taskId);
     assert.deepEqual([end.state, end.reason], ['TASK_FAILED', 'REASON_CONTAINER_LAUNCH_FAILED']);
     assert.match(end.message!, text);
@@ -257,7 +260,10 @@ test('[C111] the HTTP endpoints also exist below /slave(1)', async () => {
   const { cpus_user_time_secs: user, cpus_system_time_secs: system } = jobs.statistics;
   assert.ok(user! + system! > 0);
   const statistics = (await (await get('/slave(1)/monitor/statistics')).json()) as { executor_id: string }[];
-  assert.deepEqual(statistics.map(({ executor_id: id }) => id), containers.map(({ executor_id: id }) => id));
+  assert.deepEqual(
+    statistics.map(({ executor_id: id }) => id),
+    containers.map(({ executor_id: id }) => id),
+  );
   const { flags } = (await (await get('/flags')).json()) as { flags: Record<string, string> };
   assert.deepEqual([flags['work_dir'], flags['executor_shutdown_grace_period']], [agent.workDir, '5secs']);
   assert.equal((await get('/files/read')).status, 400);
@@ -299,7 +305,12 @@ test('[A84] tasks find their persistent volumes in their sandbox, also those of 
   const resources = parseResources('cpus:1;mem:512;disk:100;disk(eng):10;widgets:1');
   const other = await cluster.addAgent({ resources });
   const stateful = await cluster.addFramework({ roles: ['eng'], capabilities: [{ type: 'MULTI_ROLE' }] });
-  const needs = ([['cpus', 0.1], ['mem', 32]] as const).map(([name, scalar]) => {
+  const needs = (
+    [
+      ['cpus', 0.1],
+      ['mem', 32],
+    ] as const
+  ).map(([name, scalar]) => {
     return { name, type: 'SCALAR' as const, scalar };
   });
   const agentId = await stateful.launchOn('widgets', [command('first', 'true')]);
@@ -308,7 +319,10 @@ test('[A84] tasks find their persistent volumes in their sandbox, also those of 
   const body = new URLSearchParams({ slaveId: agentId, volumes });
   const created = await fetch(`http://${cluster.master.address}/create-volumes`, { method: 'POST', body });
   assert.equal(created.status, 202, await created.text());
-  for (const [taskId, value] of [['writes', 'echo kept > data/file'], ['reads', 'cat data/file']] as const) {
+  for (const [taskId, value] of [
+    ['writes', 'echo kept > data/file'],
+    ['reads', 'cat data/file'],
+  ] as const) {
     const wanted = command(taskId, value, { resources: [...needs, volume] });
     await stateful.launchGroup(defaultExecutorOf(`of-${taskId}`), [wanted], 'widgets');
     const { state, message } = await stateful.ended(taskId);

@@ -228,9 +228,11 @@ async function connectScheduler(
     running: (taskId) => status(taskId, ({ state }) => state === 'TASK_RUNNING'),
     ended: (taskId) => status(taskId, ({ state }) => isTerminal(state)),
     failureOf: (executorId) =>
-      until(() => messages.find((message) => message.type === 'FAILURE' && message.executorId === executorId) as
-        | MessageOf<'FAILURE'>
-        | undefined),
+      until(
+        () =>
+          messages.find((message) => message.type === 'FAILURE' && message.executorId === executorId) as
+            MessageOf<'FAILURE'> | undefined,
+      ),
     close: () => {
       wanted = [];
       connection.link?.close('the test is over');

@@ -52,7 +52,9 @@ async function stateOf(agent: RunningAgent): Promise<StateView> {
 /** The processes of the command hosts of an agent. */
 function hostsOf({ workDir }: Pick<RunningAgent, 'workDir'>): number[] {
   const isHost = (pid: number): boolean => environmentOf(pid).get(HOST_VARIABLE)?.startsWith(workDir) === true;
-  return listProcesses().map(({ pid }) => pid).filter(isHost);
+  return listProcesses()
+    .map(({ pid }) => pid)
+    .filter(isHost);
 }
 
 const ended = (pid: number) => (): boolean => !listProcesses().some((entry) => entry.pid === pid);
@@ -66,10 +68,7 @@ let latest: TestScheduler | null = null;
  * An agent of its own with a framework that runs the command as task `t`. The framework before is disconnected: many
  * frameworks that hold nothing and decline all offers would come first in each allocation.
  */
-async function startWork(
-  name: string,
-  info: Parameters<TestCluster['addFramework']>[0] = CHECKPOINT,
-): Promise<Work> {
+async function startWork(name: string, info: Parameters<TestCluster['addFramework']>[0] = CHECKPOINT): Promise<Work> {
   const options: Partial<AgentOptions> = {
     program,
     workDir: join(cluster.root, name),

@@ -96,7 +96,10 @@ test('an executor killed before it runs is reported as started and exited', asyn
   executors.destroy('early' as ContainerId);
   executors.destroy('unknown' as ContainerId);
   const end = await exited();
-  assert.deepEqual(events.map(({ type }) => type), ['ExecutorStarted', 'ExecutorExited']);
+  assert.deepEqual(
+    events.map(({ type }) => type),
+    ['ExecutorStarted', 'ExecutorExited'],
+  );
   assert.equal(end.type === 'ExecutorExited' && end.status, 9);
   await executors.destroyAll();
   assert.equal(executors.count, 0);
@@ -107,7 +110,10 @@ test('the exit of an executor is reported after its connection is closed', async
   made.linked = true;
   made.executors.launch(launch('talks', 'exit 5'));
   await new Promise<void>((resolve) => (made.asked = resolve));
-  assert.deepEqual(made.events.map(({ type }) => type), ['ExecutorStarted']);
+  assert.deepEqual(
+    made.events.map(({ type }) => type),
+    ['ExecutorStarted'],
+  );
   made.linked = false;
   const end = await made.exited();
   assert.equal(end.type === 'ExecutorExited' && end.status, 5 << 8);
@@ -157,7 +163,10 @@ test('a container gets a control group if it has an image, unless its containeri
   await start('limited', { type: 'MESOS' }, false);
   await start('image', { type: 'MESOS', mesos: { image } }, true);
   await start('docker', { type: 'DOCKER', docker: { image: 'busybox' } }, false);
-  assert.deepEqual(entered, [['limited', true], ['image', false]]);
+  assert.deepEqual(entered, [
+    ['limited', true],
+    ['image', false],
+  ]);
 });
 
 test('the limits of an executor are computed once for tasks that arrive together, and only if it has any', async () => {
@@ -171,7 +180,10 @@ test('the limits of an executor are computed once for tasks that arrive together
   const resize = createResizer({ state: agent.state, isolation: null, executors });
   for (const effect of effects) resize(effect);
   await new Promise((resolve) => setImmediate(resolve));
-  assert.deepEqual(asked.map((limits) => limits()), [{ cpus: 3, memoryBytes: 0 }]);
+  assert.deepEqual(
+    asked.map((limits) => limits()),
+    [{ cpus: 3, memoryBytes: 0 }],
+  );
 });
 
 test('the limits of an executor shrink some time after tasks have ended, once for all', async () => {

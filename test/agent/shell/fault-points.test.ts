@@ -119,14 +119,22 @@ async function play(name: string, dieAt: number): Promise<{ steps: readonly stri
   const scheduler = await cluster.addFramework({ checkpoint: true, failoverTimeoutSeconds: 60 });
   await runTask(name, scheduler, sandboxes);
   scheduler.send({ type: 'TEARDOWN' });
-  await waitFor('an idle agent', () => isIdle(last), () => last.steps);
+  await waitFor(
+    'an idle agent',
+    () => isIdle(last),
+    () => last.steps,
+  );
   const ends = scheduler.statuses.filter((status) => isTerminal(status.state));
   assert.equal(new Set(ends.map(({ uuid }) => String(uuid))).size, 1, `${name}: one terminal status`);
   scheduler.close();
   // It may crash only during the unregistration; its successor then unregisters.
   let signal: NodeJS.Signals | null;
   do {
-    await waitFor('an idle agent', () => isIdle(last), () => last.steps);
+    await waitFor(
+      'an idle agent',
+      () => isIdle(last),
+      () => last.steps,
+    );
     const leaving = last;
     leaving.process.kill('SIGUSR1');
     signal = await leaving.ended;

@@ -72,5 +72,8 @@ test('an executor that stops reading for a while gets every task eventually', as
     const { task } = (await executor.next('LAUNCH')) as { task: { task_id: unknown; data: string } };
     assert.deepEqual([task.task_id, Buffer.from(task.data, 'base64').equals(data)], [{ value: id }, true]);
   }
-  assert.deepEqual(scheduler.statuses.filter(({ taskId }) => ids.includes(taskId)), []);
+  assert.deepEqual(
+    scheduler.statuses.filter(({ taskId }) => ids.includes(taskId)),
+    [],
+  );
 });

@@ -52,11 +52,12 @@ after(async () => {
 
 /** Writes the files of the task's group, then ends as the command does. */
 async function run(taskId: string, events: Partial<typeof EVENTS>, end: string, peak = 70): Promise<TaskStatus> {
-  const text = Object.entries({ ...EVENTS, ...events }).map(([name, count]) => `${name} ${count}\n`).join('');
+  const text = Object.entries({ ...EVENTS, ...events })
+    .map(([name, count]) => `${name} ${count}\n`)
+    .join('');
   const write = 'cd "$GROUP/${METE_TASK_ID%%/*}"; echo "$PEAK" > memory.peak; echo "$EVENTS" > memory.events';
-  const value = end === 'kill'
-    ? `note() { ${write}; exit 0; }; trap note TERM; while :; do sleep 0.1; done`
-    : `${write}; ${end}`;
+  const value =
+    end === 'kill' ? `note() { ${write}; exit 0; }; trap note TERM; while :; do sleep 0.1; done` : `${write}; ${end}`;
   const variables = Object.entries({ GROUP: groups, PEAK: peak * MIB, EVENTS: text });
   const environment = { variables: variables.map(([name, given]) => ({ name, value: String(given) })) };
   await scheduler.launch([{ taskId: taskId as TaskId, command: { value, environment } }]);

@@ -42,7 +42,8 @@ test('[C86] a task that listens on a port of others is killed; one that holds it
   const { state, reason, message } = await scheduler.ended('thief');
   assert.deepEqual([state, reason], ['TASK_FAILED', 'REASON_CONTAINER_LIMITATION']);
   assert.equal(message, 'Container is listening on unallocated ports: 31007');
-  assert.deepEqual(scheduler.statuses.filter(({ taskId }) => taskId === 'honest').map((status) => status.state), [
-    'TASK_RUNNING',
-  ]);
+  assert.deepEqual(
+    scheduler.statuses.filter(({ taskId }) => taskId === 'honest').map((status) => status.state),
+    ['TASK_RUNNING'],
+  );
 });

@@ -67,7 +67,10 @@ test('[C4] the work directory is created and contains the program', () => {
   const user = { name: 'u', uid: process.getuid!(), gid: process.getgid!(), groups: [], home: '/' };
   const code = codeDirectoryOf(made, user);
   assert.equal(codeDirectoryOf(made, null), code);
-  assert.deepEqual([made.codeDirectory, code].map((place) => statSync(place).mode & 0o7777), [0o755, 0o700]);
+  assert.deepEqual(
+    [made.codeDirectory, code].map((place) => statSync(place).mode & 0o7777),
+    [0o755, 0o700],
+  );
   const again = prepareWorkDir(path, PROGRAM);
   const launcher = readFileSync(join(again.binDirectory, 'mete'), 'utf8');
   assert.match(launcher, /'--import' 'file:\/\/\/.*tsx.*' '\/it\/is\/here.ts' "\$@"/);

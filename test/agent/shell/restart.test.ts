@@ -62,7 +62,10 @@ test('[C15] an unchanged agent keeps its id; its tasks are lost', async () => {
   const second = await cluster.addAgent(options('same', RESOURCES));
   assert.equal(await registered(second), id);
   assert.ok(['TASK_LOST', 'TASK_FAILED', 'TASK_KILLED'].includes((await scheduler.ended('lost')).state));
-  assert.deepEqual((await agents()).map((agent) => [agent.id, agent.active]), [[id, true]]);
+  assert.deepEqual(
+    (await agents()).map((agent) => [agent.id, agent.active]),
+    [[id, true]],
+  );
   await second.close('unregister');
   const third = await cluster.addAgent(options('same', RESOURCES));
   assert.notEqual(await registered(third), id);
@@ -85,7 +88,10 @@ test('[C15] [C69] a changed agent refuses to start with the reason; with additiv
   const additive = { core: { version: '1.11.0', registrationBackoffMs: 10, reconfigurationPolicy: policy } };
   const second = await cluster.addAgent(options('changed', more, additive));
   assert.equal(await registered(second), id);
-  assert.deepEqual((await agents()).map((agent) => [agent.id, agent.resources.cpus]), [[id, 6]]);
+  assert.deepEqual(
+    (await agents()).map((agent) => [agent.id, agent.resources.cpus]),
+    [[id, 6]],
+  );
   await second.close();
   await assert.rejects(
     cluster.addAgent(options('changed', RESOURCES, additive)),

@@ -23,7 +23,10 @@ test('[C5] each agent has its own subdirectory, writable only by its user', (t) 
   const directory = join(directoryFor(t), 'run', 'mete');
   const [a, b] = ['/var/lib/a', '/var/lib/b'].map((workDir) => prepareRuntimeDir(directory, workDir));
   assert.notEqual(a, b);
-  assert.deepEqual([a, b].map((path) => dirname(path!)), [directory, directory]);
+  assert.deepEqual(
+    [a, b].map((path) => dirname(path!)),
+    [directory, directory],
+  );
   assert.equal(prepareRuntimeDir(directory, '/var/lib/a'), a);
   assert.equal(statSync(directory).mode & 0o022, 0);
 });
@@ -47,10 +50,13 @@ test('[C5] a directory writable by others, or a path that is none, is an error w
     cases.push([foreign, /it is owned by another user \(1234\)/]);
   }
   for (const [path, reason] of cases) {
-    assert.throws(() => prepareRuntimeDir(path, '/work'), (error: Error) => {
-      assert.ok(error instanceof MeteError && error.field === 'runtime directory');
-      assert.match(error.message, reason);
-      return error.message.includes(path) && error.message.includes('--runtime-dir=/var/run/mete');
-    });
+    assert.throws(
+      () => prepareRuntimeDir(path, '/work'),
+      (error: Error) => {
+        assert.ok(error instanceof MeteError && error.field === 'runtime directory');
+        assert.match(error.message, reason);
+        return error.message.includes(path) && error.message.includes('--runtime-dir=/var/run/mete');
+      },
+    );
   }
 });

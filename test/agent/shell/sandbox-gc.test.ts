@@ -3,7 +3,16 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
-  existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -93,7 +102,11 @@ test('a directory replaced by a link during the removal is not followed', async 
 });
 
 test('job code unused for the delay is removed; disk usage does not shorten its delay', async () => {
-  const ages = [['0', 'used', 9], ['65534', 'unused', 11], ['65534', 'young', 0]] as const;
+  const ages = [
+    ['0', 'used', 9],
+    ['65534', 'unused', 11],
+    ['65534', 'young', 0],
+  ] as const;
   for (const [user, name, days] of ages) {
     const path = join(workDir, 'job-code', user, name);
     mkdirSync(dirname(path), { recursive: true });
@@ -160,7 +173,11 @@ test('[C103] an agent removes the sandbox of an exited executor, not of a runnin
     await scheduler.running('works');
     await scheduler.ended('ends');
     const executors = join(agent.workDir, 'slaves', agentId, 'frameworks', scheduler.frameworkId, 'executors');
-    await waitFor('one to be left', () => readdirSync(executors).length === 1, () => readdirSync(executors));
+    await waitFor(
+      'one to be left',
+      () => readdirSync(executors).length === 1,
+      () => readdirSync(executors),
+    );
     assert.deepEqual(readdirSync(executors), ['works']);
     assert.ok(existsSync(join(executors, 'works', 'runs', 'latest', 'stdout')));
     const answer = await fetch(`http://${agent.address}/metrics/snapshot`);
@@ -175,9 +192,15 @@ test('the reserve is freed when only root can still write to the disk', () => {
   mkdirSync(dirname(reserve), { recursive: true });
   writeFileSync(reserve, '');
   const space = { bsize: 4096, bfree: 1_000_000 };
-  assert.equal(useReserve(workDir, () => ({ ...space, bavail: 500_000 })), false);
+  assert.equal(
+    useReserve(workDir, () => ({ ...space, bavail: 500_000 })),
+    false,
+  );
   assert.ok(existsSync(reserve));
-  assert.equal(useReserve(workDir, () => ({ ...space, bavail: 0 })), true);
+  assert.equal(
+    useReserve(workDir, () => ({ ...space, bavail: 0 })),
+    true,
+  );
   assert.equal(existsSync(reserve), false);
 });
 

@@ -1,7 +1,15 @@
 /** Limits of the files of running executors. */
 import assert from 'node:assert/strict';
 import {
-  appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync,
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -97,11 +105,13 @@ test('[C84] a task that uses more than its disk resource fails for that reason',
     await cluster.addAgent({ sandboxLimits: { enforcesDisk: true, logs: null, intervalMs: 50 } });
     const scheduler = await cluster.addFramework();
     const resources = Object.entries({ cpus: 0.1, mem: 32, disk: 2 });
-    await scheduler.launch([{
-      taskId: 'writer' as TaskId,
-      command: { value: 'dd if=/dev/zero of=large bs=1M count=5; sleep 1000' },
-      resources: resources.map(([name, scalar]) => ({ name, type: 'SCALAR' as const, scalar })),
-    }]);
+    await scheduler.launch([
+      {
+        taskId: 'writer' as TaskId,
+        command: { value: 'dd if=/dev/zero of=large bs=1M count=5; sleep 1000' },
+        resources: resources.map(([name, scalar]) => ({ name, type: 'SCALAR' as const, scalar })),
+      },
+    ]);
     const { state, reason, message = '' } = await scheduler.ended('writer');
     assert.deepEqual([state, reason], ['TASK_FAILED', 'REASON_CONTAINER_LIMITATION_DISK']);
     assert.match(message, /^Disk usage \([3-6]MB\) exceeds quota \(2MB\)$/);

@@ -22,10 +22,16 @@ test('each name has a uid of its own, also after a restart and with another rang
   const names = ['jobs', 'a"b\\,c', '', 'ünï/code'];
   const uids = names.map((name) => uidOf(users, name));
   assert.deepEqual([...uids].sort(), [60578, 60579, 60580, 60581]);
-  assert.deepEqual(names.map((name) => uidOf(users, name)), uids);
+  assert.deepEqual(
+    names.map((name) => uidOf(users, name)),
+    uids,
+  );
   assert.equal(statSync(path).mode & 0o777, 0o600);
   const later = new TaskUsers(path, { first: 70000, last: 70000 });
-  assert.deepEqual(names.map((name) => uidOf(later, name)), uids);
+  assert.deepEqual(
+    names.map((name) => uidOf(later, name)),
+    uids,
+  );
   assert.equal(uidOf(later, 'new'), 70000);
 });
 

@@ -1,6 +1,10 @@
 /** Executes programs on engines and records all results as text for comparison. */
 import {
-  type AllocationEngine, type EngineFactory, type EngineOptions, GRANT_STRIDE, GRANT_WHOLE,
+  type AllocationEngine,
+  type EngineFactory,
+  type EngineOptions,
+  GRANT_STRIDE,
+  GRANT_WHOLE,
 } from '../../../src/allocator/engine/engine.js';
 
 /** A call of the engine. */

@@ -45,7 +45,10 @@ test('valid programs are accepted', () => {
   fc.assert(
     fc.property(options(fc.boolean()), numbers(1500), (engineOptions, decisions) => {
       const shown = playAll(typescript, engineOptions, stepsOf(engineOptions.kinds, decisions));
-      assert.deepEqual(shown.filter((line) => line.includes('Error: ')), []);
+      assert.deepEqual(
+        shown.filter((line) => line.includes('Error: ')),
+        [],
+      );
     }),
     { numRuns: RUNS },
   );

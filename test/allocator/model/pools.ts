@@ -99,7 +99,10 @@ const SHARED: readonly (readonly [extras: Extras, amount: number])[] = [
 
 const OTHERS: readonly Lot[] = [
   ranges('ports', [[1, 10]]),
-  ranges('ports', [[5, 7], [20, 24]]),
+  ranges('ports', [
+    [5, 7],
+    [20, 24],
+  ]),
   ranges('ports', [[30, 34]], reserved(fixed('a'))),
   set('zones', ['x', 'y']),
   set('zones', ['z', '\uFB00'], reserved(fixed('b'))),

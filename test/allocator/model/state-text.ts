@@ -29,7 +29,10 @@ function lotText({ descriptor, amountMilli, ranges, items, copies }: Lot): strin
 }
 
 function quantitiesText(quantities: Quantities): string {
-  return [...quantities].map(([name, amount]) => `${name}=${amount}`).sort().join();
+  return [...quantities]
+    .map(([name, amount]) => `${name}=${amount}`)
+    .sort()
+    .join();
 }
 
 /** Offers and inverse offers, in their order. */

@@ -26,7 +26,10 @@ test('[C90] an agent removes unused images when the disk has too little space', 
   assert.deepEqual((await images.list()).length, 2, 'images that were just used stay');
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 3_600_000 });
   await images.prepare({ name: b, pull: 'missing' }, signal);
-  assert.deepEqual((await images.list()).map(({ name }) => name), [b]);
+  assert.deepEqual(
+    (await images.list()).map(({ name }) => name),
+    [b],
+  );
   assert.deepEqual(logged, ['pulled an image', 'pulled an image', 'removed an image'], 'the requested image stays');
 });
 
@@ -40,5 +43,8 @@ test('[C90] pruning keeps the images that the operator has excluded', { skip: NE
   t.after(() => images.close());
   for (const name of [a, b]) await images.prepare({ name, pull: 'missing' }, new AbortController().signal);
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 3_600_000 });
-  assert.deepEqual((await images.collect({ excluded: [] })).map(({ name }) => name), [b]);
+  assert.deepEqual(
+    (await images.collect({ excluded: [] })).map(({ name }) => name),
+    [b],
+  );
 });

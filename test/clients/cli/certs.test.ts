@@ -153,7 +153,11 @@ test('[B95] certificates of earlier versions keep their use until they are renew
   const { dir, certs } = certsIn(t);
   await certs('init');
   await certs('issue', 'm1=10.77.0.1', 'm2=10.77.0.2');
-  for (const [name, host] of [['m1', '10.77.0.1'], ['m2', '10.77.0.2']] as const) issueFormer(dir, name, [host]);
+  for (const [name, host] of [
+    ['m1', '10.77.0.1'],
+    ['m2', '10.77.0.2'],
+  ] as const)
+    issueFormer(dir, name, [host]);
   const settings = (name: string): unknown => JSON.parse(readFileSync(join(dir, name, 'agent.json'), 'utf8'));
   const { out } = await certs('issue', 'm2', '--renew');
   assert.match(out, /m2: for any purpose, .*\n +add --for master or --for agent/);
@@ -217,7 +221,10 @@ test('[B95] a revocation covers the certificates that a name had before its rene
   await certs('issue', 'ann', '--renew');
   const { crl } = new Tls({ ca: join(dir, 'ca.crt') }).material;
   const ids = [first, second, idOf('ann'), idOf('bob'), idOf('m1')];
-  assert.deepEqual(ids.map((id) => isRevoked(crl, id)), [true, true, false, false, false]);
+  assert.deepEqual(
+    ids.map((id) => isRevoked(crl, id)),
+    [true, true, false, false, false],
+  );
 });
 
 test('[B95] certificates whose directory is gone can be revoked, and count when purposes are chosen', async (t) => {
@@ -235,7 +242,10 @@ test('[B95] certificates whose directory is gone can be revoked, and count when 
   await certs('issue', 'ann');
   assert.equal((await certs('revoke', 'ann', 'bob')).code, 0);
   const { crl } = new Tls({ ca: join(dir, 'ca.crt') }).material;
-  assert.deepEqual(ids.map((id) => isRevoked(crl, id)), [true, true, false]);
+  assert.deepEqual(
+    ids.map((id) => isRevoked(crl, id)),
+    [true, true, false],
+  );
   assert.match((await certs('issue', 'm2=10.77.0.2')).out, /m2: for an agent/);
 });
 

@@ -33,5 +33,8 @@ test('a command prints a warning once, although it connects to the master and to
   const context = commandContext({ environment, err: (line) => void printed.push(line) });
   clientOf({ master: 'm:5050' }, context);
   accessOf({ master: 'm:5050' }, context);
-  assert.deepEqual(printed.map((line) => line.split(',')[0]), ['mete: certificates are not verified']);
+  assert.deepEqual(
+    printed.map((line) => line.split(',')[0]),
+    ['mete: certificates are not verified'],
+  );
 });

@@ -24,10 +24,13 @@ const COMMON = 8;
 
 /** An entry begins at the indentation of two spaces; its text may begin or go on in further lines. */
 function entriesOf(lines: string): Entry[] {
-  return lines.split(/^ {2}(?=\S)/m).slice(1).map((entry) => {
-    const [term = '', ...text] = entry.trimEnd().split(/ {2,}|\n +/);
-    return { term, text: text.join(' ') };
-  });
+  return lines
+    .split(/^ {2}(?=\S)/m)
+    .slice(1)
+    .map((entry) => {
+      const [term = '', ...text] = entry.trimEnd().split(/ {2,}|\n +/);
+      return { term, text: text.join(' ') };
+    });
 }
 
 async function helpOf(words: readonly string[]): Promise<Help> {
@@ -64,7 +67,7 @@ async function helpsBelow(words: readonly string[]): Promise<Help[]> {
 const escaped = (text: string): string => text.replace(/[\\|<*[]/g, '\\$&');
 const rowOf = ({ term, text }: Entry): string => `| \`${term.replaceAll('|', '\\|')}\` | ${escaped(text)} |`;
 const tableOf = (heading: string, rows: readonly string[]): string[] =>
-  (rows.length === 0 ? [] : [[`| ${heading} | meaning |`, '| --- | --- |', ...rows].join('\n')]);
+  rows.length === 0 ? [] : [[`| ${heading} | meaning |`, '| --- | --- |', ...rows].join('\n')];
 
 function sectionOf({ name, usage, description, lists, notes }: Help, common: ReadonlySet<string>): string[] {
   const shared = [...lists.values()].flat().filter((entry) => common.has(rowOf(entry)));
@@ -74,7 +77,11 @@ function sectionOf({ name, usage, description, lists, notes }: Help, common: Rea
     `\`\`\`\n${usage}\n\`\`\``,
     `${escaped(description.replace(/^./, (first) => first.toUpperCase()).replace(/\.$/, ''))}.`,
     ...[...lists].flatMap(([heading, entries]) =>
-      tableOf(heading.toLowerCase(), entries.map(rowOf).filter((row) => !common.has(row)))),
+      tableOf(
+        heading.toLowerCase(),
+        entries.map(rowOf).filter((row) => !common.has(row)),
+      ),
+    ),
     ...(flags.length === 0 ? [] : [`[Common options](#common-options): ${flags.join(', ')}.`]),
     ...(notes.length === 0 ? [] : [`\`\`\`\n${notes.join('\n\n').trimEnd()}\n\`\`\``]),
   ];
@@ -90,8 +97,8 @@ export async function commandsPage(): Promise<string> {
   const index = top!.commands.map((entry) => `| [${wordOf(entry)}](#mete-${wordOf(entry)}) | ${escaped(entry.text)} |`);
   return `${[
     '# Commands',
-    'Generated from `mete COMMAND --help` by `npm run configuration`.\n'
-      + '[The command line](../start/command-line.md) explains contexts, output formats and exit codes.',
+    'Generated from `mete COMMAND --help` by `npm run configuration`.\n' +
+      '[The command line](../start/command-line.md) explains contexts, output formats and exit codes.',
     ...tableOf('command', index),
     '## Common options',
     ...tableOf('option', [...common]),

@@ -10,7 +10,14 @@ import type { HistoryRecord } from '../../../src/master/shell/history/record.js'
 import type { MasterOptions } from '../../../src/master/shell/start-master.js';
 import type { HistoryTasksJson, HistoryUsageJson } from '../../../src/protocol/history-responses.js';
 import {
-  BOUNDS, HOUR, MONDAY, openStore, owner, record, temporaryDirectory, write,
+  BOUNDS,
+  HOUR,
+  MONDAY,
+  openStore,
+  owner,
+  record,
+  temporaryDirectory,
+  write,
 } from '../../master/shell/history/fixtures.js';
 import { master } from '../../master/shell/v1/fixtures.js';
 import { meteIn, type Printed } from './run-mete.js';
@@ -21,7 +28,10 @@ const RECORDS = [
   record('web.0', { owner: owner('web', { role: 'eng/web' }), endMs: MONDAY + 10 * HOUR }),
   record('train', {
     owner: owner('=cmd|"/c calc", x', { role: 'eng', principal: 'bob', user: 'bob' }),
-    amounts: new Map([['cpus', 4000], ['gpus', 2000]]),
+    amounts: new Map([
+      ['cpus', 4000],
+      ['gpus', 2000],
+    ]),
     endMs: MONDAY + 2 * HOUR,
     state: 'TASK_KILLED',
     message: PREEMPTED,
@@ -54,13 +64,17 @@ test('sums hours and costs within the period; a task counts where it ends', asyn
     (await served.history(null, '-o', 'csv', ...args)).out.split('\n');
   assert.deepEqual(await csv('--by', 'role', '--prices', 'cpus:0.5;gpus:3'), [
     'ROLE,TASKS,RUNNING,FAILED,CPU-H,GB-H,GPU-H,COST',
-    'eng,1,0,0,8,0,4,16', 'eng/web,1,0,0,10,10,0,5', '*,1,0,1,1,1,0,0.5',
+    'eng,1,0,0,8,0,4,16',
+    'eng/web,1,0,0,10,10,0,5',
+    '*,1,0,1,1,1,0,0.5',
   ]);
   assert.deepEqual((await csv('--by', 'user', '--since', at(1.5), '--until', at(4))).slice(1), [
-    'ann,0,0,0,2.5,2.5,0', 'bob,1,0,0,2,0,1',
+    'ann,0,0,0,2.5,2.5,0',
+    'bob,1,0,0,2,0,1',
   ]);
   assert.deepEqual((await csv('--by', 'job', '--role', 'eng')).slice(1), [
-    'web,1,0,0,10,10,0', `"'=cmd|""/c calc"", x",1,0,0,8,0,4`,
+    'web,1,0,0,10,10,0',
+    `"'=cmd|""/c calc"", x",1,0,0,8,0,4`,
   ]);
   assert.equal((await csv('--by', 'agent', '--agent', 'S0', '--state', 'failed'))[1], 'node1:5051,1,0,1,1,1,0');
   const { out } = await served.history(80, '--by', 'role', '--limit', '1');
@@ -78,7 +92,13 @@ test('lists tasks in 80 columns, with why they ended', async (t) => {
   const lines = (await served.history(80)).out.split('\n');
   assert.ok(lines.every((line) => line.length <= 80));
   assert.match(lines[1]!, /^web\.0 +ann +node1 +finished +\w+ +10h00m +10\.00 +0$/);
-  assert.equal(lines.slice(3, 5).map((line) => line.trim()).join(' '), PREEMPTED);
+  assert.equal(
+    lines
+      .slice(3, 5)
+      .map((line) => line.trim())
+      .join(' '),
+    PREEMPTED,
+  );
   assert.equal(lines.at(-1), '  disk [2J full');
   const [, line] = (await served.history(null, 'backup', '-o', 'csv')).out.split('\n');
   const who = 'backup.0,backup.0,backup,m-backup,*,ann,node1:5051';
@@ -88,26 +108,38 @@ test('lists tasks in 80 columns, with why they ended', async (t) => {
 
 test('pages have every task once, also with equal times', async (t) => {
   const ends = fc.sample(fc.nat(40), { seed: 1, numRuns: 1500 });
-  const served = await serve(t, ends.map((end, n) => record(`t${n}`, { endMs: MONDAY + end })));
+  const served = await serve(
+    t,
+    ends.map((end, n) => record(`t${n}`, { endMs: MONDAY + end })),
+  );
   const all: HistoryTasksJson['tasks'][number][] = [];
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const page = (await (await fetch(`${served.url}/tasks?limit=130${after}`)).json()) as HistoryTasksJson;
     all.push(...page.tasks);
     if (page.next === undefined) break;
     after = `&after=${page.next}`;
   }
   assert.equal(new Set(all.map(({ id }) => id)).size, ends.length);
-  assert.deepEqual(all.map(({ end }) => end), ends.map((end) => (MONDAY + end) / 1000).sort((a, b) => b - a));
+  assert.deepEqual(
+    all.map(({ end }) => end),
+    ends.map((end) => (MONDAY + end) / 1000).sort((a, b) => b - a),
+  );
   assert.deepEqual((JSON.parse((await served.history(null, '--json')).screen) as HistoryTasksJson).tasks, all);
   assert.match((await served.history(80)).err, /^mete: these are the latest 50 tasks; --all/);
 });
 
 test('ACLs for viewing tasks hide them from lists and sums', async (t) => {
   const any = { principals: { type: 'ANY' } };
-  const rules = [{ ...any, users: { values: ['ann'] } }, { ...any, users: { type: 'NONE' } }];
+  const rules = [
+    { ...any, users: { values: ['ann'] } },
+    { ...any, users: { type: 'NONE' } },
+  ];
   const served = await serve(t, RECORDS, { core: { acls: readAcls({ view_tasks: rules }, 'acls') } });
   const { tasks } = (await (await fetch(`${served.url}/tasks`)).json()) as HistoryTasksJson;
-  assert.deepEqual(tasks.map(({ id }) => id), ['web.0', 'backup.0']);
+  assert.deepEqual(
+    tasks.map(({ id }) => id),
+    ['web.0', 'backup.0'],
+  );
   const query = `by=user&slots=2&until=${(MONDAY + 20 * HOUR) / 1000}`;
   const { groups, total } = (await (await fetch(`${served.url}/usage?${query}`)).json()) as HistoryUsageJson;
   assert.deepEqual([groups.map(({ name }) => name), total.hours['cpus'], total.timeline], [['ann'], 11, [1.1, 0]]);
@@ -116,9 +148,12 @@ test('ACLs for viewing tasks hide them from lists and sums', async (t) => {
 test('rejects what would give a wrong bill, and says how to get a history', async (t) => {
   const served = await serve(t, []);
   for (const [query, text] of [
-    ['usage?rol=a', /unknown.*use role/s], [`usage?since=${MONDAY}`, /since.*out of range/s],
+    ['usage?rol=a', /unknown.*use role/s],
+    [`usage?since=${MONDAY}`, /since.*out of range/s],
     ['usage?by=x', /one of role/],
-    ['tasks?after=x', /not a position/], ['tasks?role=a&role=b', /repeated/], ['tasks?limit=10001', /out of range/],
+    ['tasks?after=x', /not a position/],
+    ['tasks?role=a&role=b', /repeated/],
+    ['tasks?limit=10001', /out of range/],
   ] as const) {
     const response = await fetch(`${served.url}/${query}`);
     assert.equal(response.status, 400);
@@ -147,23 +182,41 @@ test('reads the names of days and months as their beginning in local time', () =
 
 test('reads prices as they are printed, and rejects doubtful ones', () => {
   const price = fc.double({ min: 0, max: 1e12, noNaN: true });
-  fc.assert(fc.property(fc.dictionary(fc.constantFrom('cpus', 'mem', 'fpga'), price, { minKeys: 1 }), (prices) => {
-    assert.deepEqual(PRICES.read(PRICES.print(PRICES.read(prices, 'p')), 'p'), new Map(Object.entries(prices)));
-  }), { seed: 1 });
-  assert.deepEqual([...PRICES.read(' cpus = .5, mem:1; ', 'p')], [['cpus', 0.5], ['mem', 1]]);
+  fc.assert(
+    fc.property(fc.dictionary(fc.constantFrom('cpus', 'mem', 'fpga'), price, { minKeys: 1 }), (prices) => {
+      assert.deepEqual(PRICES.read(PRICES.print(PRICES.read(prices, 'p')), 'p'), new Map(Object.entries(prices)));
+    }),
+    { seed: 1 },
+  );
+  assert.deepEqual(
+    [...PRICES.read(' cpus = .5, mem:1; ', 'p')],
+    [
+      ['cpus', 0.5],
+      ['mem', 1],
+    ],
+  );
   for (const [text, error] of [
-    ['cpus:0,04', /comma/], ['CPU:1', /write cpus/], ['cpus:$1', /without a currency/], ['cpus:-1', /not from 0/],
-    ['cpus', /not a resource with a price/], ['mem:1;mem:2', /two prices/], ['', /no price/],
-  ] as const) assert.throws(() => PRICES.read(text, 'p'), error, text);
+    ['cpus:0,04', /comma/],
+    ['CPU:1', /write cpus/],
+    ['cpus:$1', /without a currency/],
+    ['cpus:-1', /not from 0/],
+    ['cpus', /not a resource with a price/],
+    ['mem:1;mem:2', /two prices/],
+    ['', /no price/],
+  ] as const)
+    assert.throws(() => PRICES.read(text, 'p'), error, text);
 });
 
 test('no cell of CSV is a formula, whether a spreadsheet splits at commas or semicolons', () => {
   const cell = fc.string({ unit: fc.constantFrom(...'=+-@,;" \t\nA('), maxLength: 8 });
-  fc.assert(fc.property(fc.array(cell, { minLength: 2, maxLength: 3 }), (cells) => {
-    const line = csvLine(cells);
-    const fields = `${line},`.matchAll(/(?:"((?:[^"]|"")*)"|([^",\n]*)),/gy);
-    const read = [...fields].map(([, inner, plain]) => inner ?? plain!);
-    assert.equal(read.length, cells.length);
-    for (const text of [...read, ...line.split(';').slice(1)]) assert.doesNotMatch(text, /^\s*[=+\-@]./);
-  }), { seed: 1, numRuns: 500 });
+  fc.assert(
+    fc.property(fc.array(cell, { minLength: 2, maxLength: 3 }), (cells) => {
+      const line = csvLine(cells);
+      const fields = `${line},`.matchAll(/(?:"((?:[^"]|"")*)"|([^",\n]*)),/gy);
+      const read = [...fields].map(([, inner, plain]) => inner ?? plain!);
+      assert.equal(read.length, cells.length);
+      for (const text of [...read, ...line.split(';').slice(1)]) assert.doesNotMatch(text, /^\s*[=+\-@]./);
+    }),
+    { seed: 1, numRuns: 500 },
+  );
 });

@@ -16,7 +16,10 @@ const posted: JobSpec[] = [];
 const server = createServer((request, response) => {
   void text(request).then((body) => {
     const { method, url = '' } = request;
-    const jobs = [{ name: 'load_0000000a', created: 1 }, { name: 'load_0000000b', created: 2 }];
+    const jobs = [
+      { name: 'load_0000000a', created: 1 },
+      { name: 'load_0000000b', created: 2 },
+    ];
     const listed = url === '/jobs' ? { jobs: jobs.map((job) => ({ ...job, state: 'SUCCEEDED' })) } : undefined;
     if (method === 'POST') posted.push(JSON.parse(body) as JobSpec);
     const found = method === 'POST' ? posted.at(-1) : (listed ?? jobs.find(({ name }) => url.includes(name)));
@@ -45,15 +48,28 @@ async function errorOf(...args: string[]): Promise<string> {
 }
 
 test('flags are the fields of the job', async () => {
-  const flags = '--name web --count 3 --restart always --port http,admin --health-path /up --health-failures 5 '
-    + '--update-max-surge 2 --kill-timeout 10s --notify http://localhost/hook --notify-on failure --gpus 1 '
-    + '--constraint rack=r1 --env A=b=c --secret T=token --priority 4 --timeout 2h --duration 3h --no-preemptible';
+  const flags =
+    '--name web --count 3 --restart always --port http,admin --health-path /up --health-failures 5 ' +
+    '--update-max-surge 2 --kill-timeout 10s --notify http://localhost/hook --notify-on failure --gpus 1 ' +
+    '--constraint rack=r1 --env A=b=c --secret T=token --priority 4 --timeout 2h --duration 3h --no-preemptible';
   const expected = {
-    name: 'web', count: 3, restart: 'always', ports: ['http', 'admin'], user: 'ann',
-    health: { type: 'http', path: '/up', failures: 5 }, update: { maxSurge: 2 }, killTimeout: '10s',
-    notify: { url: 'http://localhost/hook', on: 'failure' }, resources: { cpus: 1, mem: 128, gpus: 1 },
-    constraints: { rack: 'r1' }, env: { A: 'b=c' }, secrets: { T: 'token' }, priority: 4,
-    timeout: '2hrs', duration: '3hrs', preemptible: false,
+    name: 'web',
+    count: 3,
+    restart: 'always',
+    ports: ['http', 'admin'],
+    user: 'ann',
+    health: { type: 'http', path: '/up', failures: 5 },
+    update: { maxSurge: 2 },
+    killTimeout: '10s',
+    notify: { url: 'http://localhost/hook', on: 'failure' },
+    resources: { cpus: 1, mem: 128, gpus: 1 },
+    constraints: { rack: 'r1' },
+    env: { A: 'b=c' },
+    secrets: { T: 'token' },
+    priority: 4,
+    timeout: '2hrs',
+    duration: '3hrs',
+    preemptible: false,
   };
   assert.deepEqual(await jobOf('run', ...flags.split(' '), '--', 'a', 'b c'), { ...expected, args: ['a', 'b c'] });
   assert.deepEqual(await jobOf('execute', ...flags.split(' '), '--command', 'a'), { ...expected, command: 'a' });
@@ -86,7 +102,11 @@ test('a detached module passes what its tasks need on to its driver', async () =
 });
 
 test('flags that only commands have are rejected for a module, with a hint', async () => {
-  for (const [flag, hint] of [['--file=a', /--input/], ['--stdin=a', /--input/], ['--env=A=b', /options/]] as const) {
+  for (const [flag, hint] of [
+    ['--file=a', /--input/],
+    ['--stdin=a', /--input/],
+    ['--env=A=b', /options/],
+  ] as const) {
     const { code, err } = await mete('run', '--master', master, flag, 'pi');
     assert.equal(code, 64, err);
     assert.match(err, /it applies to commands, not to modules/);

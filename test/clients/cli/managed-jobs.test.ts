@@ -37,7 +37,8 @@ test('after a failover, mete jobs says why a job that runs is STARTING', async (
   const job = { name: 'web', role: '*', service: true, count: 1, running: 0, next_run: null, message: '', created: 1 };
   let state = 'STARTING';
   const master = await masterWith(t, (path) =>
-    path === '/jobs' ? { jobs: [{ ...job, state }] } : { total: 0, tasks: [], awaited_agents: 1 });
+    path === '/jobs' ? { jobs: [{ ...job, state }] } : { total: 0, tasks: [], awaited_agents: 1 },
+  );
   const starting = await meteIn({}, 'jobs', '--master', master);
   assert.match(starting.out, /^web\tSTARTING\t/m);
   assert.match(starting.err, /^mete: 1 agent has not reregistered since the failover; /);
@@ -48,7 +49,7 @@ test('after a failover, mete jobs says why a job that runs is STARTING', async (
 test('after a failover, mete jobs says why a healthy service has no running instance', async (t) => {
   const job = { name: 'web', role: '*', service: true, count: 2, next_run: null, message: '', created: 1 };
   const jobs = [{ ...job, state: 'RUNNING', running: 0, healthy: 2 }];
-  const master = await masterWith(t, (path) => path === '/jobs' ? { jobs } : { tasks: [], awaited_agents: 2 });
+  const master = await masterWith(t, (path) => (path === '/jobs' ? { jobs } : { tasks: [], awaited_agents: 2 }));
   const { err } = await meteIn({}, 'jobs', '--master', master);
   assert.match(err, /^mete: 2 agents have not reregistered since the failover; /);
 });
@@ -56,8 +57,15 @@ test('after a failover, mete jobs says why a healthy service has no running inst
 test('on a terminal, mete jobs shows active jobs, services, and the last ten that have ended', async (t) => {
   const now = Date.now() / 1000;
   const common = { role: '*', count: 1, running: 0, succeeded: 1, schedule: null, next_run: null, message: '' };
-  const job = (name: string, state: string, age: number, service = false): object =>
-    ({ ...common, name, state, service, created: 1, changed: now - age, ended: now - age });
+  const job = (name: string, state: string, age: number, service = false): object => ({
+    ...common,
+    name,
+    state,
+    service,
+    created: 1,
+    changed: now - age,
+    ended: now - age,
+  });
   const ended = Array.from({ length: 11 }, (_, i) => job(`done${i}`, 'SUCCEEDED', 60 * i));
   const jobs = [job('old', 'FAILED', 90_000), ...ended, job('web', 'STOPPED', 90_000, true), job('busy', 'RUNNING', 0)];
   const master = await masterWith(t, () => ({ jobs }));

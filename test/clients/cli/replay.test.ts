@@ -38,7 +38,9 @@ async function replay(...args: string[]): Promise<{ code: number; out: string; e
 
 test('shows an event with its effects and state changes', async () => {
   const { out } = await replay(journal, '--from-event', '105', '--to-event', '107');
-  assert.equal(out, `#105  15.241s  mete-execute-sleeper -> master  ACCEPT O9 launching sleeper
+  assert.equal(
+    out,
+    `#105  15.241s  mete-execute-sleeper -> master  ACCEPT O9 launching sleeper
     master -> S1  RUN_TASK sleeper cpus:1;mem:128
   ~ agent S1: free - => free disk:1000;mem:384;ports:[31000-32000]
   + task mete-execute-sleeper/sleeper: TASK_STAGING, on S1, cpus:1;mem:128
@@ -47,7 +49,8 @@ test('shows an event with its effects and state changes', async () => {
   ~ agent S0: free - => free cpus:2;disk:1000;mem:1024;ports:[31000-32000]
   - offer O10: to mete-execute-sleeper, on S0, cpus:2;disk:1000;mem:1024;ports:[31000-32000]
 #107  15.241s  mete-execute-sleeper -> master  SUPPRESS
-  ~ framework mete-execute-sleeper: suppressed - => suppressed *`);
+  ~ framework mete-execute-sleeper: suppressed - => suppressed *`,
+  );
 });
 
 test('shows the state at a time and the next event', async () => {
@@ -132,13 +135,19 @@ test('compares engines and journals; rejects contradictory flags', async (t) => 
 test('explains why offers were made or not', async () => {
   const offer = await replay(journal, '--explain', 'O3');
   const what = 'S1 cpus:1;disk:1000;mem:480;ports:[31000-32000]';
-  assert.equal(offer.out, `O3: ${what} to mete-pi-2 for ads, by event #44 at 10.244s
+  assert.equal(
+    offer.out,
+    `O3: ${what} to mete-pi-2 for ads, by event #44 at 10.244s
 considered for S1, smallest share first:
   mete-pi-2 for ads: offered
-  not considered: mete-pi for web: it has suppressed offers`);
+  not considered: mete-pi for web: it has suppressed offers`,
+  );
   const framework = await replay(journal, '--explain', 'mete-pi', '--at', '9secs');
-  assert.equal(framework.out, `mete-pi in the allocation of event #30 at 9.893s
+  assert.equal(
+    framework.out,
+    `mete-pi in the allocation of event #30 at 9.893s
   for web, S0: it declined these resources, and its filter is still active
-  for web, S1: offered`);
+  for web, S1: offered`,
+  );
   assert.match((await replay(journal, '--explain', 'nobody')).err, /no allocation has this offer or framework/);
 });

@@ -23,11 +23,13 @@ export async function meteIn(surroundings: Surroundings, ...args: string[]): Pro
   const out: string[] = [];
   const err: string[] = [];
   let screen = '';
-  const to = (list: string[], end: string) => (piece: string | Uint8Array): void => {
-    const text = Buffer.from(piece).toString();
-    list.push(text);
-    screen += text + end;
-  };
+  const to =
+    (list: string[], end: string) =>
+    (piece: string | Uint8Array): void => {
+      const text = Buffer.from(piece).toString();
+      list.push(text);
+      screen += text + end;
+    };
   const code = await runCli(args, {
     out: to(out, '\n'),
     err: to(err, '\n'),

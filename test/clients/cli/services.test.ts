@@ -16,26 +16,49 @@ function service(name: string, ports: readonly number[], hostname = '10.0.0.1'):
   return { name, ports: ['http'], instances };
 }
 
-const ADDRESSES = new Map([['10.0.0.1', '10.0.0.1'], ['six', 'fd00::1']]);
+const ADDRESSES = new Map([
+  ['10.0.0.1', '10.0.0.1'],
+  ['six', 'fd00::1'],
+]);
 
 function linesFor(balancer: (typeof BALANCERS)[number], ...services: ListedService[]): string[] {
   const text = balancerConfiguration(balancer, services, ADDRESSES, () => undefined);
-  return text.split('\n').slice(1).map((line) => line.trim()).filter((line) => line !== '');
+  return text
+    .split('\n')
+    .slice(1)
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
 }
 
 test('each port of a service is a backend, also without instances', () => {
   const services = [service('web', [31000, 31001]), service('db', [5], 'six'), service('idle', [])];
   assert.deepEqual(linesFor('nginx', ...services), [
-    'upstream db.http.mete {', 'server [fd00::1]:5;', '}',
-    'upstream idle.http.mete {', 'server 127.0.0.1:1 down;', '}',
-    'upstream web.http.mete {', 'server 10.0.0.1:31000;', 'server 10.0.0.1:31001;', '}',
+    'upstream db.http.mete {',
+    'server [fd00::1]:5;',
+    '}',
+    'upstream idle.http.mete {',
+    'server 127.0.0.1:1 down;',
+    '}',
+    'upstream web.http.mete {',
+    'server 10.0.0.1:31000;',
+    'server 10.0.0.1:31001;',
+    '}',
   ]);
   assert.deepEqual(linesFor('haproxy', ...services.slice(1)), [
-    'backend db.http.mete', 'server db.0 [fd00::1]:5', 'backend idle.http.mete',
+    'backend db.http.mete',
+    'server db.0 [fd00::1]:5',
+    'backend idle.http.mete',
   ]);
   assert.deepEqual(linesFor('traefik', ...services.slice(1)), [
-    'http:', 'services:', 'db.http.mete:', 'loadBalancer:', 'servers:', '- url: "http://[fd00::1]:5"',
-    'idle.http.mete:', 'loadBalancer:', 'servers: []',
+    'http:',
+    'services:',
+    'db.http.mete:',
+    'loadBalancer:',
+    'servers:',
+    '- url: "http://[fd00::1]:5"',
+    'idle.http.mete:',
+    'loadBalancer:',
+    'servers: []',
   ]);
   assert.deepEqual(linesFor('traefik'), []);
 });

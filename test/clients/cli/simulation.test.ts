@@ -72,11 +72,25 @@ test('the report contains the printed overview and the wait times of probes', as
     const file = join(directory, 'out.html');
     const small = ['--agents', '100', '--mix', 'batch:10,probe:2', '--duration', '40secs', '--warm-up', '30secs'];
     const { out } = await mete('sim', 'load', 'mesos-paper', ...small, '--html', file);
-    const text = readFileSync(file, 'utf8').replace(/<[^>]*>/g, '\n').split(/\n\s*/);
-    const [head, , values] = out.split('\n').slice(2, 5).map((line) => line.split(/ {2,}/));
+    const text = readFileSync(file, 'utf8')
+      .replace(/<[^>]*>/g, '\n')
+      .split(/\n\s*/);
+    const [head, , values] = out
+      .split('\n')
+      .slice(2, 5)
+      .map((line) => line.split(/ {2,}/));
     const at = text.indexOf('makespan') - 1;
-    assert.deepEqual(text.slice(at).filter((cell) => cell !== '').slice(0, head!.length), head);
-    const shown = text.slice(text.indexOf('declined')).filter((cell) => cell !== '').slice(1, head!.length + 1);
+    assert.deepEqual(
+      text
+        .slice(at)
+        .filter((cell) => cell !== '')
+        .slice(0, head!.length),
+      head,
+    );
+    const shown = text
+      .slice(text.indexOf('declined'))
+      .filter((cell) => cell !== '')
+      .slice(1, head!.length + 1);
     assert.deepEqual([shown[0], shown[1], shown.at(-1)], [values![0], values![1], values!.at(-1)]);
     const probes = /^Wait times of \d+ probe tasks: .*$/m.exec(out)?.[0];
     assert.ok(text.includes(probes ?? 'what probes waited'), probes);
@@ -116,7 +130,10 @@ test('with stated durations, jobs are slowed down less than with stated demand a
   const { out, code } = await mete('sim', 'synthetic', ...cluster, ...jobs, '--policy', 'demand,durations');
   assert.equal(code, 0);
   const [, table = ''] = out.split(/\npolicy +mean slowdown +mean wait +longest wait +of large jobs\n/);
-  const [demand, durations] = table.split('\n').slice(1, 3).map((row) => Number(row.split(/ +/)[1]));
+  const [demand, durations] = table
+    .split('\n')
+    .slice(1, 3)
+    .map((row) => Number(row.split(/ +/)[1]));
   assert.ok(durations! < demand!, out);
   assert.doesNotMatch(out, /Unfinished/);
 });

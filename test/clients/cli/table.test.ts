@@ -65,7 +65,10 @@ test('quotes quotation marks for spreadsheets, which would join cells', () => {
 });
 
 test('disables formulas for spreadsheets, and only there', () => {
-  const rows = [['=1+1', '-5', '@SUM(A1)'], ['+x', '-', '1.5']];
+  const rows = [
+    ['=1+1', '-5', '@SUM(A1)'],
+    ['+x', '-', '1.5'],
+  ];
   const tsv = printTable(HEAD, rows, { isTerminal: false, isTsv: true, columns: 80 });
   assert.equal(tsv, "ID\tNAME\tCPUS\n'=1+1\t-5\t'@SUM(A1)\n'+x\t-\t1.5");
   assert.match(printTable(HEAD, rows, { isTerminal: false, columns: 80 }), /^=1\+1\t/m);
@@ -87,16 +90,27 @@ test('shrinks the widest columns to a minimum width', () => {
 });
 
 test('pads columns of plain tables', () => {
-  assert.equal(formatTable(['a', 'n'], [['xyz', '1'], ['y', '10']]), 'a     n\n---  --\nxyz   1\ny    10');
+  assert.equal(
+    formatTable(
+      ['a', 'n'],
+      [
+        ['xyz', '1'],
+        ['y', '10'],
+      ],
+    ),
+    'a     n\n---  --\nxyz   1\ny    10',
+  );
 });
 
 test('columns are aligned if names have wide characters, and cut to their width', () => {
-  const rows = [['日本語の仕事', '1'], ['web', '2'], ['🚀🚀', '3']];
-  assert.equal(printTable(['ID', 'CPUS'], rows, { isTerminal: true, columns: 80 }), [
-    'ID            CPUS',
-    '日本語の仕事     1',
-    'web              2',
-    '🚀🚀             3',
-  ].join('\n'));
+  const rows = [
+    ['日本語の仕事', '1'],
+    ['web', '2'],
+    ['🚀🚀', '3'],
+  ];
+  assert.equal(
+    printTable(['ID', 'CPUS'], rows, { isTerminal: true, columns: 80 }),
+    ['ID            CPUS', '日本語の仕事     1', 'web              2', '🚀🚀             3'].join('\n'),
+  );
   assert.deepEqual(cutNames(['日本語の仕事', '日本語の天気'], 7), ['…の仕事', '…の天気']);
 });

@@ -14,7 +14,13 @@ const after = [
 test('has one line for each framework in a pipe or a wide terminal, without control characters', () => {
   const piped = whatIfTable(before, after, 600_000, { isTerminal: false, columns: 80 });
   assert.deepEqual(piped.split('\n').at(-1)!.split(/ {2,}/), [
-    'added', 'ads', '–', '–', '–', '4 cpus, 16384 MB', '40 cpus, 163840 MB',
+    'added',
+    'ads',
+    '–',
+    '–',
+    '–',
+    '4 cpus, 16384 MB',
+    '40 cpus, 163840 MB',
   ]);
   assert.ok(!piped.includes('\u001b'));
   assert.equal(whatIfTable(before, after, 600_000, { isTerminal: true, columns: 200 }), piped);
@@ -23,10 +29,13 @@ test('has one line for each framework in a pipe or a wide terminal, without cont
 test('has a line for each amount in a terminal of 80 columns', () => {
   const lines = whatIfTable(before, after, 600_000, { isTerminal: true, columns: 80 }).split('\n');
   assert.ok(lines.every(({ length }) => length <= 80));
-  assert.deepEqual(lines.slice(-4).map((line) => line.trim().split(/ {2,}/)), [
-    ['added (ads)'],
-    ['allocated', '–', '–'],
-    ['offered', '–', '4 cpus, 16384 MB'],
-    ['in 10 min', '–', '40 cpus, 163840 MB'],
-  ]);
+  assert.deepEqual(
+    lines.slice(-4).map((line) => line.trim().split(/ {2,}/)),
+    [
+      ['added (ads)'],
+      ['allocated', '–', '–'],
+      ['offered', '–', '4 cpus, 16384 MB'],
+      ['in 10 min', '–', '40 cpus, 163840 MB'],
+    ],
+  );
 });

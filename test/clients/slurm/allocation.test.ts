@@ -53,8 +53,13 @@ test('every option for resources reaches the job', () => {
 test('a job with a list of partitions is never told only one that it does not run in', () => {
   const nodes = [...NODES, node('f1', { partition: 'fat' }, { cpus: 8, mem: 8000 })];
   const cases = [
-    ['-p gpu,fat', 'gpu,fat'], ['-p gpu,fat -w f1', 'fat'], ['-p gpu,fat -x g[1-2]', 'fat'],
-    ['-p fat,gpu -C epyc', 'gpu'], ['-p gone,fat', 'fat'], ['-p gpu,main', 'main'], ['-c 1', 'main'],
+    ['-p gpu,fat', 'gpu,fat'],
+    ['-p gpu,fat -w f1', 'fat'],
+    ['-p gpu,fat -x g[1-2]', 'fat'],
+    ['-p fat,gpu -C epyc', 'gpu'],
+    ['-p gone,fat', 'fat'],
+    ['-p gpu,main', 'main'],
+    ['-c 1', 'main'],
   ] as const;
   for (const [line, partition] of cases) {
     const allocation = allocated(line, nodes);
@@ -80,7 +85,10 @@ test('a new leader that waits for its agents refuses no size', () => {
 test('a job does not inherit the description of the job that submits it', () => {
   const outer = { SLURM_NTASKS: '8', SLURM_ARRAY_TASK_ID: '3', CUDA_VISIBLE_DEVICES: '1', OWN: 'kept' };
   const { env } = jobEnvironment(optionsOf('-c 1'), allocated('-c 1'), null, outer);
-  assert.deepEqual(Object.keys(outer).filter((name) => name in env), ['OWN']);
+  assert.deepEqual(
+    Object.keys(outer).filter((name) => name in env),
+    ['OWN'],
+  );
 });
 
 const JOB = { SLURM_JOB_CPUS_PER_NODE: '2(x2)', SLURM_GPUS_ON_NODE: '4', SLURM_NTASKS: '4' };
@@ -88,7 +96,16 @@ const JOB = { SLURM_JOB_CPUS_PER_NODE: '2(x2)', SLURM_GPUS_ON_NODE: '4', SLURM_N
 test('tasks get their own GPUs only on request', () => {
   const gpusOf = (line: string): unknown =>
     layoutOf(optionsOf(line), ['a', 'b'], JOB)(takeAny)?.map(({ gpus }) => gpus);
-  assert.deepEqual(gpusOf('--gpus-per-task 2'), [[[0, 1], [2, 3]], [[0, 1], [2, 3]]]);
+  assert.deepEqual(gpusOf('--gpus-per-task 2'), [
+    [
+      [0, 1],
+      [2, 3],
+    ],
+    [
+      [0, 1],
+      [2, 3],
+    ],
+  ]);
   assert.deepEqual(gpusOf('-n 2'), [[null], [null]]);
   assert.throws(() => gpusOf('--gpus-per-task 3'), /needs more than the 2 cpus and 4 GPUs/);
 });
@@ -118,9 +135,14 @@ test('concurrent steps divide the job, and a killed one holds nothing', (context
   const place = layoutOf(optionsOf('-n 1 --gres gpu:2'), ['a', 'b'], JOB);
   const steps = Array.from({ length: 5 }, () => new StepMarks(sandbox));
   const placed = (marks: StepMarks): string | undefined =>
-    place(marks.take)?.map((part) => `${part.node}: ${part.gpus.join()}`).join();
+    place(marks.take)
+      ?.map((part) => `${part.node}: ${part.gpus.join()}`)
+      .join();
   assert.deepEqual(steps.map(placed), ['0: 0,1', '0: 2,3', '1: 0,1', '1: 2,3', undefined]);
-  assert.deepEqual(steps.map((marks) => marks.nextStep()), [0, 1, 2, 3, 4]);
+  assert.deepEqual(
+    steps.map((marks) => marks.nextStep()),
+    [0, 1, 2, 3, 4],
+  );
   steps[2]!.release();
   assert.equal(placed(steps[4]!), '1: 0,1');
 });

@@ -43,7 +43,10 @@ export async function runCase(
   directory: string,
   given: NodeJS.ProcessEnv,
 ): Promise<{ text: string; errors: string }> {
-  const commands = text.split('\n').filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
+  const commands = text
+    .split('\n')
+    .filter((line) => line.startsWith('$ '))
+    .map((line) => line.slice(2));
   const script = `${FUNCTIONS}for command; do line "$command"; done`;
   const cwd = mkdtempSync(join(directory, 'case-'));
   const env = { ...given, LC_ALL: 'C' };

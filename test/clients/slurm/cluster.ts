@@ -16,8 +16,11 @@ export async function startForSlurm(ground: Ground, flags: readonly string[] = [
     resources: `cpus:${NODE.cpus};mem:${NODE.mem};disk:0;ports:[31000-31099]`,
     masterFlags: ['--work-dir', join(directory, 'master'), ...flags],
   });
-  await Promise.all(HOSTS.map((host, i) =>
-    cluster.addAgent(['--ip', host, '--hostname', host, ...(i === 0 ? ['--attributes', 'fast:true'] : [])])));
+  await Promise.all(
+    HOSTS.map((host, i) =>
+      cluster.addAgent(['--ip', host, '--hostname', host, ...(i === 0 ? ['--attributes', 'fast:true'] : [])]),
+    ),
+  );
   await waitFor('agents to register', async () => (await cluster.state()).activated_slaves === HOSTS.length);
   const bin = join(directory, 'bin');
   await ground.succeed(['slurm', 'link', bin]);

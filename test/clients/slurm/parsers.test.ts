@@ -19,38 +19,62 @@ import fc from '../../property.js';
 const TABLE = optionTable('job-name|J= hold|H nice? quiet|Q');
 
 test('options mean the same in every spelling', () => {
-  const spelled = fc.string({ minLength: 1 }).chain((value) => fc.constantFrom<[string[], [string, string][]]>(
-    [['-J', value], [['job-name', value]]],
-    [[`-J${value}`], [['job-name', value]]],
-    [[`-HQJ${value}`], [['hold', ''], ['quiet', ''], ['job-name', value]]],
-    [['--job', value], [['job-name', value]]],
-    [[`--job-name=${value}`], [['job-name', value]]],
-    [[`--nice=${value}`], [['nice', value]]],
-    [['--nice'], [['nice', '']]],
-  ));
-  fc.assert(fc.property(fc.array(spelled), fc.array(fc.string()), (given, rest) => {
-    const { options, operands } = parseOptions(TABLE, [...given.flatMap(([words]) => words), 'script', ...rest], true);
-    assert.deepEqual(options.given, given.flatMap(([, meant]) => meant));
-    assert.deepEqual(operands, ['script', ...rest]);
-  }));
+  const spelled = fc.string({ minLength: 1 }).chain((value) =>
+    fc.constantFrom<[string[], [string, string][]]>(
+      [['-J', value], [['job-name', value]]],
+      [[`-J${value}`], [['job-name', value]]],
+      [
+        [`-HQJ${value}`],
+        [
+          ['hold', ''],
+          ['quiet', ''],
+          ['job-name', value],
+        ],
+      ],
+      [['--job', value], [['job-name', value]]],
+      [[`--job-name=${value}`], [['job-name', value]]],
+      [[`--nice=${value}`], [['nice', value]]],
+      [['--nice'], [['nice', '']]],
+    ),
+  );
+  fc.assert(
+    fc.property(fc.array(spelled), fc.array(fc.string()), (given, rest) => {
+      const { options, operands } = parseOptions(
+        TABLE,
+        [...given.flatMap(([words]) => words), 'script', ...rest],
+        true,
+      );
+      assert.deepEqual(
+        options.given,
+        given.flatMap(([, meant]) => meant),
+      );
+      assert.deepEqual(operands, ['script', ...rest]);
+    }),
+  );
 });
 
 test('directives keep any quoted word, up to the first command', () => {
-  fc.assert(fc.property(fc.array(fc.array(fc.string())), fc.constantFrom('"', "'"), (lines, quote) => {
-    const quoted = (word: string): string => quote + word.replace(/["'\\]/g, '\\$&') + quote;
-    const header = lines.map((words) => `#SBATCH ${words.map(quoted).join(' \t')} # it's a comment\n\n # text\n`);
-    assert.deepEqual(directivesOf(`#!/bin/sh\n${header.join('')}true\n#SBATCH --hold\n`), lines.flat());
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.array(fc.string())), fc.constantFrom('"', "'"), (lines, quote) => {
+      const quoted = (word: string): string => quote + word.replace(/["'\\]/g, '\\$&') + quote;
+      const header = lines.map((words) => `#SBATCH ${words.map(quoted).join(' \t')} # it's a comment\n\n # text\n`);
+      assert.deepEqual(directivesOf(`#!/bin/sh\n${header.join('')}true\n#SBATCH --hold\n`), lines.flat());
+    }),
+  );
 });
 
 test('lists of hosts, time limits and sizes are read as they were printed', () => {
-  fc.assert(fc.property(fc.array(fc.stringMatching(/^(n|a-1\.b|r2n)[019]{0,3}$/)), (hosts) => {
-    assert.deepEqual(expandHosts(compressHosts(hosts)), hosts);
-  }));
-  fc.assert(fc.property(fc.integer({ min: 1, max: 500_000 }), fc.boolean(), (count, isShort) => {
-    assert.equal(readTimeLimit(printSpan(count * 60, isShort)), count * 60);
-    assert.equal(sizeOf(new Options([['mem', printSize(count * 512)]]), 'mem'), count * 512);
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.stringMatching(/^(n|a-1\.b|r2n)[019]{0,3}$/)), (hosts) => {
+      assert.deepEqual(expandHosts(compressHosts(hosts)), hosts);
+    }),
+  );
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 500_000 }), fc.boolean(), (count, isShort) => {
+      assert.equal(readTimeLimit(printSpan(count * 60, isShort)), count * 60);
+      assert.equal(sizeOf(new Options([['mem', printSize(count * 512)]]), 'mem'), count * 512);
+    }),
+  );
 });
 
 test('a list of too many hosts is refused before it is built', () => {
@@ -60,7 +84,15 @@ test('a list of too many hosts is refused before it is built', () => {
 });
 
 const PIECES = [
-  ...'-=%[](),:_.|&#@"\'\\ \n019aBJNj', '--', 'gpu', 'now', 'afterok', 'USR1', '#SBATCH', '99999999999', '__proto__',
+  ...'-=%[](),:_.|&#@"\'\\ \n019aBJNj',
+  '--',
+  'gpu',
+  'now',
+  'afterok',
+  'USR1',
+  '#SBATCH',
+  '99999999999',
+  '__proto__',
 ];
 const text = fc.array(fc.constantFrom(...PIECES), { maxLength: 12 }).map((parts) => parts.join(''));
 const numRuns = Number(process.env['METE_FUZZ_RUNS'] ?? 2_000);
@@ -71,11 +103,20 @@ function expectMessage(error: unknown): void {
 }
 
 /** A master without agents, which knows these jobs. */
-const masterWith = (jobs: readonly object[]): MasterClient => () => Promise.resolve({ slaves: [], jobs });
+const masterWith =
+  (jobs: readonly object[]): MasterClient =>
+  () =>
+    Promise.resolve({ slaves: [], jobs });
 
 test('a dependency is the strictest condition on each job, unless that is met already', async () => {
   const job = (number: number, ended: number | null, name = String(number)): object => ({
-    number, name, ended, count: 1, indices: null, resources: {}, waits_for: null,
+    number,
+    name,
+    ended,
+    count: 1,
+    indices: null,
+    resources: {},
+    waits_for: null,
     instances: [{ index: 0, number: number + 1, state: ended === null ? 'RUNNING' : 'SUCCEEDED' }],
   });
   const master = masterWith([job(10, null), job(20, 1), job(30, null, 'train'), job(40, 1, 'old')]);
@@ -90,10 +131,13 @@ test('a dependency is the strictest condition on each job, unless that is met al
 
 test('a random value of any option gives a job or an error with a message', async () => {
   const names = [...optionTable(sbatch.options).values()].map(({ name }) => name);
-  await fc.assert(fc.asyncProperty(fc.constantFrom(...names), text, async (name, value) => {
-    const submission = { options: new Options([[name, value]]), defaultName: 'a', command: 'a', environment: {} };
-    await jobOf(submission, masterWith([])).catch(expectMessage);
-  }), { numRuns });
+  await fc.assert(
+    fc.asyncProperty(fc.constantFrom(...names), text, async (name, value) => {
+      const submission = { options: new Options([[name, value]]), defaultName: 'a', command: 'a', environment: {} };
+      await jobOf(submission, masterWith([])).catch(expectMessage);
+    }),
+    { numRuns },
+  );
 });
 
 test('random text gives a result or an error with a message', () => {
@@ -101,24 +145,27 @@ test('random text gives a result or an error with a message', () => {
   const total = { cpus: 2 };
   const nodes = [{ name: 'a', attributes: { J: 'true' }, state: 'idle', reason: '', total, used: {} }] as const;
   const flags = fc.constantFrom(...table.keys());
-  fc.assert(fc.property(text, text, flags, flags, (one, other, flag, second) => {
-    const readers = [
-      () => allocationOf(parseOptions(table, [flag, one, second, other]).options, nodes),
-      () => parseOptions(table, directivesOf(`#SBATCH ${one}\n${other}`)),
-      () => printRows(columnsOf([['j', 'a', 'NAME', String]], new Options([]), one), [other], new Options([])),
-      () => exportedBy(one, { a: other }),
-      ...[expandHosts, readTimeLimit].map((read) => () => read(one)),
-      () => readJobIds([one, other]),
-      () => readMoment('--begin', one, 1e9, true),
-    ];
-    for (const read of readers) {
-      try {
-        read();
-      } catch (error) {
-        expectMessage(error);
+  fc.assert(
+    fc.property(text, text, flags, flags, (one, other, flag, second) => {
+      const readers = [
+        () => allocationOf(parseOptions(table, [flag, one, second, other]).options, nodes),
+        () => parseOptions(table, directivesOf(`#SBATCH ${one}\n${other}`)),
+        () => printRows(columnsOf([['j', 'a', 'NAME', String]], new Options([]), one), [other], new Options([])),
+        () => exportedBy(one, { a: other }),
+        ...[expandHosts, readTimeLimit].map((read) => () => read(one)),
+        () => readJobIds([one, other]),
+        () => readMoment('--begin', one, 1e9, true),
+      ];
+      for (const read of readers) {
+        try {
+          read();
+        } catch (error) {
+          expectMessage(error);
+        }
       }
-    }
-  }), { numRuns });
+    }),
+    { numRuns },
+  );
 });
 
 test('the use of generic resources includes those that are idle', () => {
@@ -128,5 +175,8 @@ test('the use of generic resources includes those that are idle', () => {
 test('a node that a new leader waits for is unknown, and an unreachable one is down', async () => {
   const listed = { slaves: [], recovered_slaves: [{ hostname: 'a' }], unreachable_agents: [{ hostname: 'b' }] };
   const nodes = await readNodes(() => Promise.resolve(listed));
-  assert.deepEqual(nodes.map(({ state }) => state), ['unknown', 'down']);
+  assert.deepEqual(
+    nodes.map(({ state }) => state),
+    ['unknown', 'down'],
+  );
 });

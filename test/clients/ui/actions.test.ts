@@ -33,7 +33,10 @@ describe('changes in the web UI', { skip: NO_BROWSER }, () => {
     const agent = await TestAgent.join(t, port);
     const framework = await TestFramework.start(t, port);
     const [offer] = await framework.offers();
-    const resources = [['cpus', 1], ['mem', 64]].map(([name, value]) => ({ name, type: 'SCALAR', scalar: { value } }));
+    const resources = [
+      ['cpus', 1],
+      ['mem', 64],
+    ].map(([name, value]) => ({ name, type: 'SCALAR', scalar: { value } }));
     const agentId = { value: agent.id };
     const command = { value: 'sleep 60' };
     const task = { name: 'report', task_id: { value: 't1' }, agent_id: agentId, resources, command };

@@ -20,7 +20,10 @@ const ACLS = createAuthorizer(
 
 test('whoever signs in at the master reads sandboxes, as the ACLs permit', { skip: NO_BROWSER }, async (t) => {
   await ensureDist();
-  const credentials = new Map([['ops', 's3'], ['dev', 's4']]);
+  const credentials = new Map([
+    ['ops', 's3'],
+    ['dev', 's4'],
+  ]);
   const cluster = await startCluster({ webuiDir: join(ROOT, 'dist/ui'), access: { credentials, realms: REALMS } });
   t.after(() => cluster.close());
   const agent = await cluster.addAgent({ access: { realms: REALMS, authorizer: ACLS } });

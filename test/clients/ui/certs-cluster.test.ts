@@ -14,13 +14,19 @@ interface Secrets {
 /** Chromium accepts certificates with these keys and no others. */
 function keyOf(path: string): string {
   const { publicKey } = new X509Certificate(readFileSync(path));
-  return createHash('sha256').update(publicKey.export({ type: 'spki', format: 'der' })).digest('base64');
+  return createHash('sha256')
+    .update(publicKey.export({ type: 'spki', format: 'der' }))
+    .digest('base64');
 }
 
 async function started(ground: Ground, args: readonly string[]): Promise<Running & { readonly address: string }> {
   const running = ground.start(args);
   const address = /mete \w+ on https:\/\/(127\.0\.0\.1:\d+)/;
-  const [, found] = await waitFor(args[0]!, () => address.exec(running.output.stdout), () => running.output);
+  const [, found] = await waitFor(
+    args[0]!,
+    () => address.exec(running.output.stdout),
+    () => running.output,
+  );
   return { ...running, address: found! };
 }
 
@@ -40,14 +46,29 @@ test('[B95] a page shows a sandbox over TLS, and goes on after its agent has res
   await ground.succeed(['certs', 'issue', 'm1=127.0.0.1', 'm2=127.0.0.1', 'ops']);
   const common = ['--ip', '127.0.0.1', '--port', '0'];
   const { address: master } = await started(ground, [
-    'master', '--config', files('m1/master.json'), ...common, '--work-dir', 'master',
+    'master',
+    '--config',
+    files('m1/master.json'),
+    ...common,
+    '--work-dir',
+    'master',
   ]);
   const startAgent = async (): Promise<Running> => {
     const place = ['--work-dir', 'agent', '--runtime-dir', 'run', '--resources', 'cpus:1;mem:500;disk:500'];
     const made = await started(ground, [
-      'agent', '--config', files('m2/agent.json'), ...common, '--master', master, ...place,
+      'agent',
+      '--config',
+      files('m2/agent.json'),
+      ...common,
+      '--master',
+      master,
+      ...place,
     ]);
-    await waitFor('registration', () => /"text":"(re-)?registered"/.test(made.output.stderr), () => made.output);
+    await waitFor(
+      'registration',
+      () => /"text":"(re-)?registered"/.test(made.output.stderr),
+      () => made.output,
+    );
     return made;
   };
   agent = await startAgent();

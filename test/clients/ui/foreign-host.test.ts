@@ -9,7 +9,8 @@ import { master } from '../../master/shell/v1/fixtures.js';
 import { NO_BROWSER, openBrowser, visit } from './browser.js';
 
 const SUBSCRIBE = JSON.stringify({
-  type: 'SUBSCRIBE', subscribe: { framework_info: { user: 'root', name: 'evil', roles: ['*'] } },
+  type: 'SUBSCRIBE',
+  subscribe: { framework_info: { user: 'root', name: 'evil', roles: ['*'] } },
 });
 
 test('a page of another site can neither read the state nor register a framework', { skip: NO_BROWSER }, async (t) => {

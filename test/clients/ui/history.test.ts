@@ -6,7 +6,13 @@ import { test } from 'node:test';
 import { ensureDist } from '../../../scripts/lib/dist.mjs';
 import { ROOT } from '../../../scripts/lib/process.mjs';
 import {
-  BOUNDS, HOUR, openStore, owner, record, temporaryDirectory, write,
+  BOUNDS,
+  HOUR,
+  openStore,
+  owner,
+  record,
+  temporaryDirectory,
+  write,
 } from '../../master/shell/history/fixtures.js';
 import { master } from '../../master/shell/v1/fixtures.js';
 import { NO_BROWSER, openBrowser, visit } from './browser.js';
@@ -32,19 +38,29 @@ test('shows who used what, and the tasks of a job with their time lines', { skip
   const jobs = page.getByRole('table', { name: 'By job' });
   await jobs.getByRole('link', { name: ODD }).waitFor();
   assert.deepEqual(await jobs.getByRole('row').nth(1).getByRole('cell').allTextContents(), [
-    'backup', '2', '0', '3.00', '3.00', '6.00', 'peak 1',
+    'backup',
+    '2',
+    '0',
+    '3.00',
+    '3.00',
+    '6.00',
+    'peak 1',
   ]);
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('Download CSV').click()]);
-  assert.deepEqual(readFileSync(await download.path(), 'utf8').split('\r\n').slice(1), [
-    'backup,2,0,0,3,3,0,6', `'${ODD},1,0,0,1,1,0,2`, '',
-  ]);
+  assert.deepEqual(
+    readFileSync(await download.path(), 'utf8')
+      .split('\r\n')
+      .slice(1),
+    ['backup,2,0,0,3,3,0,6', `'${ODD},1,0,0,1,1,0,2`, ''],
+  );
 
   await jobs.getByRole('link', { name: 'backup' }).click();
   await page.getByRole('table', { name: 'By agent' }).getByRole('link', { name: 'node1:5051' }).waitFor();
   await page.getByText('Preempted for ads').waitFor();
   const bars = await page.locator('.run i').all();
   assert.deepEqual(await Promise.all(bars.map((bar) => bar.getAttribute('style'))), [
-    'margin-left: 50%; width: 50%;', 'margin-left: 0%; width: 25%;',
+    'margin-left: 50%; width: 50%;',
+    'margin-left: 0%; width: 25%;',
   ]);
   await page.setViewportSize({ width: 400, height: 800 });
   assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 400);

@@ -64,9 +64,12 @@ describe('jobs in the web UI', { skip: NO_BROWSER }, () => {
     assert.equal((await agent.next('RUN_TASK')).task.name, 'backup.0');
     await page.getByRole('cell', { name: 'a user' }).waitFor();
 
-    const post = (path: string, body: object): Promise<Response> => fetch(`http://127.0.0.1:${port}/jobs/${path}`, {
-      method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body),
-    });
+    const post = (path: string, body: object): Promise<Response> =>
+      fetch(`http://127.0.0.1:${port}/jobs/${path}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify(body),
+      });
     for (const command of ['first', 'second']) await post('yearly', { name: 'yearly', command, schedule: '@yearly' });
     await page.goto(`http://127.0.0.1:${port}/#/jobs/yearly`);
     await page.getByRole('button', { name: 'Restore…' }).click();

@@ -36,7 +36,7 @@ test('a journal is moved through time with buttons, slider and keys', { skip: NO
     await new Promise((resolve) => setTimeout(resolve, 100));
     document.querySelector<HTMLButtonElement>('[aria-label="Previous event"]')!.click();
     await Promise.resolve();
-    for (const endMs = performance.now() + 200; performance.now() < endMs; );
+    for (const endMs = performance.now() + 200; performance.now() < endMs;);
   });
   await page.getByText('Event 109 of 118').waitFor();
   // It also replaces one that is in progress.

@@ -135,10 +135,12 @@ describe('pages of the web UI', { skip: NO_BROWSER }, () => {
       const heights = await rows.evaluateAll((all) => all.map((one) => one.getBoundingClientRect().height));
       assert.ok(heights.length > 10 && Math.max(...heights) < 80, String(heights));
     });
-    const agents = await Promise.all((await cluster.agentViews()).map(async ({ id }) => {
-      const { tasks } = await cluster.ask<{ tasks: { name: string }[] }>(`/tasks/active?slave_id=${id}`);
-      return { id, names: tasks.map(({ name }) => name) };
-    }));
+    const agents = await Promise.all(
+      (await cluster.agentViews()).map(async ({ id }) => {
+        const { tasks } = await cluster.ask<{ tasks: { name: string }[] }>(`/tasks/active?slave_id=${id}`);
+        return { id, names: tasks.map(({ name }) => name) };
+      }),
+    );
     const { id } = agents.find(({ names }) => names.includes('ticker'))!;
     await onPage(`#/agents/${id}`, async (page) => {
       await page.getByRole('button', { name: 'Drain…' }).click();
@@ -222,10 +224,7 @@ describe('pages of the web UI', { skip: NO_BROWSER }, () => {
       assert.match(await row(page, 'Offers', 'hoarder').first().innerText(), /web.*127\.0\.0\.1:\d+/s);
       await page.getByRole('link', { name: 'Roles' }).click();
       assert.match(await row(page, 'Roles', 'eng/ads').innerText(), /^eng\/ads\s+2\.5\s+0\s/);
-      const eng = await row(page, 'Roles', 'CPUs')
-        .filter({ hasNotText: 'ads' })
-        .filter({ hasText: 'eng' })
-        .innerText();
+      const eng = await row(page, 'Roles', 'CPUs').filter({ hasNotText: 'ads' }).filter({ hasText: 'eng' }).innerText();
       assert.match(
         eng,
         /^eng\s+1\s+0\s+CPUs\s+Memory\s+1\s+–\s+4\s+–\s+2\s/,

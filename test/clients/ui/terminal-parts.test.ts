@@ -46,5 +46,8 @@ test('colors become parts, and other control sequences disappear', () => {
 
 test('text without sequences stays as it is', () => {
   const text = fc.string({ unit: 'binary' }).map((value) => value.replace(/[\u001b\r]/g, ''));
-  fc.assert(fc.property(text, (value) => shown(value) === value), { seed: 3 });
+  fc.assert(
+    fc.property(text, (value) => shown(value) === value),
+    { seed: 3 },
+  );
 });

@@ -19,7 +19,9 @@ test('[B95] a browser uses the web UI over TLS', { skip: NO_BROWSER }, async (t)
   const { port } = await master(t, { webuiDir: join(ROOT, 'dist/ui'), transport: withTls(wsTransport, tls), access });
   // Chromium accepts the key of this certificate and no other.
   const { publicKey } = new X509Certificate(readFileSync(tls.files.cert!));
-  const key = createHash('sha256').update(publicKey.export({ type: 'spki', format: 'der' })).digest('base64');
+  const key = createHash('sha256')
+    .update(publicKey.export({ type: 'spki', format: 'der' }))
+    .digest('base64');
   const browser = await openBrowser(`--ignore-certificate-errors-spki-list=${key}`);
   t.after(() => browser.close());
   const { page, complaints } = await visit(browser, `https://127.0.0.1:${port}/#/agents`);

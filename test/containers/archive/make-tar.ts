@@ -1,6 +1,9 @@
 /** Makes tar archives, also such as no program writes. */
 import {
-  EMPTY_HEADER, formatTarHeader, type TarHeader, tarPadding,
+  EMPTY_HEADER,
+  formatTarHeader,
+  type TarHeader,
+  tarPadding,
 } from '../../../src/containers/archive/tar-header.js';
 
 export type TarItem = Partial<TarHeader> & { readonly name: string; readonly content?: string | Buffer };

@@ -1,16 +1,17 @@
 /** Tar archives: those of GNU tar, long names, large numbers, archives without an end, and random bytes. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import {
-  closeSync, ftruncateSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync,
-} from 'node:fs';
+import { closeSync, ftruncateSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from '../../property.js';
 import { tarEntries } from '../../../src/containers/archive/tar-entries.js';
 import {
-  EMPTY_HEADER, formatTarHeader, parseTarHeader, type TarHeader,
+  EMPTY_HEADER,
+  formatTarHeader,
+  parseTarHeader,
+  type TarHeader,
 } from '../../../src/containers/archive/tar-header.js';
 import { tarOf, type TarItem } from './make-tar.js';
 
@@ -71,13 +72,25 @@ test('GNU tar and this reader agree about an archive', async () => {
   assert.match(list, /(long){40}/);
   const own = 'test/containers/archive/tar.test.ts';
   const made = execFileSync('tar', ['-c', '--format=gnu', '-f', '-', own], { maxBuffer: 2 ** 24 });
-  assert.deepEqual((await read(made)).map(({ name, type }) => [name, type]), [[own, 'file']]);
+  assert.deepEqual(
+    (await read(made)).map(({ name, type }) => [name, type]),
+    [[own, 'file']],
+  );
 });
 
 test('an archive may end without closing blocks and without padding', async () => {
-  const bytes = tarOf([{ name: 'a', content: 'abc' }, { name: 'b', content: 'de' }], 0);
+  const bytes = tarOf(
+    [
+      { name: 'a', content: 'abc' },
+      { name: 'b', content: 'de' },
+    ],
+    0,
+  );
   for (const end of [bytes.length, bytes.length - 510]) {
-    assert.deepEqual((await read(bytes.subarray(0, end))).map(({ content }) => content), ['abc', 'de']);
+    assert.deepEqual(
+      (await read(bytes.subarray(0, end))).map(({ content }) => content),
+      ['abc', 'de'],
+    );
   }
   await assert.rejects(read(bytes.subarray(0, -511)), /the archive is truncated/);
   await assert.rejects(read(bytes.subarray(0, 1500)), /the archive is truncated/);
@@ -87,7 +100,10 @@ test('long extended headers are rejected, global ones are skipped', async () => 
   const extended = { name: 'x', type: 'extended', content: `600000 a=${'b'.repeat(599_990)}\n` } as const;
   await assert.rejects(read(tarOf([extended, extended, { name: 'a' }])), /has more than 1048576 bytes/);
   const global = { name: 'g', type: 'global', content: '17 comment=hello\n' } as const;
-  assert.deepEqual((await read(tarOf([global, { name: 'a' }]))).map(({ name }) => name), ['a']);
+  assert.deepEqual(
+    (await read(tarOf([global, { name: 'a' }]))).map(({ name }) => name),
+    ['a'],
+  );
 });
 
 test('sizes may be binary numbers', () => {
@@ -114,7 +130,9 @@ test('damaged archives end with an error or with fewer entries, never with an ex
 
 /** GNU tar's formats for sparse files, by the options that choose them. */
 const SPARSE_FORMATS = [
-  ['--format=gnu'], ['--format=pax', '--sparse-version=0.0'], ['--format=pax', '--sparse-version=0.1'],
+  ['--format=gnu'],
+  ['--format=pax', '--sparse-version=0.0'],
+  ['--format=pax', '--sparse-version=0.1'],
   ['--format=pax', '--sparse-version=1.0'],
 ];
 
@@ -133,7 +151,10 @@ for (const options of SPARSE_FORMATS) {
     }
     const args = ['-c', '--sparse', '--hole-detection=raw', ...options, '-C', folder, '-f', '-', ...Object.keys(sizes)];
     const found = await read(execFileSync('tar', args, { maxBuffer: 2 ** 24 }));
-    assert.deepEqual(found.map(({ name }) => name), Object.keys(sizes));
+    assert.deepEqual(
+      found.map(({ name }) => name),
+      Object.keys(sizes),
+    );
     for (const { name, size, fragments, content } of found) {
       assert.notEqual(fragments, undefined, `${name} is stored without its holes`);
       assert.equal(size, sizes[name as keyof typeof sizes]);

@@ -28,8 +28,9 @@ test('controllers are found in v1 and v2, also on machines with both', () => {
 
 test('limits are written in the format of v1 and v2; a memory limit never shrinks', () => {
   const texts = (version: 1 | 2, before: number | null, wanted = limits): string[] =>
-    [...writesFor('cpu', version, wanted, before, RULES), ...writesFor('memory', version, wanted, before, RULES)]
-      .map((write) => write.join('='));
+    [...writesFor('cpu', version, wanted, before, RULES), ...writesFor('memory', version, wanted, before, RULES)].map(
+      (write) => write.join('='),
+    );
   const [cpuOfOne, cpuOfTwo] = [
     ['cpu.shares=1536', 'cpu.cfs_period_us=100000', 'cpu.cfs_quota_us=150000'],
     ['cpu.weight=150', 'cpu.max=150000 100000'],
@@ -43,7 +44,10 @@ test('limits are written in the format of v1 and v2; a memory limit never shrink
   assert.deepEqual(texts(2, null), [...cpuOfTwo, 'memory.low=268435456', ...grown]);
   assert.deepEqual(texts(2, 512 * MIB), [...cpuOfTwo, 'memory.low=268435456']);
   const least = writesFor('memory', 1, { cpus: 0, memoryBytes: 0 }, null, { enforcesCpus: false, limitsSwap: false });
-  assert.deepEqual(least.map(([, text]) => text), ['33554432', '33554432']);
+  assert.deepEqual(
+    least.map(([, text]) => text),
+    ['33554432', '33554432'],
+  );
 });
 
 test('a machine without cgroups is an error with a hint', { skip: NO_CGROUPS }, () => {
@@ -81,13 +85,16 @@ describe('containers in cgroups', { skip: NO_CGROUPS, timeout: 60_000 }, () => {
     assert.equal(await (await start('inside', script, limits, nobody)).ended, 0);
     const [uid, ...groups] = stdoutOf('inside').split('\n');
     assert.equal(uid, String(nobody.uid));
-    assert.ok(groups.some((line) => /(?:[:,]memory[:,]|^0::).*\/inside$/.test(line)), groups.join());
+    assert.ok(
+      groups.some((line) => /(?:[:,]memory[:,]|^0::).*\/inside$/.test(line)),
+      groups.join(),
+    );
   });
 
   test('no program runs as root with the environment of a user; the task gets it unchanged', async () => {
     // The loader writes a file for every program that starts with these variables.
     const place = join(directory, 'loader');
-    const more = { LD_DEBUG: 'files', LD_DEBUG_OUTPUT: place, ODD: "it's \n$HOME\\ \"` " };
+    const more = { LD_DEBUG: 'files', LD_DEBUG_OUTPUT: place, ODD: 'it\'s \n$HOME\\ "` ' };
     const user = findUser('nobody');
     chmodSync(directory, 0o777);
     assert.equal(await (await start('odd', 'printf %s "$ODD"', limits, user, more)).ended, 0);
@@ -98,7 +105,8 @@ describe('containers in cgroups', { skip: NO_CGROUPS, timeout: 60_000 }, () => {
   });
 
   test('nested cgroups are removed with their parent', async () => {
-    const making = 'for own in $(sed "s/.*://" /proc/self/cgroup | sort -u); do ' +
+    const making =
+      'for own in $(sed "s/.*://" /proc/self/cgroup | sort -u); do ' +
       'for tree in /sys/fs/cgroup /sys/fs/cgroup/*; do ' +
       '[ -d "$tree$own" ] && case "$own" in */making) mkdir -p "$tree$own/a/b" && echo "$tree$own";; esac; done; done';
     const made = await start('making', `${making}; true`, limits);
@@ -109,7 +117,8 @@ describe('containers in cgroups', { skip: NO_CGROUPS, timeout: 60_000 }, () => {
   });
 
   test('[C76] an executor gets no more CPU time than its cpus', async () => {
-    const count = 'const before = process.cpuUsage(), end = Date.now() + 1000; while (Date.now() < end); ' +
+    const count =
+      'const before = process.cpuUsage(), end = Date.now() + 1000; while (Date.now() < end); ' +
       'console.log(process.cpuUsage(before).user)';
     assert.equal(await (await start('slow', `node -e '${count}'`, { ...limits, cpus: 0.2 })).ended, 0);
     assert.ok(Number(stdoutOf('slow')) < 600_000, `${stdoutOf('slow')} µs of a second`);

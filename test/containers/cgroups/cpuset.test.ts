@@ -56,21 +56,29 @@ test('[C78] containers run on the CPUs of the agent, and follow a change of its 
       limitsSwap: false,
       cpuset: { cpus },
     });
-  const value = 'grep Cpus_allowed_list /proc/self/status; while [ ! -e go ]; do sleep 0.05; done; ' +
+  const value =
+    'grep Cpus_allowed_list /proc/self/status; while [ ! -e go ]; do sleep 0.05; done; ' +
     'grep Cpus_allowed_list /proc/self/status';
   const sandbox = join(directory, 'confined');
   const group = open('0').create('confined', { cpus: 1, memoryBytes: 0 });
   const environment = { PATH: process.env['PATH'] ?? '' };
   const command = { shell: true, value } as const;
   const started = await startContainer({
-    containerId: 'confined', command, directory: sandbox, environment, user: null, group,
+    containerId: 'confined',
+    command,
+    directory: sandbox,
+    environment,
+    user: null,
+    group,
   });
   const output = (): string => readFileSync(join(sandbox, 'stdout'), 'utf8');
   while (output() === '') await new Promise((resolve) => setTimeout(resolve, 20));
   const cgroups = open();
   writeFileSync(join(sandbox, 'go'), '');
   assert.equal(await started.ended, 0);
-  const [first, second] = output().split('\n').map((line) => line.split('\t')[1]);
+  const [first, second] = output()
+    .split('\n')
+    .map((line) => line.split('\t')[1]);
   const { path, version } = findController('cpuset', readMountInfo())!;
   const all = readFileSync(join(path, version === 1 ? 'cpuset.cpus' : 'cpuset.cpus.effective'), 'utf8').trim();
   assert.deepEqual([first, second], ['0', all]);

@@ -21,34 +21,62 @@ test('the lowest limit of all parent cgroups applies, in v1, v2 and containers',
     mount(root, '/sys/fs/cgroup/memory', 'cgroup', 'memory');
   const v2 = mount('/', '/sys/fs/cgroup', 'cgroup2', 'nsdelegate');
   const cases: [string, string, Record<string, string>, number | null, number | null][] = [
-    ['version 2, in a container', v2, {
-      '/proc/self/cgroup': '0::/\n',
-      '/sys/fs/cgroup/cpu.max': '150000 100000\n',
-      '/sys/fs/cgroup/memory.max': `${512 * MIB}\n`,
-    }, 1.5, 512 * MIB],
-    ['version 2, a group above has less', v2, {
-      '/proc/self/cgroup': '0::/pod/container\n',
-      '/sys/fs/cgroup/pod/container/cpu.max': 'max 100000\n',
-      '/sys/fs/cgroup/pod/container/memory.max': 'max\n',
-      '/sys/fs/cgroup/pod/cpu.max': '50000 100000\n',
-      '/sys/fs/cgroup/pod/memory.max': `${64 * MIB}\n`,
-    }, 0.5, 64 * MIB],
-    ['version 1, the group of the host is named', v1('/docker/abc'), {
-      '/proc/self/cgroup': '4:memory:/docker/abc\n2:cpu,cpuacct:/docker/abc\n1:name=systemd:/docker/abc\n',
-      '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '200000\n',
-      '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n',
-      '/sys/fs/cgroup/memory/memory.limit_in_bytes': `${128 * MIB}\n`,
-    }, 2, 128 * MIB],
-    ['version 1, no limits', v1('/'), {
-      '/proc/self/cgroup': '4:memory:/\n2:cpu,cpuacct:/\n',
-      '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '-1\n',
-      '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n',
-      '/sys/fs/cgroup/memory/memory.limit_in_bytes': NONE,
-    }, null, Number(NONE)],
+    [
+      'version 2, in a container',
+      v2,
+      {
+        '/proc/self/cgroup': '0::/\n',
+        '/sys/fs/cgroup/cpu.max': '150000 100000\n',
+        '/sys/fs/cgroup/memory.max': `${512 * MIB}\n`,
+      },
+      1.5,
+      512 * MIB,
+    ],
+    [
+      'version 2, a group above has less',
+      v2,
+      {
+        '/proc/self/cgroup': '0::/pod/container\n',
+        '/sys/fs/cgroup/pod/container/cpu.max': 'max 100000\n',
+        '/sys/fs/cgroup/pod/container/memory.max': 'max\n',
+        '/sys/fs/cgroup/pod/cpu.max': '50000 100000\n',
+        '/sys/fs/cgroup/pod/memory.max': `${64 * MIB}\n`,
+      },
+      0.5,
+      64 * MIB,
+    ],
+    [
+      'version 1, the group of the host is named',
+      v1('/docker/abc'),
+      {
+        '/proc/self/cgroup': '4:memory:/docker/abc\n2:cpu,cpuacct:/docker/abc\n1:name=systemd:/docker/abc\n',
+        '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '200000\n',
+        '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n',
+        '/sys/fs/cgroup/memory/memory.limit_in_bytes': `${128 * MIB}\n`,
+      },
+      2,
+      128 * MIB,
+    ],
+    [
+      'version 1, no limits',
+      v1('/'),
+      {
+        '/proc/self/cgroup': '4:memory:/\n2:cpu,cpuacct:/\n',
+        '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '-1\n',
+        '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n',
+        '/sys/fs/cgroup/memory/memory.limit_in_bytes': NONE,
+      },
+      null,
+      Number(NONE),
+    ],
     ['no control groups', '', {}, null, null],
   ];
   for (const [name, mountInfo, files, cpus, memoryBytes] of cases) {
-    assert.deepEqual(readOwnLimits((path) => files[path] ?? '', mountInfo), { cpus, memoryBytes }, name);
+    assert.deepEqual(
+      readOwnLimits((path) => files[path] ?? '', mountInfo),
+      { cpus, memoryBytes },
+      name,
+    );
   }
 });
 

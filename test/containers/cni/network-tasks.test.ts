@@ -33,7 +33,10 @@ if (!isInside) {
     hostname: 'web',
   };
   const healthCheck: NonNullable<TaskInfo['healthCheck']> = {
-    type: 'HTTP', http: { port: 80, path: '/etc/hostname' }, delaySeconds: 0, intervalSeconds: 0.1,
+    type: 'HTTP',
+    http: { port: 80, path: '/etc/hostname' },
+    delaySeconds: 0,
+    intervalSeconds: 0.1,
   };
   const held = (ports: number): NonNullable<TaskInfo['resources']> => [
     { name: 'cpus', type: 'SCALAR', scalar: 0.1 },
@@ -61,7 +64,9 @@ if (!isInside) {
     assert.equal(run(`busybox wget -q -O - http://172.30.0.1:31005/etc/hostname`), 'web\n');
 
     const answer = await fetch(`http://${cluster.master.address}/slaves`);
-    const { slaves: [agent] } = (await answer.json()) as { slaves: AgentJson[] };
+    const {
+      slaves: [agent],
+    } = (await answer.json()) as { slaves: AgentJson[] };
     const output: Uint8Array[] = [];
     const words = ['sh', '-c', 'hostname; cat /etc/hosts; test -t 0 && stty size; exit 3'];
     const session = await openSession({

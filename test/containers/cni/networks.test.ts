@@ -83,9 +83,10 @@ if (!isInside) {
     const portMappings = [{ hostPort: 31000, containerPort: 80 }];
     await assert.rejects(own.attach('c1', joining({ name: 'n', portMappings })), /failed to ADD: no: address left/);
     const calls = readFileSync(log, 'utf8').trim().split('\n');
-    assert.deepEqual(calls.map((call) => call.split(' ').slice(0, 3).join(' ')), [
-      'loopback ADD lo', 'first ADD eth0', 'second ADD eth0', 'second DEL eth0', 'first DEL eth0', 'loopback DEL lo',
-    ]);
+    assert.deepEqual(
+      calls.map((call) => call.split(' ').slice(0, 3).join(' ')),
+      ['loopback ADD lo', 'first ADD eth0', 'second ADD eth0', 'second DEL eth0', 'first DEL eth0', 'loopback DEL lo'],
+    );
     const given = JSON.parse(calls[2]!.replace(/^.*? \{/, '{')) as Record<string, unknown>;
     const published = { hostPort: 31000, containerPort: 80, protocol: 'tcp' };
     assert.deepEqual(given['runtimeConfig'], { portMappings: [published] });
@@ -96,7 +97,9 @@ if (!isInside) {
   test('two containers reach each other and a published port; both are detached', async () => {
     const own = networks('real');
     const bridge = {
-      type: 'bridge', bridge: 'test0', isGateway: true,
+      type: 'bridge',
+      bridge: 'test0',
+      isGateway: true,
       ipam: { type: 'host-local', dataDir: join(root, 'leases'), ranges: [[{ subnet: '10.77.0.0/24' }]] },
     };
     const portmap = { type: 'portmap', capabilities: { portMappings: true }, snat: true };

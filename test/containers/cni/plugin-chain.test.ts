@@ -34,14 +34,20 @@ test('[C85] a network uses the latest version that all its plugins support', asy
 });
 
 test('[C85] plugins get NetworkInfo and requested addresses, and are called again if they ask for it', async () => {
-  plugin('busy', `
+  plugin(
+    'busy',
+    `
     if [ ! -e tried ]; then touch tried; echo '{"code":11,"msg":"busy"}'; exit 1; fi
-    cat > request; echo '{"ips":[]}'`);
+    cat > request; echo '{"ips":[]}'`,
+  );
   const network = { plugins: [{ type: 'busy', capabilities: { ips: true }, args: { own: 1 } }] };
   await addNetwork(optionsFor(network, { portMappings: [], addresses: ['10.0.0.7'], networkInfo: { name: 'lab' } }));
   const request = JSON.parse(readFileSync(join(directory, 'request'), 'utf8')) as object;
   assert.deepEqual(request, {
-    type: 'busy', cniVersion: '1.0.0', name: 'lab', runtimeConfig: { ips: ['10.0.0.7'] },
+    type: 'busy',
+    cniVersion: '1.0.0',
+    name: 'lab',
+    runtimeConfig: { ips: ['10.0.0.7'] },
     args: { own: 1, 'org.apache.mesos': { network_info: { name: 'lab' } }, cni: { ips: ['10.0.0.7'] } },
   });
 });

@@ -20,7 +20,8 @@ const find = (machine: MachineFiles, more = {}): Promise<Device[]> =>
   findDevices(machine, { ...AUTO, ...more }, (text) => assert.match(text, /^nvidia-smi reports no GPU/));
 const brief = (devices: readonly Device[]): string[] =>
   devices.map(({ id, index, model, memoryMb, nodes, isLost }) =>
-    [id, index, model, memoryMb, ...nodes, isLost === true ? 'lost' : ''].join(' ').replace(/ +/g, ' ').trim());
+    [id, index, model, memoryMb, ...nodes, isLost === true ? 'lost' : ''].join(' ').replace(/ +/g, ' ').trim(),
+  );
 
 test('[C19] nvidia-smi: GPUs are numbered by their bus, and have the nodes of their minor numbers', async (t) => {
   const machine = madeUpMachine(t, { ...NODES, report: gpuXml('B1', '0') + gpuXml('3B', '1') });
@@ -30,7 +31,9 @@ test('[C19] nvidia-smi: GPUs are numbered by their bus, and have the nodes of th
     'GPU-B1 1 NVIDIA A100-SXM4-80GB 81920 /dev/nvidia0',
   ]);
   assert.deepEqual(deviceVariables(found, found.slice(1), 'all'), {
-    METE_ASSIGNED_GPUS: 'GPU-B1', CUDA_VISIBLE_DEVICES: '1', CUDA_DEVICE_ORDER: 'PCI_BUS_ID',
+    METE_ASSIGNED_GPUS: 'GPU-B1',
+    CUDA_VISIBLE_DEVICES: '1',
+    CUDA_DEVICE_ORDER: 'PCI_BUS_ID',
   });
   const byUuid = await find(machine, { gpuUuids: true });
   assert.equal(deviceVariables(byUuid, byUuid, 'own')['CUDA_VISIBLE_DEVICES'], 'GPU-3B,GPU-B1');
@@ -39,13 +42,15 @@ test('[C19] nvidia-smi: GPUs are numbered by their bus, and have the nodes of th
 
 test('[C19] each MIG instance is a device, and its GPU is none', async (t) => {
   const access = '/proc/driver/nvidia/capabilities/gpu1/mig';
-  const found = await find(madeUpMachine(t, {
-    ...NODES,
-    report: gpuXml('01', '1', { instances: instanceXml(0, 3) + instanceXml(1, 4) }) + gpuXml('02', '0'),
-    list: 'GPU 0: A100 (UUID: GPU-01)\n  MIG 1g.20gb     Device  0: (UUID: MIG-a)\nGPU 1: A100 (UUID: GPU-02)\n',
-    [`${access}/gi3/access`]: 'DeviceFileMinor: 165\n',
-    [`${access}/gi3/ci0/access`]: 'DeviceFileMinor: 166\n',
-  }));
+  const found = await find(
+    madeUpMachine(t, {
+      ...NODES,
+      report: gpuXml('01', '1', { instances: instanceXml(0, 3) + instanceXml(1, 4) }) + gpuXml('02', '0'),
+      list: 'GPU 0: A100 (UUID: GPU-01)\n  MIG 1g.20gb     Device  0: (UUID: MIG-a)\nGPU 1: A100 (UUID: GPU-02)\n',
+      [`${access}/gi3/access`]: 'DeviceFileMinor: 165\n',
+      [`${access}/gi3/ci0/access`]: 'DeviceFileMinor: 166\n',
+    }),
+  );
   const caps = '/dev/nvidia-caps/nvidia-cap';
   assert.deepEqual(brief(found), [
     `MIG-a NVIDIA A100-SXM4-80GB MIG 1g.20gb 19968 /dev/nvidia1 ${caps}165 ${caps}166`,
@@ -98,7 +103,10 @@ test('a GPU that appears after the start of the agent does not lead a task to th
   const atStart = await found('B1');
   assert.deepEqual(selectors(recheckDevices(atStart, await found('3B', 'B1'))), ['GPU-B1', 'GPU-B1']);
   assert.deepEqual(selectors(recheckDevices(atStart, await found('B1'))), ['0', '0']);
-  assert.deepEqual(recheckDevices(atStart, await found('3B')).map(({ isLost }) => isLost), [true]);
+  assert.deepEqual(
+    recheckDevices(atStart, await found('3B')).map(({ isLost }) => isLost),
+    [true],
+  );
   const withoutUuids = (all: readonly Device[]): Device[] => all.map((device) => ({ ...device, uuid: undefined }));
   assert.equal(selectors(recheckDevices(withoutUuids(atStart), withoutUuids(await found('3B', 'B1'))))[0], '1');
 });
@@ -106,10 +114,12 @@ test('a GPU that appears after the start of the agent does not lead a task to th
 test('any part of a report, and any other output, gives devices or none', async (t) => {
   const whole = gpuXml('01', 'N/A', { instances: instanceXml(0, 3) }) + gpuXml('02', '0');
   const machine = madeUpMachine(t, {});
-  await fc.assert(fc.asyncProperty(fc.nat(whole.length), fc.nat(whole.length), fc.string(), async (from, to, noise) => {
-    machine.output = () => Promise.resolve(whole.slice(0, from) + noise + whole.slice(to));
-    for (const { memoryMb = 0 } of await find(machine)) assert.ok(Number.isInteger(memoryMb));
-  }));
+  await fc.assert(
+    fc.asyncProperty(fc.nat(whole.length), fc.nat(whole.length), fc.string(), async (from, to, noise) => {
+      machine.output = () => Promise.resolve(whole.slice(0, from) + noise + whole.slice(to));
+      for (const { memoryMb = 0 } of await find(machine)) assert.ok(Number.isInteger(memoryMb));
+    }),
+  );
 });
 
 test('[C19] AMD GPUs are found in the topology of KFD, unless the machine has those of NVIDIA', async (t) => {
@@ -143,7 +153,10 @@ test('[C19] descriptions of CDI in YAML belong to the GPUs with their nodes, or 
   const yaml = `---\ncdiVersion: 0.5.0\nkind: nvidia.com/gpu\ndevices:\n${entries}`;
   const files = { ...NODES, '/var/run/cdi/nvidia.yaml': yaml };
   const found = await find(madeUpMachine(t, { ...files, ...procFile('3B', 0) }));
-  assert.deepEqual(found.map(({ id, cdiName }) => [id, cdiName]), [['GPU-3B', 'nvidia.com/gpu=1']]);
+  assert.deepEqual(
+    found.map(({ id, cdiName }) => [id, cdiName]),
+    [['GPU-3B', 'nvidia.com/gpu=1']],
+  );
   const alone = await find(madeUpMachine(t, files));
   assert.deepEqual(brief(alone), ['nvidia.com/gpu=0 0 /dev/nvidia1', 'nvidia.com/gpu=1 1 /dev/nvidia0']);
 });
@@ -156,9 +169,13 @@ test('a file states devices of any kind; its mistakes are errors', async (t) => 
   const found = await stated('- {model: L4, nodes: [/dev/nvidia1]}\n- {resource: fpgas, nodes: [/dev/fpga0]}\n- {}');
   assert.deepEqual(brief(found), ['gpus-0 0 L4 /dev/nvidia1', 'fpgas-0 0 /dev/fpga0 lost', 'gpus-1 1']);
   const mistakes = [
-    ['a: [', /--devices/], ['model: L4', /not a list/], ['[7]', /device 1 is not an object/],
-    ['[{modell: x}]', /has the field modell/], ['[{memoryMb: 8GB}]', /memoryMb of device 1/],
-    ['[{resource: cpus}]', /resource of device 1/], ['[{index: 1}, {}]', /device 2 repeats/],
+    ['a: [', /--devices/],
+    ['model: L4', /not a list/],
+    ['[7]', /device 1 is not an object/],
+    ['[{modell: x}]', /has the field modell/],
+    ['[{memoryMb: 8GB}]', /memoryMb of device 1/],
+    ['[{resource: cpus}]', /resource of device 1/],
+    ['[{index: 1}, {}]', /device 2 repeats/],
   ] as const;
   for (const [text, message] of mistakes) await assert.rejects(stated(text), { code: 'INVALID_ARGUMENT', message });
 });

@@ -10,7 +10,10 @@ import { OPEN_PARAMETERS, PRIVILEGED_PARAMETERS } from '../../../src/containers/
 import type { ContainerInfo } from '../../../src/protocol/messages/container.js';
 
 const RULES: DockerRules = {
-  sandboxDirectory: '/mnt/mesos/sandbox', allowPrivileged: false, enforcesCpus: false, limitsSwap: false,
+  sandboxDirectory: '/mnt/mesos/sandbox',
+  allowPrivileged: false,
+  enforcesCpus: false,
+  limitsSwap: false,
 };
 const TRUSTING = { ...RULES, allowPrivileged: true };
 
@@ -39,7 +42,8 @@ test('[C72] a shell command replaces the entrypoint; other commands are its argu
   };
   assert.deepEqual(of({ value: 'echo $A' }), [['/bin/sh'], ['-c', 'echo $A']]);
   assert.deepEqual(of({ shell: false, value: 'serve', arguments: ['--port', '80'] }), [
-    undefined, ['serve', '--port', '80'],
+    undefined,
+    ['serve', '--port', '80'],
   ]);
   assert.deepEqual(of({ shell: false }), [undefined, undefined]);
   assert.throws(() => of({}), /Shell specified but no command value provided/);
@@ -80,7 +84,9 @@ test('[C72] ports are published if the task holds them and the network allows it
 test('[C72] USER joins the named network; a name cannot select the network of another container', () => {
   const named = (name?: string): string => {
     const container: ContainerInfo = {
-      type: 'DOCKER', docker: { image: 'web', network: 'USER' }, networkInfos: [name === undefined ? {} : { name }],
+      type: 'DOCKER',
+      docker: { image: 'web', network: 'USER' },
+      networkInfos: [name === undefined ? {} : { name }],
     };
     return describeContainer(request({}, { container }), RULES).HostConfig.NetworkMode;
   };
@@ -104,11 +110,18 @@ test('[C72] a volume with a secret is its file, read-only', () => {
   const source = { type: 'SECRET', secret: { type: 'REFERENCE', reference: { name: 'db' } } } as const;
   const volumes = ['/run/db', 'db'].map((containerPath) => ({ mode: 'RW' as const, containerPath, source }));
   const container: ContainerInfo = { type: 'DOCKER', docker: { image: 'web' }, volumes };
-  const secretFiles = new Map([['/run/db', '/secrets/0'], ['db', '/secrets/1']]);
-  const { Mounts } = describeContainer(request({}, { container, secretFiles }), RULES).HostConfig;
-  assert.deepEqual(Mounts.slice(0, 2).map(({ Source, Target, ReadOnly }) => [Source, Target, ReadOnly]), [
-    ['/secrets/0', '/run/db', true], ['/secrets/1', '/mnt/mesos/sandbox/db', true],
+  const secretFiles = new Map([
+    ['/run/db', '/secrets/0'],
+    ['db', '/secrets/1'],
   ]);
+  const { Mounts } = describeContainer(request({}, { container, secretFiles }), RULES).HostConfig;
+  assert.deepEqual(
+    Mounts.slice(0, 2).map(({ Source, Target, ReadOnly }) => [Source, Target, ReadOnly]),
+    [
+      ['/secrets/0', '/run/db', true],
+      ['/secrets/1', '/mnt/mesos/sandbox/db', true],
+    ],
+  );
   assert.throws(() => describeContainer(request({}, { container }), RULES), /Host path or volume source is required/);
 });
 
@@ -134,13 +147,16 @@ test('[A84] persistent volumes are in the sandbox, and volumes of the sandbox ca
   });
   const container: ContainerInfo = { type: 'DOCKER', docker: { image: 'web' }, volumes };
   const { Mounts } = describeContainer(request({}, { container, persistent }), RULES).HostConfig;
-  assert.deepEqual(Mounts.map(({ Source, Target }) => `${Source} at ${Target}`), [
-    '/volumes/db at /srv/0',
-    '/volumes/db/log at /srv/1',
-    '/sandboxes/1/other at /srv/2',
-    '/volumes/db at /mnt/mesos/sandbox/data',
-    '/sandboxes/1 at /mnt/mesos/sandbox',
-  ]);
+  assert.deepEqual(
+    Mounts.map(({ Source, Target }) => `${Source} at ${Target}`),
+    [
+      '/volumes/db at /srv/0',
+      '/volumes/db/log at /srv/1',
+      '/sandboxes/1/other at /srv/2',
+      '/volumes/db at /mnt/mesos/sandbox/data',
+      '/sandboxes/1 at /mnt/mesos/sandbox',
+    ],
+  );
 });
 
 test('[C72] parameters are options of docker run; dangerous ones need --allow-privileged', () => {
@@ -157,7 +173,10 @@ test('[C72] parameters are options of docker run; dangerous ones need --allow-pr
   assert.throws(() => withParameter('label', 'mete.work-dir=/other'), /reserved for the agent/);
   assert.throws(() => describeContainer(request({ privileged: true }), RULES), /Privileged containers are not allowed/);
   assert.equal(describeContainer(request({ privileged: true }), TRUSTING).HostConfig.Privileged, true);
-  assert.deepEqual(OPEN_PARAMETERS.filter((name) => PRIVILEGED_PARAMETERS.includes(name)), []);
+  assert.deepEqual(
+    OPEN_PARAMETERS.filter((name) => PRIVILEGED_PARAMETERS.includes(name)),
+    [],
+  );
 });
 
 test('[C72] only root, or an agent that allows privileges, lets parameters choose another user or group', () => {
@@ -169,7 +188,12 @@ test('[C72] only root, or an agent that allows privileges, lets parameters choos
   const own = ['1000:100', ['100', '20'], ['no-new-privileges']];
   for (const value of ['ann', '1000', '1000:100']) assert.deepEqual(of('user', value), own);
   assert.deepEqual(of('group-add', '20'), own);
-  for (const [key, value] of [['user', ''], ['u', '0'], ['user', '1000:0'], ['group-add', 'root']] as const) {
+  for (const [key, value] of [
+    ['user', ''],
+    ['u', '0'],
+    ['user', '1000:0'],
+    ['group-add', 'root'],
+  ] as const) {
     assert.throws(() => of(key, value), /but the task runs as ann/);
   }
   assert.equal(of('user', 'web', ann, TRUSTING)[0], 'web');

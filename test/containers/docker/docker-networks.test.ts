@@ -49,10 +49,16 @@ if (!isInside) {
   ): Promise<NonNullable<ContainerInfo['networkInfos']>[number]> => {
     const portMappings = [{ hostPort, containerPort: 80, protocol: 'tcp' }];
     const container: ContainerInfo = {
-      type: 'DOCKER', docker: { image: IMAGE, portMappings, ...docker }, networkInfos, hostname: taskId,
+      type: 'DOCKER',
+      docker: { image: IMAGE, portMappings, ...docker },
+      networkInfos,
+      hostname: taskId,
     };
     const healthCheck: NonNullable<TaskInfo['healthCheck']> = {
-      type: 'HTTP', http: { port: 80, path: '/etc/hostname' }, delaySeconds: 0, intervalSeconds: 0.2,
+      type: 'HTTP',
+      http: { port: 80, path: '/etc/hostname' },
+      delaySeconds: 0,
+      intervalSeconds: 0.2,
     };
     const resources: NonNullable<TaskInfo['resources']> = [
       { name: 'cpus', type: 'SCALAR', scalar: 0.1 },

@@ -135,7 +135,10 @@ test('[C72] a kill sends the stop signal, and SIGKILL after the grace period', {
 
 test('[C72] commands of health checks run in the container', { skip }, async () => {
   const healthCheck: NonNullable<TaskInfo['healthCheck']> = {
-    type: 'COMMAND', command: { value: 'cat /only-here' }, delaySeconds: 0, intervalSeconds: 0.1,
+    type: 'COMMAND',
+    command: { value: 'cat /only-here' },
+    delaySeconds: 0,
+    intervalSeconds: 0.1,
   };
   await scheduler.launch([task('checked', { value: 'echo yes > /only-here; sleep 1000' }, { healthCheck })]);
   await scheduler.status('checked', ({ healthy }) => healthy === true);
@@ -168,7 +171,9 @@ test('[C72] a container survives a restart of the agent, and unknown ones are ki
   const running = await docker.engine.json<{ Names: string[] }[]>({ path: '/containers/json' });
   const name = running[0]!.Names[0]!;
   const { Id } = await docker.engine.json<{ Id: string }>({
-    method: 'POST', path: `/containers${name}/exec`, body: exec,
+    method: 'POST',
+    path: `/containers${name}/exec`,
+    body: exec,
   });
   await docker.engine.json({ method: 'POST', path: `/exec/${Id}/start`, body: { Detach: true } });
   assert.equal((await scheduler.ended('survivor')).state, 'TASK_FINISHED');
@@ -187,7 +192,10 @@ test('[C72] a container survives a crash of the agent together with its command 
   writeFileSync(join(sandboxOf('tough'), 'go'), '');
   const { state, message } = await scheduler.ended('tough');
   assert.deepEqual([state, message], ['TASK_FAILED', 'Command exited with status 5']);
-  assert.deepEqual(['stdout.1', 'stdout'].map((name) => sandboxFile('tough', name)), ['one\n', 'two\n']);
+  assert.deepEqual(
+    ['stdout.1', 'stdout'].map((name) => sandboxFile('tough', name)),
+    ['one\n', 'two\n'],
+  );
 });
 
 test('[C72] a container that ends while no agent runs reports its end, and is removed', { skip }, async () => {
@@ -262,9 +270,11 @@ test('[C72] a custom executor runs in a container', { skip }, async () => {
   agent = await addAgent({ containerizers: await containerizers({ allowPrivileged: true }) });
   const script = fileURLToPath(new URL('../../agent/shell/v1/executor-script.mjs', import.meta.url));
   const paths = ['/usr', '/lib', '/lib64', dirname(process.execPath), dirname(script)];
-  const volumes = [...new Set(paths)].filter((path) => existsSync(path)).map((path) => {
-    return { hostPath: path, containerPath: path, mode: 'RO' as const };
-  });
+  const volumes = [...new Set(paths)]
+    .filter((path) => existsSync(path))
+    .map((path) => {
+      return { hostPath: path, containerPath: path, mode: 'RO' as const };
+    });
   const executor: ExecutorInfo = {
     ...EXECUTOR,
     executorId: 'boxed' as ExecutorId,

@@ -19,7 +19,12 @@ test('cpus shrink, but only the soft limit of memory', async (t) => {
   const limits = new ContainerLimits(engine, 'box', limitsOf(2, 64));
   await limits.change(limitsOf(2, 64));
   assert.deepEqual(bodies, [], 'nothing changes');
-  for (const [cpus, mem] of [[1, 32], [3, 96], [2, 64]] as const) await limits.change(limitsOf(cpus, mem));
+  for (const [cpus, mem] of [
+    [1, 32],
+    [3, 96],
+    [2, 64],
+  ] as const)
+    await limits.change(limitsOf(cpus, mem));
   const path = '/containers/box/update';
   assert.deepEqual(bodies, [
     [path, { CpuShares: 1024, MemoryReservation: 32 * MIB }],

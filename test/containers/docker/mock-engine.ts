@@ -27,7 +27,10 @@ export async function startEngine(
     return answer({ path: pathname.replace(/^\/v1\.\d+/, ''), query, body: Buffer.concat(body).toString() });
   };
   const server = createServer((request, response) => {
-    respond(request.url ?? '', request).then((bytes) => response.end(bytes), () => response.writeHead(500).end());
+    respond(request.url ?? '', request).then(
+      (bytes) => response.end(bytes),
+      () => response.writeHead(500).end(),
+    );
   });
   const socket = join(folder, 'docker.sock');
   await new Promise<void>((resolve) => server.listen(socket, resolve));

@@ -5,16 +5,18 @@ import { parseChallenges } from '../../../src/containers/images/registry/authori
 import { parseDockerConfig } from '../../../src/containers/images/registry/credentials.js';
 
 test('[C89] credentials are found by registry and by the longest path', () => {
-  const store = parseDockerConfig(JSON.stringify({
-    auths: {
-      'https://index.docker.io/v1/': { auth: btoa('hub:pass') },
-      'quay.io': { username: 'all', password: 'a' },
-      'quay.io/team': { username: 'team', password: 'b' },
-      'ghcr.io': { identitytoken: 'token' },
-      'empty.example': {},
-    },
-    credsStore: 'desktop',
-  }));
+  const store = parseDockerConfig(
+    JSON.stringify({
+      auths: {
+        'https://index.docker.io/v1/': { auth: btoa('hub:pass') },
+        'quay.io': { username: 'all', password: 'a' },
+        'quay.io/team': { username: 'team', password: 'b' },
+        'ghcr.io': { identitytoken: 'token' },
+        'empty.example': {},
+      },
+      credsStore: 'desktop',
+    }),
+  );
   const find = (host: string, repository: string): unknown => store.find(host, repository);
   assert.deepEqual(find('registry-1.docker.io', 'library/busybox'), { username: 'hub', password: 'pass' });
   assert.deepEqual(find('quay.io', 'team/app'), { username: 'team', password: 'b' });
@@ -25,19 +27,23 @@ test('[C89] credentials are found by registry and by the longest path', () => {
 
 test('[C89] errors in credentials do not show them', () => {
   for (const text of ['{"auths": {"a": {"auth": "secret"', '"secret"', '{"auths": {"a": {"auth": "c2VjcmV0"}}}']) {
-    assert.throws(() => parseDockerConfig(text), ({ message }: Error) => !/secret|c2VjcmV0/.test(message), text);
+    assert.throws(
+      () => parseDockerConfig(text),
+      ({ message }: Error) => !/secret|c2VjcmV0/.test(message),
+      text,
+    );
   }
 });
 
 test('[C89] challenges are parsed with quotes, commas and several schemes', () => {
-  const parsed = (header: string): unknown => parseChallenges(header).map(({ scheme, parameters }) => [
-    scheme, Object.fromEntries(parameters),
-  ]);
+  const parsed = (header: string): unknown =>
+    parseChallenges(header).map(({ scheme, parameters }) => [scheme, Object.fromEntries(parameters)]);
   assert.deepEqual(parsed('Bearer realm="https://a.example/token",service="s",scope="repository:a/b:pull,push"'), [
     ['bearer', { realm: 'https://a.example/token', service: 's', scope: 'repository:a/b:pull,push' }],
   ]);
   assert.deepEqual(parsed('Negotiate, Basic realm="a, \\"b\\"" , charset=UTF-8'), [
-    ['negotiate', {}], ['basic', { realm: 'a, "b"', charset: 'UTF-8' }],
+    ['negotiate', {}],
+    ['basic', { realm: 'a, "b"', charset: 'UTF-8' }],
   ]);
   assert.deepEqual(parsed(''), []);
 });

@@ -28,14 +28,23 @@ export interface DockerRegistry {
 export async function startDockerRegistry(folder: string): Promise<DockerRegistry> {
   const host = `127.0.0.1:${await freePort()}`;
   writeFileSync(join(folder, 'users'), execFileSync('htpasswd', ['-Bbn', 'user', 'password']));
-  writeFileSync(join(folder, 'registry.yml'), `version: 0.1
+  writeFileSync(
+    join(folder, 'registry.yml'),
+    `version: 0.1
 storage: {filesystem: {rootdirectory: ${folder}/storage}}
 http: {addr: '${host}'}
 auth: {htpasswd: {realm: test, path: ${folder}/users}}
-`);
+`,
+  );
   const child = spawn('docker-registry', ['serve', join(folder, 'registry.yml')], { stdio: 'ignore' });
   const ended = once(child, 'exit');
-  while (!(await fetch(`http://${host}/v2/`).then(() => true, () => false))) await pause(20);
+  while (
+    !(await fetch(`http://${host}/v2/`).then(
+      () => true,
+      () => false,
+    ))
+  )
+    await pause(20);
   return {
     host,
     close: async () => {

@@ -60,11 +60,13 @@ export function makeImage(
   };
   const rootfs = { type: 'layers', diff_ids: layers.map(sha256) };
   const configBytes = Buffer.from(JSON.stringify({ architecture, os: 'linux', config, rootfs }));
-  const manifest = Buffer.from(JSON.stringify({
-    schemaVersion: 2,
-    config: add('application/vnd.oci.image.config.v1+json', configBytes),
-    layers: layers.map((layer) => add('application/vnd.oci.image.layer.v1.tar+gzip', pack(layer))),
-  }));
+  const manifest = Buffer.from(
+    JSON.stringify({
+      schemaVersion: 2,
+      config: add('application/vnd.oci.image.config.v1+json', configBytes),
+      layers: layers.map((layer) => add('application/vnd.oci.image.layer.v1.tar+gzip', pack(layer))),
+    }),
+  );
   return { manifest, digest: sha256(manifest), blobs };
 }
 

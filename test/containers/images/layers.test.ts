@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {
-  closeSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, type Stats,
+  closeSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  readSync,
+  type Stats,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -36,23 +44,30 @@ async function unpack(t: TestContext, layer: Buffer, more: Partial<UnpackOptions
   return folder;
 }
 
-const directory = (name: string, more: Partial<TarItem> = {}): TarItem =>
-  ({ name, type: 'directory', mode: 0o755, ...more });
+const directory = (name: string, more: Partial<TarItem> = {}): TarItem => ({
+  name,
+  type: 'directory',
+  mode: 0o755,
+  ...more,
+});
 const symlink = (name: string, linkName: string): TarItem => ({ name, type: 'symlink', linkName });
 
 test('[C89] a layer keeps owners, modes, times, links, devices and attributes', SKIP, async (t) => {
   const capability = Buffer.from('0100000200200000000000000000000000000000', 'hex').toString('latin1');
-  const folder = await unpack(t, tarOf([
-    directory('./', { mode: 0o750 }),
-    directory('home/', { uid: 1000, gid: 100, mode: 0o1777, mtime: 1_000_000 }),
-    { name: 'home/ping', content: 'ping', mode: 0o4755, uid: 7, mtime: 5, attributes: new Map([['user.a', 'b']]) },
-    { name: 'home/able', content: 'x', attributes: new Map([['security.capability', capability]]) },
-    { name: 'home/same', type: 'link', linkName: 'home/ping' },
-    symlink('shell', '/bin/sh'),
-    { name: 'zero', type: 'character', major: 1, minor: 5 },
-    { name: 'pipe', type: 'fifo' },
-    { name: `home/${'n\u00fc'.repeat(70)}`, content: 'long' },
-  ]));
+  const folder = await unpack(
+    t,
+    tarOf([
+      directory('./', { mode: 0o750 }),
+      directory('home/', { uid: 1000, gid: 100, mode: 0o1777, mtime: 1_000_000 }),
+      { name: 'home/ping', content: 'ping', mode: 0o4755, uid: 7, mtime: 5, attributes: new Map([['user.a', 'b']]) },
+      { name: 'home/able', content: 'x', attributes: new Map([['security.capability', capability]]) },
+      { name: 'home/same', type: 'link', linkName: 'home/ping' },
+      symlink('shell', '/bin/sh'),
+      { name: 'zero', type: 'character', major: 1, minor: 5 },
+      { name: 'pipe', type: 'fifo' },
+      { name: `home/${'n\u00fc'.repeat(70)}`, content: 'long' },
+    ]),
+  );
   const at = (name: string): Stats => lstatSync(join(folder, name));
   assert.equal(lstatSync(folder).mode & 0o7777, 0o750);
   const home = at('home');
@@ -67,16 +82,19 @@ test('[C89] a layer keeps owners, modes, times, links, devices and attributes', 
 });
 
 test('[C89] deletions have the form of overlayfs', SKIP, async (t) => {
-  const folder = await unpack(t, tarOf([
-    { name: 'etc/.wh.passwd' },
-    { name: 'replaced', content: 'new' },
-    { name: '.wh.replaced' },
-    directory('renewed/'),
-    { name: 'renewed/file' },
-    { name: '.wh.renewed' },
-    { name: 'var/lib/.wh..wh..opq' },
-    { name: '.wh..wh.plnk/1.2' },
-  ]));
+  const folder = await unpack(
+    t,
+    tarOf([
+      { name: 'etc/.wh.passwd' },
+      { name: 'replaced', content: 'new' },
+      { name: '.wh.replaced' },
+      directory('renewed/'),
+      { name: 'renewed/file' },
+      { name: '.wh.renewed' },
+      { name: 'var/lib/.wh..wh..opq' },
+      { name: '.wh..wh.plnk/1.2' },
+    ]),
+  );
   const deleted = lstatSync(join(folder, 'etc/passwd'));
   assert.deepEqual([deleted.isCharacterDevice(), deleted.rdev], [true, 0]);
   assert.equal(readFileSync(join(folder, 'replaced'), 'utf8'), 'new');
@@ -119,17 +137,29 @@ test('[C89] a hard link to a file of another layer is named', SKIP, async (t) =>
 });
 
 test('[C89] symlinks lead to files inside the layer, as in a container', SKIP, async (t) => {
-  const folder = await unpack(t, tarOf([
-    symlink('lib', '/usr/lib'), symlink('up', '../../..'), symlink('again', 'up/lib'),
-    { name: '/lib/a', content: 'a' }, { name: 'up/b', content: 'b' }, { name: 'again/c', content: 'c' },
-    { name: 'copy', type: 'link', linkName: 'lib' }, { name: 'copy/d', content: 'd' },
-  ]));
+  const folder = await unpack(
+    t,
+    tarOf([
+      symlink('lib', '/usr/lib'),
+      symlink('up', '../../..'),
+      symlink('again', 'up/lib'),
+      { name: '/lib/a', content: 'a' },
+      { name: 'up/b', content: 'b' },
+      { name: 'again/c', content: 'c' },
+      { name: 'copy', type: 'link', linkName: 'lib' },
+      { name: 'copy/d', content: 'd' },
+    ]),
+  );
   assert.deepEqual(readdirSync(join(folder, 'usr/lib')), ['a', 'c', 'd']);
   assert.equal(readFileSync(join(folder, 'b'), 'utf8'), 'b');
 });
 
 test('[C89] attributes of overlayfs are not taken from a layer', SKIP, async (t) => {
-  const attributes = new Map([['trusted.overlay.redirect', '/'], ['user.overlay.opaque', 'y'], ['user.ok', '1']]);
+  const attributes = new Map([
+    ['trusted.overlay.redirect', '/'],
+    ['user.overlay.opaque', 'y'],
+    ['user.ok', '1'],
+  ]);
   const folder = await unpack(t, tarOf([directory('a', { attributes })]));
   const listed = execFileSync('tar', ['-c', '--xattrs', '--xattrs-include=*', '--format=pax', '-C', folder, 'a']);
   assert.deepEqual(listed.toString('latin1').match(/SCHILY\.xattr\.\S+/g), ['SCHILY.xattr.user.ok=1']);
@@ -137,12 +167,18 @@ test('[C89] attributes of overlayfs are not taken from a layer', SKIP, async (t)
 
 test('[C89] sparse files keep their holes', SKIP, async (t) => {
   const gib = 2 ** 30;
-  const fragments = [{ offset: 0, bytes: 5 }, { offset: 50 * gib, bytes: 3 }];
-  const folder = await unpack(t, tarOf([
-    { name: 'var/log/lastlog', content: 'firstend', size: 50 * gib + 3, fragments },
-    { name: 'hole', size: gib, fragments: [] },
-    { name: 'after', content: 'x' },
-  ]));
+  const fragments = [
+    { offset: 0, bytes: 5 },
+    { offset: 50 * gib, bytes: 3 },
+  ];
+  const folder = await unpack(
+    t,
+    tarOf([
+      { name: 'var/log/lastlog', content: 'firstend', size: 50 * gib + 3, fragments },
+      { name: 'hole', size: gib, fragments: [] },
+      { name: 'after', content: 'x' },
+    ]),
+  );
   const { size, blocks } = lstatSync(join(folder, 'var/log/lastlog'));
   assert.equal(size, 50 * gib + 3);
   assert.ok(blocks < 100, `${blocks} blocks`);
@@ -192,7 +228,7 @@ test('[C89] limits, digests and damage', SKIP, async (t) => {
 /** The layer below, as `zstd -19` compresses it. */
 const ZSTD_LAYER = Buffer.from(
   '28b52ffd0468e501005282070cd03dadc8580ab22465032e52b6c4f5efab44f50d1264f97f8bccffbb020a202031b50ef8fd' +
-  '4a2215e008e0d2019d6c6b90414561383f712c298c52be',
+    '4a2215e008e0d2019d6c6b90414561383f712c298c52be',
   'hex',
 );
 
@@ -208,7 +244,18 @@ test('[C89] layers may be compressed with zstd, also after a skippable frame', S
 
 /** Names and targets that meet each other, some of them on purpose outside. */
 const NAME = fc.constantFrom(
-  'a', 'b', 'a/b', 'b/a', 'a/b/c', './a', '/b', '../secret', 'a/../../secret', 'c', '.wh.a', 'a/.wh..wh..opq',
+  'a',
+  'b',
+  'a/b',
+  'b/a',
+  'a/b/c',
+  './a',
+  '/b',
+  '../secret',
+  'a/../../secret',
+  'c',
+  '.wh.a',
+  'a/.wh..wh..opq',
 );
 const TARGETS = ['a', 'b', '..', '../secret', 'a/b', '.', ''];
 const TYPE = fc.constantFrom('file', 'link', 'symlink', 'directory', 'fifo' as const);

@@ -4,14 +4,13 @@ import type { TestContext } from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
 import type { ImageRequest, PreparedImage } from '../../../src/containers/images/images.js';
 import {
-  type ImageStoreOptions, type ManagedImageStore, openImageStore,
+  type ImageStoreOptions,
+  type ManagedImageStore,
+  openImageStore,
 } from '../../../src/containers/images/store/image-store.js';
 import { temporaryFolder } from './fixtures.js';
 
-export async function openStore(
-  t: TestContext,
-  options: Partial<ImageStoreOptions> = {},
-): Promise<ManagedImageStore> {
+export async function openStore(t: TestContext, options: Partial<ImageStoreOptions> = {}): Promise<ManagedImageStore> {
   const store = await openImageStore({ root: temporaryFolder(t), retryMs: 1, ...options });
   t.after(() => store.close());
   return store;

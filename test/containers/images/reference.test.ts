@@ -34,17 +34,28 @@ test('[C89] names mean the same as in docker pull', () => {
 
 test('[C89] invalid names are rejected with a reason', () => {
   const names: Readonly<Record<string, RegExp>> = {
-    '': /a part of the name is empty/, 'a//b': /a part of the name is empty/, Busybox: /use lower case/,
-    'a:b:c': /invalid tag|invalid part/, 'a:': /invalid tag ""/, 'a@sha256:12': /invalid digest/, 'a b': /invalid part/,
-    '../a': /invalid registry host/, 'host.example/../a': /invalid part "\.\."/, 'oci:layout:1': /is not absolute/,
-    [`a/${'b'.repeat(300)}`]: /longer than 255 characters/, 'a-.example/b': /invalid registry host/,
+    '': /a part of the name is empty/,
+    'a//b': /a part of the name is empty/,
+    Busybox: /use lower case/,
+    'a:b:c': /invalid tag|invalid part/,
+    'a:': /invalid tag ""/,
+    'a@sha256:12': /invalid digest/,
+    'a b': /invalid part/,
+    '../a': /invalid registry host/,
+    'host.example/../a': /invalid part "\.\."/,
+    'oci:layout:1': /is not absolute/,
+    [`a/${'b'.repeat(300)}`]: /longer than 255 characters/,
+    'a-.example/b': /invalid registry host/,
   };
   for (const [name, reason] of Object.entries(names)) {
-    assert.throws(() => parseReference(name), (error) => {
-      assert.ok(error instanceof MeteError, name);
-      assert.match(error.message, reason, name);
-      return true;
-    });
+    assert.throws(
+      () => parseReference(name),
+      (error) => {
+        assert.ok(error instanceof MeteError, name);
+        assert.match(error.message, reason, name);
+        return true;
+      },
+    );
   }
 });
 
@@ -78,8 +89,12 @@ test('[C89] the default registry is a URL, a host or a directory', () => {
 });
 
 test('[C89] the manifest for this platform is chosen', () => {
-  const item = (architecture: string, variant = '', os = 'linux') =>
-    ({ digest: DIGEST, size: 1, mediaType: architecture + variant, platform: { architecture, os, variant } });
+  const item = (architecture: string, variant = '', os = 'linux') => ({
+    digest: DIGEST,
+    size: 1,
+    mediaType: architecture + variant,
+    platform: { architecture, os, variant },
+  });
   const bytes = (manifests: object[]): Buffer => Buffer.from(JSON.stringify({ schemaVersion: 2, manifests }));
   const all = [item('amd64', '', 'windows'), item('arm', 'v6'), item('arm', 'v7'), item('amd64'), item('arm64')];
   const index = parseDocument(bytes(all));

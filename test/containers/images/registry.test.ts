@@ -16,8 +16,13 @@ const SKIP = { skip: NEEDS_ROOT };
 
 const LARGE = randomBytes(3 << 20);
 const IMAGE = makeImage([tarOf([{ name: 'a', content: 'a' }]), tarOf([{ name: 'large', content: LARGE }])], {
-  Entrypoint: ['/a'], Cmd: null, Env: ['A=1'], WorkingDir: 'srv', ExposedPorts: { '80/tcp': {} },
-  Volumes: { '/data': {} }, Shell: ['/bin/bash', '-c'],
+  Entrypoint: ['/a'],
+  Cmd: null,
+  Env: ['A=1'],
+  WorkingDir: 'srv',
+  ExposedPorts: { '80/tcp': {} },
+  Volumes: { '/data': {} },
+  Shell: ['/bin/bash', '-c'],
   Healthcheck: { Test: ['CMD-SHELL', 'true'], Interval: 5e9, StartPeriod: 25e8, Retries: 2 },
 });
 const LARGE_BLOB = [...IMAGE.blobs].find(([, { length }]) => length > LARGE.length)![0];
@@ -34,14 +39,29 @@ test('[C89] [C91] pulls an image once, with its configuration', SKIP, async (t) 
   const images = await Promise.all([1, 2, 3].map(() => prepare(store, name, { onProgress })));
   const { digest, layers, config } = images[0]!;
   assert.equal(digest, IMAGE.digest);
-  assert.deepEqual(layers.map((layer) => readdirSync(layer)), [['data'], ['large'], ['a']], 'volumes, newest, oldest');
+  assert.deepEqual(
+    layers.map((layer) => readdirSync(layer)),
+    [['data'], ['large'], ['a']],
+    'volumes, newest, oldest',
+  );
   assert.ok(readFileSync(join(layers[1]!, 'large')).equals(LARGE));
   assert.deepEqual(config, {
-    entrypoint: ['/a'], cmd: [], env: ['A=1'], workingDir: '/srv', user: '', stopSignal: '', exposedPorts: ['80/tcp'],
-    volumes: ['/data'], shell: ['/bin/bash', '-c'],
+    entrypoint: ['/a'],
+    cmd: [],
+    env: ['A=1'],
+    workingDir: '/srv',
+    user: '',
+    stopSignal: '',
+    exposedPorts: ['80/tcp'],
+    volumes: ['/data'],
+    shell: ['/bin/bash', '-c'],
     healthcheck: {
-      test: ['CMD-SHELL', 'true'], retries: 2,
-      intervalSeconds: 5, timeoutSeconds: 0, startPeriodSeconds: 2.5, startIntervalSeconds: 0,
+      test: ['CMD-SHELL', 'true'],
+      retries: 2,
+      intervalSeconds: 5,
+      timeoutSeconds: 0,
+      startPeriodSeconds: 2.5,
+      startIntervalSeconds: 0,
     },
   });
   assert.equal(progress.at(-1), 1);
@@ -51,7 +71,10 @@ test('[C89] [C91] pulls an image once, with its configuration', SKIP, async (t) 
   assert.deepEqual(await prepare(store, name, { pull: 'never' }), images[0]);
   assert.equal(registry.requests.length, before, 'the registry is not asked again');
   await prepare(store, name, { pull: 'always' });
-  assert.deepEqual(registry.requests.slice(before).map(({ line }) => line), ['HEAD /v2/team/app/manifests/1']);
+  assert.deepEqual(
+    registry.requests.slice(before).map(({ line }) => line),
+    ['HEAD /v2/team/app/manifests/1'],
+  );
   await rejects(prepare(store, `${name}0`, { pull: 'never' }), 'NOT_FOUND', /the pull policy is never/);
 });
 
@@ -210,7 +233,10 @@ test('[C89] another server cannot ask for the credentials of a registry that red
     const pulled = prepare(store, `${registry.host}/app:1`);
     await rejects(pulled, 'NOT_AUTHENTICATED', /redirects to http:.*, which requires credentials of its own/);
   }
-  assert.deepEqual(storage.requests.map(({ authorization }) => authorization), [undefined, undefined]);
+  assert.deepEqual(
+    storage.requests.map(({ authorization }) => authorization),
+    [undefined, undefined],
+  );
 });
 
 test('[C89] a registry that stops halfway fails the pull, which the next one continues', SKIP, async (t) => {
@@ -275,7 +301,10 @@ test('[C89] continues a download that broke off, also after a restart', SKIP, as
   await prepare(await openStore(t, { root }), name);
   const [first, ...others] = ranges();
   assert.deepEqual([first, others.length], [undefined, 2]);
-  assert.ok(others.every((range) => /^bytes=[1-9]\d+-$/.test(range ?? '')), String(others));
+  assert.ok(
+    others.every((range) => /^bytes=[1-9]\d+-$/.test(range ?? '')),
+    String(others),
+  );
 
   const other = temporaryFolder(t);
   breaks = 1;
@@ -316,9 +345,10 @@ test('[C89] rejects wrong data, and leaves nothing of it', SKIP, async (t) => {
   await rejects(prepare(store, `${name}@${IMAGE.digest}`), 'WRONG_DIGEST', /its manifest is sha256/);
   registry.intercept = () => false;
   await rejects(prepare(store, `${name}:2`), 'NOT_FOUND', /the registry does not have 2; check name and tag/);
-  const index = { schemaVersion: 2, manifests: [
-    { digest: sha256(''), size: 1, platform: { os: 'linux', architecture: 'mips' } },
-  ] };
+  const index = {
+    schemaVersion: 2,
+    manifests: [{ digest: sha256(''), size: 1, platform: { os: 'linux', architecture: 'mips' } }],
+  };
   registry.intercept = (_, response) => response.end(JSON.stringify(index)) === response;
   await rejects(prepare(store, `${name}:1`), 'INVALID_ARGUMENT', /not built for linux\/\w+, only for linux\/mips/);
   assert.deepEqual(readdirSync(join(root, 'images')), []);

@@ -27,7 +27,10 @@ test('[C89] reads folders and archives with the layout of OCI', SKIP, async (t) 
   assert.equal((await prepare(store, `oci-archive:${archive}:a`)).layers[0], image.layers[0], 'layers are shared');
   const { layers } = await prepare(store, `oci:${folder}:b`);
   // A layer that occurs twice is mounted once.
-  assert.deepEqual(layers.map((layer) => readdirSync(layer)), [['base'], ['b']]);
+  assert.deepEqual(
+    layers.map((layer) => readdirSync(layer)),
+    [['base'], ['b']],
+  );
   await rejects(prepare(store, `oci:${folder}`), 'INVALID_ARGUMENT', /several images; choose one: a, b/);
   await rejects(prepare(store, `oci:${folder}:c`), 'INVALID_ARGUMENT', /no image c, only a, b/);
   await rejects(prepare(store, `oci:${folder}/none`), 'NOT_FOUND', /cannot be read: ENOENT/);
@@ -44,17 +47,23 @@ test('[C89] reads files of docker save, also from a folder as default registry',
   const config = JSON.stringify({ config: { User: 'me' }, rootfs: { diff_ids: [...layers, BASE].map(sha256) } });
   const saved = [{ Config: 'c.json', RepoTags: ['a:1'], Layers: ['0/layer.tar', '1/layer.tar', '2/layer.tar'] }];
   const path = join(folder, 'a:1.tar');
-  writeFileSync(path, tarOf([
-    { name: 'manifest.json', content: JSON.stringify(saved) },
-    { name: 'c.json', content: config },
-    { name: '0/layer.tar', content: layers[0]! },
-    { name: '1/layer.tar', content: layers[1]! },
-    { name: '2/layer.tar', type: 'symlink', linkName: '../0/layer.tar' },
-  ]));
+  writeFileSync(
+    path,
+    tarOf([
+      { name: 'manifest.json', content: JSON.stringify(saved) },
+      { name: 'c.json', content: config },
+      { name: '0/layer.tar', content: layers[0]! },
+      { name: '1/layer.tar', content: layers[1]! },
+      { name: '2/layer.tar', type: 'symlink', linkName: '../0/layer.tar' },
+    ]),
+  );
   const store = await openStore(t, { defaultRegistry: folder });
   const image = await prepare(store, 'a:1');
   assert.equal(image.config.user, 'me');
-  assert.deepEqual(image.layers.map((layer) => readdirSync(layer)), [['base'], ['a']]);
+  assert.deepEqual(
+    image.layers.map((layer) => readdirSync(layer)),
+    [['base'], ['a']],
+  );
   cpSync(path, join(folder, 'plain.tar'));
   assert.deepEqual(await prepare(store, `docker-archive:${folder}/plain.tar:docker.io/library/a:1`), image);
   await rejects(prepare(store, `docker-archive:${folder}/plain.tar:b`), 'INVALID_ARGUMENT', /no image b, only a:1/);
@@ -88,14 +97,21 @@ test('[C89] says for which platform an image is built if it is another one', SKI
 const folderItem = (name: string, mode: number): TarItem => ({ name, type: 'directory', mode });
 
 /** Layers whose parent directories have no entries, and volumes whose directories are missing. */
-const UNEVEN = makeImage([
-  tarOf([
-    folderItem('tmp/', 0o1777), folderItem('home/', 0o755), { ...folderItem('home/app/', 0o700), uid: 1000, gid: 50 },
-    folderItem('gone/', 0o700), folderItem('run/', 0o755), { name: 'var/run', type: 'symlink', linkName: '/run' },
-  ]),
-  tarOf([{ name: 'tmp/a' }, { name: 'home/app/.profile' }, { name: '.wh.gone' }]),
-  tarOf([{ name: 'gone/b' }]),
-], { Volumes: { '/data/é': {}, '/var/run/db': {}, '/tmp': {} } });
+const UNEVEN = makeImage(
+  [
+    tarOf([
+      folderItem('tmp/', 0o1777),
+      folderItem('home/', 0o755),
+      { ...folderItem('home/app/', 0o700), uid: 1000, gid: 50 },
+      folderItem('gone/', 0o700),
+      folderItem('run/', 0o755),
+      { name: 'var/run', type: 'symlink', linkName: '/run' },
+    ]),
+    tarOf([{ name: 'tmp/a' }, { name: 'home/app/.profile' }, { name: '.wh.gone' }]),
+    tarOf([{ name: 'gone/b' }]),
+  ],
+  { Volumes: { '/data/é': {}, '/var/run/db': {}, '/tmp': {} } },
+);
 
 test('[C89] directories keep the mode that older layers give them, and volumes exist', SKIP, async (t) => {
   const folder = temporaryFolder(t);
@@ -108,8 +124,13 @@ test('[C89] directories keep the mode that older layers give them, and volumes e
   const found = execFileSync('unshare', ['--mount', 'sh', '-c', `${mount} && ${list}`, layers.join(':'), merged]);
   const lines = found.toString().trim().split('\n');
   for (const line of [
-    '1777 0:0 ./tmp', '700 1000:50 ./home/app', '755 0:0 ./gone', '755 0:0 ./data/é', '755 0:0 ./run/db',
-  ]) assert.ok(lines.includes(line), `${line} is not in:\n${lines.join('\n')}`);
+    '1777 0:0 ./tmp',
+    '700 1000:50 ./home/app',
+    '755 0:0 ./gone',
+    '755 0:0 ./data/é',
+    '755 0:0 ./run/db',
+  ])
+    assert.ok(lines.includes(line), `${line} is not in:\n${lines.join('\n')}`);
 });
 
 test('[C90] removes images that no container holds, but no layer that another image has', SKIP, async (t) => {
@@ -125,8 +146,14 @@ test('[C90] removes images that no container holds, but no layer that another im
   assert.deepEqual(await restarted.holders(), ['container/1']);
   await rejects(restarted.remove(a), 'NOT_AVAILABLE', /container container\/1 uses it/);
   const removed = await restarted.collect({ minAgeMs: 0 });
-  assert.deepEqual(removed.map(({ name }) => name), [b]);
-  assert.deepEqual(image.layers.map((layer) => readdirSync(layer)), [['a'], ['base']]);
+  assert.deepEqual(
+    removed.map(({ name }) => name),
+    [b],
+  );
+  assert.deepEqual(
+    image.layers.map((layer) => readdirSync(layer)),
+    [['a'], ['base']],
+  );
   assert.equal(readdirSync(join(root, 'layers')).length, 2);
   await restarted.release('container/1');
   assert.deepEqual(await restarted.collect({ minAgeMs: 0, excluded: [a] }), []);

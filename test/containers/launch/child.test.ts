@@ -9,7 +9,10 @@ import { open } from 'lmdb';
 import { MeteError } from '../../../src/base/errors.js';
 import type { Child } from '../../../src/containers/launch/child.js';
 import {
-  type Ancestor, initialSoftLimit, parseOpenFileLimits, withholdOpenFiles,
+  type Ancestor,
+  initialSoftLimit,
+  parseOpenFileLimits,
+  withholdOpenFiles,
 } from '../../../src/containers/launch/open-files.js';
 import { parseMounts } from '../../../src/containers/processes/mounts.js';
 import { startProcess } from '../../../src/containers/launch/process.js';
@@ -49,10 +52,10 @@ test('a child gets exactly its variables, including those that a shell would dro
     PATH,
     HOME: '/nowhere',
     'cluster.name': 'two words',
-    'spring.datasource-password': "it's\n$HOME \\ \"`",
+    'spring.datasource-password': 'it\'s\n$HOME \\ "`',
     '1st': 'one',
     UID: 'mine',
-    QUOTES: "it's\n$HOME \\ \"`",
+    QUOTES: 'it\'s\n$HOME \\ "`',
     EMPTY: '',
     NODE_OPTIONS: '--require ./none.js',
     ENV: '/etc/hostname',
@@ -62,10 +65,12 @@ test('a child gets exactly its variables, including those that a shell would dro
   if (member !== null) kinds.push({ user: nobody }, { user: member }, { user: member, openFiles: 64 });
   for (const kind of kinds) {
     const printed = (await outputOf(['env', '-0'], { environment, ...kind })).split('\0').slice(0, -1);
-    const found = new Map(printed.map((entry) => {
-      const at = entry.indexOf('=');
-      return [entry.slice(0, at), entry.slice(at + 1)];
-    }));
+    const found = new Map(
+      printed.map((entry) => {
+        const at = entry.indexOf('=');
+        return [entry.slice(0, at), entry.slice(at + 1)];
+      }),
+    );
     // Shells add these.
     for (const name of ['_', 'PWD', 'SHLVL', 'OLDPWD']) found.delete(name);
     assert.deepEqual(Object.fromEntries(found), environment, JSON.stringify(kind));
@@ -100,20 +105,32 @@ test('the original limit of Node is determined from its ancestors', () => {
   const raised = { soft: 20_000, hard: 20_000 };
   const cases: [string, number, Ancestor[]][] = [
     ['a shell', 1024, [{ name: 'bash', limits: limits(1024, 20_000) }]],
-    ['npm, from a shell', 256, [
-      { name: 'npm start', limits: raised },
-      { name: 'node', limits: raised },
-      { name: 'sh', limits: limits(256, 20_000) },
-    ]],
-    ['a shell after ulimit -n 20000', 20_000, [
-      { name: 'sh', limits: raised },
-      { name: 'sshd', limits: limits(1024, 524_288) },
-    ]],
+    [
+      'npm, from a shell',
+      256,
+      [
+        { name: 'npm start', limits: raised },
+        { name: 'node', limits: raised },
+        { name: 'sh', limits: limits(256, 20_000) },
+      ],
+    ],
+    [
+      'a shell after ulimit -n 20000',
+      20_000,
+      [
+        { name: 'sh', limits: raised },
+        { name: 'sshd', limits: limits(1024, 524_288) },
+      ],
+    ],
     ['exec after ulimit -n 20000', 20_000, [{ name: 'sh', limits: limits(1024, 524_288) }]],
-    ['a shell from a program that raised its limit', 1024, [
-      { name: 'sh', limits: raised },
-      { name: 'node', limits: raised },
-    ]],
+    [
+      'a shell from a program that raised its limit',
+      1024,
+      [
+        { name: 'sh', limits: raised },
+        { name: 'node', limits: raised },
+      ],
+    ],
     ['systemd', 1024, [{ name: 'systemd', limits: limits(1_073_741_816, 1_073_741_816) }]],
     ['the first process of a container', 1024, []],
     ['processes that cannot be looked at', 1024, [{ name: '', limits: null }]],

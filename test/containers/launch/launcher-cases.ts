@@ -1,7 +1,14 @@
 /** Conformance tests for launchers; the parameter opens one. */
 import assert from 'node:assert/strict';
 import {
-  chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -112,7 +119,9 @@ export function launcherCases(name: string, open: (directory: string) => Promise
       const launch = place.shell(text, { environment: { PATH, GREETING: "it's ü" } });
       const started = await launcher.start(launch);
       assert.equal(await finish(started), 0);
-      const [directory, greeting, session, input] = outputOf(launch).split('\n').map((line) => line.trim());
+      const [directory, greeting, session, input] = outputOf(launch)
+        .split('\n')
+        .map((line) => line.trim());
       assert.deepEqual([directory, greeting], [launch.directory, `it's ü ${launch.id}`]);
       assert.equal(Number(session), started.pid);
       assert.equal(input, '0');
@@ -195,14 +204,18 @@ export function launcherCases(name: string, open: (directory: string) => Promise
       await first.gone;
       assert.equal((await launcher.start(launch)).pid, first.pid);
       assert.equal(outputOf(launch), 'started\n');
-      assert.deepEqual(launcher.processes().map(({ id }) => id), [launch.id]);
+      assert.deepEqual(
+        launcher.processes().map(({ id }) => id),
+        [launch.id],
+      );
       first.acknowledge();
       assert.equal(await statusOf(launch), 0);
       assert.equal(outputOf(launch), 'started\nstarted\n');
     });
 
     test('signals a process alone or with all its descendants', async () => {
-      const text = "trap 'echo got' USR1; (trap 'echo inner; exit' USR1; echo ready; while :; do sleep 0.01; done) & " +
+      const text =
+        "trap 'echo got' USR1; (trap 'echo inner; exit' USR1; echo ready; while :; do sleep 0.01; done) & " +
         'while :; do sleep 0.01; done';
       const launch = place.shell(text);
       const started = await launcher.start(launch);
@@ -218,7 +231,8 @@ export function launcherCases(name: string, open: (directory: string) => Promise
     });
 
     test('kills orphans in all sessions', async () => {
-      const text = 'sleep 100 & echo a$!; setsid sleep 100 & echo b$!; ' +
+      const text =
+        'sleep 100 & echo a$!; setsid sleep 100 & echo b$!; ' +
         '(setsid sh -c "echo c\\$\\$; exec sleep 100" &); sleep 100';
       const launch = place.shell(text);
       const started = await launcher.start(launch);
@@ -226,9 +240,15 @@ export function launcherCases(name: string, open: (directory: string) => Promise
       for (const pattern of [/a(\d+)\n/, /b(\d+)\n/, /c(\d+)\n/]) {
         lives.push(lifeOf(Number(await untilPrinted(launch, pattern))));
       }
-      assert.deepEqual(lives.map((isAliveNow) => isAliveNow()), [true, true, true]);
+      assert.deepEqual(
+        lives.map((isAliveNow) => isAliveNow()),
+        [true, true, true],
+      );
       await started.destroy();
-      assert.deepEqual(lives.map((isAliveNow) => isAliveNow()), [false, false, false]);
+      assert.deepEqual(
+        lives.map((isAliveNow) => isAliveNow()),
+        [false, false, false],
+      );
       assert.equal(await started.ended, KILLED);
       started.acknowledge();
     });

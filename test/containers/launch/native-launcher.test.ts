@@ -71,8 +71,14 @@ suite('a native launcher', built, () => {
     first.close();
     const second = await open(directory);
     const again = launches.map(({ id }) => second.processes().find((process) => process.id === id)!);
-    assert.deepEqual(again.map(({ pid }) => pid), started.map(({ pid }) => pid));
-    assert.deepEqual(again.map(({ startTicks }) => startTicks), started.map(({ startTicks }) => startTicks));
+    assert.deepEqual(
+      again.map(({ pid }) => pid),
+      started.map(({ pid }) => pid),
+    );
+    assert.deepEqual(
+      again.map(({ startTicks }) => startTicks),
+      started.map(({ startTicks }) => startTicks),
+    );
     assert.equal(await again[0]!.ended, 5 << 8);
     assert.equal(await again[1]!.ended, 6 << 8);
     assert.equal((await second.start(launches[2]!)).pid, started[2]!.pid);
@@ -101,7 +107,9 @@ suite('a native launcher', built, () => {
     const waitFor = (status: number): string => `echo up; while [ ! -e go ]; do sleep 0.02; done; exit ${status}`;
     const launches = [place.shell('exit 4'), place.shell(waitFor(7)), place.launch(['sleep', '100'])];
     const [ended, waiting, sleeping] = (await Promise.all(launches.map((launch) => launcher.start(launch)))) as [
-      LaunchedProcess, LaunchedProcess, LaunchedProcess,
+      LaunchedProcess,
+      LaunchedProcess,
+      LaunchedProcess,
     ];
     await ended.gone;
     await untilPrinted(launches[1]!, /up\n/);
@@ -113,7 +121,13 @@ suite('a native launcher', built, () => {
     assert.notEqual(launcherOf(later), killed);
     writeFileSync(join(launch.directory, 'go'), '');
     assert.equal(await later.ended, 3 << 8);
-    assert.deepEqual(launcher.processes().map(({ id }) => id).sort(), [...launches, later].map(({ id }) => id).sort());
+    assert.deepEqual(
+      launcher
+        .processes()
+        .map(({ id }) => id)
+        .sort(),
+      [...launches, later].map(({ id }) => id).sort(),
+    );
     assert.equal((await launcher.start(launches[2]!)).pid, sleeping.pid);
     writeFileSync(join(launches[1]!.directory, 'go'), '');
     assertEnd(await waiting.ended, 7 << 8);
@@ -128,8 +142,15 @@ suite('a native launcher', built, () => {
     const directory = temporaryDirectory();
     // Earlier versions do not note acknowledgements: then the process is listed until it is acknowledged again.
     const notes = ['acknowledged', 'ended'].flatMap((id) => [
-      writeFrame(Type.STARTED, 0, [[Tag.ID, id], [Tag.MARK, `${TASK_VARIABLE}=${id}`], [Tag.PID, NO_PID]]),
-      writeFrame(Type.ENDED, 0, [[Tag.ID, id], [Tag.STATUS, 3 << 8]]),
+      writeFrame(Type.STARTED, 0, [
+        [Tag.ID, id],
+        [Tag.MARK, `${TASK_VARIABLE}=${id}`],
+        [Tag.PID, NO_PID],
+      ]),
+      writeFrame(Type.ENDED, 0, [
+        [Tag.ID, id],
+        [Tag.STATUS, 3 << 8],
+      ]),
     ]);
     notes.push(writeFrame(Type.ACKNOWLEDGE, 0, [[Tag.ID, 'acknowledged']]));
     writeFileSync(join(directory, 'launcher.notes'), Buffer.concat(notes));
@@ -140,7 +161,10 @@ suite('a native launcher', built, () => {
     const output = shell.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
     assert.equal((await output.next()).value, 'ready\n');
     const launcher = await open(directory);
-    assert.deepEqual(launcher.processes().map(({ id }) => id), ['ended']);
+    assert.deepEqual(
+      launcher.processes().map(({ id }) => id),
+      ['ended'],
+    );
     assert.equal(await launcher.processes()[0]!.ended, 3 << 8);
     assert.equal((await output.next()).value, '137\n');
     launcher.close();
@@ -213,7 +237,10 @@ suite('a native launcher', built, () => {
     const newest = await open(directory);
     await assert.rejects(untilRefused(former), { code: 'UNAVAILABLE' });
     assert.match(lines.at(-1)!, /another process has connected/);
-    assert.deepEqual(newest.processes().map(({ pid }) => pid), [started.pid]);
+    assert.deepEqual(
+      newest.processes().map(({ pid }) => pid),
+      [started.pid],
+    );
     await newest.processes()[0]!.destroy();
   });
 
@@ -237,7 +264,10 @@ suite('a native launcher', built, () => {
     while (!existsSync(join(directory, 'launcher.socket'))) await sleep(20);
     first.close();
     const second = await open(directory);
-    assert.deepEqual(second.processes().map(({ pid }) => pid), [started.pid]);
+    assert.deepEqual(
+      second.processes().map(({ pid }) => pid),
+      [started.pid],
+    );
     await second.processes()[0]!.destroy();
   });
 

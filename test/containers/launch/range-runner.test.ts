@@ -21,7 +21,7 @@ const NO_LIMIT_MS = 600_000;
 const fileOf = ({ directory }: Launch, index: number, name = ''): string =>
   join(directory, `tasks/job.${index}@3.x`, name);
 const textOf = (launch: Launch, index: number, name = 'stdout'): string =>
-  (existsSync(fileOf(launch, index, name)) ? readFileSync(fileOf(launch, index, name), 'utf8') : '');
+  existsSync(fileOf(launch, index, name)) ? readFileSync(fileOf(launch, index, name), 'utf8') : '';
 
 suite('the runner of ranges', { skip: program === '' && 'the native launcher is not built here' }, () => {
   const place = new Place();
@@ -69,7 +69,11 @@ suite('the runner of ranges', { skip: program === '' && 'the native launcher is 
   });
 
   test('ends at the first index that fails, with its status', async () => {
-    for (const [end, status] of [['exit 3', 3 << 8], ['kill -9 $$', 9], ['kill 0', 15]] as const) {
+    for (const [end, status] of [
+      ['exit 3', 3 << 8],
+      ['kill -9 $$', 9],
+      ['kill 0', 15],
+    ] as const) {
       const launch = place.shell(`[ $METE_INDEX != 5 ] || ${end}`);
       assert.deepEqual(await run(launch), [2, status]);
       assert.equal(existsSync(fileOf(launch, 6)), false);
@@ -142,11 +146,13 @@ test('events never report more indices than a range has, and later events only a
     fc.nat(300).map((ms) => `next ${ms}`),
     fc.string(),
   );
-  fc.assert(fc.property(fc.array(line, { maxLength: 20 }), fc.nat(200), (lines, cut) => {
-    const text = lines.map((one) => `${one}\n`).join('');
-    const [part, whole] = [parseProgress(text.slice(0, cut), INDICES), parseProgress(text, INDICES)];
-    const [early, all] = [part.succeededMs ?? [], whole.succeededMs ?? []];
-    assert.ok(all.length < INDICES && all.every((ms) => Number.isInteger(ms) && ms >= 0));
-    assert.deepEqual(part.isSealed ? all : all.slice(0, early.length), early);
-  }));
+  fc.assert(
+    fc.property(fc.array(line, { maxLength: 20 }), fc.nat(200), (lines, cut) => {
+      const text = lines.map((one) => `${one}\n`).join('');
+      const [part, whole] = [parseProgress(text.slice(0, cut), INDICES), parseProgress(text, INDICES)];
+      const [early, all] = [part.succeededMs ?? [], whole.succeededMs ?? []];
+      assert.ok(all.length < INDICES && all.every((ms) => Number.isInteger(ms) && ms >= 0));
+      assert.deepEqual(part.isSealed ? all : all.slice(0, early.length), early);
+    }),
+  );
 });

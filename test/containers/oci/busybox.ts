@@ -33,7 +33,15 @@ export function busyboxLayer(directory = mkdtempSync(join(tmpdir(), 'mete-layer-
 }
 
 export const PLAIN: ImageConfig = {
-  entrypoint: [], cmd: [], env: [], workingDir: '', user: '', stopSignal: '', exposedPorts: [], volumes: [], shell: [],
+  entrypoint: [],
+  cmd: [],
+  env: [],
+  workingDir: '',
+  user: '',
+  stopSignal: '',
+  exposedPorts: [],
+  volumes: [],
+  shell: [],
   healthcheck: null,
 };
 

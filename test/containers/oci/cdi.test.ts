@@ -28,7 +28,8 @@ const WITHOUT_DEVICES: OciSpec = {
 };
 
 const device = (name: string): object => ({
-  name, containerEdits: { deviceNodes: [{ path: `/dev/gpu${name}`, hostPath: '/dev/null' }], env: [`GPU_${name}=1`] },
+  name,
+  containerEdits: { deviceNodes: [{ path: `/dev/gpu${name}`, hostPath: '/dev/null' }], env: [`GPU_${name}=1`] },
 });
 const FILE = {
   cdiVersion: '0.6.0',
@@ -61,13 +62,19 @@ test('an invalid description of devices is reported with its file, and the other
 
 test('[C88] a container gets certain GPUs with the files and groups that they need', async () => {
   const devices = await read(join(ground, 'cdi'), join(ground, 'none'));
-  assert.deepEqual(devices.map(({ name }) => name), ['example.com/gpu=0', 'example.com/gpu=1']);
+  assert.deepEqual(
+    devices.map(({ name }) => name),
+    ['example.com/gpu=0', 'example.com/gpu=1'],
+  );
   const taken = devices.slice(0, 1);
   const { linux, mounts, hooks, process } = withDevices(WITHOUT_DEVICES, taken);
   // /dev/null is 1:3.
   assert.deepEqual(linux.devices, [{ path: '/dev/gpu0', type: 'c', major: 1, minor: 3, fileMode: 0o666 }]);
   assert.deepEqual(linux.resources.devices, [{ allow: true, type: 'c', major: 1, minor: 3, access: 'rwm' }]);
-  assert.deepEqual(mounts.map(({ destination }) => destination), ['/usr/lib/driver.so']);
+  assert.deepEqual(
+    mounts.map(({ destination }) => destination),
+    ['/usr/lib/driver.so'],
+  );
   assert.deepEqual(hooks?.['createContainer'], [{ path: '/bin/true', args: ['true'] }]);
   assert.deepEqual(process.user.additionalGids, [44]);
   assert.deepEqual(variablesFor(taken), ['GPU_0=1']);
@@ -79,6 +86,9 @@ test('[C88] a GPU with several names is one device', async () => {
   const devices = ['0', '1'].flatMap((name) => [device(name), { ...device(name), name: `GPU-${name}` }]);
   writeFileSync(join(directory, 'nvidia.json'), JSON.stringify({ ...FILE, devices: [...devices, device('all')] }));
   const found = await read(directory);
-  assert.deepEqual(found.map(({ name }) => name), ['example.com/gpu=0', 'example.com/gpu=1']);
+  assert.deepEqual(
+    found.map(({ name }) => name),
+    ['example.com/gpu=0', 'example.com/gpu=1'],
+  );
   assert.deepEqual(found[1]?.aliases, ['1', 'GPU-1']);
 });

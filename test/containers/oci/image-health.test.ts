@@ -13,8 +13,12 @@ import { busyboxLayer, PLAIN, SKIP as skip, storeOf } from './busybox.js';
 import { openContainers } from './containers.js';
 
 const DEFAULTS: ImageHealthcheck = {
-  test: ['CMD', 'true'], retries: 0,
-  intervalSeconds: 0, timeoutSeconds: 0, startPeriodSeconds: 0, startIntervalSeconds: 0,
+  test: ['CMD', 'true'],
+  retries: 0,
+  intervalSeconds: 0,
+  timeoutSeconds: 0,
+  startPeriodSeconds: 0,
+  startIntervalSeconds: 0,
 };
 const OFTEN = { intervalSeconds: 0.05, retries: 1000 };
 const NEVER = { intervalSeconds: 100_000, startPeriodSeconds: 100_000 };
@@ -71,13 +75,24 @@ test('HEALTHCHECK of an image has the times and kinds of Docker', () => {
     healthCheckOf({ ...PLAIN, healthcheck: { ...DEFAULTS, ...healthcheck }, shell: own });
   const usual = checkOf({});
   assert.deepEqual(usual, {
-    type: 'COMMAND', command: { shell: false, value: 'true', arguments: ['true'] }, log: 'healthcheck.log',
-    delaySeconds: 30, intervalSeconds: 30, timeoutSeconds: 30, gracePeriodSeconds: 0, startIntervalSeconds: 5,
+    type: 'COMMAND',
+    command: { shell: false, value: 'true', arguments: ['true'] },
+    log: 'healthcheck.log',
+    delaySeconds: 30,
+    intervalSeconds: 30,
+    timeoutSeconds: 30,
+    gracePeriodSeconds: 0,
+    startIntervalSeconds: 5,
     consecutiveFailures: 3,
   });
   const times = { intervalSeconds: 60, timeoutSeconds: 2, startPeriodSeconds: 90, startIntervalSeconds: 1, retries: 7 };
   assert.deepEqual(checkOf(times), {
-    ...usual, delaySeconds: 1, intervalSeconds: 60, timeoutSeconds: 2, gracePeriodSeconds: 90, startIntervalSeconds: 1,
+    ...usual,
+    delaySeconds: 1,
+    intervalSeconds: 60,
+    timeoutSeconds: 2,
+    gracePeriodSeconds: 90,
+    startIntervalSeconds: 1,
     consecutiveFailures: 7,
   });
   const inShell = { test: ['CMD-SHELL', 'a | b'] };
@@ -120,7 +135,10 @@ test('tasks of a group run as the user of their image, and have its HEALTHCHECK'
   await scheduler.launchGroup(defaultExecutorOf('group'), [task('grouped', 'healthy', { command: { value } }), plain]);
   await scheduler.status('grouped', ({ healthy }) => healthy === true);
   writeFileSync(join(sandboxOf('group'), 'tasks/grouped/go'), '');
-  for (const [taskId, user] of [['grouped', 'web'], ['plain', 'nobody']] as const) {
+  for (const [taskId, user] of [
+    ['grouped', 'web'],
+    ['plain', 'nobody'],
+  ] as const) {
     assert.equal((await scheduler.ended(taskId)).state, 'TASK_FINISHED');
     assert.equal(readFileSync(join(sandboxOf('group'), 'tasks', taskId, 'stdout'), 'utf8'), `${user}\n`);
   }

@@ -12,7 +12,11 @@ import type { ContainerInfo } from '../../../src/protocol/messages/container.js'
 import type { ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import {
-  defaultExecutorOf, EXECUTOR, startCluster, type TestCluster, type TestScheduler,
+  defaultExecutorOf,
+  EXECUTOR,
+  startCluster,
+  type TestCluster,
+  type TestScheduler,
 } from '../../agent/shell/cluster.js';
 import { meteIn } from '../../clients/cli/run-mete.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
@@ -140,7 +144,10 @@ test('a killed container gets SIGTERM, also if its first process does not handle
 
 test('commands of health checks run in the container', { skip }, async () => {
   const healthCheck: NonNullable<TaskInfo['healthCheck']> = {
-    type: 'COMMAND', command: { value: 'cat /only-here' }, delaySeconds: 0, intervalSeconds: 0.1,
+    type: 'COMMAND',
+    command: { value: 'cat /only-here' },
+    delaySeconds: 0,
+    intervalSeconds: 0.1,
   };
   const value = 'echo yes > /only-here; sleep 1000';
   await scheduler.launch([task('checked', { value, user: 'root' }, { healthCheck })]);
@@ -198,9 +205,13 @@ test('[C87] tasks of a group have secret volumes, with and without an image', { 
   };
   const tasks = [
     task('in-image', { value: 'cat /token; id -u' }, { container: { ...IMAGE, volumes: [volumeAt('/token')] } }),
-    task('in-sandbox', { value: 'cat config/token' }, {
-      container: { type: 'MESOS', volumes: [volumeAt('config/token')] },
-    }),
+    task(
+      'in-sandbox',
+      { value: 'cat config/token' },
+      {
+        container: { type: 'MESOS', volumes: [volumeAt('config/token')] },
+      },
+    ),
   ];
   await scheduler.launchGroup(defaultExecutorOf('secrets'), tasks);
   for (const { taskId } of tasks) {

@@ -1,7 +1,16 @@
 /** The configuration of containers: what a framework may request, and what a container gets without a request. */
 import assert from 'node:assert/strict';
 import {
-  chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +25,10 @@ import { defaultSeccomp } from '../../../src/containers/oci/seccomp.js';
 import { OWN_NETWORK, type SpecRequest, specOf, withProcess } from '../../../src/containers/oci/spec.js';
 import { volumeMounts } from '../../../src/containers/oci/volumes.js';
 import {
-  linkVolumes, openVolumes, type PersistentVolume, removeVolumes,
+  linkVolumes,
+  openVolumes,
+  type PersistentVolume,
+  removeVolumes,
 } from '../../../src/containers/sandbox/persistent-volumes.js';
 import type { Resource } from '../../../src/protocol/messages/common.js';
 
@@ -96,7 +108,9 @@ test('[C82] system calls that change the machine need the capability for them', 
 test('[C82] frameworks get the capabilities that they request within the bounds of the operator', () => {
   const request = (names: readonly string[]): object => ({ effectiveCapabilities: { capabilities: names } });
   assert.deepEqual(capabilitiesOf(request(['NET_ADMIN']), limits), {
-    bounding: ['NET_ADMIN'], effective: ['NET_ADMIN'], isRequested: true,
+    bounding: ['NET_ADMIN'],
+    effective: ['NET_ADMIN'],
+    isRequested: true,
   });
   const refused = /Requested capabilities '{ SYS_ADMIN }', but only/;
   assert.throws(() => capabilitiesOf(request(['SYS_ADMIN']), limits), refused);
@@ -227,7 +241,10 @@ test('[A84] the data of a volume on a disk of its own is deleted with it, and th
     return [{ name: 'disk', type: 'SCALAR', scalar: 1, reservations: [], disk: info }];
   };
   const whole = volumeOn({ type: 'MOUNT', mount: { root: disk } });
-  assert.deepEqual(openVolumes(workDir, whole, sandbox).map(({ path }) => path), [disk]);
+  assert.deepEqual(
+    openVolumes(workDir, whole, sandbox).map(({ path }) => path),
+    [disk],
+  );
   assert.equal(statSync(join(ground, 'private')).mode & 0o777, 0o700, 'its parents are those of the operator');
   mkdirSync(join(disk, 'old'));
   writeFileSync(join(disk, 'old/file'), 'secret');

@@ -9,7 +9,12 @@ import { parseSignal, type Signal } from '../../../src/containers/processes/sign
 
 test('[C71] stop signals of images: names, numbers and real-time signals', () => {
   const known: readonly (readonly [text: string, signal: Signal])[] = [
-    ['SIGTERM', 'SIGTERM'], ['quit', 'SIGQUIT'], ['15', 'SIGTERM'], ['SIGRTMIN+3', 37], ['rtmin', 34], ['37', 37],
+    ['SIGTERM', 'SIGTERM'],
+    ['quit', 'SIGQUIT'],
+    ['15', 'SIGTERM'],
+    ['SIGRTMIN+3', 37],
+    ['rtmin', 34],
+    ['37', 37],
     ['SIGRTMAX-1', 63],
   ];
   for (const [text, signal] of known) assert.equal(parseSignal(text), signal, text);

@@ -104,7 +104,10 @@ test('[C101] files are copied or downloaded, with their own names or output_file
 test('[C101] archives are extracted, unless extract is false or they are executable', async () => {
   const gzipped = { value: join(source, 'a.txt.gz'), outputFile: 'z.gz' };
   const sandbox = await fetched([{ value: `${url}/pack.tgz` }, gzipped]);
-  assert.deepEqual(['a.txt', 'dir/b.txt', 'z'].map((name) => read(sandbox, name)), ['a', 'b', 'a']);
+  assert.deepEqual(
+    ['a.txt', 'dir/b.txt', 'z'].map((name) => read(sandbox, name)),
+    ['a', 'b', 'a'],
+  );
   assert.equal(read(sandbox, 'pack.tgz'), read(source, 'pack.tgz'), 'downloaded as it is, not decompressed');
   const packed = join(source, 'pack.tar');
   const executable = { value: packed, outputFile: 'x.tar', executable: true };
@@ -159,11 +162,15 @@ test('[C102] a cached file is downloaded once per user; the least recently used 
   const loaded: string[] = [];
   const cache = createFetchCache(root, 10);
   const use = (key: string, bytes: number): Promise<void> =>
-    cache.use(key, (path) => {
-      loaded.push(key);
-      writeFileSync(path, key);
-      return Promise.resolve(bytes);
-    }, () => Promise.resolve());
+    cache.use(
+      key,
+      (path) => {
+        loaded.push(key);
+        writeFileSync(path, key);
+        return Promise.resolve(bytes);
+      },
+      () => Promise.resolve(),
+    );
   for (const key of ['a', 'b', 'a', 'c', 'a', 'b']) await use(key, 4);
   assert.deepEqual(loaded, ['a', 'b', 'c', 'b'], 'c evicted b, the least recently used');
   const failing = (path: string): Promise<number> => Promise.reject(new Error(path));
@@ -187,12 +194,10 @@ test('[C101] a failed fetch is an error with the URI and the reason', async () =
     [{ value: 'hdfs://h/x' }, /unsupported URI; use an absolute path/],
     [{ value: 'relative/path' }, /unsupported URI/],
     [{ value: `${url}/` }, /invalid name in the sandbox: ''; set output_file/],
-    ...['/abs', '../out', 'a/../../out', '.', 'a/', '..'].map(
-      (outputFile): [Partial<FetchUri>, RegExp] => [
-        { value: join(source, 'a.txt'), outputFile },
-        /inside the sandbox/,
-      ],
-    ),
+    ...['/abs', '../out', 'a/../../out', '.', 'a/', '..'].map((outputFile): [Partial<FetchUri>, RegExp] => [
+      { value: join(source, 'a.txt'), outputFile },
+      /inside the sandbox/,
+    ]),
   ];
   for (const [uri, text, more] of cases) {
     await assert.rejects(fetched([uri as FetchUri], more), (error: Error) => {

@@ -1,7 +1,14 @@
 /** Secrets from files: names, access, errors. */
 import assert from 'node:assert/strict';
 import {
-  existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +49,10 @@ test('[B96] a reference names a file, or a key in a directory', () => {
 test('[B96] a variable has the secret without its final newline', () => {
   const variables = [{ name: 'A', type: 'SECRET', secret: reference('db', 'password') }] as const;
   const command = { environment: { variables: [...variables] } };
-  assert.deepEqual(variablesOf(command, (secret) => resolve(secret, 'jobs')), { A: 'p4ss' });
+  assert.deepEqual(
+    variablesOf(command, (secret) => resolve(secret, 'jobs')),
+    { A: 'p4ss' },
+  );
   assert.throws(() => variablesOf(command), /secret "db": the agent could not resolve it/);
   assert.throws(() => variablesOf(command, () => new Uint8Array([0xff])), /variable "A": its secret is not UTF-8/);
   assert.throws(() => variablesOf(command, () => new Uint8Array([0])), /null bytes/);

@@ -83,7 +83,15 @@ test('parses alternative quantities', () => {
 });
 
 test('parses weights of roles', () => {
-  reads(WEIGHTS, [['ads=2.5, web = 1', [{ role: 'ads', weight: 2.5 }, { role: 'web', weight: 1 }]]]);
+  reads(WEIGHTS, [
+    [
+      'ads=2.5, web = 1',
+      [
+        { role: 'ads', weight: 2.5 },
+        { role: 'web', weight: 1 },
+      ],
+    ],
+  ]);
   assert.equal(WEIGHTS.print(WEIGHTS.read('ads=2.5,web=1', 'x')), 'ads=2.5,web=1');
   for (const value of ['ads=0', 'ads=-1', 'ads=x', 'ads=', 'ads=Infinity']) refuses(WEIGHTS, value, /not a positive/);
   refuses(WEIGHTS, 'a=1=2', /role=weight/);
@@ -93,7 +101,10 @@ test('parses weights of roles', () => {
 test('[C10] [E5] parses master addresses, election URLs, and files of them', () => {
   const one = { host: 'h', port: 5050 };
   const at = (...addresses: { host: string; port: number }[]) => ({ type: 'addresses' as const, addresses });
-  const servers = [{ host: 'a', port: 2181 }, { host: 'b', port: 7 }];
+  const servers = [
+    { host: 'a', port: 2181 },
+    { host: 'b', port: 7 },
+  ];
   const credentials = { user: 'u', password: 'p:@' };
   const url = { scheme: 'zk' as const, servers, path: '/x/y', credentials };
   reads(MASTERS, [

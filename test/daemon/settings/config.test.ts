@@ -11,7 +11,13 @@ import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js
 import { EXECUTE_SETTINGS } from '../../../src/daemon/settings/execute-settings.js';
 import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
 import {
-  flagOf, optional, publicName, setting, type Settings, spellings, variableOf,
+  flagOf,
+  optional,
+  publicName,
+  setting,
+  type Settings,
+  spellings,
+  variableOf,
 } from '../../../src/daemon/settings/setting.js';
 import { UP_SETTINGS } from '../../../src/daemon/settings/up-settings.js';
 import { agentExposure, isLoopback, loopbackWarning, masterExposure } from '../../../src/daemon/settings/warnings.js';
@@ -69,7 +75,12 @@ test('[B1] accepts the names of Mesos in all spellings', () => {
   assert.equal(loadConfig(SETTINGS, {}, { MESOS_COUNT: '9' }, undefined).count, 3);
   assert.equal(loadConfig(SETTINGS, { retry: '1secs' }, {}, undefined).retryMs, 1_000);
   assert.deepEqual(kebabArguments(['--work_dir=a_b', '--x_y', 'c_d', '-e_f', '--', '--g_h']), [
-    '--work-dir=a_b', '--x-y', 'c_d', '-e_f', '--', '--g_h',
+    '--work-dir=a_b',
+    '--x-y',
+    'c_d',
+    '-e_f',
+    '--',
+    '--g_h',
   ]);
 });
 

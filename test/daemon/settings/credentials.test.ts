@@ -6,7 +6,10 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { MeteError } from '../../../src/base/errors.js';
 import {
-  credentialOfClient, readCredential, readCredentials, readSecret,
+  credentialOfClient,
+  readCredential,
+  readCredentials,
+  readSecret,
 } from '../../../src/daemon/settings/credentials.js';
 import { quickHash } from '../../builders.js';
 
@@ -30,14 +33,29 @@ const JSON_TEXT = JSON.stringify({
 
 test('[B90] reads credentials in JSON and in the old text format', (t) => {
   const json = readCredentials(file(t, JSON_TEXT), '--credentials', silent);
-  assert.deepEqual([...json], [['ops', 'a secret: with blanks'], ['dev', 'ümlaut']]);
+  assert.deepEqual(
+    [...json],
+    [
+      ['ops', 'a secret: with blanks'],
+      ['dev', 'ümlaut'],
+    ],
+  );
   const lines = readCredentials(file(t, 'ops secret1\n\n  dev\tsecret2  \n'), '--credentials', silent);
-  assert.deepEqual([...lines], [['ops', 'secret1'], ['dev', 'secret2']]);
+  assert.deepEqual(
+    [...lines],
+    [
+      ['ops', 'secret1'],
+      ['dev', 'secret2'],
+    ],
+  );
 });
 
 test('[B90] reads hashes of secrets', (t) => {
   const hash = quickHash('a secret').text;
-  const credentials = [{ principal: 'ops', secret_hash: hash }, { principal: 'dev', secret: 's' }];
+  const credentials = [
+    { principal: 'ops', secret_hash: hash },
+    { principal: 'dev', secret: 's' },
+  ];
   const found = readCredentials(file(t, JSON.stringify({ credentials })), '--credentials', silent);
   const ops = found.get('ops');
   assert.ok(typeof ops === 'object' && ops.text === hash);
@@ -81,13 +99,16 @@ const BAD: readonly [text: string, reason: RegExp][] = [
 
 test('[B90] rejects invalid files without printing secrets', (t) => {
   for (const [text, reason] of BAD) {
-    assert.throws(() => readCredentials(file(t, text), '--credentials', silent), (error) => {
-      assert.ok(error instanceof MeteError);
-      assert.match(error.message, reason);
-      assert.match(error.message, /^INVALID_ARGUMENT: --credentials .*; (write|leave|look)/);
-      assert.ok(!error.message.includes('hush'), error.message);
-      return true;
-    });
+    assert.throws(
+      () => readCredentials(file(t, text), '--credentials', silent),
+      (error) => {
+        assert.ok(error instanceof MeteError);
+        assert.match(error.message, reason);
+        assert.match(error.message, /^INVALID_ARGUMENT: --credentials .*; (write|leave|look)/);
+        assert.ok(!error.message.includes('hush'), error.message);
+        return true;
+      },
+    );
   }
   const missing = /ENOENT.*give the path of a readable file/;
   assert.throws(() => readCredentials('/nowhere/at/all', '--credentials', silent), missing);

@@ -39,7 +39,14 @@ const KINDS: readonly (readonly [begin: RegExp, check: (json: string) => void])[
   [/^\{ "master"/, (json) => readsAsSettings(json, AGENT_SETTINGS)],
   // Part of a TaskInfo, and entries of the audit log.
   [/^\{\s*"command"/, (json) => void JSON.parse(json)],
-  [/^\{"time"/, (json) => json.trim().split('\n').forEach((line) => void JSON.parse(line))],
+  [
+    /^\{"time"/,
+    (json) =>
+      json
+        .trim()
+        .split('\n')
+        .forEach((line) => void JSON.parse(line)),
+  ],
 ];
 
 test('the examples of ACLs and settings in the documentation are valid', () => {
@@ -50,7 +57,10 @@ test('the examples of ACLs and settings in the documentation are valid', () => {
     assert.doesNotThrow(() => check(json), place);
   }
   for (const [begin] of KINDS) {
-    assert.ok(examples.some(({ json }) => begin.test(json)), `no example begins with ${begin}`);
+    assert.ok(
+      examples.some(({ json }) => begin.test(json)),
+      `no example begins with ${begin}`,
+    );
   }
 });
 

@@ -17,7 +17,11 @@ test('[C90] the garbage collection of images is configured as in Mesos', () => {
   });
   const defaults = { headroom: 0.1, intervalMs: 3_600_000, excluded: [] };
   const given = { headroom: 0.2, intervalMs: 5000, excluded: ['busybox', 'alpine:3'] };
-  reads(imageGcConfig, [['{}', defaults], [text, given], [imageGcConfig.print(given), given]]);
+  reads(imageGcConfig, [
+    ['{}', defaults],
+    [text, given],
+    [imageGcConfig.print(given), given],
+  ]);
   refuses(imageGcConfig, '{"headroom": 0.1}', /unknown field/);
   refuses(imageGcConfig, '{"image_disk_headroom": 10}', /not a number from 0 to 1/);
   refuses(imageGcConfig, '{"image_disk_watch_interval": {"nanoseconds": 5}}', /shorter than a second/);
@@ -30,7 +34,11 @@ test('settings in JSON are given as text or as path; credentials for registries 
   try {
     const path = join(folder, 'config.json');
     writeFileSync(path, '{"auths": {}}');
-    reads(dockerConfig, [['{}', '{}'], [{ auths: {} }, '{"auths":{}}'], [path, '{"auths": {}}']]);
+    reads(dockerConfig, [
+      ['{}', '{}'],
+      [{ auths: {} }, '{"auths":{}}'],
+      [path, '{"auths": {}}'],
+    ]);
     refuses(dockerConfig, join(folder, 'none'), /ENOENT/);
     reads(dockerConfig, [[relative(process.cwd(), path), '{"auths": {}}']]);
     writeFileSync(path, '{"image_disk_headroom": 0.5}');

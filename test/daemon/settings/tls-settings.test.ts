@@ -13,10 +13,14 @@ test('[B95] LIBPROCESS_SSL_* have the meaning that they have in Mesos', () => {
   const files = { cert: 'c', key: 'k', ca: undefined, verify: 'none', supportsDowngrade: false, curves: undefined };
   assert.deepEqual(read({}), files);
   assert.deepEqual(read({ LIBPROCESS_SSL_VERIFY_SERVER_CERT: 'true', LIBPROCESS_SSL_CA_DIR: 'd' }), {
-    ...files, ca: 'd', verify: 'server',
+    ...files,
+    ca: 'd',
+    verify: 'server',
   });
   assert.deepEqual(read({ LIBPROCESS_SSL_REQUIRE_CLIENT_CERT: '1', LIBPROCESS_SSL_SUPPORT_DOWNGRADE: '1' }), {
-    ...files, verify: 'mutual', supportsDowngrade: true,
+    ...files,
+    verify: 'mutual',
+    supportsDowngrade: true,
   });
   assert.deepEqual(read({ LIBPROCESS_SSL_ECDH_CURVES: 'auto' }), files);
   assert.deepEqual(read({ LIBPROCESS_SSL_ECDH_CURVES: 'P-256' }), { ...files, curves: 'P-256' });

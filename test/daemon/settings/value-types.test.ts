@@ -7,7 +7,17 @@ import test from 'node:test';
 import { printBytes } from '../../../src/base/size.js';
 import fc from '../../property.js';
 import {
-  bytes, duration, FLAG, integer, json, LIST, number, oneOf, PATH, PORT, TEXT,
+  bytes,
+  duration,
+  FLAG,
+  integer,
+  json,
+  LIST,
+  number,
+  oneOf,
+  PATH,
+  PORT,
+  TEXT,
 } from '../../../src/daemon/settings/value-types.js';
 import { printDuration } from '../../../src/base/duration.js';
 import { reads, refuses } from './refuses.js';
@@ -40,7 +50,10 @@ test('limits integers, numbers and ports', () => {
   ]);
   refuses(number(), 'many', /not a number/);
   refuses(number({ min: 0 }), '-1', /out of range/);
-  reads(PORT, [['65535', 65535], [0, 0]]);
+  reads(PORT, [
+    ['65535', 65535],
+    [0, 0],
+  ]);
   refuses(PORT, 65536, /out of range/, /0 to 65535/);
 });
 
@@ -90,7 +103,10 @@ test('prints durations in the largest unit that gives an integer', () => {
     [604_800_000, '1weeks'],
   ];
   for (const [value, text] of rows) assert.equal(printDuration(value), text);
-  fc.assert(fc.property(fc.nat(2 ** 40), (value) => duration().read(printDuration(value), 'x') === value), { seed: 7 });
+  fc.assert(
+    fc.property(fc.nat(2 ** 40), (value) => duration().read(printDuration(value), 'x') === value),
+    { seed: 7 },
+  );
 });
 
 test('parses and prints sizes in powers of 1024', () => {
@@ -126,7 +142,10 @@ test('parses booleans, enumerations and lists', () => {
   reads(LIST, [
     ['a, b,,c ', ['a', 'b', 'c']],
     ['', []],
-    [['a', 'b'], ['a', 'b']],
+    [
+      ['a', 'b'],
+      ['a', 'b'],
+    ],
   ]);
   refuses(LIST, [1], /not a list/);
   refuses(LIST, 7, /not a list/);

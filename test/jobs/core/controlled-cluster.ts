@@ -106,7 +106,8 @@ export class ControlledCluster {
   /** The tasks that really run. */
   infos(): TaskInfo[] {
     return [...this.cluster.executors.values()].flatMap(({ process, ended }) =>
-      (ended || process === null ? [] : [...process.state.tasks.values()].map(({ info }) => info)));
+      ended || process === null ? [] : [...process.state.tasks.values()].map(({ info }) => info),
+    );
   }
 
   job(name = 'web'): JobSummary {

@@ -12,8 +12,13 @@ const DB: JobSpec = { ...WEB, role: 'db', count: 2, volume: { path: 'data', size
 
 /** `INDEX AGENT VOLUME` of each task. */
 function places(on: ControlledCluster): string[] {
-  return on.infos().map(({ name, agentId, resources = [] }) =>
-    `${name} ${agentId} ${resources.flatMap(({ disk }) => disk?.persistence?.id ?? []).join()}`).sort();
+  return on
+    .infos()
+    .map(
+      ({ name, agentId, resources = [] }) =>
+        `${name} ${agentId} ${resources.flatMap(({ disk }) => disk?.persistence?.id ?? []).join()}`,
+    )
+    .sort();
 }
 
 function idOf(on: ControlledCluster, name: string): AgentId {
@@ -25,7 +30,10 @@ test('an index keeps its volume through an update, a stop, scaling and a failove
   on.applyAll([DB]);
   on.advance(10_000);
   const before = places(on);
-  assert.deepEqual(before.map((place) => /^web\.(\d) \S+ web\.\1\./.test(place)), [true, true]);
+  assert.deepEqual(
+    before.map((place) => /^web\.(\d) \S+ web\.\1\./.test(place)),
+    [true, true],
+  );
   on.applyAll([{ ...DB, command: 'y' }]);
   on.advance(30_000);
   assert.deepEqual([places(on), on.launched.length], [before, 4]);
@@ -59,7 +67,10 @@ test('the time that a version has waited for resources does not count against th
 
 test('a call that no repetition cures is refused with 400', () => {
   const on = new ControlledCluster(1);
-  on.applyAll([{ ...DB, count: 1 }, { ...WEB, name: 'each', everyAgent: true }]);
+  on.applyAll([
+    { ...DB, count: 1 },
+    { ...WEB, name: 'each', everyAgent: true },
+  ]);
   on.advance(10_000);
   const answers = [
     on.call({ type: 'SCALE', name: 'each', count: 2 }),
@@ -69,7 +80,10 @@ test('a call that no repetition cures is refused with 400', () => {
     on.call({ type: 'APPLY', spec: { ...DB, role: 'other' } }),
     on.call({ type: 'APPLY', spec: { ...WEB, name: 'loop', after: { loop: 'ended' } } }),
   ];
-  assert.deepEqual(answers.map(({ status }) => status), answers.map(() => 400));
+  assert.deepEqual(
+    answers.map(({ status }) => status),
+    answers.map(() => 400),
+  );
 });
 
 test('a volume is at the path of the version that runs', () => {
@@ -78,7 +92,10 @@ test('a volume is at the path of the version that runs', () => {
     on.applyAll([{ ...DB, count: 1, volume: { path, size: '600MB' } }]);
     on.advance(30_000);
     const resources = on.infos().flatMap((task) => task.resources ?? []);
-    assert.deepEqual(resources.flatMap(({ disk }) => disk?.volume?.containerPath ?? []), [path]);
+    assert.deepEqual(
+      resources.flatMap(({ disk }) => disk?.volume?.containerPath ?? []),
+      [path],
+    );
   }
 });
 
@@ -94,11 +111,17 @@ test('an instance waits for the agent of its volume until that is marked gone', 
   assert.deepEqual([places(on), on.job().message], [[], waits]);
   on.cluster.operate({ type: 'MARK_AGENT_GONE', agentId });
   on.advance(10_000);
-  assert.deepEqual(on.view().volumes!.map(({ agent_id: id }) => id), [idOf(on, 'a2')]);
+  assert.deepEqual(
+    on.view().volumes!.map(({ agent_id: id }) => id),
+    [idOf(on, 'a2')],
+  );
   assert.match(on.job().message, /is lost; the instance gets an empty one/);
 });
 
-for (const spec of [{ ...DB, count: 1 }, { ...WEB, everyAgent: true }]) {
+for (const spec of [
+  { ...DB, count: 1 },
+  { ...WEB, everyAgent: true },
+]) {
   const kind = spec.volume === undefined ? 'on every agent' : 'with a volume';
   test(`an update of a service ${kind} keeps the instance of a deactivated agent`, () => {
     const on = new ControlledCluster(1);
@@ -125,7 +148,11 @@ for (const spec of [{ ...DB, count: 1 }, { ...WEB, everyAgent: true }]) {
 test('a service on every agent follows the agents that join and drain', () => {
   const on = new ControlledCluster(3, ['rack:r1', 'rack:r2', 'rack:r1']);
   const spec = { ...WEB, everyAgent: true, constraints: { rack: 'r1' } };
-  const agents = (): unknown[] => on.infos().map(({ agentId }) => agentId).sort();
+  const agents = (): unknown[] =>
+    on
+      .infos()
+      .map(({ agentId }) => agentId)
+      .sort();
   const ids = (...names: string[]): unknown[] => names.map((name) => idOf(on, name)).sort();
   on.applyAll([spec]);
   on.advance(10_000);
@@ -137,7 +164,10 @@ test('a service on every agent follows the agents that join and drain', () => {
   on.failOver();
   on.advance(40_000);
   assert.deepEqual([agents(), on.job().state, on.job().count], [ids('a3', 'a4'), 'RUNNING', 2]);
-  assert.deepEqual(on.infos().map(({ command }) => command?.value), ['y', 'y']);
+  assert.deepEqual(
+    on.infos().map(({ command }) => command?.value),
+    ['y', 'y'],
+  );
 });
 
 test('a failover keeps the failures and the backoff of a service on every agent', () => {
@@ -146,7 +176,10 @@ test('a failover keeps the failures and the backoff of a service on every agent'
   on.advance(75_000);
   const instances = (): unknown[] => on.view().instances.map((one) => [one.state, one.agent_id, one.failures]);
   const before = [instances(), on.launched.length];
-  assert.deepEqual(on.view().instances.map(({ state }) => state), ['BACKOFF', 'BACKOFF', 'BACKOFF']);
+  assert.deepEqual(
+    on.view().instances.map(({ state }) => state),
+    ['BACKOFF', 'BACKOFF', 'BACKOFF'],
+  );
   on.failOver();
   on.advance(10_000);
   assert.deepEqual([instances(), on.launched.length], before);
@@ -179,7 +212,10 @@ test('new constraints of a service on every agent stop no instance before the ne
     assert.deepEqual([on.listed(), on.job().state], [before, 'RUNNING']);
     assert.match(on.job().change_failure!, /was rolled back/);
   }
-  assert.deepEqual(on.notified.map(({ event }) => event), ['rolled-back', 'rolled-back']);
+  assert.deepEqual(
+    on.notified.map(({ event }) => event),
+    ['rolled-back', 'rolled-back'],
+  );
   on.applyAll([inRack('r2')]);
   on.advance(15_000);
   assert.deepEqual([on.infos().map(({ agentId }) => agentId), on.job().state], [[idOf(on, 'a2')], 'RUNNING']);
@@ -206,7 +242,10 @@ test('a service reports an instance that waits for an unreachable agent, and its
   on.applyAll([{ ...DB, ...WATCHED, count: 1, command: 'y' }]);
   on.advance(25_000);
   assert.match(on.job().change_failure!, /rolled back: no progress for 20secs: instance 0 is unreachable/);
-  assert.deepEqual(on.notified.map(({ event }) => event), ['failing', 'rolled-back']);
+  assert.deepEqual(
+    on.notified.map(({ event }) => event),
+    ['failing', 'rolled-back'],
+  );
 });
 
 test('an additional instance does not take the last agent from a regular one that waits', () => {
@@ -220,7 +259,13 @@ test('an additional instance does not take the last agent from a regular one tha
   on.advance(10_000);
   on.cluster.addAgent('a4', 'cpus:8;mem:4096');
   on.advance(10_000);
-  assert.deepEqual(on.infos().map(({ name }) => name).sort(), ['web.0', 'web.1', 'web.2']);
+  assert.deepEqual(
+    on
+      .infos()
+      .map(({ name }) => name)
+      .sort(),
+    ['web.0', 'web.1', 'web.2'],
+  );
 });
 
 test('a service that is scaled to 0 no longer says that an instance keeps failing', () => {
@@ -251,7 +296,10 @@ test('a fixed port is used once on each agent, and a container port is mapped to
   assert.deepEqual([on.job().healthy, new Set(on.infos().map(({ agentId }) => agentId)).size], [2, 2]);
   assert.match(on.job().message, /waits for resources \(port 31000 must be free/);
   const { container, healthCheck } = on.infos()[0]!;
-  const mappings = [{ hostPort: 31001, containerPort: 31001 }, { hostPort: 31000, containerPort: 80 }];
+  const mappings = [
+    { hostPort: 31001, containerPort: 31001 },
+    { hostPort: 31000, containerPort: 80 },
+  ];
   assert.deepEqual([container?.networkInfos?.[0]?.portMappings, healthCheck?.tcp?.port], [mappings, 80]);
 });
 
@@ -267,5 +315,6 @@ test('fields of placement that cannot work are rejected with a fix', () => {
     [{ hostPorts: { http: 80 } }, 'add this name to `ports`'],
     [{ ports: ['http'], containerPorts: { http: 80 } }, 'give an `image`'],
     [{ parallelism: 2 }, 'all instances of a service run'],
-  ] as const) refuses('INVALID_ARGUMENT', () => checkJob({ ...WEB, ...fields }), wanted);
+  ] as const)
+    refuses('INVALID_ARGUMENT', () => checkJob({ ...WEB, ...fields }), wanted);
 });

@@ -28,26 +28,36 @@ const running = (on: ControlledCluster): string => [...on.tasks().keys()].join('
 const states = (on: ControlledCluster, name: string): string[] => record(on, name).instances.map(({ state }) => state);
 
 function cpusOf(on: ControlledCluster): Record<string, number | undefined> {
-  return Object.fromEntries(on.infos().map(({ name, resources = [] }) =>
-    [name, resources.find((resource) => resource.name === 'cpus')?.scalar]));
+  return Object.fromEntries(
+    on
+      .infos()
+      .map(({ name, resources = [] }) => [name, resources.find((resource) => resource.name === 'cpus')?.scalar]),
+  );
 }
 
 test('a set of indices is printed as it is read, and other texts are refused', () => {
-  fc.assert(fc.property(fc.uniqueArray(fc.nat(60), { minLength: 1 }), (given) => {
-    const indices = given.sort((a, b) => a - b);
-    assert.deepEqual(parseIndices(printIndices(indices)), indices);
-  }));
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(60), { minLength: 1 }), (given) => {
+      const indices = given.sort((a, b) => a - b);
+      assert.deepEqual(parseIndices(printIndices(indices)), indices);
+    }),
+  );
   assert.deepEqual(parseIndices('10-20:5,3,10'), [3, 10, 15, 20]);
   const wrong = ['', '1,', '-1', '3-1', '1-5:0', '1:2', '1 ,2', '0-100000', '0-999999999', '1.5'];
-  assert.deepEqual(wrong.filter((text) => parseIndices(text) !== null), []);
+  assert.deepEqual(
+    wrong.filter((text) => parseIndices(text) !== null),
+    [],
+  );
 });
 
 test('a time with a zone is read as by Date', () => {
   const zones = fc.constantFrom('Z', '+05:30', '-00:45', '-11:00');
-  fc.assert(fc.property(fc.integer({ min: 0, max: 1e14 }), zones, (ms, zone) => {
-    const text = new Date(ms).toISOString().replace('Z', zone);
-    assert.equal(parseIsoTime(text), Date.parse(text));
-  }));
+  fc.assert(
+    fc.property(fc.integer({ min: 0, max: 1e14 }), zones, (ms, zone) => {
+      const text = new Date(ms).toISOString().replace('Z', zone);
+      assert.equal(parseIsoTime(text), Date.parse(text));
+    }),
+  );
 });
 
 test('numbers are not repeated by a new leader, even if their jobs are gone, and a repeated call adds no job', () => {
@@ -137,7 +147,10 @@ test('a requeued instance runs again under its number, whether it ran or had end
   assert.deepEqual(on.launched, ['1.0', '1.1', '1.1', `${follower}.0`]);
   on.call({ type: 'REQUEUE', name });
   on.advance(30_000);
-  assert.deepEqual(record(on, name).instances.map(({ restarts }) => restarts), [1, 2]);
+  assert.deepEqual(
+    record(on, name).instances.map(({ restarts }) => restarts),
+    [1, 2],
+  );
   assert.deepEqual([on.job(name).state, on.job(name).number], ['SUCCEEDED', 1]);
 });
 
@@ -253,18 +266,33 @@ test('in a gang with firstOnly, the other instances hold their agents and run no
   const gang = { gang: true, firstOnly: true, count: 2, exclusive: true, noneOf: { hostname: 'a1,a2' } };
   const name = submit(on, gang);
   on.advance(3000);
-  assert.deepEqual(record(on, name).instances.map(({ host }) => host), ['a3', 'a10']);
+  assert.deepEqual(
+    record(on, name).instances.map(({ host }) => host),
+    ['a3', 'a10'],
+  );
   const first = on.infos().find((task) => task.name === '1.0')!;
-  assert.deepEqual(on.infos().filter(({ command }) => command?.value === 'x'), [first]);
+  assert.deepEqual(
+    on.infos().filter(({ command }) => command?.value === 'x'),
+    [first],
+  );
 });
 
 test('anyOf and noneOf choose agents by attributes', () => {
   const on = new ControlledCluster(4, ['rack:x', 'rack:y', 'rack:z']);
-  const hosts = (name: string): unknown[] => record(on, name).instances.map(({ host }) => host).sort();
+  const hosts = (name: string): unknown[] =>
+    record(on, name)
+      .instances.map(({ host }) => host)
+      .sort();
   const some = submit(on, { count: 4, maxPerAgent: 1, anyOf: { rack: 'x,z' } });
   const others = submit(on, { count: 4, maxPerAgent: 1, noneOf: { rack: 'x,z' } });
   on.advance(3000);
-  assert.deepEqual([hosts(some), hosts(others)], [['a1', 'a3'], ['a2', 'a4']]);
+  assert.deepEqual(
+    [hosts(some), hosts(others)],
+    [
+      ['a1', 'a3'],
+      ['a2', 'a4'],
+    ],
+  );
 });
 
 test('wrong fields of batch jobs are refused by name', () => {

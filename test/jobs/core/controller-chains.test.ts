@@ -57,7 +57,10 @@ test('a follower that still runs when its predecessor ends again runs afterwards
   runNow(on, 'export', 'export', 'export');
   on.advance(90_000);
   assert.equal(on.started().join(' '), 'export mail export export mail');
-  assert.deepEqual(on.notified.map(({ event }) => event), ['skipped']);
+  assert.deepEqual(
+    on.notified.map(({ event }) => event),
+    ['skipped'],
+  );
 });
 
 test('a retry waits for the predecessors', () => {
@@ -84,8 +87,12 @@ test('a script can submit the same chain again', () => {
 
 test('a new version of a service waits for its migration, which need not be stored later', () => {
   const on = new ControlledCluster(1);
-  const app = (command: string): JobSpec =>
-    ({ name: 'web', command, restart: 'always', after: { migrate: 'succeeded' } });
+  const app = (command: string): JobSpec => ({
+    name: 'web',
+    command,
+    restart: 'always',
+    after: { migrate: 'succeeded' },
+  });
   const commands = (): unknown[] => on.infos().map(({ command }) => command?.value);
   on.applyAll([app('v1'), step('migrate')]);
   on.advance(10_000);
@@ -106,8 +113,12 @@ test('a new version of a service waits for its migration, which need not be stor
 
 test('after a failed migration, a stopped service resumes with a version that was healthy, and with no other', () => {
   const on = new ControlledCluster(1);
-  const app = (command: string): JobSpec =>
-    ({ name: 'web', command, restart: 'always', after: { migrate: 'succeeded' } });
+  const app = (command: string): JobSpec => ({
+    name: 'web',
+    command,
+    restart: 'always',
+    after: { migrate: 'succeeded' },
+  });
   const commandsAfter = (type: 'STOP' | 'RESTART' | 'ROLLBACK'): unknown[] => {
     assert.equal(on.call({ type, name: 'web' }).status, 200);
     on.advance(30_000);

@@ -36,7 +36,10 @@ test('each rank knows its number and the addresses of all; near keeps them in on
   const on = new ControlledCluster(3, ['rack:x', 'rack:y', 'rack:y']);
   on.create({ ...GANG, count: 4, near: 'rack', resources: { cpus: 4 }, ports: ['http'] });
   on.advance(3000);
-  const ranks = on.infos().map(variablesOf).sort((a, b) => Number(a['RANK']) - Number(b['RANK']));
+  const ranks = on
+    .infos()
+    .map(variablesOf)
+    .sort((a, b) => Number(a['RANK']) - Number(b['RANK']));
   const peers = ranks[0]!['METE_PEERS']!.split(',');
   assert.deepEqual(peers.map((peer) => peer.split(':')[0]).sort(), ['a2', 'a2', 'a3', 'a3']);
   assert.equal(new Set(peers).size, 4);
@@ -65,7 +68,10 @@ test('ranks with a fixed port get an agent each, where that port is free', () =>
     on.advance(3000);
     on.create({ ...FIXED, ...more });
     on.advance(5000);
-    const places = on.infos().map(variablesOf).map((own) => `${own['METE_HOST']}:${own['PORT_HTTP']}`);
+    const places = on
+      .infos()
+      .map(variablesOf)
+      .map((own) => `${own['METE_HOST']}:${own['PORT_HTTP']}`);
     assert.deepEqual(places.sort(), ['a1:31005', 'a2:31005', 'a3:31005']);
   }
 });
@@ -112,7 +118,10 @@ test('a gang with a GPU model waits for an agent that has no other model', () =>
   on.advance(10_000);
   assert.equal(names(on), '');
   add('uniform', 'tesla-t4');
-  assert.deepEqual(on.infos().map((info) => variablesOf(info)['METE_HOST']), ['uniform', 'uniform']);
+  assert.deepEqual(
+    on.infos().map((info) => variablesOf(info)['METE_HOST']),
+    ['uniform', 'uniform'],
+  );
 });
 
 test('a job says that a starting instance may be waiting for its GPU model', () => {
@@ -153,8 +162,11 @@ test('retries count the attempts of the whole gang', () => {
 
 test('a gang with a mistake is rejected', () => {
   const mistakes = [
-    [{ gang: false, near: 'rack' }, /near.*not a gang/], [{ count: 257 }, /count.*256/], [{ parallelism: 1 }, /parall/],
-    [{ ports: ['gang'] }, /PORT_GANG/], [{ count: 200, env: { A: 'a'.repeat(30_000) } }, /together/],
+    [{ gang: false, near: 'rack' }, /near.*not a gang/],
+    [{ count: 257 }, /count.*256/],
+    [{ parallelism: 1 }, /parall/],
+    [{ ports: ['gang'] }, /PORT_GANG/],
+    [{ count: 200, env: { A: 'a'.repeat(30_000) } }, /together/],
   ] as const;
   for (const [more, message] of mistakes) {
     assert.throws(() => checkJob({ name: 'a', command: 'x', ...GANG, ...more }), { message });
@@ -163,29 +175,32 @@ test('a gang with a mistake is rejected', () => {
 
 test('after any losses, failovers and changes, exactly one whole attempt runs; after a stop, nothing', () => {
   const step = fc.tuple(fc.constantFrom('partition', 'failover', 'scale', 'restart'), fc.nat(2), fc.nat(3000));
-  fc.assert(fc.property(fc.boolean(), fc.array(step, { maxLength: 5 }), (isService, steps) => {
-    const on = new ControlledCluster(4);
-    on.create({ ...GANG, restart: isService ? 'always' : 'on-failure' });
-    let count = 2;
-    for (const [what, n, ms] of steps) {
-      on.advance(ms);
-      if (what === 'partition') {
-        on.network.cut('master', `a${n + 1}`);
-        on.advance(3 * ms);
-        on.network.heal('master', `a${n + 1}`);
-      } else if (what === 'failover') {
-        on.failOver(ms);
-        on.advance(3000);
-      } else if (what === 'restart') on.call({ type: 'RESTART', name: 'web' });
-      else if (on.call({ type: 'SCALE', name: 'web', count: n + 1 }).status === 200) count = n + 1;
-    }
-    on.advance(120_000);
-    const ranks = on.infos().map(variablesOf);
-    assert.deepEqual(ranks.map((own) => Number(own['RANK'])).sort(), [...Array(count).keys()]);
-    assert.deepEqual([...new Set(ranks.map((own) => own['METE_PEERS']!.split(',').length))], [count]);
-    assert.equal(new Set(ranks.map((own) => own['METE_PEERS'])).size, 1);
-    on.call({ type: 'STOP', name: 'web' });
-    on.advance(30_000);
-    assert.deepEqual(ids(on), []);
-  }), { numRuns: 25 });
+  fc.assert(
+    fc.property(fc.boolean(), fc.array(step, { maxLength: 5 }), (isService, steps) => {
+      const on = new ControlledCluster(4);
+      on.create({ ...GANG, restart: isService ? 'always' : 'on-failure' });
+      let count = 2;
+      for (const [what, n, ms] of steps) {
+        on.advance(ms);
+        if (what === 'partition') {
+          on.network.cut('master', `a${n + 1}`);
+          on.advance(3 * ms);
+          on.network.heal('master', `a${n + 1}`);
+        } else if (what === 'failover') {
+          on.failOver(ms);
+          on.advance(3000);
+        } else if (what === 'restart') on.call({ type: 'RESTART', name: 'web' });
+        else if (on.call({ type: 'SCALE', name: 'web', count: n + 1 }).status === 200) count = n + 1;
+      }
+      on.advance(120_000);
+      const ranks = on.infos().map(variablesOf);
+      assert.deepEqual(ranks.map((own) => Number(own['RANK'])).sort(), [...Array(count).keys()]);
+      assert.deepEqual([...new Set(ranks.map((own) => own['METE_PEERS']!.split(',').length))], [count]);
+      assert.equal(new Set(ranks.map((own) => own['METE_PEERS'])).size, 1);
+      on.call({ type: 'STOP', name: 'web' });
+      on.advance(30_000);
+      assert.deepEqual(ids(on), []);
+    }),
+    { numRuns: 25 },
+  );
 });

@@ -6,7 +6,10 @@ import { ControlledCluster, ends } from './controlled-cluster.js';
 
 /** The numbers of instances of the agents that have some, the largest first. */
 function spreadOf(on: ControlledCluster, name = 'web'): number[] {
-  const agents = on.infos().filter((task) => task.name.startsWith(`${name}.`)).map(({ agentId }) => agentId);
+  const agents = on
+    .infos()
+    .filter((task) => task.name.startsWith(`${name}.`))
+    .map(({ agentId }) => agentId);
   return [...new Set(agents)].map((id) => agents.filter((one) => one === id).length).sort((a, b) => b - a);
 }
 

@@ -241,7 +241,8 @@ for (const [what, cpus, more] of [
 test('the JSON of a job begins with the released fields, in their order', () => {
   const on = clusterOf(1);
   submit(on, 'a', 1);
-  const released = 'name state role principal service count running healthy waiting succeeded failed schedule ' +
+  const released =
+    'name state role principal service count running healthy waiting succeeded failed schedule ' +
     'timezone next_run last_run version created changed message ';
   assert.equal(Object.keys(shown(on, 'a')).join(' ').slice(0, released.length), released);
 });
@@ -337,7 +338,10 @@ test('mete why names maxPerAgent for a gang that needs more agents, and no failu
   submit(on, 'gang', 1, { count: 3, gang: true, maxPerAgent: 1 });
   const { summary, reasons } = why(on, 'gang');
   assert.match(summary, /with its maxPerAgent, the suitable agents are too few/);
-  assert.deepEqual(reasons.filter(({ reason }) => reason === 'failing'), []);
+  assert.deepEqual(
+    reasons.filter(({ reason }) => reason === 'failing'),
+    [],
+  );
 });
 
 for (const [what, more, first] of [
@@ -453,7 +457,10 @@ test('mete why shows the planned start that mete jobs has for a job without a du
 test('an exclusive job gets a warning if no size of agent suits its gang and its quota limit', () => {
   const on = clusterOf(1);
   on.cluster.addAgent('large', 'cpus:20;mem:8192;ports:[31000-31009]');
-  const configs = [{ role: 'tiny', limits: { cpus: 4 } }, { role: 'lab', limits: { cpus: 10 } }];
+  const configs = [
+    { role: 'tiny', limits: { cpus: 4 } },
+    { role: 'lab', limits: { cpus: 10 } },
+  ];
   on.cluster.operate({ type: 'UPDATE_QUOTA', configs, force: true });
   on.advance(3000);
   const view = new QueueView(on.cluster.master.state);
@@ -536,14 +543,20 @@ test('mete why gives equal jobs the same obstacle to preemption, and none to a j
   on.advance(10_000);
   assert.match(preemptionText(on, 'equal'), /have not reached their minimum runtime$/);
   assert.match(preemptionText(on, 'other'), /others are not preemptible$/);
-  assert.deepEqual(why(on, 'huge').reasons.filter(({ reason }) => reason === 'preemption'), []);
+  assert.deepEqual(
+    why(on, 'huge').reasons.filter(({ reason }) => reason === 'preemption'),
+    [],
+  );
 });
 
 test('the task of a job without labels has an empty list of them', () => {
   const on = clusterOf(1);
   submit(on, 'plain', 1);
   const [framework] = on.cluster.master.state.frameworks.values();
-  assert.deepEqual([...framework!.tasks.values()].map(({ extras }) => extras.labels), [[]]);
+  assert.deepEqual(
+    [...framework!.tasks.values()].map(({ extras }) => extras.labels),
+    [[]],
+  );
 });
 
 test('the jobs of a file start in its order, also after a failover', () => {

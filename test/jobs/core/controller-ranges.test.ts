@@ -81,54 +81,66 @@ test('long commands, small arrays, and jobs whose indices need more than a direc
 
 test('each index runs once through failovers, restarts of agents, scaling and cancellations', () => {
   const step = fc.record({ afterMs: fc.nat(200), kind: fc.nat(4), index: fc.nat(COUNT - 1) });
-  fc.assert(fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
-    const play = new ArrayPlay();
-    const { cluster } = play.on;
-    let count = COUNT;
-    play.advance(100);
-    for (const { afterMs, kind, index } of steps) {
-      play.advance(afterMs);
-      if (kind <= 1) play.on.failOver();
-      if (kind === 2) cluster.restartAgent(`a${1 + (index % 2)}`, 'disk');
-      if (cluster.jobs === null || kind < 3) continue;
-      if (kind === 3) cluster.callJobs({ type: 'CANCEL', name: 'web', indices: [index] });
-      else cluster.callJobs({ type: 'SCALE', name: 'web', count: (count += 20) });
-    }
-    play.finish();
-    const { instances, count: wanted } = play.on.view();
-    assert.deepEqual(play.repeated(), []);
-    assert.equal(instances.length, wanted);
-    for (const { index, state } of instances) {
-      assert.ok(state === 'CANCELLED' || (state === 'SUCCEEDED' && play.starts.has(index)), `${index}: ${state}`);
-    }
-  }), { numRuns: Number(process.env['METE_RUNS'] ?? 15) });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
+      const play = new ArrayPlay();
+      const { cluster } = play.on;
+      let count = COUNT;
+      play.advance(100);
+      for (const { afterMs, kind, index } of steps) {
+        play.advance(afterMs);
+        if (kind <= 1) play.on.failOver();
+        if (kind === 2) cluster.restartAgent(`a${1 + (index % 2)}`, 'disk');
+        if (cluster.jobs === null || kind < 3) continue;
+        if (kind === 3) cluster.callJobs({ type: 'CANCEL', name: 'web', indices: [index] });
+        else cluster.callJobs({ type: 'SCALE', name: 'web', count: (count += 20) });
+      }
+      play.finish();
+      const { instances, count: wanted } = play.on.view();
+      assert.deepEqual(play.repeated(), []);
+      assert.equal(instances.length, wanted);
+      for (const { index, state } of instances) {
+        assert.ok(state === 'CANCELLED' || (state === 'SUCCEEDED' && play.starts.has(index)), `${index}: ${state}`);
+      }
+    }),
+    { numRuns: Number(process.env['METE_RUNS'] ?? 15) },
+  );
 });
 
 test('after a stop, a retry does not repeat the indices that have succeeded in a range', () => {
-  fc.assert(fc.property(fc.integer({ min: 100, max: 700 }), fc.boolean(), (afterMs, failsOver) => {
-    const play = new ArrayPlay({ count: 1000 });
-    play.advance(afterMs);
-    play.on.cluster.callJobs({ type: 'STOP', name: 'web' });
-    play.advance(RUN_MS);
-    if (failsOver) play.on.failOver();
-    play.finish();
-    const passed = new Set(play.passed);
-    play.on.cluster.callJobs({ type: 'RETRY', name: 'web' });
-    play.finish();
-    assert.deepEqual([play.on.job().succeeded, play.starts.size], [1000, 1000]);
-    assert.deepEqual(play.repeated().filter((index) => passed.has(index)), []);
-  }), { numRuns: 8 });
+  fc.assert(
+    fc.property(fc.integer({ min: 100, max: 700 }), fc.boolean(), (afterMs, failsOver) => {
+      const play = new ArrayPlay({ count: 1000 });
+      play.advance(afterMs);
+      play.on.cluster.callJobs({ type: 'STOP', name: 'web' });
+      play.advance(RUN_MS);
+      if (failsOver) play.on.failOver();
+      play.finish();
+      const passed = new Set(play.passed);
+      play.on.cluster.callJobs({ type: 'RETRY', name: 'web' });
+      play.finish();
+      assert.deepEqual([play.on.job().succeeded, play.starts.size], [1000, 1000]);
+      assert.deepEqual(
+        play.repeated().filter((index) => passed.has(index)),
+        [],
+      );
+    }),
+    { numRuns: 8 },
+  );
 });
 
 test('the indices of a lost range run again, and none counts as succeeded without a start', () => {
-  fc.assert(fc.property(fc.array(fc.nat(150), { maxLength: 10 }), (pausesMs) => {
-    const play = new ArrayPlay();
-    for (const ms of pausesMs) {
-      play.advance(ms + 50);
-      const node = [...play.on.cluster.executors.values()].findLast(({ ended }) => !ended);
-      if (node !== undefined) play.on.cluster.killExecutor(node, 9);
-    }
-    play.finish();
-    assert.deepEqual([play.on.job().succeeded, play.starts.size], [COUNT, COUNT]);
-  }), { numRuns: 10 });
+  fc.assert(
+    fc.property(fc.array(fc.nat(150), { maxLength: 10 }), (pausesMs) => {
+      const play = new ArrayPlay();
+      for (const ms of pausesMs) {
+        play.advance(ms + 50);
+        const node = [...play.on.cluster.executors.values()].findLast(({ ended }) => !ended);
+        if (node !== undefined) play.on.cluster.killExecutor(node, 9);
+      }
+      play.finish();
+      assert.deepEqual([play.on.job().succeeded, play.starts.size], [COUNT, COUNT]);
+    }),
+    { numRuns: 10 },
+  );
 });

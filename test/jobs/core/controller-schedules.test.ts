@@ -15,10 +15,13 @@ function until(on: ControlledCluster, time: string): void {
 
 /** The runs, the oldest first, as `22:14 SUCCEEDED`. */
 function runsOf(on: ControlledCluster): string[] {
-  return on.view('backup').runs.map(({ scheduled, state, count }) => {
-    const time = scheduled === null ? 'by hand' : new Date(scheduled * 1000).toISOString().slice(11, 16);
-    return `${time} ${state}${count === 1 ? '' : ` x${count}`}`;
-  }).reverse();
+  return on
+    .view('backup')
+    .runs.map(({ scheduled, state, count }) => {
+      const time = scheduled === null ? 'by hand' : new Date(scheduled * 1000).toISOString().slice(11, 16);
+      return `${time} ${state}${count === 1 ? '' : ` x${count}`}`;
+    })
+    .reverse();
 }
 
 test('a job runs at the times of its schedule in its time zone', () => {
@@ -112,7 +115,10 @@ test('a chain after a job with a schedule runs after each of its runs', () => {
   until(on, '22:15:02');
   on.failOver();
   until(on, '22:15:59');
-  assert.deepEqual(on.notified.map(({ job }) => job), ['backup', 'report', 'mail', 'backup', 'report', 'mail']);
+  assert.deepEqual(
+    on.notified.map(({ job }) => job),
+    ['backup', 'report', 'mail', 'backup', 'report', 'mail'],
+  );
 });
 
 test('a notification is repeated until it is delivered, also by a new leader, or given up', () => {
@@ -140,7 +146,10 @@ test('a service that keeps failing notifies once in ten minutes', () => {
   const on = new ControlledCluster(1);
   on.create({ count: 3, labels: ends('fail', 100), notify: NOTIFY });
   on.advance(2 * MINUTE_MS);
-  assert.deepEqual(on.notified.map(({ event }) => event), ['failing']);
+  assert.deepEqual(
+    on.notified.map(({ event }) => event),
+    ['failing'],
+  );
 });
 
 test('a job with a duration is killed after it, and the others of its framework are not', () => {
@@ -150,16 +159,27 @@ test('a job with a duration is killed after it, and the others of its framework 
   on.apply({ ...common, name: 'web', restart: 'always' });
   on.apply({ ...common, name: 'short', duration: '1hrs', priority: 1 });
   on.advance(10_000);
-  const limits = on.infos().map(({ name, maxCompletionTimeMs }) => `${name} ${maxCompletionTimeMs}`).sort();
+  const limits = on
+    .infos()
+    .map(({ name, maxCompletionTimeMs }) => `${name} ${maxCompletionTimeMs}`)
+    .sort();
   assert.deepEqual(limits, ['short.0 3600000', 'short.1 3600000', 'web.0 undefined', 'web.1 undefined']);
 });
 
 test('of the jobs that wait, that with the highest priority starts first', () => {
   const on = new ControlledCluster(1);
   const big = { command: 'x', resources: { cpus: 8 }, labels: ends('finish', 2000), notify: NOTIFY };
-  for (const [name, priority] of [['first', 0], ['low', -1], ['plain', 0], ['high', 5]] as const) {
+  for (const [name, priority] of [
+    ['first', 0],
+    ['low', -1],
+    ['plain', 0],
+    ['high', 5],
+  ] as const) {
     on.apply({ ...big, name, priority });
   }
   on.advance(30_000);
-  assert.deepEqual(on.notified.map(({ job }) => job), ['first', 'high', 'plain', 'low']);
+  assert.deepEqual(
+    on.notified.map(({ job }) => job),
+    ['first', 'high', 'plain', 'low'],
+  );
 });

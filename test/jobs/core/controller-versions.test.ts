@@ -39,7 +39,10 @@ test('a rollback goes to the last healthy version, or to the one that is named',
   const rollBack = (more: { revision?: number } = {}): unknown => {
     assert.equal(on.call({ type: 'ROLLBACK', name: 'web', ...more }).status, 200);
     on.advance(30_000);
-    return on.infos().map(({ command }) => command?.value).join();
+    return on
+      .infos()
+      .map(({ command }) => command?.value)
+      .join();
   };
   assert.deepEqual([rollBack(), rollBack({ revision: 1 }), on.job().change_failure], ['v2', 'v1', null]);
 });

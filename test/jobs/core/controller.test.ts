@@ -50,11 +50,18 @@ test('the instances of a lost agent start elsewhere, and the old ones are killed
   on.cluster.addAgent('a2', 'cpus:8;mem:4096');
   on.network.cut('master', 'a1');
   on.advance(15_000);
-  assert.deepEqual([...on.tasks().values()].map(({ length }) => length), [2, 2], 'both run twice during the partition');
+  assert.deepEqual(
+    [...on.tasks().values()].map(({ length }) => length),
+    [2, 2],
+    'both run twice during the partition',
+  );
   on.network.heal('master', 'a1');
   on.advance(100_000);
   const after = on.tasks();
-  assert.deepEqual([...after.values()].map(({ length }) => length), [1, 1]);
+  assert.deepEqual(
+    [...after.values()].map(({ length }) => length),
+    [1, 1],
+  );
   for (const [name, [task]] of after) assert.notEqual(task, before.get(name)![0]);
 });
 
@@ -83,7 +90,10 @@ test('a new leader restarts no instance, and records those that have ended meanw
   on.advance(10_000);
   on.cluster.masters.start('master');
   on.advance(60_000);
-  assert.deepEqual([...on.tasks()], [...before].filter(([name]) => name.startsWith('web')));
+  assert.deepEqual(
+    [...on.tasks()],
+    [...before].filter(([name]) => name.startsWith('web')),
+  );
   assert.deepEqual([on.job().state, on.job('sweep').state, on.job('sweep').succeeded], ['RUNNING', 'SUCCEEDED', 4]);
 });
 
@@ -250,7 +260,8 @@ test('a job whose demand the master would reject is not accepted, since it would
     [{ cpus: 0, mem: 0 }, 'all amounts are 0'],
     [{ cpus: 0.0001 }, 'at least 0.001'],
     [names, 'more than 64 names'],
-  ] as const) refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', resources }), wanted);
+  ] as const)
+    refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', resources }), wanted);
   assert.doesNotThrow(() => checkJob({ name: 'web', command: 'x', resources: { cpus: 0 } }));
 });
 
@@ -286,5 +297,6 @@ test('fields that contradict each other or leave the sandbox are rejected with a
     [{ files: [{ ...file, exectuable: true }] }, 'did you mean executable?'],
     [{ files: [{ name: 'a', text: 'x'.repeat(3e6) }] }, 'compress large files'],
     [{ files: [file], stdin: 'b' }, 'add it to `files`'],
-  ] as const) refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', ...fields }), wanted);
+  ] as const)
+    refuses('INVALID_ARGUMENT', () => checkJob({ name: 'web', command: 'x', ...fields }), wanted);
 });

@@ -19,7 +19,9 @@ function jobOf(value: unknown): JobSpec {
 }
 
 function remarksOn(value: unknown): string[] {
-  return jobsIn(value, NOW_MS).remarks.map(({ kind, field }) => `${kind} ${field}`).sort();
+  return jobsIn(value, NOW_MS)
+    .remarks.map(({ kind, field }) => `${kind} ${field}`)
+    .sort();
 }
 
 const APP = {
@@ -32,7 +34,11 @@ const APP = {
   portDefinitions: [{ port: 0, name: 'http', protocol: 'tcp' }, { port: 0 }],
   healthChecks: [{ protocol: 'MESOS_HTTP', path: '/ping', portIndex: 1, intervalSeconds: 5 }],
   upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0.3 },
-  constraints: [['rack', 'CLUSTER', 'r1'], ['hostname', 'LIKE', 'a\\.example'], ['hostname', 'UNIQUE']],
+  constraints: [
+    ['rack', 'CLUSTER', 'r1'],
+    ['hostname', 'LIKE', 'a\\.example'],
+    ['hostname', 'UNIQUE'],
+  ],
   env: { MODE: 'fast', TOKEN: { secret: 's' } },
   secrets: { s: { source: '/token' } },
   fetch: [{ uri: 'https://example.com/app.tgz?v=1' }, { uri: 'file:///opt/run', executable: true }],
@@ -50,16 +56,28 @@ test("Marathon's app becomes a service", () => {
     count: 4,
     restart: 'always',
     health: {
-      type: 'http', port: '1', path: '/ping', interval: '5secs', timeout: '20secs', gracePeriod: '300secs', failures: 3,
+      type: 'http',
+      port: '1',
+      path: '/ping',
+      interval: '5secs',
+      timeout: '20secs',
+      gracePeriod: '300secs',
+      failures: 3,
     },
     update: { maxSurge: 1, maxUnavailable: 2 },
     killTimeout: '20secs',
     resources: { cpus: 0.5, mem: 64 },
     ports: ['http', '1'],
     env: {
-      MARATHON_APP_ID: '/prod/web', MARATHON_APP_VERSION: '2020-01-01T00:00:00Z', MARATHON_APP_RESOURCE_CPUS: '0.5',
-      MARATHON_APP_RESOURCE_MEM: '64.0', MARATHON_APP_RESOURCE_DISK: '0.0', MARATHON_APP_RESOURCE_GPUS: '0',
-      MARATHON_APP_LABELS: 'TEAM', MARATHON_APP_LABEL_TEAM: 'a', MODE: 'fast',
+      MARATHON_APP_ID: '/prod/web',
+      MARATHON_APP_VERSION: '2020-01-01T00:00:00Z',
+      MARATHON_APP_RESOURCE_CPUS: '0.5',
+      MARATHON_APP_RESOURCE_MEM: '64.0',
+      MARATHON_APP_RESOURCE_DISK: '0.0',
+      MARATHON_APP_RESOURCE_GPUS: '0',
+      MARATHON_APP_LABELS: 'TEAM',
+      MARATHON_APP_LABEL_TEAM: 'a',
+      MODE: 'fast',
     },
     secrets: { TOKEN: 'token' },
     files: [
@@ -92,8 +110,13 @@ test('fields that jobs do not have are named', () => {
   const docker = { image: 'nginx', network: 'USER', portMappings: [{ containerPort: 80 }], privileged: false };
   const container = { type: 'DOCKER', docker, volumes: [{}] };
   assert.deepEqual(remarksOn({ id: 'a', container, constraints: [['rack', 'GROUP_BY']], backoffSeconds: 5, cpu: 1 }), [
-    'ignored backoffSeconds', 'ignored cmd', 'unsupported constraints[0]', 'unsupported container.docker.network',
-    'unsupported container.docker.portMappings[0].containerPort', 'unsupported container.volumes', 'unsupported cpu',
+    'ignored backoffSeconds',
+    'ignored cmd',
+    'unsupported constraints[0]',
+    'unsupported container.docker.network',
+    'unsupported container.docker.portMappings[0].containerPort',
+    'unsupported container.volumes',
+    'unsupported cpu',
   ]);
   assert.throws(() => jobOf({ apps: [{ id: 'a', cmd: 'x', mem: '1G' }] }), /apps\[0\]\.mem "1G": it is not a number/);
 });
@@ -101,7 +124,10 @@ test('fields that jobs do not have are named', () => {
 test('fixed and mapped ports are carried over', () => {
   const fixed = { id: 'a', cmd: 'x', requirePorts: true, portDefinitions: [{ port: 8080, name: 'http' }, { port: 0 }] };
   assert.deepEqual([jobOf(fixed).hostPorts, remarksOn(fixed)], [{ http: 8080 }, []]);
-  const portMappings = [{ containerPort: 80, hostPort: 0, protocol: 'tcp' }, { containerPort: 443, hostPort: 8443 }];
+  const portMappings = [
+    { containerPort: 80, hostPort: 0, protocol: 'tcp' },
+    { containerPort: 443, hostPort: 8443 },
+  ];
   const container = { docker: { image: 'nginx' }, portMappings };
   const bridged = { id: 'a', cmd: 'x', container, networks: [{ mode: 'container/bridge' }] };
   const { hostPorts, containerPorts } = jobOf(bridged);
@@ -131,8 +157,12 @@ test("Chronos' jobs become schedules and successors", () => {
     retries: 2,
     resources: { cpus: 0.5, mem: 128 },
     env: {
-      A: 'b', CHRONOS_JOB_NAME: 'night.ly', CHRONOS_JOB_OWNER: 'ann@example.com', CHRONOS_RESOURCE_CPU: '0.5',
-      CHRONOS_RESOURCE_MEM: '128.0', CHRONOS_RESOURCE_DISK: '0.0',
+      A: 'b',
+      CHRONOS_JOB_NAME: 'night.ly',
+      CHRONOS_JOB_OWNER: 'ann@example.com',
+      CHRONOS_RESOURCE_CPU: '0.5',
+      CHRONOS_RESOURCE_MEM: '128.0',
+      CHRONOS_RESOURCE_DISK: '0.0',
     },
     constraints: { rack: 'r1' },
     timeout: '600secs',
@@ -199,7 +229,10 @@ test('programs get the arguments and variables that the other scheduler gives th
 test('a file in both fetch and uris is fetched once, and others are kept', () => {
   const files = { fetch: [{ uri: 'https://a/x', executable: true }], uris: ['https://a/x', 'https://a/y'] };
   for (const job of [{ id: 'a', cmd: 'x' }, NIGHTLY]) {
-    assert.deepEqual(jobOf({ ...job, ...files }).files?.map(({ name }) => name), ['x', 'y']);
+    assert.deepEqual(
+      jobOf({ ...job, ...files }).files?.map(({ name }) => name),
+      ['x', 'y'],
+    );
   }
 });
 

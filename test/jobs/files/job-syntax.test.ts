@@ -62,12 +62,14 @@ test('aliases that loop or multiply are refused', async () => {
 
 test('any value is read back from JSON and from YAML', () => {
   const valueOf = (name: string, text: string): unknown => parseJobText(name, text, nodeOf(jobSpec)).value;
-  fc.assert(fc.property(fc.jsonValue(), (inner) => {
-    const text = JSON.stringify({ inner });
-    const value: unknown = JSON.parse(text);
-    assert.deepEqual(valueOf('a.json', text), value);
-    assert.deepEqual(valueOf('a.yaml', stringify(value, { defaultKeyType: 'QUOTE_DOUBLE' })), value);
-  }));
+  fc.assert(
+    fc.property(fc.jsonValue(), (inner) => {
+      const text = JSON.stringify({ inner });
+      const value: unknown = JSON.parse(text);
+      assert.deepEqual(valueOf('a.json', text), value);
+      assert.deepEqual(valueOf('a.yaml', stringify(value, { defaultKeyType: 'QUOTE_DOUBLE' })), value);
+    }),
+  );
 });
 
 test('the example of the manual sends its local files, and matches the schema', async () => {

@@ -70,7 +70,10 @@ test('of two principals that add a job of the same name at once, one gets it', a
   await new Promise(setImmediate); // the registry has stored it
   clock.settle();
   assert.deepEqual([first, second], [[200], [409]]);
-  assert.deepEqual(jobs.list().map(({ job }) => job.stored.principal), ['ann']);
+  assert.deepEqual(
+    jobs.list().map(({ job }) => job.stored.principal),
+    ['ann'],
+  );
 });
 
 test('controllers get no list of agents before the master has loaded its registry', () => {

@@ -69,7 +69,10 @@ test('a master without jobs says so', async (t) => {
 });
 
 test('a job without a user runs as a framework of root, or of nobody where that is rejected', async (t) => {
-  for (const [rootSubmissions, user] of [[true, 'root'], [false, 'nobody']] as const) {
+  for (const [rootSubmissions, user] of [
+    [true, 'root'],
+    [false, 'nobody'],
+  ] as const) {
     const { port, ask } = await serving(t, { core: { rootSubmissions } });
     const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
     assert.equal((await ask('/jobs', SPEC)).status, 200);
@@ -78,7 +81,10 @@ test('a job without a user runs as a framework of root, or of nobody where that 
 });
 
 test('jobs run in a framework of their principal, whose permissions apply', async (t) => {
-  const credentials = new Map([['ann', 'secret'], ['bob', 'secret']]);
+  const credentials = new Map([
+    ['ann', 'secret'],
+    ['bob', 'secret'],
+  ]);
   const authorizer = {
     approves: (subject: unknown, action: string, object = ''): boolean =>
       action !== 'TEARDOWN_FRAMEWORK' || subject === object,
@@ -100,7 +106,10 @@ test('jobs run in a framework of their principal, whose permissions apply', asyn
 });
 
 const TWO_USERS = {
-  credentials: new Map([['ann', 'secret'], ['bob', 'secret']]),
+  credentials: new Map([
+    ['ann', 'secret'],
+    ['bob', 'secret'],
+  ]),
   realms: new Set<Realm>(['readonly', 'readwrite']),
 };
 
@@ -121,7 +130,10 @@ test('a principal kills the tasks of its jobs without teardown_frameworks, and n
   const { port, ask } = await serving(t, { access: { ...TWO_USERS, authorizer } });
   const agent = await TestAgent.join(t, port, 'cpus:4;mem:1024');
   await ask('/jobs', SPEC, 'ann');
-  const { frameworkInfo, task: { taskId } } = await agent.next('RUN_TASK');
+  const {
+    frameworkInfo,
+    task: { taskId },
+  } = await agent.next('RUN_TASK');
   const kill = async (principal: string): Promise<number> => {
     const headers = { authorization: `Basic ${btoa(`${principal}:secret`)}` };
     const body = new URLSearchParams({ frameworkId: frameworkInfo.id!, taskId });

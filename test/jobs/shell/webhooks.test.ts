@@ -27,22 +27,33 @@ test('only listed hosts are allowed', () => {
     assert.equal(refusal(url), null, url);
   }
   for (const url of [
-    'http://chat.invalid@other.invalid/', 'http://chat.invalid.other.invalid/', 'https://otherhooks.invalid/',
-    'http://a.hooks.invalid/', 'https://other.invalid/.hooks.invalid', 'https://other.invalid\\@chat.invalid/',
-  ]) assert.match(refusal(url) ?? url, /an operator allows it with --notify-hosts/);
+    'http://chat.invalid@other.invalid/',
+    'http://chat.invalid.other.invalid/',
+    'https://otherhooks.invalid/',
+    'http://a.hooks.invalid/',
+    'https://other.invalid/.hooks.invalid',
+    'https://other.invalid\\@chat.invalid/',
+  ])
+    assert.match(refusal(url) ?? url, /an operator allows it with --notify-hosts/);
 });
 
 test('a response decides whether to try again; redirects and unlisted hosts get no request', async (t) => {
   const { host, requests } = await serve(t);
   const webhooks = createWebhooks([host]);
-  const to = (path: string, at = host): { id: string; url: string; body: string } =>
-    ({ id: 'web.1', url: `http://${at}/${path}`, body: '{}' });
+  const to = (path: string, at = host): { id: string; url: string; body: string } => ({
+    id: 'web.1',
+    url: `http://${at}/${path}`,
+    body: '{}',
+  });
   const outcomes = [];
   for (const path of ['204', '307', '404', '429', '503']) outcomes.push((await webhooks.post(to(path))).outcome);
   assert.deepEqual(outcomes, ['delivered', 'rejected', 'rejected', 'failed', 'failed']);
   assert.equal((await createWebhooks([]).post(to('200'))).outcome, 'rejected');
   assert.equal((await webhooks.post(to('200', `a:%zz@${host}`))).outcome, 'rejected');
-  assert.deepEqual(requests.map(({ url }) => url), ['/204', '/307', '/404', '/429', '/503']);
+  assert.deepEqual(
+    requests.map(({ url }) => url),
+    ['/204', '/307', '/404', '/429', '/503'],
+  );
   assert.equal(requests[0]!.headers['idempotency-key'], 'web.1');
   const late = await createWebhooks([host], 20).post(to('never'));
   assert.deepEqual(late, { outcome: 'failed', reason: 'the request timed out' });
@@ -56,7 +67,10 @@ test('no job sends to a URL before its Retry-After has passed; other URLs do not
   void post('429');
   await post('204');
   await post('200');
-  assert.deepEqual(requests.map(({ url }) => url), ['/429', '/204', '/200']);
+  assert.deepEqual(
+    requests.map(({ url }) => url),
+    ['/429', '/204', '/200'],
+  );
   webhooks.close();
 });
 

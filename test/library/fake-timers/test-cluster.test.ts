@@ -7,7 +7,8 @@ import { square } from '../functions.js';
 test('fake timers do not stop a test cluster', async (t) => {
   const never = (): void => undefined;
   const fakes = (['setTimeout', 'setImmediate', 'queueMicrotask'] as const).map((name) =>
-    t.mock.method(globalThis, name, never));
+    t.mock.method(globalThis, name, never),
+  );
   const client = await (await testCluster()).connect({ within: '1m', onLog: never });
   const stuck = assert.rejects(client.run(square, 1, { cpus: 64 }), /TIMED_OUT: call "square"/);
   assert.equal(await client.run(square, 3), 9);

@@ -102,11 +102,23 @@ test('[B92] every action has its own ACL, whose rules apply only to it', () => {
     const others = kind === 'any' ? NOTHING : ANYTHING;
     const allowing = createAuthorizer(readAcls(aclsOf(action, [{ principals: some('ops'), objects }], false)));
     const decided = ALL.filter((asked) => asked === action || INSTEAD[asked] === action);
-    assert.deepEqual(ALL.filter((asked) => allowing.approves('ops', asked, what)), decided);
+    assert.deepEqual(
+      ALL.filter((asked) => allowing.approves('ops', asked, what)),
+      decided,
+    );
     assert.equal(allowing.approves('dev', action, what), false);
     assert.equal(allowing.approves(null, action, what), false);
     const forbidding = createAuthorizer(
-      readAcls(aclsOf(action, [{ principals: some('ops'), objects }, { principals: NOTHING, objects: others }], true)),
+      readAcls(
+        aclsOf(
+          action,
+          [
+            { principals: some('ops'), objects },
+            { principals: NOTHING, objects: others },
+          ],
+          true,
+        ),
+      ),
     );
     assert.equal(forbidding.approves('ops', action, what), true, action);
     assert.equal(forbidding.approves('dev', action, what), false, action);
@@ -187,11 +199,14 @@ const BAD: readonly [what: string, acls: unknown, message: RegExp][] = [
 
 for (const [what, acls, message] of BAD) {
   test(`[B91] invalid ACLs are rejected with a reason and a hint: ${what}`, () => {
-    assert.throws(() => readAcls(acls), (error) => {
-      assert.ok(error instanceof MeteError);
-      assert.equal(error.code, 'INVALID_ARGUMENT');
-      assert.match(error.message, message);
-      return true;
-    });
+    assert.throws(
+      () => readAcls(acls),
+      (error) => {
+        assert.ok(error instanceof MeteError);
+        assert.equal(error.code, 'INVALID_ARGUMENT');
+        assert.match(error.message, message);
+        return true;
+      },
+    );
   });
 }

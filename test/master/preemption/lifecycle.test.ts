@@ -56,7 +56,10 @@ test('the explanation of one request leaves out what the others need and preempt
   };
   const preemptionOf = (message: DemandRequestMessage): string | undefined =>
     explain(message).reasons.find(({ reason }) => reason === 'preemption')?.text;
-  for (const [ms, expected] of [[WAIT_MS - 1, /^it may preempt tasks in/], [6000, /^2 tasks are preempted/]] as const) {
+  for (const [ms, expected] of [
+    [WAIT_MS - 1, /^it may preempt tasks in/],
+    [6000, /^2 tasks are preempted/],
+  ] as const) {
     world.advance(ms);
     assert.match(preemptionOf(urgent)!, expected);
     assert.equal(preemptionOf(huge), 'it preempts nothing while another request comes first');
@@ -64,7 +67,10 @@ test('the explanation of one request leaves out what the others need and preempt
   assert.doesNotMatch(explain(urgent).summary, /64/);
   assert.match(explain(huge).summary, /needs 64 cpus/);
   assert.match(explain(placed).summary, /constraints/);
-  assert.deepEqual(explain(huge).demand!.map(({ resources: { cpus } }) => cpus), [64]);
+  assert.deepEqual(
+    explain(huge).demand!.map(({ resources: { cpus } }) => cpus),
+    [64],
+  );
 });
 
 test('waits, sends an inverse offer with the deadline, then kills with a grace period', () => {
@@ -83,7 +89,10 @@ test('waits, sends an inverse offer with the deadline, then kills with a grace p
   world.advance(1000);
   const message = 'preempted for ads/report by priority 10; 43 cpu-seconds lost';
   const kills = agent.take('KILL_TASK').map(({ killPolicy, preemption }) => [killPolicy?.gracePeriodMs, preemption]);
-  assert.deepEqual(kills, [[30_000, message], [5000, message]]);
+  assert.deepEqual(kills, [
+    [30_000, message],
+    [5000, message],
+  ]);
   world.advance(3000);
   const status = batch.report(agent, 'a', 'TASK_KILLED');
   assert.deepEqual([status.reason, status.message], ['REASON_CONTAINER_PREEMPTED', message]);
@@ -118,7 +127,10 @@ test('a framework that accepts the inverse offer can kill its tasks itself', () 
   const inverseOfferIds = batch.peer.takeOne('INVERSE_OFFERS').inverseOffers.map(({ id }) => id);
   batch.peer.send({ type: 'ACCEPT_INVERSE_OFFERS', inverseOfferIds });
   for (const id of ['a', 'b']) batch.peer.send({ type: 'KILL', taskId: asTask(id) });
-  assert.deepEqual(cluster.obey().map(({ reason }) => reason), Array(2).fill('REASON_CONTAINER_PREEMPTED'));
+  assert.deepEqual(
+    cluster.obey().map(({ reason }) => reason),
+    Array(2).fill('REASON_CONTAINER_PREEMPTED'),
+  );
   assert.deepEqual(report.offeredCpus(), [2]);
 });
 
@@ -134,7 +146,10 @@ test('a victim is spared if another task on its agent ends during the notice', (
   cluster.world.advance(UNTIL_NOTICE_MS);
   batch.report(agent, 'old', 'TASK_FINISHED');
   cluster.world.advance(NOTICE_MS);
-  assert.deepEqual(cluster.obey().map(({ taskId }) => taskId), ['young']);
+  assert.deepEqual(
+    cluster.obey().map(({ taskId }) => taskId),
+    ['young'],
+  );
   assert.deepEqual(report.offeredCpus(), [2]);
 });
 
@@ -198,7 +213,10 @@ test('an offer that another framework keeps is rescinded instead of a task', () 
 });
 
 test('a request with a duration preempts only if the plan cannot start it soon, and its tasks get their limit', () => {
-  for (const [leftMs, victims] of [[70_000, []], [600_000, ['task']]] as const) {
+  for (const [leftMs, victims] of [
+    [70_000, []],
+    [600_000, ['task']],
+  ] as const) {
     const cluster = new Cluster();
     const agent = cluster.agent('cpus:2');
     cluster.tenant('batch').run('task', agent, { cpus: 2 }, { maxCompletionTimeMs: leftMs });
@@ -207,7 +225,10 @@ test('a request with a duration preempts only if the plan cannot start it soon, 
     agent.take();
     report.useOffers(2);
     const launched = agent.take('RUN_TASK').map(({ task: one }) => [one.maxCompletionTimeMs, one.labels]);
-    assert.deepEqual(launched, victims.map(() => [5000, labels({ priority: '10' }).labels]));
+    assert.deepEqual(
+      launched,
+      victims.map(() => [5000, labels({ priority: '10' }).labels]),
+    );
   }
 });
 
@@ -221,7 +242,10 @@ test('a later drain does not change the end of a killed task, nor the reason of 
     cluster.world.operator({ type: 'DRAIN_AGENT', agentId: agent.id, markGone: true });
     agent.update(peer.id, status);
     const statuses = peer.statuses();
-    assert.deepEqual(statuses.map(({ state }) => state), ['TASK_KILLED', 'TASK_KILLED']);
+    assert.deepEqual(
+      statuses.map(({ state }) => state),
+      ['TASK_KILLED', 'TASK_KILLED'],
+    );
     assert.equal(statuses[1]!.reason, more.reason ?? 'REASON_AGENT_DRAINING');
   }
 });
@@ -230,7 +254,13 @@ test('a new leader knows priorities and running times from the agent, and waits 
   const { world, agent, batch } = contended();
   const next = nextMaster(world, { preemption: PREEMPTION_DEFAULTS });
   const common = { frameworkId: batch.peer.id, agentId: agent.id, state: 'TASK_RUNNING' as const };
-  const tasks = ([['a', '10', 1], ['b', '0', 600], ['c', '0', 6000]] as const).map(([name, priority, seconds]) => {
+  const tasks = (
+    [
+      ['a', '10', 1],
+      ['b', '0', 600],
+      ['c', '0', 6000],
+    ] as const
+  ).map(([name, priority, seconds]) => {
     const statuses = [{ taskId: asTask(name), state: common.state, timestamp: next.nowMs / 1000 - seconds }];
     const reported = { name, taskId: asTask(name), resources: resources('cpus:0.5'), statuses };
     return { ...common, ...reported, ...labels({ priority }) };

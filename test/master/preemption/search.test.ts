@@ -32,9 +32,10 @@ test('the victims for a task lose no more work than any other set that makes roo
     cluster.tenant('report').want({ resources: need, priority: 1 });
     cluster.world.advance(1000);
     const [{ deadlineMs } = assert.fail(`seed ${seed}`)] = cluster.world.state.preemption!.running.values();
-    const loss = (set: typeof tasks): number => set.reduce((all, { cpus, mem, startMs }) => {
-      return all + (deadlineMs - startMs + 1) * Math.max(cpus / sum(sizes, 'cpus'), mem / sum(sizes, 'mem'));
-    }, 0);
+    const loss = (set: typeof tasks): number =>
+      set.reduce((all, { cpus, mem, startMs }) => {
+        return all + (deadlineMs - startMs + 1) * Math.max(cpus / sum(sizes, 'cpus'), mem / sum(sizes, 'mem'));
+      }, 0);
     const sets = Array.from({ length: 256 }, (_, bits) => tasks.filter((_task, i) => (bits >> i) % 2 === 1));
     const helping = sets.filter((set) => {
       const isOneAgent = set.every(({ agent }) => agent === set[0]!.agent);

@@ -65,7 +65,10 @@ test('a task in a lent gap gives way first', () => {
 });
 
 test('a task with revocable resources gives way first, if its other resources help', () => {
-  for (const [wanted, victim] of [[{ mem: 64 }, 'revocable'], [{ cpus: 1, mem: 64 }, 'plain']] as const) {
+  for (const [wanted, victim] of [
+    [{ mem: 64 }, 'revocable'],
+    [{ cpus: 1, mem: 64 }, 'plain'],
+  ] as const) {
     const cluster = new Cluster();
     const agent = cluster.agent('cpus:1;mem:128');
     const revocable = resources('cpus:1').map((resource) => ({ ...resource, revocable: true }));
@@ -93,9 +96,10 @@ test('work before a checkpoint does not count as lost', () => {
   batch.report(agent, 'young', 'TASK_RUNNING', { healthy: true });
   cluster.tenant('report').want(URGENT);
   cluster.world.advance(MINUTE);
-  assert.deepEqual(cluster.obey().map(({ taskId, message }) => [taskId, message]), [
-    ['old', 'preempted for ads/report by priority 10; 86 cpu-seconds lost'],
-  ]);
+  assert.deepEqual(
+    cluster.obey().map(({ taskId, message }) => [taskId, message]),
+    [['old', 'preempted for ads/report by priority 10; 86 cpu-seconds lost']],
+  );
 });
 
 test('a task is not preempted before its minimum running time', () => {
@@ -115,7 +119,10 @@ test('a task is not preempted before its minimum running time', () => {
 });
 
 test('only protected roles can opt out', () => {
-  for (const [role, expected] of [['ads/web', []], ['eng', ['task']]] as const) {
+  for (const [role, expected] of [
+    ['ads/web', []],
+    ['eng', ['task']],
+  ] as const) {
     const cluster = new Cluster({ protectedRoles: ['ads'] });
     const protection = labels({ preemptible: 'false', 'preempted-for': 'a b c d e f g h' });
     cluster.tenant('batch', role).run('task', cluster.agent('cpus:2'), { cpus: 2 }, protection);
@@ -153,7 +160,10 @@ test('in a role at its limit, a priority preempts although the cluster has room'
   const report = cluster.tenant('report').want(URGENT);
   cluster.world.advance(MINUTE);
   assert.deepEqual(report.offeredCpus(), []);
-  assert.deepEqual(cluster.obey().map(({ taskId }) => taskId), ['young']);
+  assert.deepEqual(
+    cluster.obey().map(({ taskId }) => taskId),
+    ['young'],
+  );
   assert.deepEqual(report.offeredCpus(), [2]);
 });
 
@@ -166,10 +176,17 @@ test('preempts nothing if the trial gives the room to no one: a guarantee needs 
 });
 
 test('fair shares preempt only with the setting, and only up to its part of the share', () => {
-  for (const [fairShare, victims] of [[0, 0], [0.5, 3], [1, 6]] as const) {
+  for (const [fairShare, victims] of [
+    [0, 0],
+    [0.5, 3],
+    [1, 6],
+  ] as const) {
     const cluster = new Cluster({ fairShare, maxLoss: 10 }, { weights: [{ role: 'ads', weight: 3 }] });
     cluster.agent('cpus:8');
-    cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 100 }).useOffers(1);
+    cluster
+      .tenant('eng', 'eng')
+      .want({ resources: { cpus: 1 }, count: 100 })
+      .useOffers(1);
     const ads = cluster.tenant('report').want({ resources: { cpus: 1 }, count: 100 });
     assert.equal(cluster.preempted().length, victims);
     assert.equal(ads.useOffers(1).length, victims);
@@ -180,9 +197,15 @@ test('fair shares preempt only with the setting, and only up to its part of the 
 test('a role below its fair share takes from its siblings if their parent has its share', () => {
   const cluster = new Cluster({ fairShare: 1, maxLoss: 10 });
   cluster.agent('cpus:8');
-  const web = cluster.tenant('web', 'eng/web').want({ resources: { cpus: 1 }, count: 4 }).useOffers(1);
+  const web = cluster
+    .tenant('web', 'eng/web')
+    .want({ resources: { cpus: 1 }, count: 4 })
+    .useOffers(1);
   cluster.world.advance(MINUTE);
-  cluster.tenant('ads').want({ resources: { cpus: 1 }, count: 4 }).useOffers(1);
+  cluster
+    .tenant('ads')
+    .want({ resources: { cpus: 1 }, count: 4 })
+    .useOffers(1);
   cluster.tenant('ml', 'eng/ml').want({ resources: { cpus: 1 }, count: 4 });
   const victims = cluster.preempted();
   assert.deepEqual([victims.length, victims.every((id) => web.includes(id))], [2, true]);
@@ -191,7 +214,10 @@ test('a role below its fair share takes from its siblings if their parent has it
 test('for a fair share, a task that started just before the claimant came gives way after the waiting time', () => {
   const cluster = new Cluster({ fairShare: 1 });
   cluster.agent('cpus:2');
-  cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 2 }).useOffers(1);
+  cluster
+    .tenant('eng', 'eng')
+    .want({ resources: { cpus: 1 }, count: 2 })
+    .useOffers(1);
   cluster.world.advance(5000);
   cluster.tenant('report').want({ resources: { cpus: 1 } });
   cluster.world.advance(MINUTE);
@@ -201,7 +227,10 @@ test('for a fair share, a task that started just before the claimant came gives 
 test('for a fair share, an old task gives way only when the claimant has missed as much work', () => {
   const cluster = new Cluster({ fairShare: 1, maxLoss: 2 });
   cluster.agent('cpus:2');
-  cluster.tenant('eng', 'eng').want({ resources: { cpus: 1 }, count: 2 }).useOffers(1);
+  cluster
+    .tenant('eng', 'eng')
+    .want({ resources: { cpus: 1 }, count: 2 })
+    .useOffers(1);
   cluster.world.advance(3 * MINUTE);
   cluster.tenant('report').want({ resources: { cpus: 1 } });
   cluster.world.advance(1.25 * MINUTE);
@@ -211,7 +240,10 @@ test('for a fair share, an old task gives way only when the claimant has missed 
 });
 
 test('a gang is preempted as a whole, and costs as much as all its tasks', () => {
-  for (const [ageMs, isGang] of [[0, false], [10 * MINUTE, true]] as const) {
+  for (const [ageMs, isGang] of [
+    [0, false],
+    [10 * MINUTE, true],
+  ] as const) {
     const cluster = new Cluster();
     const batch = cluster.tenant('batch').run('single', cluster.agent('cpus:2'), { cpus: 2 });
     cluster.world.advance(1000 + ageMs);
@@ -246,7 +278,10 @@ test('a gang gets room for all its tasks in one rack, or for none', () => {
   assert.deepEqual(cluster.preempted(), []);
   report.want({ ...URGENT, count: 3, gang: true, near: 'rack' });
   cluster.world.advance(MINUTE);
-  assert.deepEqual(cluster.obey().map(({ taskId }) => taskId), ['b1', 'b2']);
+  assert.deepEqual(
+    cluster.obey().map(({ taskId }) => taskId),
+    ['b1', 'b2'],
+  );
   assert.equal(report.useOffers(2).length, 3);
 });
 

@@ -126,7 +126,10 @@ test('a leader exits when its registry cannot be read or written', async (t) => 
   await unwritten.elect();
   const detail = { field: 'registry', value: 'x', reason: 'another has written', hint: 'end' };
   fail(new MeteError('REGISTRY_CONFLICT', detail));
-  assert.deepEqual(ends.map(({ code }) => code), [1, 1]);
+  assert.deepEqual(
+    ends.map(({ code }) => code),
+    [1, 1],
+  );
   assert.equal(ends[0]!.reason, 'Recovery failed: it is damaged');
   assert.match(ends[1]!.reason, /^Failed to write the registry: REGISTRY_CONFLICT/);
 });

@@ -20,7 +20,10 @@ test('[B56] messages beyond the rate wait in order, and are dropped beyond the c
   const limit = new MessageLimit(LIMITS, () => nowMs);
   const seen: string[] = [];
   const send = (principal: string, text: string): number | null => limit.enter(1, principal, () => seen.push(text));
-  assert.deepEqual(['a', 'b', 'c', 'd'].map((text) => send('slow', text)), [null, null, null, 2]);
+  assert.deepEqual(
+    ['a', 'b', 'c', 'd'].map((text) => send('slow', text)),
+    [null, null, null, 2],
+  );
   limit.after(1, () => seen.push('closed'));
   limit.after(2, () => seen.push('another connection'));
   assert.deepEqual(seen, ['a', 'another connection']);
@@ -37,7 +40,10 @@ test('[B56] principals without a limit of their own share the default', () => {
   const limit = new RequestLimit(LIMITS);
   assert.equal(limit.take(1000, 'one'), 0);
   assert.equal(limit.take(1000, 'two'), 1000);
-  assert.deepEqual([1, 2, 3].map(() => limit.take(1000, 'free')), [0, 0, 0]);
+  assert.deepEqual(
+    [1, 2, 3].map(() => limit.take(1000, 'free')),
+    [0, 0, 0],
+  );
   assert.equal(limit.take(2000, 'two'), 0);
 });
 

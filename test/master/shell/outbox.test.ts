@@ -36,10 +36,18 @@ function setUp(lengthsMs: readonly number[] = new Array<number>(8).fill(500)) {
     takesFrames: () => flags.takesFrames,
   };
   const outbox = new Outbox({ state: world.state, links, clock, mayAct: () => flags.mayAct });
-  const acknowledgement = (): Outgoing =>
-    ({ type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: framework.id, taskId: asTask('t'), uuid: UUID });
+  const acknowledgement = (): Outgoing => ({
+    type: 'STATUS_UPDATE_ACKNOWLEDGEMENT',
+    frameworkId: framework.id,
+    taskId: asTask('t'),
+    uuid: UUID,
+  });
   return {
-    outbox, clock, writes, flags, acknowledgement,
+    outbox,
+    clock,
+    writes,
+    flags,
+    acknowledgement,
     framework: framework.link,
     agent: agent.link,
     send: (link: number, ...messages: Outgoing[]) => outbox.send([{ link, messages }], flags.isBusy),
@@ -110,9 +118,15 @@ test('delayed messages leave before a close or a stop, but not after the leaders
   send(framework, update());
   send(agent, acknowledgement());
   outbox.flush(agent);
-  assert.deepEqual(writes.map(({ link }) => link), [agent]);
+  assert.deepEqual(
+    writes.map(({ link }) => link),
+    [agent],
+  );
   outbox.stop();
-  assert.deepEqual(writes.map(({ link }) => link), [agent, framework]);
+  assert.deepEqual(
+    writes.map(({ link }) => link),
+    [agent, framework],
+  );
   send(framework, update());
   flags.mayAct = false;
   clock.advance(MAX_DELAY_MS);
@@ -122,27 +136,33 @@ test('delayed messages leave before a close or a stop, but not after the leaders
 
 test('every message is sent once, in the order of its connection and in time', () => {
   const step = fc.oneof(fc.constantFrom('update', 'failure', 'ack', 'ping', 'busy'), fc.nat(30), fc.nat(1500));
-  fc.assert(fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
-    const { send, makeBusy, writes, clock, framework, agent, acknowledgement } = setUp();
-    const given = new Map<object, { readonly link: number; readonly atMs: number }>();
-    const give = (link: number, message: Outgoing): void => {
-      given.set(message, { link, atMs: clock.nowMs() });
-      send(link, message);
-    };
-    for (const one of steps) {
-      if (typeof one === 'number') clock.advance(one);
-      else if (one === 'busy') makeBusy();
-      else if (one === 'update') give(framework, update());
-      else if (one === 'failure') give(framework, update('TASK_FAILED'));
-      else give(agent, one === 'ack' ? acknowledgement() : { ...PING });
-    }
-    clock.advance(MAX_DELAY_MS);
-    const order = [...given.keys()];
-    for (const link of [framework, agent]) {
-      const sent = writes.filter((write) => write.link === link).flatMap(({ messages }) => messages);
-      const expected = order.flatMap((message, i) => (given.get(message)!.link === link ? [i] : []));
-      assert.deepEqual(sent.map((message) => order.indexOf(message)), expected);
-    }
-    for (const { messages, atMs } of writes) assert.ok(atMs - given.get(messages[0]!)!.atMs <= MAX_DELAY_MS);
-  }), { numRuns: 50 });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
+      const { send, makeBusy, writes, clock, framework, agent, acknowledgement } = setUp();
+      const given = new Map<object, { readonly link: number; readonly atMs: number }>();
+      const give = (link: number, message: Outgoing): void => {
+        given.set(message, { link, atMs: clock.nowMs() });
+        send(link, message);
+      };
+      for (const one of steps) {
+        if (typeof one === 'number') clock.advance(one);
+        else if (one === 'busy') makeBusy();
+        else if (one === 'update') give(framework, update());
+        else if (one === 'failure') give(framework, update('TASK_FAILED'));
+        else give(agent, one === 'ack' ? acknowledgement() : { ...PING });
+      }
+      clock.advance(MAX_DELAY_MS);
+      const order = [...given.keys()];
+      for (const link of [framework, agent]) {
+        const sent = writes.filter((write) => write.link === link).flatMap(({ messages }) => messages);
+        const expected = order.flatMap((message, i) => (given.get(message)!.link === link ? [i] : []));
+        assert.deepEqual(
+          sent.map((message) => order.indexOf(message)),
+          expected,
+        );
+      }
+      for (const { messages, atMs } of writes) assert.ok(atMs - given.get(messages[0]!)!.atMs <= MAX_DELAY_MS);
+    }),
+    { numRuns: 50 },
+  );
 });

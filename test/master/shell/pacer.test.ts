@@ -31,17 +31,19 @@ test('a master is busy if long tasks end at a high rate, and outnumber short one
 });
 
 test('a busy master sleeps for the part of each period in which it did not work', () => {
-  fc.assert(fc.property(fc.array(fc.nat(2 * PERIOD_MS)), (turnsMs) => {
-    const pacer = afterWindow({ long: BUSY_ENDS });
-    let nowMs = WINDOW_MS;
-    assert.equal(pacer.takeSleepMs(nowMs), 0);
-    for (const turnMs of turnsMs) {
-      nowMs += turnMs;
-      const sleepMs = pacer.takeSleepMs(nowMs);
-      assert.equal(sleepMs, Math.max(0, PERIOD_MS - turnMs));
-      nowMs += sleepMs;
-    }
-  }));
+  fc.assert(
+    fc.property(fc.array(fc.nat(2 * PERIOD_MS)), (turnsMs) => {
+      const pacer = afterWindow({ long: BUSY_ENDS });
+      let nowMs = WINDOW_MS;
+      assert.equal(pacer.takeSleepMs(nowMs), 0);
+      for (const turnMs of turnsMs) {
+        nowMs += turnMs;
+        const sleepMs = pacer.takeSleepMs(nowMs);
+        assert.equal(sleepMs, Math.max(0, PERIOD_MS - turnMs));
+        nowMs += sleepMs;
+      }
+    }),
+  );
 });
 
 test('ended tasks are counted as long from half a second on', () => {
@@ -49,7 +51,11 @@ test('ended tasks are counted as long from half a second on', () => {
   const framework = world.framework();
   const agent = world.agent();
   launched(world, framework, agent, 'a', 'b', 'c');
-  for (const [id, ms] of [['a', 499], ['b', 1], ['c', 1]] as const) {
+  for (const [id, ms] of [
+    ['a', 499],
+    ['b', 1],
+    ['c', 1],
+  ] as const) {
     world.advance(ms);
     agent.update(framework.id, agent.status(id, 'TASK_FINISHED'));
   }

@@ -56,7 +56,10 @@ test('[B118] help lists the endpoints; profilers are rejected with a reason', as
     assert.match(text, /--(cpu|heap)-prof/, path);
   }
   const [, processes] = await get(t, port, '/__processes__');
-  assert.deepEqual((JSON.parse(processes) as Json[]).map(({ id }) => id), ['master']);
+  assert.deepEqual(
+    (JSON.parse(processes) as Json[]).map(({ id }) => id),
+    ['master'],
+  );
 });
 
 test('[B10] [B11] the log file can be browsed, read and downloaded', async (t) => {

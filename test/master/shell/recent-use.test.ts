@@ -47,11 +47,20 @@ test('records cpus by top-level role, waiting frameworks, and rates of offers an
   const { times, cpus, waiting_frameworks: waiting, offers, ended_tasks: ended, failed_tasks: failed } = viewOf(recent);
   assert.equal(times[1]! - times[0]!, SAMPLE_MS / 1000);
   assert.deepEqual(cpus.total, [8, 8]);
-  assert.deepEqual(cpus.roles, [{ name: 'web', used: [4.5, 4.5] }, { name: 'eng', used: [3.5, 0] }]);
+  assert.deepEqual(cpus.roles, [
+    { name: 'web', used: [4.5, 4.5] },
+    { name: 'eng', used: [3.5, 0] },
+  ]);
   assert.deepEqual(cpus.others, [0, 0]);
   assert.deepEqual(waiting, [1, 0], 'only the framework that has not suppressed offers, until it has one');
   assert.equal(offers[0], 0.1);
-  assert.deepEqual([ended, failed], [[0, 0.2], [0, 0.1]]);
+  assert.deepEqual(
+    [ended, failed],
+    [
+      [0, 0.2],
+      [0, 0.1],
+    ],
+  );
   const seen = viewOf(recent, (role) => role !== 'web').cpus;
   assert.deepEqual([seen.roles.map(({ name }) => name), seen.others], [['eng'], [4.5, 4.5]]);
 });

@@ -101,7 +101,11 @@ test('[B120] every path is also available below /master and with a trailing slas
 test('[B98] [B120] reads by POST, with `.json`, and with further segments', async (t) => {
   const { port } = await master(t);
   const { agent } = await running(t, port);
-  for (const [method, path] of [['POST', '/state'], ['GET', '/master/state.json'], ['GET', `/slaves/${agent.id}`]]) {
+  for (const [method, path] of [
+    ['POST', '/state'],
+    ['GET', '/master/state.json'],
+    ['GET', `/slaves/${agent.id}`],
+  ]) {
     const { status, body } = await ask(t, port, method!, path!, method === 'POST' ? FORM : [], '10');
     assert.deepEqual([status, (JSON.parse(body) as { slaves: Json[] }).slaves.length], [200, 1], path);
   }
@@ -115,9 +119,10 @@ test('[B102] a negative limit means all tasks', async (t) => {
   const count = async (query: string): Promise<number> => {
     return (await get<{ tasks: Json[] }>(t, port, `/tasks?${query}`)).tasks.length;
   };
-  assert.deepEqual(await Promise.all(['limit=-1', 'limit=0', 'limit=0x1', 'limit=x', 'offset=-1'].map(count)), [
-    1, 0, 1, 1, 0,
-  ]);
+  assert.deepEqual(
+    await Promise.all(['limit=-1', 'limit=0', 'limit=0x1', 'limit=x', 'offset=-1'].map(count)),
+    [1, 0, 1, 1, 0],
+  );
 });
 
 test('[B105] only /redirect redirects the leader to itself', async (t) => {
@@ -163,10 +168,10 @@ test('HEAD returns headers, OPTIONS the allowed methods, a wrong method 405 with
   const options = await connection.head();
   assert.deepEqual([options.status, options.headers.allow], [204, 'GET, PUT, HEAD, OPTIONS']);
   const wrong = await ask(t, port, 'POST', '/weights');
-  assert.deepEqual([wrong.status, wrong.body], [
-    405,
-    "405 Method Not Allowed. Expecting one of { 'GET', 'PUT' }, but received 'POST'.",
-  ]);
+  assert.deepEqual(
+    [wrong.status, wrong.body],
+    [405, "405 Method Not Allowed. Expecting one of { 'GET', 'PUT' }, but received 'POST'."],
+  );
 });
 
 test('large responses are compressed if accepted, and chunked', async (t) => {
@@ -191,10 +196,10 @@ test('[B115] weights are read and updated', async (t) => {
   assert.deepEqual(await post(t, port, '/weights', '[{"role":"eng","weight":2.5}]', 'PUT'), [200, '']);
   assert.deepEqual(await get(t, port, '/weights'), [{ weight: 2.5, role: 'eng' }]);
   const [status, text] = await post(t, port, '/weights', '{"role":1}', 'PUT');
-  assert.deepEqual([status, text], [
-    400,
-    `Failed to parse update weights request JSON '{"role":1}': Unexpected JSON type parsed`,
-  ]);
+  assert.deepEqual(
+    [status, text],
+    [400, `Failed to parse update weights request JSON '{"role":1}': Unexpected JSON type parsed`],
+  );
   const [bad, why] = await post(t, port, '/weights', '[{"role":"eng"}]', 'PUT');
   assert.equal(bad, 400);
   assert.match(why, /^Failed to convert weights JSON array to protobuf .*: Missing required fields/);

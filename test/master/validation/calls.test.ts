@@ -38,17 +38,24 @@ test('[B172] scheduler calls: rules beyond the schema', () => {
 test('[B172] executor calls in JSON: required fields', () => {
   const expecting = (field: string): string => `Expecting '${field}' to be present`;
   const ids = { ...id, executor_id: { value: 'e' } };
-  expectTexts((json: object) => refusalOf(() => callFromV1('executor', json), ({ reason }) => reason), [
-    [{}, expecting('type')],
-    [{ type: 'HEARTBEAT' }, expecting('executor_id')],
-    [{ type: 'HEARTBEAT', executor_id: { value: 'e' } }, expecting('framework_id')],
-    [{ type: 'HEARTBEAT', ...ids }, null],
-    [{ type: 'SUBSCRIBE', ...ids }, null],
-    [{ type: 'UPDATE', ...ids }, expecting('update')],
-    [{ type: 'MESSAGE', ...ids }, expecting('message')],
-    [{ type: 'MESSAGE', ...ids, message: { data: '' } }, null],
-    [{ type: 'toString', ...ids }, expecting('type')],
-  ]);
+  expectTexts(
+    (json: object) =>
+      refusalOf(
+        () => callFromV1('executor', json),
+        ({ reason }) => reason,
+      ),
+    [
+      [{}, expecting('type')],
+      [{ type: 'HEARTBEAT' }, expecting('executor_id')],
+      [{ type: 'HEARTBEAT', executor_id: { value: 'e' } }, expecting('framework_id')],
+      [{ type: 'HEARTBEAT', ...ids }, null],
+      [{ type: 'SUBSCRIBE', ...ids }, null],
+      [{ type: 'UPDATE', ...ids }, expecting('update')],
+      [{ type: 'MESSAGE', ...ids }, expecting('message')],
+      [{ type: 'MESSAGE', ...ids, message: { data: '' } }, null],
+      [{ type: 'toString', ...ids }, expecting('type')],
+    ],
+  );
 });
 
 test('[B172] statuses sent by executors', () => {
@@ -60,22 +67,22 @@ test('[B172] statuses sent by executors', () => {
   };
   const { uuid: _uuid, ...bare } = good;
   const from = 'from executor e of framework f';
-  expectTexts((status: TaskStatus) => validateExecutorStatus(status, 'e', 'f'), [
-    [good, null],
-    [{ ...good, executorId: 'e' as ExecutorId }, null],
-    [bare, "Expecting 'uuid' to be present"],
-    [{ ...good, uuid: new Uint8Array(3) }, 'Not a valid UUID'],
-    [{ ...good, executorId: 'x' as ExecutorId }, 'ExecutorID in Call: e does not match ExecutorID in TaskStatus: x'],
+  expectTexts(
+    (status: TaskStatus) => validateExecutorStatus(status, 'e', 'f'),
     [
-      { ...good, source: 'SOURCE_AGENT' },
-      `Received Call ${from} with invalid source, expecting 'SOURCE_EXECUTOR'`,
+      [good, null],
+      [{ ...good, executorId: 'e' as ExecutorId }, null],
+      [bare, "Expecting 'uuid' to be present"],
+      [{ ...good, uuid: new Uint8Array(3) }, 'Not a valid UUID'],
+      [{ ...good, executorId: 'x' as ExecutorId }, 'ExecutorID in Call: e does not match ExecutorID in TaskStatus: x'],
+      [{ ...good, source: 'SOURCE_AGENT' }, `Received Call ${from} with invalid source, expecting 'SOURCE_EXECUTOR'`],
+      [{ ...good, state: 'TASK_STAGING' }, `Received TASK_STAGING ${from} which is not allowed`],
+      [{ ...good, checkStatus: { type: 'TCP', tcp: {} } }, null],
+      [{ ...good, checkStatus: {} }, "CheckStatusInfo must specify 'type'"],
+      [{ ...good, checkStatus: { type: 'UNKNOWN' } }, "'UNKNOWN' is not a valid check's status type"],
+      [{ ...good, checkStatus: { type: 'TCP' } }, "Expecting 'tcp' to be set for TCP check's status"],
+      [{ ...good, checkStatus: { type: 'HTTP' } }, "Expecting 'http' to be set for HTTP check's status"],
+      [{ ...good, checkStatus: { type: 'COMMAND' } }, "Expecting 'command' to be set for COMMAND check's status"],
     ],
-    [{ ...good, state: 'TASK_STAGING' }, `Received TASK_STAGING ${from} which is not allowed`],
-    [{ ...good, checkStatus: { type: 'TCP', tcp: {} } }, null],
-    [{ ...good, checkStatus: {} }, "CheckStatusInfo must specify 'type'"],
-    [{ ...good, checkStatus: { type: 'UNKNOWN' } }, "'UNKNOWN' is not a valid check's status type"],
-    [{ ...good, checkStatus: { type: 'TCP' } }, "Expecting 'tcp' to be set for TCP check's status"],
-    [{ ...good, checkStatus: { type: 'HTTP' } }, "Expecting 'http' to be set for HTTP check's status"],
-    [{ ...good, checkStatus: { type: 'COMMAND' } }, "Expecting 'command' to be set for COMMAND check's status"],
-  ]);
+  );
 });

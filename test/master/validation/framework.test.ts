@@ -4,7 +4,12 @@ import test from 'node:test';
 import { validateFramework } from '../../../src/master/core/validation/framework.js';
 import type { FrameworkInfo, OfferConstraintsMessage } from '../../../src/protocol/messages/framework.js';
 import {
-  frameworkRoles, keepImmutable, validateAdmission, validatePrincipal, validateRolesOfOptions, validateUpdateFramework,
+  frameworkRoles,
+  keepImmutable,
+  validateAdmission,
+  validatePrincipal,
+  validateRolesOfOptions,
+  validateUpdateFramework,
 } from '../../../src/master/core/validation/index.js';
 import type { FrameworkId } from '../../../src/protocol/schema/schema.js';
 import { expectOrder, expectTexts, frameworkInfo } from './fixtures.js';
@@ -36,10 +41,7 @@ test('[B173] an invalid FrameworkInfo is rejected with these texts', () => {
       "'FrameworkInfo.roles' contains invalid role: Role '/b' cannot start with a slash",
     ],
     [{ role: '' }, "'FrameworkInfo.role' is not a valid role: Role names cannot be the empty string"],
-    [
-      { role: 'a/*' },
-      "'FrameworkInfo.role' is not a valid role: Role 'a/*' cannot include '*' as a component",
-    ],
+    [{ role: 'a/*' }, "'FrameworkInfo.role' is not a valid role: Role 'a/*' cannot include '*' as a component"],
     [{ id: '' as FrameworkId }, null],
     [{ id: 'a/b' as FrameworkId }, "'a/b' contains invalid characters"],
     [filters({ cpus: 1, mem: 0 }), null],

@@ -7,11 +7,23 @@ import type { Resource } from '../../../src/protocol/messages/common.js';
 import type { OperationMessage } from '../../../src/protocol/messages/offer.js';
 import type { OperationId, ResourceProviderId } from '../../../src/protocol/schema/schema.js';
 import {
-  type Refusal, validateOperation, validateOperationForm, validateOperationId,
+  type Refusal,
+  validateOperation,
+  validateOperationForm,
+  validateOperationId,
 } from '../../../src/master/core/validation/index.js';
 import { Resources } from '../../../src/resources/resources.js';
 import {
-  EXECUTOR, EXECUTOR_TASK, expectTexts, FRAMEWORK, frameworkInfo, rawDisk, RESERVED, scalar, TASK, volume,
+  EXECUTOR,
+  EXECUTOR_TASK,
+  expectTexts,
+  FRAMEWORK,
+  frameworkInfo,
+  rawDisk,
+  RESERVED,
+  scalar,
+  TASK,
+  volume,
 } from './fixtures.js';
 
 const BAD = scalar('cpus', -1);
@@ -50,10 +62,7 @@ test('[B176] operations need the field of their type, with valid resources', () 
     [{ type: 'LAUNCH', launch: { taskInfos: [TASK, task] } }, BAD_LIST],
     [{ type: 'LAUNCH', launch: { taskInfos: [withExecutor] } }, BAD_LIST],
     [{ type: 'LAUNCH_GROUP', launchGroup: { executor: EXECUTOR, taskGroup: { tasks: [task] } } }, BAD_LIST],
-    [
-      { type: 'LAUNCH_GROUP', launchGroup: { executor: withExecutor.executor, taskGroup: { tasks: [] } } },
-      BAD_LIST,
-    ],
+    [{ type: 'LAUNCH_GROUP', launchGroup: { executor: withExecutor.executor, taskGroup: { tasks: [] } } }, BAD_LIST],
     [{ type: 'RESERVE', reserve: { resources: [BAD] } }, BAD_LIST],
     [{ type: 'RESERVE', reserve: { resources: [], source: [BAD] } }, BAD_LIST],
     [
@@ -106,71 +115,71 @@ test('[B176] RESERVE is rejected with these texts', () => {
   const allocated = 'A reserve operation was attempted for a resource';
   const operator = { frameworkInfo: undefined, allocationRole: undefined };
   const twoRoles = frameworkInfo({ capabilities: [{ type: 'MULTI_ROLE' }], roles: ['ads', 'web'] });
-  expectRows((resources) => ({ type: 'RESERVE', reserve: { resources } }), [
-    [[mine], null],
-    [[mine], null, { principal: 'p' }],
-    [[mine], null, operator],
-    [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
-    [[mine, { ...mine, ...PROVIDED }], 'Invalid resources: Some resources have a resource provider and some do not'],
-    [[scalar('cpus', 1)], 'Resource cpus(allocated: ads):1 is not dynamically reserved'],
+  expectRows(
+    (resources) => ({ type: 'RESERVE', reserve: { resources } }),
     [
-      [scalar('cpus', 1, { reservations: [{ type: 'STATIC', role: 'ads' }] })],
-      'Resource cpus(allocated: ads)(reservations: [(STATIC,ads)]):1 is not dynamically reserved',
+      [[mine], null],
+      [[mine], null, { principal: 'p' }],
+      [[mine], null, operator],
+      [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
+      [[mine, { ...mine, ...PROVIDED }], 'Invalid resources: Some resources have a resource provider and some do not'],
+      [[scalar('cpus', 1)], 'Resource cpus(allocated: ads):1 is not dynamically reserved'],
+      [
+        [scalar('cpus', 1, { reservations: [{ type: 'STATIC', role: 'ads' }] })],
+        'Resource cpus(allocated: ads)(reservations: [(STATIC,ads)]):1 is not dynamically reserved',
+      ],
+      [
+        [nested],
+        'Resource cpus(allocated: ads)(reservations: [(DYNAMIC,ads/x)]):1 with reservation for hierarchical ' +
+          "role 'ads/x' " +
+          'cannot be reserved on an agent without HIERARCHICAL_ROLE capability',
+        { agentCapabilities: NONE },
+      ],
+      [
+        [refined],
+        'Resource cpus(allocated: ads)(reservations: [(STATIC,ads),(DYNAMIC,ads/x)]):1 with reservation refinement ' +
+          'cannot be reserved on an agent without RESERVATION_REFINEMENT capability',
+        { agentCapabilities: new Set(['HIERARCHICAL_ROLE']) },
+      ],
+      [
+        [owned('ads')],
+        "A reserve operation was attempted by principal 'p', but there is a reserved resource in the request with no " +
+          'principal set',
+        { principal: 'p' },
+      ],
+      [
+        [mine],
+        "A reserve operation was attempted by authenticated principal 'q', which does not match a reserved resource in " +
+          "the request with principal 'p'",
+        { principal: 'q' },
+      ],
+      [[owned('web')], `${allocated} with role 'web', but the resource was allocated to role 'ads'`],
+      [
+        [owned('web')],
+        `${allocated} allocated to role 'web', but the framework only has roles '{ ads }'`,
+        { allocationRole: 'web' },
+      ],
+      [
+        [mine, { ...owned('web', 'p'), allocationInfo: { role: 'web' } }],
+        "Invalid reservation resources: The resources have multiple allocation roles ('web' and 'ads') but only one " +
+          'allocation role is allowed',
+        { frameworkInfo: twoRoles },
+      ],
+      [
+        [{ ...mine, allocationInfo: { role: 'ads' } }],
+        'A reserve operation was attempted with an allocated resource, but the operator API only allows ' +
+          'reservations to ' +
+          'be made to unallocated resources',
+        operator,
+      ],
+      [
+        [mine],
+        'A reserve operation was attempted on unallocated resource cpus(reservations: [(DYNAMIC,ads,p)]):1, but ' +
+          'frameworks can only perform reservations on allocated resources',
+        { allocationRole: undefined },
+      ],
     ],
-    [
-      [nested],
-      "Resource cpus(allocated: ads)(reservations: [(DYNAMIC,ads/x)]):1 with reservation for hierarchical " +
-      "role 'ads/x' " +
-        'cannot be reserved on an agent without HIERARCHICAL_ROLE capability',
-      { agentCapabilities: NONE },
-    ],
-    [
-      [refined],
-      'Resource cpus(allocated: ads)(reservations: [(STATIC,ads),(DYNAMIC,ads/x)]):1 with reservation refinement ' +
-        'cannot be reserved on an agent without RESERVATION_REFINEMENT capability',
-      { agentCapabilities: new Set(['HIERARCHICAL_ROLE']) },
-    ],
-    [
-      [owned('ads')],
-      "A reserve operation was attempted by principal 'p', but there is a reserved resource in the request with no " +
-        'principal set',
-      { principal: 'p' },
-    ],
-    [
-      [mine],
-      "A reserve operation was attempted by authenticated principal 'q', which does not match a reserved resource in " +
-        "the request with principal 'p'",
-      { principal: 'q' },
-    ],
-    [
-      [owned('web')],
-      `${allocated} with role 'web', but the resource was allocated to role 'ads'`,
-    ],
-    [
-      [owned('web')],
-      `${allocated} allocated to role 'web', but the framework only has roles '{ ads }'`,
-      { allocationRole: 'web' },
-    ],
-    [
-      [mine, { ...owned('web', 'p'), allocationInfo: { role: 'web' } }],
-      "Invalid reservation resources: The resources have multiple allocation roles ('web' and 'ads') but only one " +
-        'allocation role is allowed',
-      { frameworkInfo: twoRoles },
-    ],
-    [
-      [{ ...mine, allocationInfo: { role: 'ads' } }],
-      'A reserve operation was attempted with an allocated resource, but the operator API only allows ' +
-      'reservations to ' +
-        'be made to unallocated resources',
-      operator,
-    ],
-    [
-      [mine],
-      'A reserve operation was attempted on unallocated resource cpus(reservations: [(DYNAMIC,ads,p)]):1, but ' +
-        'frameworks can only perform reservations on allocated resources',
-      { allocationRole: undefined },
-    ],
-  ]);
+  );
 });
 
 test('[B176] RESERVE with a source replaces reservations of the same amounts', () => {
@@ -189,18 +198,21 @@ test('[B176] RESERVE with a source replaces reservations of the same amounts', (
 });
 
 test('[B176] UNRESERVE is rejected with these texts', () => {
-  expectRows((resources) => ({ type: 'UNRESERVE', unreserve: { resources } }), [
-    [[mine], null],
-    [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
-    [[mine, { ...mine, ...PROVIDED }], 'Invalid resources: Some resources have a resource provider and some do not'],
-    [[scalar('cpus', 1)], 'Resource cpus(allocated: ads):1 is not dynamically reserved'],
+  expectRows(
+    (resources) => ({ type: 'UNRESERVE', unreserve: { resources } }),
     [
-      [volume('v')],
-      'A dynamically reserved persistent volume disk(allocated: ads)(reservations: ' +
-      '[(DYNAMIC,ads,p)])[v:data]:64 cannot ' +
-        'be unreserved directly. Please destroy the persistent volume first then unreserve the resource',
+      [[mine], null],
+      [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
+      [[mine, { ...mine, ...PROVIDED }], 'Invalid resources: Some resources have a resource provider and some do not'],
+      [[scalar('cpus', 1)], 'Resource cpus(allocated: ads):1 is not dynamically reserved'],
+      [
+        [volume('v')],
+        'A dynamically reserved persistent volume disk(allocated: ads)(reservations: ' +
+          '[(DYNAMIC,ads,p)])[v:data]:64 cannot ' +
+          'be unreserved directly. Please destroy the persistent volume first then unreserve the resource',
+      ],
     ],
-  ]);
+  );
 });
 
 test('[B176] CREATE is rejected with these texts', () => {
@@ -215,84 +227,87 @@ test('[B176] CREATE is rejected with these texts', () => {
   });
   const anonymous = volume('v', { disk: { persistence: { id: 'v' }, volume: { mode: 'RW', containerPath: 'data' } } });
   const sharer = frameworkInfo({ id: FRAMEWORK, role: 'ads', capabilities: [{ type: 'SHARED_RESOURCES' }] });
-  expectRows((volumes) => ({ type: 'CREATE', create: { volumes } }), [
-    [[volume('v')], null, { principal: 'p' }],
-    [[shared], null, { frameworkInfo: sharer }],
-    [[shared], null, { frameworkInfo: undefined }],
-    [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
+  expectRows(
+    (volumes) => ({ type: 'CREATE', create: { volumes } }),
     [
-      [volume('v'), volume('w', PROVIDED)],
-      'Invalid resources: Some resources have a resource provider and some do not',
+      [[volume('v')], null, { principal: 'p' }],
+      [[shared], null, { frameworkInfo: sharer }],
+      [[shared], null, { frameworkInfo: undefined }],
+      [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
+      [
+        [volume('v'), volume('w', PROVIDED)],
+        'Invalid resources: Some resources have a resource provider and some do not',
+      ],
+      [[mine], `Not a persistent volume: ${NO_DISK}`],
+      [
+        [volume('v')],
+        "Persistence ID 'v' is not unique",
+        { checkpointedResources: toResources([volume('v', { scalar: 1 })]) as Resources },
+      ],
+      [[volume('v'), volume('v', { scalar: 1 })], "Persistence ID 'v' is not unique"],
+      [
+        [shared],
+        "Persistence ID 'v' is not unique",
+        { frameworkInfo: sharer, checkpointedResources: toResources([shared]) as Resources },
+      ],
+      [[shared, shared], "Persistence ID 'v' is not unique", { frameworkInfo: sharer }],
+      [
+        [shared],
+        `Create volume operation for '${text}<SHARED>:64' has been attempted by framework 'M-0000' with no ` +
+          'SHARED_RESOURCES capability',
+      ],
+      [
+        [nested],
+        'Volume disk(allocated: ads)(reservations: [(DYNAMIC,ads/x)])[v:data]:64 with reservation for ' +
+          'hierarchical role ' +
+          "'ads/x' cannot be created on an agent without HIERARCHICAL_ROLE capability",
+        { agentCapabilities: NONE },
+      ],
+      [
+        [refined],
+        'Volume disk(allocated: ads)(reservations: [(STATIC,ads),(DYNAMIC,ads/x)])[v:data]:64 with ' +
+          'reservation refinement ' +
+          'cannot be created on an agent without RESERVATION_REFINEMENT capability',
+        { agentCapabilities: new Set(['HIERARCHICAL_ROLE']) },
+      ],
+      [
+        [anonymous],
+        "Create volume operation attempted by principal 'p', but there is a volume in the operation with no " +
+          'principal set ' +
+          "in 'disk.persistence'",
+        { principal: 'p' },
+      ],
+      [
+        [volume('v')],
+        "Create volume operation attempted by authenticated principal 'q', which does not match a volume in " +
+          'the operation ' +
+          "with principal 'p' set in 'disk.persistence'",
+        { principal: 'q' },
+      ],
+      [
+        [volume('v'), volume('w', { allocationInfo: { role: 'web' } })],
+        "Invalid volume resources: The resources have multiple allocation roles ('web' and 'ads') but only " +
+          'one allocation ' +
+          'role is allowed',
+      ],
     ],
-    [[mine], `Not a persistent volume: ${NO_DISK}`],
-    [
-      [volume('v')],
-      "Persistence ID 'v' is not unique",
-      { checkpointedResources: toResources([volume('v', { scalar: 1 })]) as Resources },
-    ],
-    [
-      [volume('v'), volume('v', { scalar: 1 })],
-      "Persistence ID 'v' is not unique",
-    ],
-    [
-      [shared],
-      "Persistence ID 'v' is not unique",
-      { frameworkInfo: sharer, checkpointedResources: toResources([shared]) as Resources },
-    ],
-    [[shared, shared], "Persistence ID 'v' is not unique", { frameworkInfo: sharer }],
-    [
-      [shared],
-      `Create volume operation for '${text}<SHARED>:64' has been attempted by framework 'M-0000' with no ` +
-        'SHARED_RESOURCES capability',
-    ],
-    [
-      [nested],
-      'Volume disk(allocated: ads)(reservations: [(DYNAMIC,ads/x)])[v:data]:64 with reservation for ' +
-      'hierarchical role ' +
-        "'ads/x' cannot be created on an agent without HIERARCHICAL_ROLE capability",
-      { agentCapabilities: NONE },
-    ],
-    [
-      [refined],
-      'Volume disk(allocated: ads)(reservations: [(STATIC,ads),(DYNAMIC,ads/x)])[v:data]:64 with ' +
-      'reservation refinement ' +
-        'cannot be created on an agent without RESERVATION_REFINEMENT capability',
-      { agentCapabilities: new Set(['HIERARCHICAL_ROLE']) },
-    ],
-    [
-      [anonymous],
-      "Create volume operation attempted by principal 'p', but there is a volume in the operation with no " +
-      "principal set " +
-        "in 'disk.persistence'",
-      { principal: 'p' },
-    ],
-    [
-      [volume('v')],
-      "Create volume operation attempted by authenticated principal 'q', which does not match a volume in " +
-      "the operation " +
-        "with principal 'p' set in 'disk.persistence'",
-      { principal: 'q' },
-    ],
-    [
-      [volume('v'), volume('w', { allocationInfo: { role: 'web' } })],
-      "Invalid volume resources: The resources have multiple allocation roles ('web' and 'ads') but only " +
-      "one allocation " +
-        'role is allowed',
-    ],
-  ]);
+  );
 });
 
 test('[B176] DESTROY is rejected with these texts', () => {
   const checkpointedResources = toResources([volume('v')]) as Resources;
   const used = { checkpointedResources, usedResources: () => [Resources.EMPTY, checkpointedResources] };
-  expectRows((volumes) => ({ type: 'DESTROY', destroy: { volumes } }), [
-    [[volume('v')], null, { checkpointedResources }],
-    [[volume('v', PROVIDED)], null],
-    [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
-    [[mine], `Not a persistent volume: ${NO_DISK}`],
-    [[volume('v')], 'Persistent volumes not found'],
-    [[volume('v')], 'Persistent volumes in use', used],
-  ]);
+  expectRows(
+    (volumes) => ({ type: 'DESTROY', destroy: { volumes } }),
+    [
+      [[volume('v')], null, { checkpointedResources }],
+      [[volume('v', PROVIDED)], null],
+      [[BAD], `Invalid resources: Invalid resources: ${BAD_LIST}`],
+      [[mine], `Not a persistent volume: ${NO_DISK}`],
+      [[volume('v')], 'Persistent volumes not found'],
+      [[volume('v')], 'Persistent volumes in use', used],
+    ],
+  );
 });
 
 test('[B176] GROW_VOLUME is rejected with these texts', () => {
@@ -311,10 +326,7 @@ test('[B176] GROW_VOLUME is rejected with these texts', () => {
     grow(volume('v'), scalar('disk', 0, RESERVED)),
     "The size of 'GrowVolume.addition' field must be greater than zero",
   );
-  assert.equal(
-    grow(volume('v', PROVIDED), addition),
-    'Growing a volume from a resource provider is not supported',
-  );
+  assert.equal(grow(volume('v', PROVIDED), addition), 'Growing a volume from a resource provider is not supported');
   assert.equal(
     grow(addition, addition),
     "Invalid persistent volume in the 'GrowVolume.volume' field: Resource disk(allocated: ads)(reservations: " +
@@ -382,7 +394,7 @@ test('[B176] CREATE_DISK and DESTROY_DISK are rejected with these texts', () => 
   assert.equal(
     destroy(volume('v', { ...PROVIDED, disk: { ...volume('v').disk, source } })),
     'A disk resource containing a persistent volume disk(allocated: ads)(reservations: ' +
-    '[(DYNAMIC,ads,p)])[MOUNT(,x,),v:' +
+      '[(DYNAMIC,ads,p)])[MOUNT(,x,),v:' +
       'data]:64 cannot be destroyed directly. Please destroy the persistent volume first then destroy the ' +
       'disk resource',
   );

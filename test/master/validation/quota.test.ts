@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import {
-  validateCapacity, validateConsumption, validateQuota, validateWeight,
+  validateCapacity,
+  validateConsumption,
+  validateQuota,
+  validateWeight,
 } from '../../../src/master/core/validation/index.js';
 import type { QuotaConfig } from '../../../src/master/core/validation/quota.js';
 import { limitsFromRecord } from '../../../src/resources/limits.js';
@@ -33,10 +36,7 @@ test('invalid quotas are rejected with these texts', () => {
       { role: 'ads', guarantees: { cpus: -1 } },
       `${invalid}Invalid guarantee configuration {'cpus': -1}: Negative values not supported`,
     ],
-    [
-      { role: 'ads', limits: { cpus: NaN } },
-      `${invalid}Invalid limit configuration {'cpus': nan}: NaN not supported`,
-    ],
+    [{ role: 'ads', limits: { cpus: NaN } }, `${invalid}Invalid limit configuration {'cpus': nan}: NaN not supported`],
     [
       { role: 'ads', guarantees: { cpus: 2, mem: 1 }, limits: { cpus: 1 } },
       `${invalid}'QuotaConfig.guarantees' { cpus: 2, mem: 1 } is not contained within the 'QuotaConfig.limits' ` +

@@ -6,22 +6,25 @@ import { printAmount, printDouble, printMegabytes, printSet } from '../../../src
 import { expectTexts } from './fixtures.js';
 
 test('numbers are formatted like C++ streams', () => {
-  expectTexts((value: number) => printDouble(value), [
-    [0, '0'],
-    [-0, '-0'],
-    [1, '1'],
-    [-1.5, '-1.5'],
-    [100000, '100000'],
-    [1000000, '1e+06'],
-    [1234567, '1.23457e+06'],
-    [0.0001, '0.0001'],
-    [0.00001234, '1.234e-05'],
-    [999999.5, '1e+06'],
-    [1e100, '1e+100'],
-    [NaN, 'nan'],
-    [Infinity, 'inf'],
-    [-Infinity, '-inf'],
-  ]);
+  expectTexts(
+    (value: number) => printDouble(value),
+    [
+      [0, '0'],
+      [-0, '-0'],
+      [1, '1'],
+      [-1.5, '-1.5'],
+      [100000, '100000'],
+      [1000000, '1e+06'],
+      [1234567, '1.23457e+06'],
+      [0.0001, '0.0001'],
+      [0.00001234, '1.234e-05'],
+      [999999.5, '1e+06'],
+      [1e100, '1e+100'],
+      [NaN, 'nan'],
+      [Infinity, 'inf'],
+      [-Infinity, '-inf'],
+    ],
+  );
   expectTexts(printAmount, [
     [0.1, '0.1'],
     [1.0004, '1'],
@@ -42,7 +45,10 @@ test('numbers are formatted like C++ streams', () => {
 test('messages are equal if their set fields are equal', () => {
   const bytes = (...list: number[]): Uint8Array => Uint8Array.from(list);
   const equal: [unknown, unknown][] = [
-    [{ a: 1, b: [{ c: 'x' }] }, { b: [{ c: 'x' }], a: 1 }],
+    [
+      { a: 1, b: [{ c: 'x' }] },
+      { b: [{ c: 'x' }], a: 1 },
+    ],
     [{ a: 1, b: undefined }, { a: 1 }],
     [{ a: bytes(1, 2) }, { a: bytes(1, 2) }],
   ];

@@ -2,14 +2,23 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import {
-  printResource, printResourceList, printResources,
+  printResource,
+  printResourceList,
+  printResources,
 } from '../../../src/master/core/validation/print-resources.js';
 import type { DiskInfo, Reservation, Resource } from '../../../src/protocol/messages/common.js';
 import type { ResourceProviderId } from '../../../src/protocol/schema/schema.js';
 import { validateResourceList } from '../../../src/master/core/validation/index.js';
 import {
-  overlap, toResources, validateResource, validateRevocable, validateSingleProvider, validateSingleRole,
-  validateUniquePersistence, validateUsedResources, validateVolumes,
+  overlap,
+  toResources,
+  validateResource,
+  validateRevocable,
+  validateSingleProvider,
+  validateSingleRole,
+  validateUniquePersistence,
+  validateUsedResources,
+  validateVolumes,
 } from '../../../src/master/core/validation/resources.js';
 import { Resources } from '../../../src/resources/resources.js';
 import { AVAILABLE, expectTexts, ranges, rawDisk, RESERVED, scalar, volume } from './fixtures.js';
@@ -94,10 +103,7 @@ test('[B177] reservations: roles, refinements, and the older fields beside the n
     [older('ads', { type: 'STATIC', role: 'ads' }), null],
     [older('ads', ads, {}), null],
     [scalar('cpus', 1, { role: '-x' }), "Role component '-x' is invalid because it starts with a dash"],
-    [
-      scalar('cpus', 1, { role: '*', reservation: {} }),
-      'Invalid reservation: role "*" cannot be dynamically reserved',
-    ],
+    [scalar('cpus', 1, { role: '*', reservation: {} }), 'Invalid reservation: role "*" cannot be dynamically reserved'],
     [layers(dynamic('')), 'Role names cannot be the empty string'],
     [layers(dynamic('*')), 'Invalid reservation: role "*" cannot be reserved'],
     [layers(ads, dynamic('web')), "Invalid refined reservation: role 'web' is not a refinement of 'ads'"],
@@ -140,38 +146,35 @@ test('[B177] used resources: integer gpus, complete volumes', () => {
   const volumeInfo = { mode: 'RW', containerPath: 'data' } as const;
   const persistence = { id: 'v1' };
   const info = 'Invalid DiskInfo: ';
-  expectTexts((list: readonly Resource[]) => validateUsedResources(list), [
-    [[scalar('gpus', 2), scalar('cpus', 0.5)], null],
-    [[scalar('gpus', 0.5), scalar('gpus', 0.5)], null],
-    [[volume('v1')], null],
-    [[scalar('cpus', 1, { ...RESERVED })], null],
+  expectTexts(
+    (list: readonly Resource[]) => validateUsedResources(list),
     [
-      [scalar('cpus', -1)],
-      "Invalid resources: Resource 'cpus:-1' is invalid: Invalid scalar resource: value <= 0",
+      [[scalar('gpus', 2), scalar('cpus', 0.5)], null],
+      [[scalar('gpus', 0.5), scalar('gpus', 0.5)], null],
+      [[volume('v1')], null],
+      [[scalar('cpus', 1, { ...RESERVED })], null],
+      [[scalar('cpus', -1)], "Invalid resources: Resource 'cpus:-1' is invalid: Invalid scalar resource: value <= 0"],
+      [[scalar('gpus', 0.5)], "Invalid 'gpus' resource: The 'gpus' resource must be an unsigned integer"],
+      [[volume('v1', { revocable: true })], `${info}Persistent volumes cannot be created from revocable resources`],
+      [
+        [disk({ persistence, volume: volumeInfo })],
+        `${info}Persistent volumes cannot be created from unreserved resources`,
+      ],
+      [[disk({ persistence }, RESERVED)], `${info}Expecting 'volume' to be set for persistent volume`],
+      [
+        [disk({ persistence, volume: { ...volumeInfo, hostPath: '/x' } }, RESERVED)],
+        `${info}Expecting 'host_path' to be unset for persistent volume`,
+      ],
+      [[volume('a/b')], `${info}Invalid persistence ID for persistent volume: 'a/b' contains invalid characters`],
+      [[disk({ volume: volumeInfo })], `${info}Non-persistent volume not supported`],
+      [[disk({})], `${info}DiskInfo is set but empty`],
+      [
+        [scalar('cpus', 1, { ...RESERVED, revocable: true })],
+        'Invalid ReservationInfo: Dynamically reserved resource cpus(reservations: [(DYNAMIC,ads,p)]){REV}:1 ' +
+          'cannot be created from revocable resources',
+      ],
     ],
-    [[scalar('gpus', 0.5)], "Invalid 'gpus' resource: The 'gpus' resource must be an unsigned integer"],
-    [
-      [volume('v1', { revocable: true })],
-      `${info}Persistent volumes cannot be created from revocable resources`,
-    ],
-    [
-      [disk({ persistence, volume: volumeInfo })],
-      `${info}Persistent volumes cannot be created from unreserved resources`,
-    ],
-    [[disk({ persistence }, RESERVED)], `${info}Expecting 'volume' to be set for persistent volume`],
-    [
-      [disk({ persistence, volume: { ...volumeInfo, hostPath: '/x' } }, RESERVED)],
-      `${info}Expecting 'host_path' to be unset for persistent volume`,
-    ],
-    [[volume('a/b')], `${info}Invalid persistence ID for persistent volume: 'a/b' contains invalid characters`],
-    [[disk({ volume: volumeInfo })], `${info}Non-persistent volume not supported`],
-    [[disk({})], `${info}DiskInfo is set but empty`],
-    [
-      [scalar('cpus', 1, { ...RESERVED, revocable: true })],
-      'Invalid ReservationInfo: Dynamically reserved resource cpus(reservations: [(DYNAMIC,ads,p)]){REV}:1 ' +
-        'cannot be created from revocable resources',
-    ],
-  ]);
+  );
 });
 
 test('[B177] combined resources: providers, roles, volumes, revocable and non-revocable', () => {
@@ -180,10 +183,7 @@ test('[B177] combined resources: providers, roles, volumes, revocable and non-re
   expectTexts(validateSingleProvider, [
     [[scalar('cpus', 1), scalar('mem', 1)], null],
     [[scalar('disk', 1, from('a')), scalar('disk', 2, from('a'))], null],
-    [
-      [scalar('cpus', 1), scalar('disk', 1, from('a'))],
-      'Some resources have a resource provider and some do not',
-    ],
+    [[scalar('cpus', 1), scalar('disk', 1, from('a'))], 'Some resources have a resource provider and some do not'],
     [
       [scalar('disk', 1, from('a')), scalar('disk', 1, from('b'))],
       'The resources have multiple resource providers: a, b',
@@ -242,10 +242,7 @@ test('resources are formatted as in Mesos', () => {
     [layers({ ...dynamic('ads'), principal: 'p' }), 'cpus(reservations: [(DYNAMIC,ads,p)]):1'],
     [layers(labelled, dynamic('ads/x')), 'cpus(reservations: [(DYNAMIC,ads,p,{k, l: 1}),(DYNAMIC,ads/x)]):1'],
     [scalar('cpus', 1, { allocationInfo: { role: 'web' }, revocable: true }), 'cpus(allocated: web){REV}:1'],
-    [
-      volume('v', { shared: true }),
-      'disk(allocated: ads)(reservations: [(DYNAMIC,ads,p)])[v:data]<SHARED>:64',
-    ],
+    [volume('v', { shared: true }), 'disk(allocated: ads)(reservations: [(DYNAMIC,ads,p)])[v:data]<SHARED>:64'],
     [disk({ source }), 'disk[MOUNT:/m]:64'],
     [disk({ source: { type: 'PATH' } }), 'disk[PATH]:64'],
     [disk({ source: { type: 'UNKNOWN' } }), 'disk[UNKNOWN]:64'],

@@ -12,7 +12,17 @@ import {
 } from '../../../src/master/core/validation/index.js';
 import { Resources } from '../../../src/resources/resources.js';
 import {
-  AVAILABLE, EXECUTOR, expectOrder, expectTexts, ranges, scalar, TASK, taskContext, taskId, volume, without,
+  AVAILABLE,
+  EXECUTOR,
+  expectOrder,
+  expectTexts,
+  ranges,
+  scalar,
+  TASK,
+  taskContext,
+  taskId,
+  volume,
+  without,
 } from './fixtures.js';
 
 const GROUP_EXECUTOR: ExecutorInfo = { ...without(EXECUTOR, 'command'), type: 'DEFAULT' };
@@ -39,22 +49,29 @@ test('[B174] invalid tasks of groups are rejected with these texts', () => {
     `${invalid}Resource limits may only be set for tasks within a task group when the 'share_cgroups' field is set ` +
     "to 'false'.";
   const own = { container: OWN };
-  expectTexts((more: Partial<TaskInfo>) => check([{ ...TASK, ...own }, { ...SECOND, ...own, ...more }]), [
-    [{}, null],
-    [{ limits }, null],
-    [{ resources: [] }, `${invalid}Task uses no resources`],
-    [{ limits, container: { type: 'MESOS' } }, limited],
-    [{ limits, container: { type: 'MESOS', linuxInfo: {} } }, limited],
-    [{ limits, container: SHARED }, limited],
+  expectTexts(
+    (more: Partial<TaskInfo>) =>
+      check([
+        { ...TASK, ...own },
+        { ...SECOND, ...own, ...more },
+      ]),
     [
-      remote,
-      `${invalid}HTTP and TCP health checks are not supported for nested containers not joining parent's network`,
+      [{}, null],
+      [{ limits }, null],
+      [{ resources: [] }, `${invalid}Task uses no resources`],
+      [{ limits, container: { type: 'MESOS' } }, limited],
+      [{ limits, container: { type: 'MESOS', linuxInfo: {} } }, limited],
+      [{ limits, container: SHARED }, limited],
+      [
+        remote,
+        `${invalid}HTTP and TCP health checks are not supported for nested containers not joining parent's network`,
+      ],
+      [
+        { container: { type: 'DOCKER', docker: { image: 'i' } } },
+        `${invalid}Docker ContainerInfo is not supported on the task`,
+      ],
     ],
-    [
-      { container: { type: 'DOCKER', docker: { image: 'i' } } },
-      `${invalid}Docker ContainerInfo is not supported on the task`,
-    ],
-  ]);
+  );
   assert.equal(
     validateTaskGroup([TASK], GROUP_EXECUTOR, taskContext(), AVAILABLE),
     "Task 't1' is invalid: 'TaskInfo.executor' must be set",
@@ -96,7 +113,13 @@ test('[B174] invalid executors of groups are rejected with these texts', () => {
 test('[B174] combined resources of a group', () => {
   const together = (first: Resource[], second: Resource[], ofExecutor: Resource[] = []): Refusal => {
     const executor = { ...GROUP_EXECUTOR, resources: [CPUS, MEM, DISK, ...ofExecutor] };
-    return check([{ ...TASK, resources: first }, { ...SECOND, resources: second }], executor);
+    return check(
+      [
+        { ...TASK, resources: first },
+        { ...SECOND, resources: second },
+      ],
+      executor,
+    );
   };
   assert.equal(
     together([volume('v')], [volume('v')]),
@@ -121,7 +144,7 @@ test('[B174] combined resources of a group', () => {
   assert.equal(
     check([TASK, SECOND], GROUP_EXECUTOR, {}, less),
     'Total resources cpus(allocated: ads):2.1; disk(allocated: ads):1; mem(allocated: ads):288 required ' +
-    'by task group ' +
+      'by task group ' +
       'and its executor are more than available cpus(allocated: ads):2; mem(allocated: ads):256',
   );
   assert.equal(check([TASK, SECOND], GROUP_EXECUTOR, { executor: () => GROUP_EXECUTOR }, less), null);
@@ -130,7 +153,7 @@ test('[B174] combined resources of a group', () => {
 test('[B174] all tasks under one executor share its cgroups, or none does', () => {
   const mixed =
     "If set, the value of 'share_cgroups' must be the same for all tasks in each task group and under a " +
-    "single executor";
+    'single executor';
   const own = { ...TASK, container: OWN };
   const over = { executor: () => GROUP_EXECUTOR, containersUnder: () => [undefined, SHARED] };
   assert.equal(check([own, { ...SECOND, container: OWN }]), null);

@@ -10,8 +10,21 @@ import type { ExecutorInfo, TaskInfo } from '../../../src/protocol/messages/task
 import { completeTask, type Refusal, validateTask } from '../../../src/master/core/validation/index.js';
 import { Resources } from '../../../src/resources/resources.js';
 import {
-  AGENT, AVAILABLE, EXECUTOR, EXECUTOR_TASK, executorId, expectOrder, expectTexts, FRAMEWORK, ranges, scalar, TASK,
-  taskContext, taskId, volume, without,
+  AGENT,
+  AVAILABLE,
+  EXECUTOR,
+  EXECUTOR_TASK,
+  executorId,
+  expectOrder,
+  expectTexts,
+  FRAMEWORK,
+  ranges,
+  scalar,
+  TASK,
+  taskContext,
+  taskId,
+  volume,
+  without,
 } from './fixtures.js';
 
 type Row = readonly [Partial<TaskInfo>, string];
@@ -70,10 +83,7 @@ const FAULTS: readonly Row[] = [
   [{ limits: { disk: 1 } }, "Only cpus and mem may be included in a task's resource limits"],
   [{ limits: { cpus: 0.5 } }, 'The cpu limit must be greater than or equal to the cpu request'],
   [{ limits: { cpus: 2, mem: 64 } }, 'The memory limit must be greater than or equal to the memory request'],
-  [
-    { executor: EXECUTOR },
-    'Task should have at least one (but not both) of CommandInfo or ExecutorInfo present',
-  ],
+  [{ executor: EXECUTOR }, 'Task should have at least one (but not both) of CommandInfo or ExecutorInfo present'],
   [
     { container: { type: 'MESOS', linuxInfo: { shareCgroups: false } } },
     "Only tasks in a task group may have 'share_cgroups' set to 'false'",
@@ -304,10 +314,7 @@ test('[B174] invalid health checks and checks are rejected with these texts', ()
     [{ type: 'TCP' }, "Expecting 'tcp' to be set for TCP check"],
     [{ type: 'COMMAND', command: { command: {} } }, "Command check must contain 'shell command'"],
     [{ type: 'COMMAND', command: { command: { shell: false } } }, "Command check must contain 'executable path'"],
-    [
-      { type: 'COMMAND', command: { command: BAD_COMMAND } },
-      `Check's \`CommandInfo\` is invalid: ${VARIABLE_TEXT}`,
-    ],
+    [{ type: 'COMMAND', command: { command: BAD_COMMAND } }, `Check's \`CommandInfo\` is invalid: ${VARIABLE_TEXT}`],
     [{ type: 'HTTP', http: { port: 1, path: 'x' } }, "The path 'x' of HTTP check must start with '/'"],
     [{ type: 'HTTP', http, delaySeconds: -1 }, times('delay_seconds')],
     [{ type: 'HTTP', http, intervalSeconds: -1 }, times('interval_seconds')],

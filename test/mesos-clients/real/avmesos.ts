@@ -13,7 +13,12 @@ const LIMIT_MS = 240_000;
 async function commands({ ground }: Context, python: string): Promise<void> {
   const cluster = await startCluster(ground, KIND, { agents: 1 });
   const ended = await runTool(python, [PROGRAM, cluster.master], { limitMs: LIMIT_MS });
-  const states = new Map(ended.stdout.trim().split('\n').map((line) => line.split(' ') as [string, string]));
+  const states = new Map(
+    ended.stdout
+      .trim()
+      .split('\n')
+      .map((line) => line.split(' ') as [string, string]),
+  );
   const wanted = { one: 'TASK_FINISHED', two: 'TASK_FINISHED', bad: 'TASK_FAILED', long: 'TASK_KILLED' };
   assert.deepEqual(Object.fromEntries(states), wanted, lastLines(ended));
   await cluster.isIdle();
@@ -26,6 +31,7 @@ export const AVMESOS: Client = {
   async run(context) {
     const python = await installWithPip(join(context.directory, 'python'), [`avmesos==${VERSION}`], LIMIT_MS);
     await context.check({ program: 'a framework', what: 'commands that succeed, fail and are killed' }, () =>
-      commands(context, python));
+      commands(context, python),
+    );
   },
 };

@@ -78,5 +78,8 @@ export function runTool(program: string, args: readonly string[], options: ToolO
 
 /** The end of a program's output. */
 export function lastLines({ stdout, stderr }: Pick<Ended, 'stdout' | 'stderr'>): string {
-  return [stdout, stderr].flatMap((text) => text.trimEnd().split('\n').slice(-SHOWN_LINES)).join('\n').trim();
+  return [stdout, stderr]
+    .flatMap((text) => text.trimEnd().split('\n').slice(-SHOWN_LINES))
+    .join('\n')
+    .trim();
 }

@@ -40,7 +40,9 @@ function configuration(directory: string, master: string, [rpc, rest]: readonly 
     'taskmanager.heap.size': '900m',
     'containerized.heap-cutoff-min': 300,
   };
-  return Object.entries(settings).map(([name, value]) => `${name}: ${value}\n`).join('');
+  return Object.entries(settings)
+    .map(([name, value]) => `${name}: ${value}\n`)
+    .join('');
 }
 
 /** Compiles the job into a jar. */
@@ -80,7 +82,10 @@ async function count({ ground, directory }: Context, classPath: string): Promise
   try {
     const isServing = (): Promise<boolean> => {
       if (server.exitCode !== null) throw new Error(`Flink ended: ${tail()}`);
-      return fetch(`http://127.0.0.1:${ports[1]}/overview`).then(({ ok }) => ok, () => false);
+      return fetch(`http://127.0.0.1:${ports[1]}/overview`).then(
+        ({ ok }) => ok,
+        () => false,
+      );
     };
     await waitFor('Flink to serve', isServing, tail, LIMIT_MS);
     const args = [...JVM, '-Xmx400m', '-cp', `${jar}:${classPath}`, 'CountWords', String(ports[1]), jar, NOVEL];
@@ -89,7 +94,10 @@ async function count({ ground, directory }: Context, classPath: string): Promise
     const expected = countedBySystem([NOVEL]).toString().trim().replaceAll('\t', ' ').split('\n');
     assert.deepEqual(ended.stdout.trim().split('\n').sort(), expected.sort());
     const [framework] = (await cluster.state()).frameworks;
-    assert.deepEqual(framework!.tasks.map(({ state }) => state), ['TASK_RUNNING', 'TASK_RUNNING']);
+    assert.deepEqual(
+      framework!.tasks.map(({ state }) => state),
+      ['TASK_RUNNING', 'TASK_RUNNING'],
+    );
     const body = new URLSearchParams({ frameworkId: framework!.id });
     assert.equal((await fetch(`http://${cluster.master}/teardown`, { method: 'POST', body })).status, 200);
     await cluster.isIdle();

@@ -77,14 +77,18 @@ export const JAVA_DRIVERS: Client = {
     const program = 'docs/examples/Squares.java';
     const what = '[F33] [G5] scheduler and executor run ten tasks and exchange messages';
     await check({ program, what }, async () =>
-      squares(await startCluster(ground, KIND, { agents: 1 }), `${classPath}:${mesos}`));
+      squares(await startCluster(ground, KIND, { agents: 1 }), `${classPath}:${mesos}`),
+    );
     const { options, certificate, password } = makeSecure(directory);
     const secure = await startCluster(ground, KIND, { agents: 1, ...options });
     await check({ program, what: 'the same over TLS with a certificate' }, () =>
-      squares(secure, `${classPath}:${mesos}`, certificate));
+      squares(secure, `${classPath}:${mesos}`, certificate),
+    );
     await check({ program, what: 'the same with a password and the classes of Mesos 1.7' }, () =>
-      squares(secure, `${classPath}:${older}`, password));
+      squares(secure, `${classPath}:${older}`, password),
+    );
     await check({ program, what: 'the same with a certificate and the classes of Mesos 0.21' }, () =>
-      squares(secure, `${classPath}:${oldest}`, certificate));
+      squares(secure, `${classPath}:${oldest}`, certificate),
+    );
   },
 };

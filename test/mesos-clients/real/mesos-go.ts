@@ -78,7 +78,11 @@ async function watch(cluster: Cluster, programs: string): Promise<void> {
     await waitFor('mwatch to subscribe', isWatching);
     await cluster.ground.succeed(['execute', '--master', cluster.master, '--command', 'true']);
     const events = ['FRAMEWORK_ADDED', 'TASK_ADDED', 'TASK_UPDATED', 'TASK_FINISHED', 'FRAMEWORK_REMOVED'];
-    await waitFor('the events of a task', () => events.every((event) => seen.includes(event)), () => seen);
+    await waitFor(
+      'the events of a task',
+      () => events.every((event) => seen.includes(event)),
+      () => seen,
+    );
   } finally {
     watcher.kill();
   }
@@ -92,7 +96,8 @@ export const MESOS_GO: Client = {
     const programs = await install(directory);
     const cluster = await startCluster(ground, KIND, { resources: 'cpus:4;mem:4096;disk:1024;ports:[31000-31099]' });
     await check({ program: 'example-scheduler and -executor', what: '[G2] 20 tasks in protobuf' }, () =>
-      example(cluster, programs));
+      example(cluster, programs),
+    );
     await check({ program: 'example-scheduler and -executor', what: 'the same over TLS' }, async () => {
       const files = new TestAuthority(directory).issue('cluster');
       const flags = transitionFlags(files);

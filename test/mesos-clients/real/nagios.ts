@@ -47,6 +47,7 @@ export const NAGIOS: Client = {
     const program = join(place, 'bin', 'check_mesos.py');
     adapt(program);
     await context.check({ program: 'check_mesos.py', what: 'leader, health and number of agents' }, () =>
-      watch(context, python, program));
+      watch(context, python, program),
+    );
   },
 };

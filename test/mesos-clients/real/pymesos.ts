@@ -66,9 +66,11 @@ async function volumes({ ground }: Context, python: string): Promise<void> {
   const cluster = await startCluster(ground, KIND, { agents: 1, resources: 'cpus:2;mem:512;disk:256' });
   const args = [join(PROGRAMS, 'volume_calls.py'), cluster.master];
   const ended = await runTool(python, args, { limitMs: RUN_MS });
-  assert.deepEqual(ended.stdout.trim().split('\n'), [
-    'db.1 TASK_FAILED', 'reconciled db.2', 'db.2 TASK_KILLED', 'volume and reservations are released', 'left: []',
-  ], lastLines(ended));
+  assert.deepEqual(
+    ended.stdout.trim().split('\n'),
+    ['db.1 TASK_FAILED', 'reconciled db.2', 'db.2 TASK_KILLED', 'volume and reservations are released', 'left: []'],
+    lastLines(ended),
+  );
 }
 
 async function words({ ground, directory }: Context, python: string, times: number): Promise<void> {
@@ -107,7 +109,8 @@ async function operators(context: Context, python: string): Promise<void> {
     await context.check({ program: program!, what: what! }, () => Promise.resolve(assert.equal(result, 'ok')));
   }
   await context.check({ program: 'operator drivers', what: 'all calls are made' }, () =>
-    Promise.resolve(assert.equal(ended.code, 0, lastLines(ended))));
+    Promise.resolve(assert.equal(ended.code, 0, lastLines(ended))),
+  );
 }
 
 export const PYMESOS: Client = {
@@ -120,11 +123,13 @@ export const PYMESOS: Client = {
     await Promise.all([
       check({ program: 'docs/examples/commands.py', what: '[F33] ten commands' }, () => commands(context, python)),
       check({ program: 'π of a student', what: '[G1] 20 tasks, each idle for 30 s before it ends' }, () =>
-        pi(context, python)),
+        pi(context, python),
+      ),
       (async () => {
         await operators(context, python);
         await check({ program: 'calls of Marathon', what: 'an app keeps its persistent volume after a failure' }, () =>
-          volumes(context, python));
+          volumes(context, python),
+        );
         const program = 'word count of a student';
         const what = '2 MB in the data of 10 tasks, on a cluster with TLS';
         await check({ program, what }, () => words(context, python, 1));

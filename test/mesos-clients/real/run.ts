@@ -22,7 +22,15 @@ import { SPARK } from './spark.js';
 import { TFMESOS2 } from './tfmesos2.js';
 
 const CLIENTS: readonly Client[] = [
-  PYMESOS, MESOS_GO, AVMESOS, JAVA_DRIVERS, SPARK, SINGULARITY, TFMESOS2, FLINK, NAGIOS,
+  PYMESOS,
+  MESOS_GO,
+  AVMESOS,
+  JAVA_DRIVERS,
+  SPARK,
+  SINGULARITY,
+  TFMESOS2,
+  FLINK,
+  NAGIOS,
 ];
 
 const TEXT = { type: 'string' } as const;

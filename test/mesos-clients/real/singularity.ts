@@ -18,7 +18,11 @@ const POM = fileURLToPath(new URL('singularity/pom.xml', import.meta.url));
 
 /** Java 16 and later hide what Guice uses. */
 const JVM = [
-  '-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '--add-opens', 'java.base/java.lang=ALL-UNNAMED',
+  '-Xmx512m',
+  '-XX:+UseSerialGC',
+  '-XX:TieredStopAtLevel=1',
+  '--add-opens',
+  'java.base/java.lang=ALL-UNNAMED',
 ];
 
 const INSTALL_MS = 300_000;
@@ -67,13 +71,18 @@ function serviceOf(api: string, cluster: Cluster, log: () => string): Service {
       assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${await answer.text()}`);
     },
     instances: (count, but) =>
-      waitFor(`${count} healthy instances`, async () => {
-        const tasks = await running();
-        if (tasks.length !== count || tasks.some(({ id }) => id === but)) return false;
-        const answer = await fetch(`${api}/requests/request/web`);
-        const { taskIds } = (await answer.json()) as { taskIds: { healthy: readonly unknown[] } };
-        return taskIds.healthy.length === count && tasks;
-      }, log, WAIT_MS),
+      waitFor(
+        `${count} healthy instances`,
+        async () => {
+          const tasks = await running();
+          if (tasks.length !== count || tasks.some(({ id }) => id === but)) return false;
+          const answer = await fetch(`${api}/requests/request/web`);
+          const { taskIds } = (await answer.json()) as { taskIds: { healthy: readonly unknown[] } };
+          return taskIds.healthy.length === count && tasks;
+        },
+        log,
+        WAIT_MS,
+      ),
   };
 }
 

@@ -45,5 +45,6 @@ async function computePi({ ground }: Context, spark: Spark): Promise<void> {
 export async function checkImages(context: Context, spark: Spark): Promise<void> {
   if (SKIP !== false) throw new MissingTool(SKIP);
   await context.check({ program: 'spark-submit', what: 'π is computed in containers with an image' }, () =>
-    computePi(context, spark));
+    computePi(context, spark),
+  );
 }

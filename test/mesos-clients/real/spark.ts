@@ -116,12 +116,15 @@ export const SPARK: Client = {
     try {
       const what = '[G13] words are counted while an executor, an agent and the master are killed';
       await context.check({ program: 'spark-submit', what }, () =>
-        failures(context, spark, zooKeeper.url('/failures')));
+        failures(context, spark, zooKeeper.url('/failures')),
+      );
       await context.check({ program: 'spark-submit', what: 'the same while the only master restarts' }, () =>
-        restart(context, spark));
+        restart(context, spark),
+      );
       const together = 'two applications and a command of mete share a cluster by weight';
       await context.check({ program: 'spark-submit', what: together }, () =>
-        shares(context, spark, zooKeeper.url('/shares')));
+        shares(context, spark, zooKeeper.url('/shares')),
+      );
     } finally {
       await zooKeeper.close();
     }

@@ -25,23 +25,31 @@ export function stepStartMs(atMs: number): number {
 }
 
 export function clusterOf(state: OracleState): Cluster {
-  const { roleTree, timers: { nowMs } } = state;
+  const {
+    roleTree,
+    timers: { nowMs },
+  } = state;
   const fromMs = stepStartMs(nowMs);
   const agents = state.agentsInOrder();
   const [, ...steps] = boundaries(fromMs + 1, { fineness: agents.length > 1000 ? 2 : 8, horizonMs: 2 ** 32 });
-  const running = agents.flatMap(({ id: agent, holdings }) => holdings.flatMap(({ frameworkId, role, resources }) => {
-    const quota = topLevelRole(role);
-    const known = state.plan.endsOf({ frameworkId, role, agentId: agent }).map(({ parts, endMs }) => {
-      return { agent, quota, parts, untilMs: endMs < fromMs ? fromMs + (fromMs - endMs) : endMs };
+  const running = agents.flatMap(({ id: agent, holdings }) =>
+    holdings.flatMap(({ frameworkId, role, resources }) => {
+      const quota = topLevelRole(role);
+      const known = state.plan.endsOf({ frameworkId, role, agentId: agent }).map(({ parts, endMs }) => {
+        return { agent, quota, parts, untilMs: endMs < fromMs ? fromMs + (fromMs - endMs) : endMs };
+      });
+      const rest = known.map(({ parts }) => parts).reduce(minusParts, partsOf(resources));
+      return [...known, { agent, quota, parts: rest, untilMs: Infinity }];
+    }),
+  );
+  const quotas = roleTree
+    .roles()
+    .filter((role) => !isDefaultQuota(roleTree.quota(role)))
+    .map((role) => {
+      const { guarantees, limits } = roleTree.quota(role);
+      const reserved = roleTree.reservationQuantities(role);
+      return [role, { guarantees: minus(guarantees, reserved), limits: limitsMinus(limits, reserved) }] as const;
     });
-    const rest = known.map(({ parts }) => parts).reduce(minusParts, partsOf(resources));
-    return [...known, { agent, quota, parts: rest, untilMs: Infinity }];
-  }));
-  const quotas = roleTree.roles().filter((role) => !isDefaultQuota(roleTree.quota(role))).map((role) => {
-    const { guarantees, limits } = roleTree.quota(role);
-    const reserved = roleTree.reservationQuantities(role);
-    return [role, { guarantees: minus(guarantees, reserved), limits: limitsMinus(limits, reserved) }] as const;
-  });
   return {
     times: [nowMs, ...steps],
     agents: new Map(agents.map(({ id, available, held }) => [id, plusParts(partsOf(available), partsOf(held))])),
@@ -51,25 +59,32 @@ export function clusterOf(state: OracleState): Cluster {
 }
 
 export function waitingRequests(state: OracleState): Waiting[] {
-  return [...state.frameworks.values()].flatMap((framework) => [...framework.demands].flatMap(([role, demand]) => {
-    const own = demand.filter(({ ticket, wanted }) => ticket !== undefined && wanted > 0);
-    return framework.wantsOffersIn(role) ? own.map((stated) => waitingOf(state, framework, role, stated)) : [];
-  }));
+  return [...state.frameworks.values()].flatMap((framework) =>
+    [...framework.demands].flatMap(([role, demand]) => {
+      const own = demand.filter(({ ticket, wanted }) => ticket !== undefined && wanted > 0);
+      return framework.wantsOffersIn(role) ? own.map((stated) => waitingOf(state, framework, role, stated)) : [];
+    }),
+  );
 }
 
 function waitingOf(state: OracleState, framework: OracleFramework, role: string, stated: OracleRequest): Waiting {
   const agentOf = (id: string): OracleAgent => state.agents.get(id)!;
-  const isDeclined = (id: string): boolean => framework.offerFilters.some((filter) => {
-    return filter.role === role && filter.agentId === id && tasksIn(stated, filter.resources) > 0;
-  });
-  const pools = new Map(state.agentsInOrder().map(({ id, total }) => {
-    const lots = strip(total.allocatableTo(role), framework).lots.filter((lot) => lot.descriptor.reservedRole !== null);
-    // The closest role first; in it, refined reservations first.
-    lots.sort(({ descriptor: a }, { descriptor: b }) => {
-      return b.reservedRole!.length - a.reservedRole!.length || Number(b.refined) - Number(a.refined);
+  const isDeclined = (id: string): boolean =>
+    framework.offerFilters.some((filter) => {
+      return filter.role === role && filter.agentId === id && tasksIn(stated, filter.resources) > 0;
     });
-    return [id, [...new Set(lots.map(poolOf))]];
-  }));
+  const pools = new Map(
+    state.agentsInOrder().map(({ id, total }) => {
+      const lots = strip(total.allocatableTo(role), framework).lots.filter(
+        (lot) => lot.descriptor.reservedRole !== null,
+      );
+      // The closest role first; in it, refined reservations first.
+      lots.sort(({ descriptor: a }, { descriptor: b }) => {
+        return b.reservedRole!.length - a.reservedRole!.length || Number(b.refined) - Number(a.refined);
+      });
+      return [id, [...new Set(lots.map(poolOf))]];
+    }),
+  );
   return {
     framework,
     role,

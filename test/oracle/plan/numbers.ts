@@ -1,6 +1,9 @@
 /** The reference plan for an input of the planner, which has numbers instead of names. */
 import type {
-  PlanInput, PlannedStart, PlanOptions, PlanRequest,
+  PlanInput,
+  PlannedStart,
+  PlanOptions,
+  PlanRequest,
 } from '../../../src/allocator/planner/search/plan-model.js';
 import { type Amounts, NOTHING, plus } from '../amounts.js';
 import { boundaries, OracleSpace, type Parts, type Request, UNRESERVED } from './space.js';
@@ -33,21 +36,24 @@ export function referencePlan(input: PlanInput, options: PlanOptions): object {
   const space = new OracleSpace({
     times: boundaries(nowMs, options),
     agents: new Map(agents.map((total, agent) => [`${agent}`, partsOf(total)])),
-    quotas: new Map(quotas.map(({ guarantees, limits }, quota) => {
-      return [`${quota}`, { guarantees: amountsOf(guarantees), limits: amountsOf(limits) }];
-    })),
+    quotas: new Map(
+      quotas.map(({ guarantees, limits }, quota) => {
+        return [`${quota}`, { guarantees: amountsOf(guarantees), limits: amountsOf(limits) }];
+      }),
+    ),
     running: running.map(({ agent, need, count, quota, endMs }) => {
       return { agent: `${agent}`, parts: partsOf(need, count), quota: `${quota}`, untilMs: endMs };
     }),
   });
-  const childrenOf = (parent: number): Role[] => weights.flatMap((weight, role) => {
-    if ((parents?.[role] ?? -1) !== parent) return [];
-    const children = childrenOf(role);
-    const own = running.filter((work) => work.role === role).map(({ need, count }) => amountsOf(need, count));
-    const held = [...own, ...children.map((child) => child.held)].reduce(plus, NOTHING);
-    const waiting = requests.filter((request) => request.role === role).map(requestOf);
-    return [{ weight, share: 0, held, children, requests: waiting, mayPromise: () => true }];
-  });
+  const childrenOf = (parent: number): Role[] =>
+    weights.flatMap((weight, role) => {
+      if ((parents?.[role] ?? -1) !== parent) return [];
+      const children = childrenOf(role);
+      const own = running.filter((work) => work.role === role).map(({ need, count }) => amountsOf(need, count));
+      const held = [...own, ...children.map((child) => child.held)].reduce(plus, NOTHING);
+      const waiting = requests.filter((request) => request.role === role).map(requestOf);
+      return [{ weight, share: 0, held, children, requests: waiting, mayPromise: () => true }];
+    });
   const before = promises.map(({ request, slots, isPromised }) => {
     const { need } = request.work;
     const named = slots.map((slot) => ({ ...slot, agent: `${slot.agent}`, parts: partsOf(need, slot.count) }));

@@ -80,14 +80,20 @@ export function partsOf({ lots }: Resources): Parts {
 /** The resources that have these parts: from the last lot on, and of ranges the highest numbers. Sets are not used. */
 export function lastOf({ lots }: Resources, parts: Parts): Resources {
   let missing = parts;
-  return Resources.of(lots.filter(isForTasks).reverse().flatMap((lot) => {
-    const { descriptor, ranges } = lot;
-    const amount = Math.min(countMilli(lot), missing.get(poolOf(lot))?.get(descriptor.name) ?? 0);
-    missing = minusParts(missing, part(poolOf(lot), descriptor.name, amount));
-    if (amount === 0) return [];
-    if (descriptor.type === 'SCALAR') return [makeLot(descriptor, amount, [], [], 1)];
-    const numbers: number[] = [];
-    for (let at = 0; at < ranges.length; at += 2) for (let n = ranges[at]!; n <= ranges[at + 1]!; n++) numbers.push(n);
-    return numbers.slice(-Math.ceil(amount / 1000)).map((n) => makeLot(descriptor, 0, [n, n], [], 1));
-  }));
+  return Resources.of(
+    lots
+      .filter(isForTasks)
+      .reverse()
+      .flatMap((lot) => {
+        const { descriptor, ranges } = lot;
+        const amount = Math.min(countMilli(lot), missing.get(poolOf(lot))?.get(descriptor.name) ?? 0);
+        missing = minusParts(missing, part(poolOf(lot), descriptor.name, amount));
+        if (amount === 0) return [];
+        if (descriptor.type === 'SCALAR') return [makeLot(descriptor, amount, [], [], 1)];
+        const numbers: number[] = [];
+        for (let at = 0; at < ranges.length; at += 2)
+          for (let n = ranges[at]!; n <= ranges[at + 1]!; n++) numbers.push(n);
+        return numbers.slice(-Math.ceil(amount / 1000)).map((n) => makeLot(descriptor, 0, [n, n], [], 1));
+      }),
+  );
 }

@@ -26,9 +26,12 @@ export function claims(state: OracleState): (request: Waiting) => number {
   const pathOf = ({ id }: OracleFramework, role: string): { node: SorterNode; share: number; weight: number }[] => {
     const sorter = state.frameworkSorter(role);
     const leaf = sorter.leaf(id);
-    const roles = roleSorter.leaf(role).upwards.slice(0, -1).map((node) => {
-      return { node, share: roleSorter.shareOf(node), weight: roleSorter.weightOf(node) };
-    });
+    const roles = roleSorter
+      .leaf(role)
+      .upwards.slice(0, -1)
+      .map((node) => {
+        return { node, share: roleSorter.shareOf(node), weight: roleSorter.weightOf(node) };
+      });
     return [{ node: leaf, share: sorter.shareOf(leaf) + ranks.get(leaf)!, weight: 1 }, ...roles];
   };
   const rivals = [...frameworks.values()].flatMap((framework) => {

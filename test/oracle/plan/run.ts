@@ -13,7 +13,11 @@ import { OracleTurns, type Start } from './turns.js';
 
 /** Adds the offers that are due. With `isFirst`, starts may wait for rivals; returns whether some do. */
 export function runPlan(state: OracleState, offers: Offer[], isFirst: boolean): boolean {
-  const { plan, settings, timers: { nowMs } } = state;
+  const {
+    plan,
+    settings,
+    timers: { nowMs },
+  } = state;
   const waiting = waitingRequests(state);
   const before = plan.later.flatMap(({ request: { id }, slots: all, isPromised }) => {
     const request = waiting.find((one) => one.id === id);
@@ -42,9 +46,11 @@ export function runPlan(state: OracleState, offers: Offer[], isFirst: boolean): 
 }
 
 function promisedOn({ plan }: OracleState, agent: string): (Slot & { readonly lengthMs: number })[] {
-  return plan.later.filter(({ isPromised }) => isPromised).flatMap(({ request: { lengthMs }, slots }) => {
-    return slots.filter((slot) => slot.agent === agent).map((slot) => ({ ...slot, lengthMs }));
-  });
+  return plan.later
+    .filter(({ isPromised }) => isPromised)
+    .flatMap(({ request: { lengthMs }, slots }) => {
+      return slots.filter((slot) => slot.agent === agent).map((slot) => ({ ...slot, lengthMs }));
+    });
 }
 
 /** An offer of this run, and what its tasks need. */
@@ -61,9 +67,16 @@ function offerDue(
   offers: Offer[],
   isFirst: boolean,
 ): boolean {
-  const { plan, roleSorter: { totals }, timers: { nowMs } } = state;
+  const {
+    plan,
+    roleSorter: { totals },
+    timers: { nowMs },
+  } = state;
   const claimBefore = claims(state);
-  let free = state.agentsInOrder().map(({ available }) => partsOf(available).get(UNRESERVED) ?? NOTHING).reduce(plus);
+  let free = state
+    .agentsInOrder()
+    .map(({ available }) => partsOf(available).get(UNRESERVED) ?? NOTHING)
+    .reduce(plus);
   const most = offers.length + state.settings.offersPerRun;
   const made: Made[] = [];
   const seen = { isDeferred: false, isLeft: false, isOffered: false };
@@ -87,7 +100,9 @@ function offerDue(
     seen.isLeft ||= tasks < count;
     seen.isOffered ||= tasks > 0;
   }
-  for (const { request: { framework, role } } of made) {
+  for (const {
+    request: { framework, role },
+  } of made) {
     refresh(state, framework, role);
     const isMore = framework.demands.get(role)!.some(({ wanted, ticket }) => wanted > 0 && ticket === undefined);
     if (isMore) state.gangs.isMore = true;
@@ -122,7 +137,12 @@ function offer(
   made: Made[],
   offers: Offer[],
 ): number {
-  const { framework: { id: frameworkId }, role, stated, lengthMs: durationMs } = request;
+  const {
+    framework: { id: frameworkId },
+    role,
+    stated,
+    lengthMs: durationMs,
+  } = request;
   const found = slots.map((slot) => {
     const earlier = made.find((one) => one.request === request && offers[one.at]!.agentId === slot.agent);
     const needed = plusParts(slot.parts, earlier?.needed ?? NO_PARTS);
@@ -133,7 +153,12 @@ function offer(
   if (request.isGang && fitting.length < found.length) return 0;
   const gang = request.isGang ? { gang: ++state.gangs.offered } : {};
   const endMs = state.timers.nowMs + durationMs;
-  for (const { slot: { agent: agentId, count }, earlier, needed, resources } of fitting) {
+  for (const {
+    slot: { agent: agentId, count },
+    earlier,
+    needed,
+    resources,
+  } of fitting) {
     const agent = state.agents.get(agentId)!;
     state.give(agent, frameworkId, role, resources!);
     addEnd(state, { frameworkId, role, agentId, resources: resources! }, endMs, false);
@@ -144,7 +169,11 @@ function offer(
       offers[earlier.at] = { ...offers[earlier.at]!, resources: offers[earlier.at]!.resources.plus(resources!) };
       continue;
     }
-    const untilMs = Math.min(...promisedOn(state, agentId).map(({ startMs }) => startMs).filter((at) => at >= endMs));
+    const untilMs = Math.min(
+      ...promisedOn(state, agentId)
+        .map(({ startMs }) => startMs)
+        .filter((at) => at >= endMs),
+    );
     const maintenance = agent.maintenance?.unavailability ?? null;
     const unavailability = untilMs < (maintenance?.startMs ?? Infinity) ? { startMs: untilMs } : maintenance;
     const planned = {

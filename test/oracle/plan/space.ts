@@ -65,7 +65,7 @@ function stepAt(distanceMs: number, fineness: number): number {
 /** All times, from now on, that are multiples of the step at their distance. */
 export function boundaries(nowMs: number, { fineness, horizonMs }: { fineness: number; horizonMs: number }): number[] {
   const found = [nowMs];
-  for (let at = nowMs; found.at(-1)! < nowMs + horizonMs; ) {
+  for (let at = nowMs; found.at(-1)! < nowMs + horizonMs;) {
     const step = stepAt(at - nowMs, fineness);
     at = (Math.floor(at / step) + 1) * step;
     if (at % stepAt(at - nowMs, fineness) === 0) found.push(at);
@@ -106,9 +106,14 @@ export class OracleSpace {
     if (this.known !== null) return this.known;
     const uses = [...this.running, ...this.planned.values()];
     const times = new Set([this.nowMs, ...uses.flatMap(({ fromMs, untilMs }) => [fromMs, untilMs])]);
-    this.known = new Map([...times].filter(Number.isFinite).sort((a, b) => a - b).map((atMs) => {
-      return [atMs, uses.filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs < untilMs)];
-    }));
+    this.known = new Map(
+      [...times]
+        .filter(Number.isFinite)
+        .sort((a, b) => a - b)
+        .map((atMs) => {
+          return [atMs, uses.filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs < untilMs)];
+        }),
+    );
     return this.known;
   }
 
@@ -163,9 +168,17 @@ export class OracleSpace {
     for (const [name, one] of request.need) {
       if (all.reduce((free, pool) => free + this.free(atStart, agent, pool, name), 0) < one) return nothing;
     }
-    const room = all.map((pool) => new Map([...request.need.keys()].map((name) => {
-      return [name, pool === UNRESERVED || slot.parts === undefined ? Infinity : amountIn(slot.parts, pool, name)];
-    })));
+    const room = all.map(
+      (pool) =>
+        new Map(
+          [...request.need.keys()].map((name) => {
+            return [
+              name,
+              pool === UNRESERVED || slot.parts === undefined ? Infinity : amountIn(slot.parts, pool, name),
+            ];
+          }),
+        ),
+    );
     let { count } = slot;
     for (const atMs of [fromMs, ...[...this.events.keys()].filter((time) => time > fromMs && time < untilMs)]) {
       const uses = this.usesAt(atMs);
@@ -180,11 +193,13 @@ export class OracleSpace {
       }
     }
     let missing: Amounts = new Map([...request.need].map(([name, one]) => [name, one * count]));
-    const parts = new Map(all.map((pool, i) => {
-      const taken = minus(missing, minus(missing, room[i] ?? NOTHING));
-      missing = minus(missing, taken);
-      return [pool, taken];
-    }));
+    const parts = new Map(
+      all.map((pool, i) => {
+        const taken = minus(missing, minus(missing, room[i] ?? NOTHING));
+        missing = minus(missing, taken);
+        return [pool, taken];
+      }),
+    );
     return { agent, startMs, count, parts };
   }
 
@@ -247,7 +262,12 @@ export class OracleSpace {
     const agents = [...this.cluster.agents.keys()];
     const takeAll = (place: string, all: readonly string[], withPools: boolean): Slot[] => {
       const near = all.filter((agent) => request.placeOf(agent) === place);
-      const slots = this.take(request, near.map((agent) => ({ agent, count, startMs })), count, withPools);
+      const slots = this.take(
+        request,
+        near.map((agent) => ({ agent, count, startMs })),
+        count,
+        withPools,
+      );
       if (countOf(slots) === count) return slots;
       this.release(slots);
       return [];

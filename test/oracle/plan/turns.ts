@@ -59,11 +59,12 @@ export class OracleTurns {
     private readonly before: readonly Start[],
     private readonly rules: Rules,
   ) {
-    const leaves = (path: readonly Role[], below: readonly Role[]): Turn[] => below.flatMap((role) => {
-      const all = this.ordered(role.requests);
-      if (all.length === 0) return leaves([...path, role], role.children);
-      return [{ path: [...path, role], all, queue: [...all], left: all[0]!.count }];
-    });
+    const leaves = (path: readonly Role[], below: readonly Role[]): Turn[] =>
+      below.flatMap((role) => {
+        const all = this.ordered(role.requests);
+        if (all.length === 0) return leaves([...path, role], role.children);
+        return [{ path: [...path, role], all, queue: [...all], left: all[0]!.count }];
+      });
     this.turns = leaves([], roles);
   }
 
@@ -100,11 +101,13 @@ export class OracleTurns {
 
   /** Of each sibling the role whose turn it would be; the best of them. */
   private next(siblings: readonly Role[], sinceOf: (turn: Turn) => number): Turn | undefined {
-    return siblings.flatMap((role) => {
-      const own = this.turns.find(({ path, left }) => path.at(-1) === role && left > 0);
-      const turn = own ?? this.next(role.children, sinceOf);
-      return turn === undefined ? [] : [{ turn, share: role.share + this.shareOf(role.held) / role.weight }];
-    }).sort((a, b) => a.share - b.share || sinceOf(a.turn) - sinceOf(b.turn))[0]?.turn;
+    return siblings
+      .flatMap((role) => {
+        const own = this.turns.find(({ path, left }) => path.at(-1) === role && left > 0);
+        const turn = own ?? this.next(role.children, sinceOf);
+        return turn === undefined ? [] : [{ turn, share: role.share + this.shareOf(role.held) / role.weight }];
+      })
+      .sort((a, b) => a.share - b.share || sinceOf(a.turn) - sinceOf(b.turn))[0]?.turn;
   }
 
   /** A gang, or a hundredth of the cluster. */

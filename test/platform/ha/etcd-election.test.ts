@@ -10,7 +10,7 @@ describe('election by etcd', { skip: NO_ETCD, timeout: 60_000 }, () => {
     const server = await startEtcd();
     const elections = [];
     for (let n = 0; n < 3; n++) elections.push(await electionAt(server.url('/mete'), 2000));
-    const [one, two, watcher] = elections as [typeof elections[0], typeof elections[0], typeof elections[0]];
+    const [one, two, watcher] = elections as [(typeof elections)[0], (typeof elections)[0], (typeof elections)[0]];
     try {
       const leaders = listen(watcher);
       await leaders.until(null);

@@ -70,7 +70,13 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       assert.equal(await versionOf(direct, '/mete/registry/head'), 3);
       await registry.close();
       const image = await createEtcdRegistry(direct, { path: '/mete' }).load();
-      assert.deepEqual(image, { version: 3, entries: [['a', Uint8Array.of(2)], ['b', Uint8Array.of(3)]] });
+      assert.deepEqual(image, {
+        version: 3,
+        entries: [
+          ['a', Uint8Array.of(2)],
+          ['b', Uint8Array.of(3)],
+        ],
+      });
     }));
 
   test('[E15] a lost response leaves no second election entry', () =>
@@ -90,62 +96,64 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       assert.equal(await entries(), 0);
     }));
 
-  test('a full database is reported; candidacies stay valid, and writes succeed when there is space again',
-    async () => {
-      const server = await startEtcd('--quota-backend-bytes', String(2 * 1024 * 1024));
-      const client = clientAt(server.port);
-      const elections = [1, 2].map(() => electionAt(server.url('/mete'), 2_000));
-      const [one, two] = (await Promise.all(elections)) as [Awaited<typeof elections[0]>, Awaited<typeof elections[0]>];
-      const warnings: string[] = [];
-      const three = new EtcdElection({
-        url: parseEnsembleUrl(server.url('/mete'), 'url'),
-        sessionTimeoutMs: 2_000,
-        log: (_level, _text, fields) => warnings.push(JSON.stringify(fields)),
-      });
-      try {
-        const leaders = listen(two);
-        const leading = await one.contend(masterInfo(1));
-        await leaders.until('id-1');
-        const next = await two.contend(masterInfo(2));
-        const registry = createEtcdRegistry(client, { path: '/mete' });
-        assert.equal(await registry.commit(0, [['a', Uint8Array.of(1)]]), 1);
-        const fill = async (): Promise<void> => {
-          for (;;) await client.put('/other').value(Buffer.alloc(100_000, 'x'));
-        };
-        await assert.rejects(fill(), /database space exceeded/);
-
-        const write = registry.commit(1, [['a', Uint8Array.of(2)]]);
-        await until(() => registry.retryError() !== null);
-        assert.match(registry.retryError()!.message, /database space exceeded.*etcdctl alarm disarm/);
-        const opening = openRegistrar({
-          backend: createEtcdRegistry(client, { path: '/other' }),
-          leader: masterInfo(2),
-          fetchTimeoutMs: 30_000,
-          storeTimeoutMs: 700,
-          onFailure: () => undefined,
-        });
-        await assert.rejects(opening, { code: 'TIMED_OUT', message: /database space exceeded.*etcdctl defrag/ });
-
-        const standing = three.contend(masterInfo(3));
-        await until(() => warnings.some((text) => text.includes('database space exceeded')));
-        assert.ok(leading.isCertain() && next.isCertain());
-        await one.close();
-        await leaders.until('id-2');
-
-        const { header } = await client.get('/other').exec();
-        await server.control('compact', header.revision);
-        await server.control('defrag');
-        await server.control('alarm', 'disarm');
-        assert.equal(await write, 2);
-        assert.ok((await standing).isCertain());
-        await two.close();
-        assert.equal(await registry.commit(2, [['a', null]]), 3);
-      } finally {
-        await Promise.all([one.close(), two.close(), three.close()]);
-        client.close();
-        await server.close();
-      }
+  test('a full database is reported; candidacies stay valid, and writes succeed when there is space again', async () => {
+    const server = await startEtcd('--quota-backend-bytes', String(2 * 1024 * 1024));
+    const client = clientAt(server.port);
+    const elections = [1, 2].map(() => electionAt(server.url('/mete'), 2_000));
+    const [one, two] = (await Promise.all(elections)) as [
+      Awaited<(typeof elections)[0]>,
+      Awaited<(typeof elections)[0]>,
+    ];
+    const warnings: string[] = [];
+    const three = new EtcdElection({
+      url: parseEnsembleUrl(server.url('/mete'), 'url'),
+      sessionTimeoutMs: 2_000,
+      log: (_level, _text, fields) => warnings.push(JSON.stringify(fields)),
     });
+    try {
+      const leaders = listen(two);
+      const leading = await one.contend(masterInfo(1));
+      await leaders.until('id-1');
+      const next = await two.contend(masterInfo(2));
+      const registry = createEtcdRegistry(client, { path: '/mete' });
+      assert.equal(await registry.commit(0, [['a', Uint8Array.of(1)]]), 1);
+      const fill = async (): Promise<void> => {
+        for (;;) await client.put('/other').value(Buffer.alloc(100_000, 'x'));
+      };
+      await assert.rejects(fill(), /database space exceeded/);
+
+      const write = registry.commit(1, [['a', Uint8Array.of(2)]]);
+      await until(() => registry.retryError() !== null);
+      assert.match(registry.retryError()!.message, /database space exceeded.*etcdctl alarm disarm/);
+      const opening = openRegistrar({
+        backend: createEtcdRegistry(client, { path: '/other' }),
+        leader: masterInfo(2),
+        fetchTimeoutMs: 30_000,
+        storeTimeoutMs: 700,
+        onFailure: () => undefined,
+      });
+      await assert.rejects(opening, { code: 'TIMED_OUT', message: /database space exceeded.*etcdctl defrag/ });
+
+      const standing = three.contend(masterInfo(3));
+      await until(() => warnings.some((text) => text.includes('database space exceeded')));
+      assert.ok(leading.isCertain() && next.isCertain());
+      await one.close();
+      await leaders.until('id-2');
+
+      const { header } = await client.get('/other').exec();
+      await server.control('compact', header.revision);
+      await server.control('defrag');
+      await server.control('alarm', 'disarm');
+      assert.equal(await write, 2);
+      assert.ok((await standing).isCertain());
+      await two.close();
+      assert.equal(await registry.commit(2, [['a', null]]), 3);
+    } finally {
+      await Promise.all([one.close(), two.close(), three.close()]);
+      client.close();
+      await server.close();
+    }
+  });
 
   test('the writer of the registry compacts the history of etcd', async () => {
     const server = await startEtcd();
@@ -155,10 +163,17 @@ describe('etcd', { skip: NO_ETCD, timeout: 120_000 }, () => {
       const often = { compactAtBytes: 1, compactAtWrites: 1, historyMs: 0 };
       const registry = createEtcdRegistry(client, { path: '/mete', ...often });
       const isCompacted = (): Promise<boolean> =>
-        client.get('/other').revision(header.revision).exec().then(() => false, (error: Error) => {
-          assert.match(error.message, /compacted/);
-          return true;
-        });
+        client
+          .get('/other')
+          .revision(header.revision)
+          .exec()
+          .then(
+            () => false,
+            (error: Error) => {
+              assert.match(error.message, /compacted/);
+              return true;
+            },
+          );
       let version = 0;
       while (!(await isCompacted())) version = await registry.commit(version, [['a', Uint8Array.of(version % 256)]]);
       await registry.close();

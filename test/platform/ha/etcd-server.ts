@@ -61,8 +61,11 @@ export interface EtcdCluster {
 export async function startEtcdCluster(count: number): Promise<EtcdCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'mete-etcd-'));
   const ports = await freePorts(2 * count);
-  const members = Array.from({ length: count }, (_, i): Member =>
-    ({ name: `member-${i}`, port: ports[2 * i]!, peerPort: ports[2 * i + 1]! }));
+  const members = Array.from({ length: count }, (_, i): Member => ({
+    name: `member-${i}`,
+    port: ports[2 * i]!,
+    peerPort: ports[2 * i + 1]!,
+  }));
   const servers = members.map((member) => createMember(directory, member, members));
   const close = async (): Promise<void> => {
     await Promise.all(servers.map((server) => server.kill()));

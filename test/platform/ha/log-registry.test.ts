@@ -60,7 +60,13 @@ test('[B18] a write too large for one transaction, during a snapshot, leaves a c
     assert.fail(error instanceof MeteError ? error.message : String(error));
   });
   assert.equal(image?.version, 2);
-  assert.deepEqual(new Map(image?.entries), new Map([['small', Uint8Array.of(1)], ['long', long]]));
+  assert.deepEqual(
+    new Map(image?.entries),
+    new Map([
+      ['small', Uint8Array.of(1)],
+      ['long', long],
+    ]),
+  );
 });
 
 test('[E24] a write whose response was lost succeeds, even if a server first returns an older head', async () => {
@@ -100,7 +106,15 @@ test('a large write costs its own size, and is whole or absent wherever its writ
       for (const [, data] of made) bytes += data.length;
       return exchange(token, head, made);
     };
-    const isWritten = await registry.commit(1, [['a', value(2, 1)], ['b', value(2, 1)]]).then(() => true, () => false);
+    const isWritten = await registry
+      .commit(1, [
+        ['a', value(2, 1)],
+        ['b', value(2, 1)],
+      ])
+      .then(
+        () => true,
+        () => false,
+      );
     assert.equal(isWritten, crashAt === 4);
     assert.ok(bytes < 2.1 * 2 ** 20);
     await registry.close();

@@ -18,12 +18,17 @@ export async function startLossyProxy(target: number): Promise<LossyProxy> {
   const server = createServer((client) => {
     if (refuses) return void client.destroy();
     const upstream = connect(target, '127.0.0.1');
-    for (const [socket, other] of [[client, upstream], [upstream, client]] as const) {
+    for (const [socket, other] of [
+      [client, upstream],
+      [upstream, client],
+    ] as const) {
       sockets.add(socket);
-      socket.on('error', () => undefined).on('close', () => {
-        sockets.delete(socket);
-        other.destroy();
-      });
+      socket
+        .on('error', () => undefined)
+        .on('close', () => {
+          sockets.delete(socket);
+          other.destroy();
+        });
     }
     client.on('data', (data) => upstream.write(data));
     upstream.on('data', (data) => {

@@ -33,7 +33,10 @@ async function stored(address: string): Promise<number> {
   const image = await imageAt(address);
   if (image === null) return 0;
   const { agents } = readRegistry(image.entries, address).registry;
-  assert.deepEqual([...agents.keys()], Array.from(agents.keys(), (_, i) => `S${i}`));
+  assert.deepEqual(
+    [...agents.keys()],
+    Array.from(agents.keys(), (_, i) => `S${i}`),
+  );
   assert.equal(agents.size % 2, 0, 'half of a write');
   return agents.size;
 }
@@ -67,11 +70,13 @@ describe('a registry in ZooKeeper', { skip: NO_ZOOKEEPER, timeout: 240_000 }, ()
       }
       assert.ok(before > 20);
       // Later writers remove the cells left by crashes: head, snapshot and a short log remain.
-      const { registrar } = await registrarOn(await openRegistryAt({
-        url: parseEnsembleUrl(address, 'url'),
-        timeoutMs: 30_000,
-        log: () => undefined,
-      }));
+      const { registrar } = await registrarOn(
+        await openRegistryAt({
+          url: parseEnsembleUrl(address, 'url'),
+          timeoutMs: 30_000,
+          log: () => undefined,
+        }),
+      );
       for (let i = 0; i < 600; i++) await admit(registrar, `S${before + i}`);
       await registrar.close();
       assert.equal(await stored(address), before + 600);
@@ -188,7 +193,10 @@ describe('a registry in etcd', { skip: NO_ETCD, timeout: 240_000 }, () => {
       await second!.start();
       const { agents } = readRegistry((await imageAt(cluster.url('/mete')))!.entries, 'etcd').registry;
       // A write that was not completed may have been stored.
-      assert.deepEqual([...agents.keys()].slice(0, count), Array.from({ length: count }, (_, i) => `S${i}`));
+      assert.deepEqual(
+        [...agents.keys()].slice(0, count),
+        Array.from({ length: count }, (_, i) => `S${i}`),
+      );
     } finally {
       await cluster.close();
     }

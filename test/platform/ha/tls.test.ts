@@ -20,7 +20,10 @@ async function secured(t: TestContext, authority: TestAuthority, port: number): 
   const proxy = createServer({ ...files, requestCert: true, ALPNProtocols: ['h2'] }, (socket) => {
     const inner = connect(port, '127.0.0.1');
     socket.pipe(inner).pipe(socket);
-    for (const [one, other] of [[socket, inner], [inner, socket]] as const) {
+    for (const [one, other] of [
+      [socket, inner],
+      [inner, socket],
+    ] as const) {
       one.on('error', () => undefined).on('close', () => other.destroy());
     }
   });

@@ -151,7 +151,10 @@ describe('election by ZooKeeper', { skip: NO_ZOOKEEPER, ...LIMIT }, () => {
     const isReadable = async (): Promise<boolean> => {
       const names = (await world.children(`${path}/registry`).catch(() => null)) ?? ['head'];
       const read = (name: string): Promise<boolean> =>
-        world.read(`${path}/registry/${name}`).then((found) => found !== null, () => false);
+        world.read(`${path}/registry/${name}`).then(
+          (found) => found !== null,
+          () => false,
+        );
       return (await Promise.all(names.map(read))).includes(true);
     };
     const former = await openRegistry(servers.url(path));

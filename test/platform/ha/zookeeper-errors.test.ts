@@ -9,7 +9,8 @@ import { zookeeperError } from '../../../src/platform/ha/zookeeper-errors.js';
 import { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-session.js';
 import { NO_ZOOKEEPER, startZooKeeper } from './zookeeper-servers.js';
 
-test('an exceeded quota is reported; the connection stays open, and the registry retries until there is space',
+test(
+  'an exceeded quota is reported; the connection stays open, and the registry retries until there is space',
   { skip: NO_ZOOKEEPER, timeout: 60_000 },
   async () => {
     const servers = await startZooKeeper(1, '127.0.0.1', ['enforceQuota=true']);
@@ -46,7 +47,8 @@ test('an exceeded quota is reported; the connection stays open, and the registry
       await session.close();
       await servers.close();
     }
-  });
+  },
+);
 
 test('errors have the name of their code, if known', () => {
   assert.match(zookeeperError('create', '/a', -114).message, /INVALIDACL \(-114\)/);
@@ -56,22 +58,24 @@ test('errors have the name of their code, if known', () => {
 /** A server that grants sessions and sends responses that match no request. */
 function answerWrongly(socket: Socket): void {
   let isGranted = false;
-  socket.on('error', () => undefined).on('data', () => {
-    if (isGranted) {
-      const reply = Buffer.alloc(4 + 16);
-      reply.writeInt32BE(16, 0);
-      reply.writeInt32BE(12_345, 4);
-      socket.write(reply);
-      return;
-    }
-    isGranted = true;
-    const grant = Buffer.alloc(4 + 36);
-    grant.writeInt32BE(36, 0);
-    grant.writeInt32BE(10_000, 8);
-    grant.writeInt32BE(7, 16);
-    grant.writeInt32BE(16, 20);
-    socket.write(grant);
-  });
+  socket
+    .on('error', () => undefined)
+    .on('data', () => {
+      if (isGranted) {
+        const reply = Buffer.alloc(4 + 16);
+        reply.writeInt32BE(16, 0);
+        reply.writeInt32BE(12_345, 4);
+        socket.write(reply);
+        return;
+      }
+      isGranted = true;
+      const grant = Buffer.alloc(4 + 36);
+      grant.writeInt32BE(36, 0);
+      grant.writeInt32BE(10_000, 8);
+      grant.writeInt32BE(7, 16);
+      grant.writeInt32BE(16, 20);
+      socket.write(grant);
+    });
 }
 
 test('a write with a mismatched response fails like one whose response was lost', { timeout: 30_000 }, async () => {

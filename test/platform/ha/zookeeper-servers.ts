@@ -99,7 +99,10 @@ function opensSession(host: string, port: number): Promise<boolean> {
       resolve(isOpen);
     };
     socket.setTimeout(2 * INIT_TICKS * TICK_MS, () => end(false));
-    socket.once('data', () => end(true)).on('error', () => end(false)).once('end', () => end(false));
+    socket
+      .once('data', () => end(true))
+      .on('error', () => end(false))
+      .once('end', () => end(false));
   });
 }
 

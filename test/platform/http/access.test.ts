@@ -52,9 +52,12 @@ test('[B89] rejects expired tokens', () => {
 /** The challenge in the response to a request with this header; null: it is authenticated. */
 function challenge(authorization: string | undefined, realm: 'executor' | 'readwrite'): string | null {
   let answer: string | null = null;
-  const exchange = exchangeOf({ headers: authorization === undefined ? {} : { authorization } }, {
-    respond: (_status, headers) => void (answer = headers['www-authenticate'] ?? ''),
-  });
+  const exchange = exchangeOf(
+    { headers: authorization === undefined ? {} : { authorization } },
+    {
+      respond: (_status, headers) => void (answer = headers['www-authenticate'] ?? ''),
+    },
+  );
   const credentials = new Map([['ops', 'secret']]);
   const access = createAccess({ of: 'agent', tokenKey: KEY, credentials, realms: new Set(['readwrite']) });
   const subject = access.authenticate(exchange, realm);

@@ -43,15 +43,17 @@ interface Place {
 
 async function place(t: TestContext): Promise<Place> {
   const budget = new BodyBudget(300_000);
-  const url = await serving(t, [{
-    method: 'POST',
-    path: '/',
-    handle: (exchange) =>
-      readBody(exchange, MAX_BYTES, budget).then(
-        (bytes) => respondText(exchange, 200, String(bytes.length)),
-        (error: unknown) => respondError(exchange, error),
-      ),
-  }]);
+  const url = await serving(t, [
+    {
+      method: 'POST',
+      path: '/',
+      handle: (exchange) =>
+        readBody(exchange, MAX_BYTES, budget).then(
+          (bytes) => respondText(exchange, 200, String(bytes.length)),
+          (error: unknown) => respondError(exchange, error),
+        ),
+    },
+  ]);
   return { url, port: Number(new URL(url).port), budget };
 }
 

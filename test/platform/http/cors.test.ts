@@ -32,7 +32,11 @@ test('[F27] allows cross-origin GET requests to selected paths only', async (t) 
     return { method: 'OPTIONS', headers: { ...ORIGIN, 'access-control-request-method': method } };
   };
   assert.deepEqual(await ask('/open', preflight('GET')), [204, '*']);
-  for (const [path, method] of [['/open', 'POST'], ['/open', 'DELETE'], ['/shut', 'GET']] as const) {
+  for (const [path, method] of [
+    ['/open', 'POST'],
+    ['/open', 'DELETE'],
+    ['/shut', 'GET'],
+  ] as const) {
     assert.equal((await ask(path, preflight(method)))[1], null, `${method} ${path}`);
   }
 });

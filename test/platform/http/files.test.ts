@@ -11,7 +11,10 @@ import { MeteError } from '../../../src/base/errors.js';
 import { respondJson } from '../../../src/platform/http/responses.js';
 import { receiveFile } from '../../../src/platform/http/body.js';
 import {
-  createHttpClient, type DownloadOptions, type HttpClient, type HttpClientOptions,
+  createHttpClient,
+  type DownloadOptions,
+  type HttpClient,
+  type HttpClientOptions,
 } from '../../../src/platform/http/client.js';
 import { respondFile } from '../../../src/platform/http/files.js';
 import { parseRange, rangeHeader } from '../../../src/platform/http/ranges.js';
@@ -206,9 +209,12 @@ test('a file that shrinks during a response is detected as incomplete', async (t
   const { chunks } = await client.get(url);
   await chunks.next();
   await truncate(file, 10);
-  await assert.rejects(async () => {
-    for await (const chunk of chunks) assert.ok(chunk.length > 0);
-  }, isError('PEER_GONE', /closed before the end/));
+  await assert.rejects(
+    async () => {
+      for await (const chunk of chunks) assert.ok(chunk.length > 0);
+    },
+    isError('PEER_GONE', /closed before the end/),
+  );
 });
 
 test('the client reports refused connections, timeouts, HTTP errors and incomplete responses', async (t) => {

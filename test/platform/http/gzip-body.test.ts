@@ -12,15 +12,17 @@ const MAX_BYTES = 100_000;
 
 test('decompresses request bodies, up to their limit', async (t) => {
   const budget = new BodyBudget(200_000);
-  const url = await serving(t, [{
-    method: 'POST',
-    path: '/',
-    handle: (exchange) =>
-      readBody(exchange, MAX_BYTES, budget).then(
-        (bytes) => respondText(exchange, 200, Buffer.from(bytes).toString()),
-        (error: unknown) => respondError(exchange, error),
-      ),
-  }]);
+  const url = await serving(t, [
+    {
+      method: 'POST',
+      path: '/',
+      handle: (exchange) =>
+        readBody(exchange, MAX_BYTES, budget).then(
+          (bytes) => respondText(exchange, 200, Buffer.from(bytes).toString()),
+          (error: unknown) => respondError(exchange, error),
+        ),
+    },
+  ]);
   const post = async (body: Buffer): Promise<[number, string]> => {
     const headers = { 'content-encoding': 'gzip' };
     const response = await fetch(url, { method: 'POST', headers, body: new Uint8Array(body) });
@@ -43,10 +45,13 @@ test('a client that leaves during the decompression takes no memory', async () =
   const budget = new BodyBudget(200_000);
   const packed = gzipSync(Buffer.alloc(MAX_BYTES));
   const read = (leaves: boolean): Promise<Uint8Array> => {
-    const exchange = exchangeOf({ headers: { 'content-encoding': 'gzip' } }, {
-      onAborted: (leave) => void (leaves && queueMicrotask(leave)),
-      onBody: (take) => void take(packed, true),
-    });
+    const exchange = exchangeOf(
+      { headers: { 'content-encoding': 'gzip' } },
+      {
+        onAborted: (leave) => void (leaves && queueMicrotask(leave)),
+        onBody: (take) => void take(packed, true),
+      },
+    );
     return readBody(exchange, MAX_BYTES, budget);
   };
   await assert.rejects(read(true), { code: 'PEER_GONE' });

@@ -21,7 +21,13 @@ function subjectOf(token: string, realm: Realm = 'readonly', nowMs = 0): unknown
     of: 'agent',
     realms: new Set(['readonly', 'readwrite']),
     tokenKey: EXECUTOR_KEY,
-    authenticators: [operatorTokens(AGENT_KEY, () => 'A1', () => nowMs)],
+    authenticators: [
+      operatorTokens(
+        AGENT_KEY,
+        () => 'A1',
+        () => nowMs,
+      ),
+    ],
   });
   const subject = access.authenticate(exchange, realm);
   return subject === REFUSED ? refusal : subject;

@@ -8,12 +8,14 @@ import { serving } from './fixtures.js';
 /** A client of a response that `write` produces. */
 async function reading(t: TestContext, write: (stream: RecordStream) => Promise<void>): Promise<RawConnection> {
   t.after(() => leaveAll(t));
-  const url = await serving(t, [{
-    method: 'GET',
-    path: '/',
-    handle: (exchange) =>
-      write(openRecordStream(exchange, { headers: {}, maxBufferedBytes: 2 ** 20, onEnd: () => undefined })),
-  }]);
+  const url = await serving(t, [
+    {
+      method: 'GET',
+      path: '/',
+      handle: (exchange) =>
+        write(openRecordStream(exchange, { headers: {}, maxBufferedBytes: 2 ** 20, onEnd: () => undefined })),
+    },
+  ]);
   const connection = await RawConnection.open(t, Number(new URL(url).port));
   connection.write(request('GET', '/', []));
   assert.equal((await connection.head()).headers['transfer-encoding'], 'chunked');

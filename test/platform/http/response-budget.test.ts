@@ -33,20 +33,22 @@ test('accepts the oldest response always, newer ones up to the limit', () => {
 test('disconnects a client that does not read a large record', { timeout: 30_000 }, async (t) => {
   t.after(() => leaveAll(t));
   const done = new Inbox<boolean>();
-  const url = await serving(t, [{
-    method: 'GET',
-    path: '/',
-    async handle(exchange) {
-      const stream = openRecordStream(exchange, {
-        headers: {},
-        maxBufferedBytes: MIB,
-        idleTimeoutMs: 300,
-        onEnd: () => undefined,
-      });
-      await stream.writeParts(Array.from({ length: PARTS }, () => Buffer.alloc(MIB)));
-      done.push(stream.isOpen);
+  const url = await serving(t, [
+    {
+      method: 'GET',
+      path: '/',
+      async handle(exchange) {
+        const stream = openRecordStream(exchange, {
+          headers: {},
+          maxBufferedBytes: MIB,
+          idleTimeoutMs: 300,
+          onEnd: () => undefined,
+        });
+        await stream.writeParts(Array.from({ length: PARTS }, () => Buffer.alloc(MIB)));
+        done.push(stream.isOpen);
+      },
     },
-  }]);
+  ]);
   await idleClient(t, url);
   assert.equal(await done.next(() => true), false);
 });
@@ -87,14 +89,16 @@ test('disconnects a client that does not read a large protobuf response', { time
   t.after(() => leaveAll(t));
   const budget = new ResponseBudget(MIB);
   const done = new Inbox<number>();
-  const url = await serving(t, [{
-    method: 'GET',
-    path: '/',
-    async handle(exchange) {
-      await respondMessages(exchange, 'GET_TASKS', message, { budget, idleTimeoutMs: 300 });
-      done.push(budget.bytes);
+  const url = await serving(t, [
+    {
+      method: 'GET',
+      path: '/',
+      async handle(exchange) {
+        await respondMessages(exchange, 'GET_TASKS', message, { budget, idleTimeoutMs: 300 });
+        done.push(budget.bytes);
+      },
     },
-  }]);
+  ]);
   await idleClient(t, url);
   assert.equal(await done.next(() => true), 0);
 });

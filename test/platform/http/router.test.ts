@@ -8,7 +8,10 @@ import { readBody, readJson } from '../../../src/platform/http/body.js';
 import { createRouter, type RouteHandler } from '../../../src/platform/http/router.js';
 import { serving } from './fixtures.js';
 
-const echo = (name: string): RouteHandler => (exchange, parameters) => respondJson(exchange, { name, ...parameters });
+const echo =
+  (name: string): RouteHandler =>
+  (exchange, parameters) =>
+    respondJson(exchange, { name, ...parameters });
 
 test('prefers literal segments to parameters, and these to wildcards; decodes segments', async (t) => {
   const url = await serving(t, [
@@ -60,12 +63,28 @@ test('responds to other methods with 405, Allow and the text of Mesos; HEAD uses
 test('sends errors as text with the status of their code, internal errors without details', async (t) => {
   const faults: unknown[] = [];
   const mete = new MeteError('UNKNOWN_ROLE', { field: 'role', value: 'x', reason: 'no such role', hint: 'see roles' });
-  const url = await serving(t, [
-    { method: 'GET', path: '/thrown', handle: () => { throw mete; } },
-    { method: 'GET', path: '/rejected', handle: () => Promise.reject(mete) },
-    { method: 'GET', path: '/bug', handle: () => { throw new Error('secret'); } },
-    { method: 'GET', path: '/empty', handle: (exchange) => respondText(exchange, 202, '') },
-  ], (fault) => faults.push(fault));
+  const url = await serving(
+    t,
+    [
+      {
+        method: 'GET',
+        path: '/thrown',
+        handle: () => {
+          throw mete;
+        },
+      },
+      { method: 'GET', path: '/rejected', handle: () => Promise.reject(mete) },
+      {
+        method: 'GET',
+        path: '/bug',
+        handle: () => {
+          throw new Error('secret');
+        },
+      },
+      { method: 'GET', path: '/empty', handle: (exchange) => respondText(exchange, 202, '') },
+    ],
+    (fault) => faults.push(fault),
+  );
   for (const path of ['/thrown', '/rejected']) {
     const answer = await fetch(url + path);
     assert.deepEqual([answer.status, await answer.text()], [404, mete.message]);

@@ -32,16 +32,47 @@ test('a session ends at sign-out, after its lifetime, and when the secret change
 test('[B95] a session continues at another master with the same credentials, and nowhere else', () => {
   const at = (credentials: [string, string][], of: 'master' | 'agent' = 'master', nowMs = 0): WebSessions =>
     new WebSessions(new Map(credentials), () => nowMs, of);
-  const first = at([['ops', 's1'], ['dev', 's2']]);
+  const first = at([
+    ['ops', 's1'],
+    ['dev', 's2'],
+  ]);
   const cookie = cookieOf(first.open(request(), 'ops'));
   const there = request({ headers: { host: '10.0.0.1:5051', 'x-mete-ui': '1', ...cookie } });
-  const next = at([['dev', 's2'], ['ops', 's1']]);
+  const next = at([
+    ['dev', 's2'],
+    ['ops', 's1'],
+  ]);
   assert.equal(next.principalOf(there), 'ops');
   next.close(there);
   assert.equal(next.principalOf(there), null);
-  assert.equal(at([['ops', 's1'], ['dev', 's2']], 'master', 12 * 60 * 60_000).principalOf(there), null);
-  assert.equal(at([['ops', 's1'], ['dev', 'changed']]).principalOf(there), null);
-  assert.equal(at([['ops', 's1'], ['dev', 's2']], 'agent').principalOf(there), null);
+  assert.equal(
+    at(
+      [
+        ['ops', 's1'],
+        ['dev', 's2'],
+      ],
+      'master',
+      12 * 60 * 60_000,
+    ).principalOf(there),
+    null,
+  );
+  assert.equal(
+    at([
+      ['ops', 's1'],
+      ['dev', 'changed'],
+    ]).principalOf(there),
+    null,
+  );
+  assert.equal(
+    at(
+      [
+        ['ops', 's1'],
+        ['dev', 's2'],
+      ],
+      'agent',
+    ).principalOf(there),
+    null,
+  );
 });
 
 test('[B95] with hashes of passwords, masters share sessions only if they have the same key', () => {
@@ -59,7 +90,13 @@ test('[B95] with hashes of passwords, masters share sessions only if they have t
 });
 
 test('a cookie that was changed opens no session', () => {
-  const sessions = new WebSessions(new Map([['ops', 's1'], ['dev', 's2']]), () => 0);
+  const sessions = new WebSessions(
+    new Map([
+      ['ops', 's1'],
+      ['dev', 's2'],
+    ]),
+    () => 0,
+  );
   const { cookie } = cookieOf(sessions.open(request(), 'dev'));
   const parts = cookie.split('.');
   const forged = (index: number, text: string): string | null =>

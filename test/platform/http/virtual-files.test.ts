@@ -18,9 +18,15 @@ test('[B109] lists a directory sorted by name; rejects symlinks to the outside',
   await symlink(join(root, 'secret'), join(root, 'shown', 'a'));
   const files = createFiles(fixedRoots(new Map([['/x', join(root, 'shown')]])));
   const list = await files.list('/x');
-  assert.deepEqual(list.map(({ path }) => path), ['/x/a', '/x/b', '/x/sub']);
+  assert.deepEqual(
+    list.map(({ path }) => path),
+    ['/x/a', '/x/b', '/x/sub'],
+  );
   assert.equal(list[1]!.size, 2);
-  assert.deepEqual(list.map(({ mode }) => printMode(mode!)[0]), ['l', '-', 'd']);
+  assert.deepEqual(
+    list.map(({ mode }) => printMode(mode!)[0]),
+    ['l', '-', 'd'],
+  );
   assert.equal(Buffer.from((await files.read('x/b', 0)).data).toString(), 'bb');
   const refusal = (status: number) => (error: unknown) => error instanceof FileRefusal && error.status === status;
   await assert.rejects(files.read('/x/a', 0), refusal(400));
@@ -37,8 +43,14 @@ test('lists and reads files whose names are not UTF-8', async (t) => {
   await mkdir(folder);
   await writeFile(Buffer.concat([folder, Buffer.from('/'), Buffer.of(0xfc)]), 'hello');
   const files = createFiles(fixedRoots(new Map([['/x', root]])));
-  assert.deepEqual((await files.list('/x')).map(({ path }) => path), ['/x/caf\ufffd']);
-  assert.deepEqual((await files.list('/x/caf\ufffd')).map(({ path }) => path), ['/x/caf\ufffd/\ufffd']);
+  assert.deepEqual(
+    (await files.list('/x')).map(({ path }) => path),
+    ['/x/caf\ufffd'],
+  );
+  assert.deepEqual(
+    (await files.list('/x/caf\ufffd')).map(({ path }) => path),
+    ['/x/caf\ufffd/\ufffd'],
+  );
   assert.equal(Buffer.from((await files.read('/x/caf\ufffd/\ufffd', 0)).data).toString(), 'hello');
   await assert.rejects(files.read('/x/caf\ufffd/a', 0), FileRefusal);
 });
@@ -53,10 +65,19 @@ test('lists symlinks as their targets, so that linked directories can be opened'
   await symlink('nothing', join(root, 'broken'));
   const files = createFiles(fixedRoots(new Map([['/x', root]])));
   const list = await files.list('/x');
-  assert.deepEqual(list.map(({ path }) => path), ['/x/broken', '/x/current', '/x/log', '/x/release-7']);
-  assert.deepEqual(list.map(({ mode }) => printMode(mode!)[0]), ['l', 'd', '-', 'd']);
+  assert.deepEqual(
+    list.map(({ path }) => path),
+    ['/x/broken', '/x/current', '/x/log', '/x/release-7'],
+  );
+  assert.deepEqual(
+    list.map(({ mode }) => printMode(mode!)[0]),
+    ['l', 'd', '-', 'd'],
+  );
   assert.equal(list[2]!.size, 5);
-  assert.deepEqual((await files.list('/x/current')).map(({ path }) => path), ['/x/current/log']);
+  assert.deepEqual(
+    (await files.list('/x/current')).map(({ path }) => path),
+    ['/x/current/log'],
+  );
 });
 
 test('a directory replaced by a symlink during a request gives no access to its target', async (t) => {
@@ -101,7 +122,10 @@ test('a directory with many files is listed in parts, and closed when the client
   const sizes: number[] = [];
   for await (const part of await files.listParts('/x')) sizes.push(part.length);
   assert.ok(sizes.length > 2 && Math.max(...sizes) < names.length, String(sizes));
-  assert.deepEqual((await files.list('/x')).map(({ path }) => path), names.map((name) => `/x/${name}`));
+  assert.deepEqual(
+    (await files.list('/x')).map(({ path }) => path),
+    names.map((name) => `/x/${name}`),
+  );
   const openHere = async (): Promise<number> => {
     const links = (await readdir('/proc/self/fd')).map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ''));
     return (await Promise.all(links)).filter((path) => path === root).length;

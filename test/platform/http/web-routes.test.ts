@@ -16,7 +16,10 @@ test('revalidates the page, caches its files permanently, compresses both', asyn
   await writeFile(join(folder, 'index.html'), PAGE);
   await writeFile(join(folder, 'static', 'a-1.js'), SCRIPT);
   await writeFile(join(folder, 'static', 'a-1.js.br'), brotliCompressSync(SCRIPT));
-  const url = await serving(t, webRoutes(folder, () => true));
+  const url = await serving(
+    t,
+    webRoutes(folder, () => true),
+  );
   const page = await fetch(url);
   assert.equal(await page.text(), PAGE);
   assert.equal(page.headers.get('cache-control'), 'no-cache');
@@ -40,7 +43,10 @@ test('revalidates the page, caches its files permanently, compresses both', asyn
 });
 
 test('returns instructions if the web UI is not built', async (t) => {
-  const url = await serving(t, webRoutes(join(await folderFor(t), 'none'), () => true));
+  const url = await serving(
+    t,
+    webRoutes(join(await folderFor(t), 'none'), () => true),
+  );
   const page = await fetch(url);
   assert.equal(page.status, 404);
   assert.match(await page.text(), /npm run compile/);
@@ -49,12 +55,18 @@ test('returns instructions if the web UI is not built', async (t) => {
 test('serves a web UI with directories below static/, or without static/', async (t) => {
   const folder = await folderFor(t);
   await writeFile(join(folder, 'index.html'), PAGE);
-  const plain = await serving(t, webRoutes(folder, () => true));
+  const plain = await serving(
+    t,
+    webRoutes(folder, () => true),
+  );
   assert.deepEqual([(await fetch(plain)).status, (await fetch(`${plain}/static/js/a.js`)).status], [200, 404]);
   await mkdir(join(folder, 'static', 'js'), { recursive: true });
   await writeFile(join(folder, 'static', 'js', 'a.js'), SCRIPT);
   await symlink('nothing', join(folder, 'static', 'js', '.#a.js'));
-  const nested = await serving(t, webRoutes(folder, () => true));
+  const nested = await serving(
+    t,
+    webRoutes(folder, () => true),
+  );
   const script = await fetch(`${nested}/static/js/a.js`);
   assert.equal(script.headers.get('content-type'), 'text/javascript; charset=utf-8');
   assert.equal(await script.text(), SCRIPT);

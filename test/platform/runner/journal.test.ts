@@ -14,7 +14,13 @@ import { openJournal, type TornTail } from '../../../src/platform/runner/journal
 import { replay } from '../../../src/platform/runner/replay.js';
 import { createRunner } from '../../../src/platform/runner/runner.js';
 import {
-  createHandClock, received, type Toy, toyCore, type ToyEffect, type ToyEvent, type ToyState,
+  createHandClock,
+  received,
+  type Toy,
+  toyCore,
+  type ToyEffect,
+  type ToyEvent,
+  type ToyState,
 } from './fixtures.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'mete-journal-'));
@@ -101,7 +107,10 @@ test('any bytes are a valid journal or give INVALID_JOURNAL', () => {
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, withMagic) => {
       const path = join(folder, 'garbage');
       writeFileSync(path, withMagic ? Buffer.concat([MAGIC, bytes]) : bytes);
-      assert.throws(() => openJournal(path), (error) => error instanceof MeteError && error.code === 'INVALID_JOURNAL');
+      assert.throws(
+        () => openJournal(path),
+        (error) => error instanceof MeteError && error.code === 'INVALID_JOURNAL',
+      );
     }),
     { numRuns: 200 },
   );

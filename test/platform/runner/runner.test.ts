@@ -3,7 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRunner, type Runner } from '../../../src/platform/runner/runner.js';
 import {
-  createHandClock, type HandClock, received, type Toy, type ToyBatch, toyCore, type ToyEffect, type ToyEvent,
+  createHandClock,
+  type HandClock,
+  received,
+  type Toy,
+  type ToyBatch,
+  toyCore,
+  type ToyEffect,
+  type ToyEvent,
   type ToyState,
 } from './fixtures.js';
 
@@ -62,7 +69,10 @@ test('[B7] messages are reduced one by one, in order; effects follow the turn, s
   clock.settle();
   assert.deepEqual(batches, [
     {
-      sends: [{ link: 1, messages: [hello, bye] }, { link: 2, messages: [bye] }],
+      sends: [
+        { link: 1, messages: [hello, bye] },
+        { link: 2, messages: [bye] },
+      ],
       rest: [{ type: 'Log', level: 'info', text: 'a' }],
     },
   ]);
@@ -97,7 +107,12 @@ test('timers fire in order of time; setting one again moves it, clearing it stop
   const at = runner.now();
   const set = (timer: string, afterMs: number): ToyEffect => ({ type: 'SetTimer', timer, atMs: at + afterMs });
   runner.push(received(at, [set('late', 30), set('early', 10), set('gone', 20), set('moved', 5), set('moved', 40)]));
-  runner.push(received(at, [{ type: 'ClearTimer', timer: 'gone' }, { type: 'ClearTimer', timer: 'never set' }]));
+  runner.push(
+    received(at, [
+      { type: 'ClearTimer', timer: 'gone' },
+      { type: 'ClearTimer', timer: 'never set' },
+    ]),
+  );
   clock.advance(100);
   assert.deepEqual(state.seen.slice(2), [`early@${at + 10}`, `late@${at + 30}`, `moved@${at + 40}`]);
 });
@@ -183,7 +198,10 @@ test('backpressure: a long queue reports overload, a full one refuses only messa
   let drained = 0;
   const { clock, runner, state } = start({ queueLimit: 10, onDrain: () => void drained++ });
   const results = Array.from({ length: 12 }, () => runner.push(received(runner.now(), [])));
-  assert.deepEqual(results, 'aaaaapppppxx'.split('').map((letter) => RESULTS[letter]));
+  assert.deepEqual(
+    results,
+    'aaaaapppppxx'.split('').map((letter) => RESULTS[letter]),
+  );
   assert.equal(runner.push({ type: 'LinkClosed', at: runner.now(), link: 1, reason: 'x' }), 'overloaded');
   clock.settle();
   assert.equal(state.seen.length, 11);
@@ -281,7 +299,10 @@ test('the time of the runner never goes back', () => {
 });
 
 test('with readsFirst, a timer shares its turn with the messages that are read after it was due', () => {
-  for (const [readsFirst, order] of [[false, 'due message'], [true, 'message due']] as const) {
+  for (const [readsFirst, order] of [
+    [false, 'due message'],
+    [true, 'message due'],
+  ] as const) {
     const { clock, runner, state } = start({ readsFirst: () => readsFirst });
     const atMs = clock.nowMs() + 10;
     runner.push(received(runner.now(), [{ type: 'SetTimer', timer: 'due', atMs }]));

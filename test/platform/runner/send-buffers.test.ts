@@ -46,7 +46,10 @@ for (const transport of REAL) {
       }
       await reader.until(({ frames }) => frames.length === 20);
       const firsts = reader.frames.flatMap(decodeFrame).map((message) => 'data' in message && message.data?.[0]);
-      assert.deepEqual(firsts, Array.from({ length: 20 }, (_, i) => i));
+      assert.deepEqual(
+        firsts,
+        Array.from({ length: 20 }, (_, i) => i),
+      );
       await eventually(() => links.waitingBytesOf(opened[0]!) === 0);
     });
   }

@@ -1,7 +1,14 @@
 /** The checkpoint of an agent on disk: complete, or rejected if the file is corrupted. */
 import assert from 'node:assert/strict';
 import {
-  closeSync, ftruncateSync, mkdtempSync, openSync, readFileSync, rmSync, statSync, writeFileSync,
+  closeSync,
+  ftruncateSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

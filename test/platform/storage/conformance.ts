@@ -79,9 +79,22 @@ export function conform(subject: Conforming): void {
 async function keepsWrites(open: () => Promise<RegistryBackend>): Promise<void> {
   const backend = await open();
   assert.equal(await backend.load(), null);
-  assert.equal(await backend.commit(0, [['a', bytes('1')], ['b/ü', bytes('2')]]), 1);
+  assert.equal(
+    await backend.commit(0, [
+      ['a', bytes('1')],
+      ['b/ü', bytes('2')],
+    ]),
+    1,
+  );
   assert.deepEqual(await contents(backend), { version: 1, entries: { a: '1', 'b/ü': '2' } });
-  assert.equal(await backend.commit(1, [['a', null], ['c', bytes('')], ['b/ü', bytes('3')]]), 2);
+  assert.equal(
+    await backend.commit(1, [
+      ['a', null],
+      ['c', bytes('')],
+      ['b/ü', bytes('3')],
+    ]),
+    2,
+  );
   assert.equal(await backend.commit(2, [['never there', null]]), 3);
   assert.equal(await backend.commit(3, []), 4);
   assert.deepEqual(await contents(backend), { version: 4, entries: { 'b/ü': '3', c: '' } });
@@ -89,7 +102,11 @@ async function keepsWrites(open: () => Promise<RegistryBackend>): Promise<void> 
 
 async function reopens(open: () => Promise<RegistryBackend>): Promise<void> {
   const first = await open();
-  for (let i = 0; i < 20; i++) await first.commit(i, [[`key ${i}`, bytes(String(i))], ['last', bytes(String(i))]]);
+  for (let i = 0; i < 20; i++)
+    await first.commit(i, [
+      [`key ${i}`, bytes(String(i))],
+      ['last', bytes(String(i))],
+    ]);
   const before = await contents(first);
   await first.close();
   const second = await open();
@@ -106,7 +123,13 @@ async function refusesOld(open: () => Promise<RegistryBackend>): Promise<void> {
   await backend.commit(0, [['a', bytes('1')]]);
   await backend.commit(1, [['a', bytes('2')]]);
   for (const version of [0, 1, 3]) {
-    await rejects(backend.commit(version, [['a', bytes('x')], ['b', bytes('x')]]), 'REGISTRY_CONFLICT');
+    await rejects(
+      backend.commit(version, [
+        ['a', bytes('x')],
+        ['b', bytes('x')],
+      ]),
+      'REGISTRY_CONFLICT',
+    );
   }
   assert.deepEqual(await contents(backend), { version: 2, entries: { a: '2' } });
 }
@@ -114,7 +137,13 @@ async function refusesOld(open: () => Promise<RegistryBackend>): Promise<void> {
 async function keepsLarge(open: () => Promise<RegistryBackend>): Promise<void> {
   const backend = await open();
   const large = 'x'.repeat(3_000_000);
-  assert.equal(await backend.commit(0, [['large', bytes(large)], ['small', bytes('1')]]), 1);
+  assert.equal(
+    await backend.commit(0, [
+      ['large', bytes(large)],
+      ['small', bytes('1')],
+    ]),
+    1,
+  );
   const writes: RegistryWrite[] = Array.from({ length: 3_000 }, (_, i) => [`key ${i}`, bytes('y'.repeat(1_000))]);
   assert.equal(await backend.commit(1, writes), 2);
   assert.equal(await backend.commit(2, [['small', bytes('2')]]), 3);
@@ -135,7 +164,10 @@ async function twoWriters(open: () => Promise<RegistryBackend>): Promise<void> {
   for (let version = 1; version < 30; version++) {
     await Promise.all([first.load(), second.load()]);
     const both = [first, second].map((backend, i) =>
-      backend.commit(version, [[`of ${version}`, bytes(`${i}`)], [`of ${i}`, bytes(`${version}`)]]),
+      backend.commit(version, [
+        [`of ${version}`, bytes(`${i}`)],
+        [`of ${i}`, bytes(`${version}`)],
+      ]),
     );
     const outcomes = await Promise.allSettled(both);
     const won = outcomes.flatMap(({ status }, i) => (status === 'fulfilled' ? [i] : []));

@@ -6,7 +6,14 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import {
-  chmodSync, copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync,
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +21,10 @@ import { test } from 'node:test';
 import { mix32 } from '../../../src/base/mix32.js';
 import { readRegistry } from '../../../src/protocol/stored/registry-form.js';
 import {
-  LMDB_STEPS, lmdbPlaces, openLmdbBackend, readLmdbRegistry,
+  LMDB_STEPS,
+  lmdbPlaces,
+  openLmdbBackend,
+  readLmdbRegistry,
 } from '../../../src/platform/storage/lmdb-backend.js';
 import { programArguments } from '../../base/child-program.js';
 import { admit, registrarOn } from './conformance.js';
@@ -55,7 +65,10 @@ function stored(workDir: string): number {
   const image = readLmdbRegistry(lmdbPlaces(workDir));
   if (image === null) return -1;
   const { agents } = readRegistry(image.entries, workDir).registry;
-  assert.deepEqual([...agents.keys()], Array.from(agents.keys(), (_, i) => `S${i}`));
+  assert.deepEqual(
+    [...agents.keys()],
+    Array.from(agents.keys(), (_, i) => `S${i}`),
+  );
   return agents.size;
 }
 

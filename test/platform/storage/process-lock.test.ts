@@ -87,9 +87,11 @@ test('[B20] only one of several masters in containers on one volume opens the re
     const { registrar } = await registrarOn(await openLmdbBackend(lmdbPlaces(workDir)));
     assert.deepEqual([...registrar.registry.agents.keys()], ['S0', 'S1']);
     await registrar.close();
-  }));
+  }),
+);
 
-test('without the addon the program flock locks; without both there is a warning, and LMDB still locks the registry',
+test(
+  'without the addon the program flock locks; without both there is a warning, and LMDB still locks the registry',
   { skip: NO_NAMESPACES },
   () =>
     inDirectory(async (directory) => {
@@ -112,7 +114,8 @@ test('without the addon the program flock locks; without both there is a warning
       assert.match(two.answer, /REGISTRY_IN_USE.*another process/);
       one.process.stdin!.end();
       await ended(one.process);
-    }));
+    }),
+);
 
 test('detects a master of an older version in another container', () =>
   inDirectory(async (workDir) => {

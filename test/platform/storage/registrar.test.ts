@@ -89,11 +89,18 @@ test('[B19] operations during a write are batched into the next one; each gets i
   assert.deepEqual(results, []);
   slow.commits[1]!.finish();
   await until(() => slow.commits.length === 3);
-  assert.deepEqual(results, [['a', true], ['b', true]]);
+  assert.deepEqual(results, [
+    ['a', true],
+    ['b', true],
+  ]);
   assert.deepEqual(keysOf(slow.commits[2]!.writes), ['agent/c', 'agent/d', 'head']);
   slow.commits[2]!.finish();
   await until(() => results.length === 5);
-  assert.deepEqual(results.slice(2), [['c', true], ['a', false], ['d', true]]);
+  assert.deepEqual(results.slice(2), [
+    ['c', true],
+    ['a', false],
+    ['d', true],
+  ]);
   assert.equal(registrar.metrics()['registrar/queued_operations'], 0);
 });
 

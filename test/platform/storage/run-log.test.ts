@@ -78,7 +78,10 @@ test('[C64] a truncated log has all commits before the cut, and none in part', a
   await again.commit([{ key: 'runs/c/tasks/x/0', record: boot('x') }]);
   await again.commit([{ key: 'runs/c/tasks/y/0', record: boot('y') }]);
   await again.close();
-  assert.deepEqual(Object.keys(contentOf(path)).map((key) => key.split('/')[3]), ['0', '0', 'x', 'y']);
+  assert.deepEqual(
+    Object.keys(contentOf(path)).map((key) => key.split('/')[3]),
+    ['0', '0', 'x', 'y'],
+  );
 });
 
 test('[C64] corruption is reported; unaffected commits are read', async (t) => {

@@ -76,7 +76,10 @@ test('former releases reject a registry with jobs, and read one whose jobs were 
 test('an instance without its job is reported', () => {
   const instances = [{ index: 0, state: 'LAUNCHED' as const }];
   const { entries } = stored([
-    [{ type: 'SET_JOB', job: jobOf('web', 1) }, { type: 'SET_INSTANCES', name: 'web', instances, removed: [] }],
+    [
+      { type: 'SET_JOB', job: jobOf('web', 1) },
+      { type: 'SET_INSTANCES', name: 'web', instances, removed: [] },
+    ],
   ]);
   entries.delete('job/web');
   refuses('REGISTRY_CORRUPT', () => readRegistry([...entries], 'memory'), 'belongs to no job');

@@ -40,7 +40,7 @@ test('a process is alive until it has exited', async () => {
 test('the output of ps is read in the form of macOS', () => {
   const [entry, zombie] = parsePs(
     '  501     1   501 Ss+  10240 125:03.50 Sat Jan  3 00:00:01 1970    \n' +
-    '99998   501   501 Z        0   0:00.00 Tue Dec 22 10:00:00 2026\n',
+      '99998   501   501 Z        0   0:00.00 Tue Dec 22 10:00:00 2026\n',
   );
   const ids = { pid: 501, parent: 1, group: 501, session: 501, state: 'S' };
   assert.deepEqual(entry, { ...ids, startTicks: 17_280_100, userSeconds: 7503.5, systemSeconds: 0, rssPages: 2560 });

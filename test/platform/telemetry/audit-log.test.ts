@@ -1,7 +1,15 @@
 /** The audit log: complete lines in a file, through rotations and a full disk, or in the system's log. */
 import assert from 'node:assert/strict';
 import {
-  chmodSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +19,10 @@ import { MeteError } from '../../../src/base/errors.js';
 import { openAuditLog } from '../../../src/platform/telemetry/audit-log.js';
 
 const ENTRY: AuditEntry = {
-  action: 'UPDATE_WEIGHTS', principal: 'ops', remote: '10.0.0.1:4000', result: 'ok',
+  action: 'UPDATE_WEIGHTS',
+  principal: 'ops',
+  remote: '10.0.0.1:4000',
+  result: 'ok',
   details: { request: { role: 'a' } },
 };
 
@@ -23,7 +34,10 @@ function directoryFor(t: TestContext): string {
 
 function linesIn(path: string): Record<string, unknown>[] {
   const text = readFileSync(path, { encoding: 'utf8', flag: 'a+' });
-  return text.split('\n').filter((line) => line !== '').map((line) => JSON.parse(line) as Record<string, unknown>);
+  return text
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line) as Record<string, unknown>);
 }
 
 /** Records entries until the condition holds. */
@@ -53,7 +67,10 @@ test('continues in a new file after a rotation', async (t) => {
   const log = openAuditLog(path, 'agent', noLog);
   log.record(ENTRY);
   renameSync(path, `${path}.1`);
-  await until(() => linesIn(path).length > 0, () => log.record(ENTRY));
+  await until(
+    () => linesIn(path).length > 0,
+    () => log.record(ENTRY),
+  );
   const before = linesIn(`${path}.1`).length;
   log.record(ENTRY);
   assert.equal(linesIn(`${path}.1`).length, before);
@@ -69,8 +86,14 @@ test('keeps entries while the disk is full, and writes them later', async (t) =>
   assert.deepEqual(warnings, ['error: failed to write the audit log; entries wait in memory']);
   rmSync(path);
   writeFileSync(path, '');
-  await until(() => linesIn(path).length > 0, () => undefined);
-  assert.deepEqual(linesIn(path).map(({ index }) => index), [0, 1, 2]);
+  await until(
+    () => linesIn(path).length > 0,
+    () => undefined,
+  );
+  assert.deepEqual(
+    linesIn(path).map(({ index }) => index),
+    [0, 1, 2],
+  );
   log.close();
 });
 
@@ -81,9 +104,15 @@ test('counts what exceeds the memory for entries', async (t) => {
   for (let i = 0; i < 12; i++) log.record({ ...ENTRY, details: { text: 'x'.repeat(100_000) } });
   rmSync(path);
   writeFileSync(path, '');
-  await until(() => linesIn(path).length > 0, () => undefined);
+  await until(
+    () => linesIn(path).length > 0,
+    () => undefined,
+  );
   const lines = linesIn(path);
-  assert.deepEqual(lines.map(({ action, count }) => count ?? action), [...Array<string>(10).fill(ENTRY.action), 2]);
+  assert.deepEqual(
+    lines.map(({ action, count }) => count ?? action),
+    [...Array<string>(10).fill(ENTRY.action), 2],
+  );
   log.close();
 });
 
@@ -98,9 +127,10 @@ test('what clients repeat is recorded once in ten minutes', (t) => {
   log.recordOnce({ ...read, result: 'denied' });
   nowMs = 600_000;
   log.recordOnce(read);
-  assert.deepEqual(linesIn(path).map(({ remote, result }) => `${remote as string} ${result as string}`), [
-    '10.0.0.1:4000 ok', '10.0.0.2:4000 ok', '10.0.0.1:4000 denied', '10.0.0.1:4000 ok',
-  ]);
+  assert.deepEqual(
+    linesIn(path).map(({ remote, result }) => `${remote as string} ${result as string}`),
+    ['10.0.0.1:4000 ok', '10.0.0.2:4000 ok', '10.0.0.1:4000 denied', '10.0.0.1:4000 ok'],
+  );
   log.close();
 });
 
@@ -109,9 +139,12 @@ test('passes lines to the program logger; it is an error if that is missing or c
   const { PATH } = process.env;
   t.after(() => void (process.env['PATH'] = PATH));
   process.env['PATH'] = directory;
-  assert.throws(() => openAuditLog('syslog', 'agent', noLog), (error) => {
-    return error instanceof MeteError && /program logger cannot be started/.test(error.message);
-  });
+  assert.throws(
+    () => openAuditLog('syslog', 'agent', noLog),
+    (error) => {
+      return error instanceof MeteError && /program logger cannot be started/.test(error.message);
+    },
+  );
   const program = join(directory, 'logger');
   const output = join(directory, 'output');
   const deaf = '[ "$1" = --version ] && echo logger from util-linux || { echo no /dev/log >&2; exit 1; }';
@@ -125,7 +158,10 @@ test('passes lines to the program logger; it is an error if that is missing or c
   const log = openAuditLog('syslog', 'agent', noLog);
   log.record(ENTRY);
   log.close();
-  await until(() => linesIn(output).length > 1, () => undefined);
+  await until(
+    () => linesIn(output).length > 1,
+    () => undefined,
+  );
   const [flags, line] = linesIn(output) as [unknown, Record<string, unknown>];
   assert.deepEqual(flags, ['-t mete-agent -p auth.info']);
   assert.equal(line['action'], 'UPDATE_WEIGHTS');
@@ -147,12 +183,21 @@ test("entries wait while the system's log is down; those beyond the memory for t
   t.after(() => log.close());
   const total = 1500;
   for (let n = 0; n < total; n++) log.record({ ...ENTRY, details: { n, text: 'x'.repeat(1000) } });
-  await until(() => errors.length > 0, () => undefined);
+  await until(
+    () => errors.length > 0,
+    () => undefined,
+  );
   writeFileSync(up, '');
-  await until(() => existsSync(output) && readFileSync(output, 'utf8').includes('ENTRIES_LOST'), () => undefined);
+  await until(
+    () => existsSync(output) && readFileSync(output, 'utf8').includes('ENTRIES_LOST'),
+    () => undefined,
+  );
   const entries = linesIn(output) as { n?: number; count?: number }[];
   const lost = entries.pop()!.count!;
-  assert.deepEqual(entries.map(({ n }) => n), [...Array(total - lost).keys()]);
+  assert.deepEqual(
+    entries.map(({ n }) => n),
+    [...Array(total - lost).keys()],
+  );
   assert.deepEqual(errors, ['failed to write the audit log; entries wait in memory']);
 });
 
@@ -167,7 +212,8 @@ test('the log of the process gets plain fields; an unusable file is an error', (
 test('calls are logged without fields that may contain secrets, and not at any length', () => {
   const volume = { id: 'v', source: { secret: { value: 'hunter2' } }, command: { value: 'hunter2' }, at: 5n };
   assert.deepEqual(auditable({ agentId: 'A', volumes: [volume] }), {
-    agentId: 'A', volumes: [{ id: 'v', source: {}, at: '5' }],
+    agentId: 'A',
+    volumes: [{ id: 'v', source: {}, at: '5' }],
   });
   const spec = { name: 'web', args: ['x'], env: { A: 'b' }, files: [{ text: 'c' }], notify: { url: 'd' } };
   assert.deepEqual(auditable({ spec }), { spec: { name: 'web' } });

@@ -88,7 +88,10 @@ test('appends JSON lines to the log file', () => {
       assert.equal(out.lines.length, 1);
     }
     const lines = readFileSync(logFile, 'utf8').trimEnd().split('\n');
-    assert.deepEqual(lines.map((line) => (JSON.parse(line) as { text: string }).text), ['first', 'second']);
+    assert.deepEqual(
+      lines.map((line) => (JSON.parse(line) as { text: string }).text),
+      ['first', 'second'],
+    );
     const refused = (): unknown => createLogger('master', { logLevel: 'info', logFile: directory }, target());
     assert.throws(refused, (error) => error instanceof MeteError && error.code === 'INVALID_ARGUMENT');
   } finally {

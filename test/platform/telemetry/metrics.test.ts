@@ -21,8 +21,8 @@ test('[F28] converts roles and resources in metric names to Prometheus labels', 
     'master/frameworks/f/M-1/roles/eng_web/suppressed': 0,
     'master/task_failed/source_agent/reason_gc_error': 7,
     '0/x-y': NaN,
-    'a': Infinity,
-    'b': -Infinity,
+    a: Infinity,
+    b: -Infinity,
   });
   assert.equal(
     text,
@@ -101,7 +101,7 @@ test('reports the maximum event loop delay of the last second to all clients', a
   const latestDelay = (): number => watch.read()['process/event_loop_delay_ms/latest']!;
   try {
     await new Promise((resolve) => setTimeout(resolve, 20)); // what was waited for counts from the first look on
-    for (const endMs = performance.now() + 100; performance.now() < endMs; );
+    for (const endMs = performance.now() + 100; performance.now() < endMs;);
     await new Promise((resolve) => setTimeout(resolve, 20));
     nowMs = 1000;
     const longest = latestDelay();

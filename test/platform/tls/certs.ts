@@ -3,7 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  type Certificate, createAuthority, issueCertificate, type Subject,
+  type Certificate,
+  createAuthority,
+  issueCertificate,
+  type Subject,
 } from '../../../src/platform/tls/certificates.js';
 import { Tls, type TlsVerify } from '../../../src/platform/tls/tls.js';
 

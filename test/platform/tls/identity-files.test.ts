@@ -13,7 +13,10 @@ const DAY_MS = 24 * 3600 * 1000;
 test('[B95] an encrypted key is named, in both formats, with the command that decrypts it', (t) => {
   const authority = testAuthority(t);
   const files = authority.issue('m1');
-  for (const args of [['pkey', '-aes256'], ['ec', '-aes256']]) {
+  for (const args of [
+    ['pkey', '-aes256'],
+    ['ec', '-aes256'],
+  ]) {
     const key = join(authority.directory, 'encrypted.key');
     execFileSync('openssl', [...args, '-in', files.key, '-passout', 'pass:x', '-out', key], { stdio: 'ignore' });
     const message = /--tls-key .*encrypted with a password; decrypt it: .*openssl pkey/;

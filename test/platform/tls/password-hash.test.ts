@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  deriveKeys, digestOf, hashPassword, isPasswordOf, readDerivation, readHash,
+  deriveKeys,
+  digestOf,
+  hashPassword,
+  isPasswordOf,
+  readDerivation,
+  readHash,
 } from '../../../src/platform/tls/password-hash.js';
 
 test('[B90] a hash fits its password and no other', async () => {
@@ -21,8 +26,14 @@ test('[B90] derivations that are unknown or too expensive are not accepted', () 
   const salt = 'AAAAAAAAAAAAAAAAAAAAAA';
   assert.notEqual(readDerivation(`$scrypt$ln=15,r=8,p=1$${salt}`), null);
   const wrong = [
-    '', `$scrypt$ln=15,r=8$${salt}`, `$argon2id$ln=15,r=8,p=1$${salt}`, '$scrypt$ln=15,r=8,p=1$', 'secret',
-    `$scrypt$ln=31,r=8,p=1$${salt}`, `$scrypt$ln=15,r=0,p=1$${salt}`, `$scrypt$ln=15,r=8,p=99$${salt}`,
+    '',
+    `$scrypt$ln=15,r=8$${salt}`,
+    `$argon2id$ln=15,r=8,p=1$${salt}`,
+    '$scrypt$ln=15,r=8,p=1$',
+    'secret',
+    `$scrypt$ln=31,r=8,p=1$${salt}`,
+    `$scrypt$ln=15,r=0,p=1$${salt}`,
+    `$scrypt$ln=15,r=8,p=99$${salt}`,
     `$scrypt$ln=15,r=99,p=1$${salt}`,
   ];
   for (const text of wrong) assert.equal(readDerivation(text), null, text);

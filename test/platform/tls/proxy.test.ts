@@ -16,10 +16,17 @@ test('proxies are chosen by scheme, and hosts in no_proxy are reached directly',
   assert.equal(hostFor('https://registry.example/'), 'secure.example:3128');
   assert.equal(hostFor('http://registry.example/'), 'plain.example:8080');
   for (const direct of [
-    'https://internal.example/', 'https://a.internal.example/', 'https://a.corp.example/', 'https://10.1.2.3/',
-    'https://[fd00::1]/', 'https://host.example:5000/', 'https://localhost/', 'http://127.0.0.1:5000/',
+    'https://internal.example/',
+    'https://a.internal.example/',
+    'https://a.corp.example/',
+    'https://10.1.2.3/',
+    'https://[fd00::1]/',
+    'https://host.example:5000/',
+    'https://localhost/',
+    'http://127.0.0.1:5000/',
     'https://[::1]/',
-  ]) assert.equal(hostFor(direct), undefined, direct);
+  ])
+    assert.equal(hostFor(direct), undefined, direct);
   for (const other of ['https://notinternal.example/', 'https://11.0.0.1/', 'https://host.example/']) {
     assert.equal(hostFor(other), 'secure.example:3128', other);
   }

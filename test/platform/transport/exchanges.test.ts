@@ -52,7 +52,11 @@ for (const transport of REAL) {
     const answer = await fetch(`${url}/a%20b/c?d=%3F&e`, { headers: { 'X-Custom': 'Value' } });
     assert.equal(answer.status, 201);
     assert.deepEqual(await answer.json(), {
-      method: 'GET', path: '/a%20b/c', query: 'd=%3F&e', custom: 'Value', remote: true,
+      method: 'GET',
+      path: '/a%20b/c',
+      query: 'd=%3F&e',
+      custom: 'Value',
+      remote: true,
     });
     assert.ok(Number(answer.headers.get('content-length')) > 0);
     assert.equal(answer.headers.get('transfer-encoding'), null);
@@ -105,12 +109,17 @@ for (const transport of REAL) {
     process.on('warning', warn);
     t.after(() => process.off('warning', warn));
     let paused: Exchange | null = null;
-    const { listener } = await serving(t, transport, (exchange) => {
-      exchange.pauseBody();
-      bodyOf(exchange, (bytes) => exchange.respond(200, {}, `${exchange.request.path} ${bytes}`));
-      if (exchange.request.path === '/paused') paused = exchange;
-      else exchange.resumeBody();
-    }, { handshakeTimeoutMs: 1000 });
+    const { listener } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        exchange.pauseBody();
+        bodyOf(exchange, (bytes) => exchange.respond(200, {}, `${exchange.request.path} ${bytes}`));
+        if (exchange.request.path === '/paused') paused = exchange;
+        else exchange.resumeBody();
+      },
+      { handshakeTimeoutMs: 1000 },
+    );
     const [idle, waiting] = [await rawSocket(t, listener.port), await rawSocket(t, listener.port)];
     const ask = (socket: Socket, path: string): Promise<string> => {
       const request = `POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello`;
@@ -127,9 +136,14 @@ for (const transport of REAL) {
   });
 
   test(`${name}: a body that is a stream may pause, and has no maximum size`, async (t) => {
-    const { listener } = await serving(t, transport, (exchange) => {
-      bodyOf(exchange, (bytes) => exchange.respond(200, {}, `${bytes} bytes`), true);
-    }, { handshakeTimeoutMs: 1000, maxBodyBytes: 1000 });
+    const { listener } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        bodyOf(exchange, (bytes) => exchange.respond(200, {}, `${bytes} bytes`), true);
+      },
+      { handshakeTimeoutMs: 1000, maxBodyBytes: 1000 },
+    );
     const socket = await rawSocket(t, listener.port);
     socket.write('POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n');
     await untilRequestsTimeOut(t, listener);
@@ -192,10 +206,15 @@ for (const transport of REAL) {
     let most = 0;
     let isAborted = false;
     let stream: ExchangeStream | null = null;
-    const { url } = await serving(t, transport, (exchange) => {
-      exchange.onAborted(() => (isAborted = true));
-      stream = exchange.stream(200, {});
-    }, limits);
+    const { url } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        exchange.onAborted(() => (isAborted = true));
+        stream = exchange.stream(200, {});
+      },
+      limits,
+    );
     const response = await get(url);
     response.on('error', () => undefined);
     response.pause();
@@ -260,10 +279,15 @@ for (const transport of REAL) {
   test(`${name}: bodies and headers over the limit are rejected`, async (t) => {
     const limits = { maxBodyBytes: 1000, maxHeadBytes: 2000 };
     let asked = 0;
-    const { listener, url } = await serving(t, transport, (exchange) => {
-      asked++;
-      bodyOf(exchange, (bytes) => exchange.respond(200, {}, String(bytes)));
-    }, limits);
+    const { listener, url } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        asked++;
+        bodyOf(exchange, (bytes) => exchange.respond(200, {}, String(bytes)));
+      },
+      limits,
+    );
     const fits = await fetch(url, { method: 'POST', body: Buffer.alloc(1000) });
     assert.equal(await fits.text(), '1000');
     assert.equal((await fetch(url, { method: 'POST', body: Buffer.alloc(1001) })).status, 413);
@@ -283,10 +307,15 @@ for (const transport of REAL) {
 
   test(`${name}: a stalled body times out, and an unwanted one is aborted`, async (t) => {
     let aborted = 0;
-    const { listener } = await serving(t, transport, (exchange) => {
-      exchange.onAborted(() => aborted++);
-      exchange.onBody(() => exchange.request.path !== '/unwanted');
-    }, { handshakeTimeoutMs: 1000 });
+    const { listener } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        exchange.onAborted(() => aborted++);
+        exchange.onBody(() => exchange.request.path !== '/unwanted');
+      },
+      { handshakeTimeoutMs: 1000 },
+    );
     for (const path of ['/stops', '/unwanted']) {
       const socket = await rawSocket(t, listener.port);
       socket.write(`POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nabc`);
@@ -297,10 +326,15 @@ for (const transport of REAL) {
 
   test(`${name}: a slow body gets 408`, async (t) => {
     let aborted = 0;
-    const { listener, url } = await serving(t, transport, (exchange) => {
-      exchange.onAborted(() => aborted++);
-      bodyOf(exchange, (bytes) => exchange.respond(200, {}, String(bytes)));
-    }, { handshakeTimeoutMs: 1000 });
+    const { listener, url } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        exchange.onAborted(() => aborted++);
+        bodyOf(exchange, (bytes) => exchange.respond(200, {}, String(bytes)));
+      },
+      { handshakeTimeoutMs: 1000 },
+    );
     const socket = await rawSocket(t, listener.port);
     socket.on('error', () => undefined);
     socket.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n');
@@ -337,10 +371,16 @@ for (const transport of REAL) {
   test(`${name}: a handler that throws gives 500; headers cannot split a response`, async (t) => {
     const faults: string[] = [];
     const onFault = (error: unknown): void => void faults.push(String(error));
-    const { url } = await serving(t, transport, (exchange) => {
-      if (exchange.request.path === '/bug') throw new Error('a bug');
-      exchange.respond(200, { 'x-name': 'a\r\nset-cookie: b' }, '');
-    }, {}, onFault);
+    const { url } = await serving(
+      t,
+      transport,
+      (exchange) => {
+        if (exchange.request.path === '/bug') throw new Error('a bug');
+        exchange.respond(200, { 'x-name': 'a\r\nset-cookie: b' }, '');
+      },
+      {},
+      onFault,
+    );
     const bug = await fetch(`${url}/bug`);
     assert.deepEqual([bug.status, await bug.text()], [500, '']);
     const split = await fetch(`${url}/split`);
@@ -355,7 +395,10 @@ for (const transport of REAL) {
     const endless = await new Promise<IncomingMessage>((resolve) => {
       httpRequest(`${url}/endless`, resolve).end();
       void eventually(() => exchanges.length === 2).then(() => {
-        exchanges.find(({ request }) => request.path === '/endless')!.stream(200, {}).write(Buffer.from('on and on'));
+        exchanges
+          .find(({ request }) => request.path === '/endless')!
+          .stream(200, {})
+          .write(Buffer.from('on and on'));
       });
     });
     const isCut = new Promise<void>((resolve) => endless.once('error', () => resolve()));

@@ -7,7 +7,12 @@ import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { chooseTransport } from '../../../src/platform/transport/choose-transport.js';
 import { memoryTransport } from '../../../bench/transport/memory-transport.js';
 import {
-  type ConnectOptions, linkUrl, type Listener, type ListenOptions, NATIVE_HEADER, type Transport,
+  type ConnectOptions,
+  linkUrl,
+  type Listener,
+  type ListenOptions,
+  NATIVE_HEADER,
+  type Transport,
 } from '../../../src/platform/transport/transport.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 

@@ -7,8 +7,22 @@ import type { Exchange } from '../../../src/base/exchange.js';
 import type { Link, SendResult } from '../../../src/base/link.js';
 import { type Listener, linkUrl, type Transport } from '../../../src/platform/transport/transport.js';
 import {
-  closeReason, connected, eventually, HOST, linkPorts, listening, manualIdleTimers, parseFrames, rawFrame, rawLink,
-  rawSocket, REAL, restOf, turns, untilClose, upgradeRequest,
+  closeReason,
+  connected,
+  eventually,
+  HOST,
+  linkPorts,
+  listening,
+  manualIdleTimers,
+  parseFrames,
+  rawFrame,
+  rawLink,
+  rawSocket,
+  REAL,
+  restOf,
+  turns,
+  untilClose,
+  upgradeRequest,
 } from './fixtures.js';
 
 const TINY = Buffer.from('x');
@@ -120,7 +134,10 @@ for (const transport of REAL) {
       const received = untilClose(socket);
       while (accepted[index]!.reasons.length === 0) await pass(1000);
       const bytes = await received;
-      assert.ok(parseFrames(bytes).some(({ opcode }) => opcode === 9), 'a ping was sent');
+      assert.ok(
+        parseFrames(bytes).some(({ opcode }) => opcode === 9),
+        'a ping was sent',
+      );
       assert.equal(closeReason(bytes), 'idle timeout: nothing received for 10000 ms');
       assert.equal(await accepted[index]!.end(), 'idle timeout: nothing received for 10000 ms');
     });

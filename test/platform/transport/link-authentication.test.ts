@@ -8,10 +8,13 @@ import { FailureLimit } from '../../../src/base/failure-limit.js';
 import { decodeFrame, encodeFrame, firstOpcode } from '../../../src/protocol/codec/codec.js';
 import { type Message, OPCODES } from '../../../src/protocol/messages/messages.js';
 import {
-  type AuthenticationTimes, type Runtime, withCredential,
+  type AuthenticationTimes,
+  type Runtime,
+  withCredential,
 } from '../../../src/platform/transport/credentialed-transport.js';
 import {
-  createLinkAuthenticator, type LinkAuthenticatorOptions,
+  createLinkAuthenticator,
+  type LinkAuthenticatorOptions,
 } from '../../../src/platform/transport/link-authenticator.js';
 import { linkUrl, type Transport } from '../../../src/platform/transport/transport.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
@@ -146,8 +149,13 @@ test('[B90] a server that names a derivation, but does not know the secret, is r
         frame(link, bytes) {
           const isFirst = firstOpcode(bytes) === OPCODES.AUTHENTICATE;
           const nonce = new Uint8Array(32);
-          link.send(encodeFrame([isFirst ? { type: 'AUTHENTICATION_CHALLENGE', nonce, derivation: how }
-            : { type: 'AUTHENTICATED', proof: nonce }]));
+          link.send(
+            encodeFrame([
+              isFirst
+                ? { type: 'AUTHENTICATION_CHALLENGE', nonce, derivation: how }
+                : { type: 'AUTHENTICATED', proof: nonce },
+            ]),
+          );
         },
         closed: () => undefined,
       }),
@@ -157,8 +165,10 @@ test('[B90] a server that names a derivation, but does not know the secret, is r
   };
   const client = withCredential(wsTransport, { principal: 'ops', secret: 'a secret' }, FAST);
   assert.match(await refusal(client, await serveChallenge(derivation)), /the server failed to prove/);
-  assert.match(await refusal(client, await serveChallenge('$scrypt$ln=40,r=8,p=1$AAAAAAAAAAAAAAAAAAAAAA')),
-    /the server names an unknown derivation of keys/);
+  assert.match(
+    await refusal(client, await serveChallenge('$scrypt$ln=40,r=8,p=1$AAAAAAAAAAAAAAAAAAAAAA')),
+    /the server names an unknown derivation of keys/,
+  );
 });
 
 test('[B87] a client without credentials is accepted as unauthenticated', async (t) => {
@@ -243,7 +253,9 @@ test('[B56] after many failures attempts are refused unexamined, also those that
   };
   fail(8);
   assert.deepEqual(await responsesTo(url, [BEGIN], 'wait', [PROOF]), [
-    'AUTHENTICATION_CHALLENGE', 'wrong principal or secret ("ops")', 'closed',
+    'AUTHENTICATION_CHALLENGE',
+    'wrong principal or secret ("ops")',
+    'closed',
   ]);
   const { handlers, next } = inbox();
   const begun = await wsTransport.connect({ url, handlers });

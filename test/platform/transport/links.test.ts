@@ -26,7 +26,10 @@ for (const transport of ALL) {
     const sent = sizes.map((size, i) => Buffer.alloc(size, i + 1));
     for (const frame of sent) assert.notEqual(link.send(frame), 'dropped');
     await recorder.until(({ frames }) => frames.length === sizes.length);
-    assert.deepEqual(recorder.frames.map((frame) => frame.length), sizes);
+    assert.deepEqual(
+      recorder.frames.map((frame) => frame.length),
+      sizes,
+    );
     recorder.frames.forEach((frame, i) => assert.ok(frame.every((byte) => byte === i + 1)));
     const [first, second] = accepted[0]!.frames.filter(({ length }) => length === 0 || length === 1);
     assert.ok(first !== undefined && second !== undefined);
@@ -56,7 +59,10 @@ for (const transport of ALL) {
     assert.equal(await recorder.end(), 'the work is done');
     await turns();
     assert.equal(await accepted[0]!.end(), 'the work is done');
-    assert.deepEqual(accepted[0]!.frames.map((frame) => Buffer.from(frame).toString()), ['last words']);
+    assert.deepEqual(
+      accepted[0]!.frames.map((frame) => Buffer.from(frame).toString()),
+      ['last words'],
+    );
     await turns();
     assert.equal(recorder.reasons.length + accepted[0]!.reasons.length, 2);
   });
@@ -78,7 +84,10 @@ for (const transport of ALL) {
     const reason = 'a frame of 1001 bytes exceeds the limit of 1000 bytes';
     assert.equal(await recorder.end(), reason);
     assert.equal(await accepted[0]!.end(), reason);
-    assert.deepEqual(accepted[0]!.frames.map(({ length }) => length), [1000]);
+    assert.deepEqual(
+      accepted[0]!.frames.map(({ length }) => length),
+      [1000],
+    );
   });
 
   test(`${name}: a frame over the limit of the peer closes the connection with a reason`, async (t) => {
@@ -90,7 +99,10 @@ for (const transport of ALL) {
     const reason = 'received a frame of 1001 bytes, over the limit of 1000 bytes';
     assert.equal(await recorder.end(), reason);
     assert.equal(await accepted[0]!.end(), reason);
-    assert.deepEqual(accepted[0]!.frames.map(({ length }) => length), [1000]);
+    assert.deepEqual(
+      accepted[0]!.frames.map(({ length }) => length),
+      [1000],
+    );
   });
 
   test(`${name}: a connection without a first frame times out`, async (t) => {

@@ -78,7 +78,9 @@ test('idle connections are probed, so that those of vanished clients are closed'
   const { listener } = await listening(t, REAL[0]!, { onExchange });
   await ask(await rawSocket(t, listener.port));
   const local = `0100007F:${listener.port.toString(16).toUpperCase().padStart(4, '0')}`;
-  const connections = readFileSync('/proc/net/tcp', 'latin1').split('\n').map((line) => line.trim().split(/\s+/));
+  const connections = readFileSync('/proc/net/tcp', 'latin1')
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/));
   // State 1 is an open connection, timer 2 that of TCP keep-alive.
   const timers = connections.filter(([, from, , state]) => from === local && state === '01').map((fields) => fields[5]);
   assert.equal(timers.length, 1);

@@ -13,7 +13,11 @@ import type { Purpose } from '../../../src/base/peer-certificate.js';
 import { revocationList } from '../../../src/platform/tls/certificates.js';
 import { Tls, type TlsIdentity } from '../../../src/platform/tls/tls.js';
 import {
-  LINK_PATH, type ListenOptions, NATIVE_HEADER, type Transport, withTls,
+  LINK_PATH,
+  type ListenOptions,
+  NATIVE_HEADER,
+  type Transport,
+  withTls,
 } from '../../../src/platform/transport/transport.js';
 import { TestAuthority, testAuthority } from '../tls/certs.js';
 import { connected, eventually, HOST, listening, rawSocket, REAL, restOf } from './fixtures.js';
@@ -21,7 +25,10 @@ import { connected, eventually, HOST, listening, rawSocket, REAL, restOf } from 
 const DAY_MS = 24 * 3600 * 1000;
 
 const OLD_TLS = {
-  minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'ALL:@SECLEVEL=0', rejectUnauthorized: false,
+  minVersion: 'TLSv1',
+  maxVersion: 'TLSv1.1',
+  ciphers: 'ALL:@SECLEVEL=0',
+  rejectUnauthorized: false,
 } as const;
 
 /** A listener that records why it refuses connections. */

@@ -12,7 +12,17 @@ import { createLinkAuthenticator } from '../../../src/platform/transport/link-au
 import { admissionProof } from '../../../src/platform/transport/link-proof.js';
 import { linkUrl, type Transport, type TransportLimits } from '../../../src/platform/transport/transport.js';
 import {
-  closeReason, connected, HOST, manualIdleTimers, rawFrame, rawLink, rawSocket, REAL, Recorder, restOf, untilClose,
+  closeReason,
+  connected,
+  HOST,
+  manualIdleTimers,
+  rawFrame,
+  rawLink,
+  rawSocket,
+  REAL,
+  Recorder,
+  restOf,
+  untilClose,
 } from './fixtures.js';
 
 const OPS = { principal: 'ops', secret: 'a secret' };
@@ -45,7 +55,10 @@ for (const transport of REAL) {
     const pieces = await rawLink(t, listener.port);
     for (let i = 0; i < 30; i++) pieces.write(rawFrame(i === 0 ? 2 : 0, Buffer.alloc(1000), { fin: false }));
     assert.equal(closeReason(await untilClose(pieces)), 'received more than 4096 bytes before authentication');
-    assert.deepEqual(accepted.map(({ frames }) => frames.length), [0, 0]);
+    assert.deepEqual(
+      accepted.map(({ frames }) => frames.length),
+      [0, 0],
+    );
   });
 
   test(`${name}: an authenticated client may send large frames`, async (t) => {
@@ -147,7 +160,10 @@ test('the native port admits clients with a ticket of the HTTP port and the secr
   nowMs += 10_001;
   assert.equal(admission.admits(HOST, late, prove(late)), false);
   assert.equal(failures.counters.failures, 0);
-  const wrong = [{ ...OPS, secret: 'no' }, { principal: 'eve', secret: '' }];
+  const wrong = [
+    { ...OPS, secret: 'no' },
+    { principal: 'eve', secret: '' },
+  ];
   for (const credential of wrong) {
     const fresh = admission.issue();
     assert.equal(admission.admits(HOST, fresh, prove(fresh, credential)), false);

@@ -129,7 +129,10 @@ test('a native port that cannot be reached is done without', async (t) => {
   await new Promise((resolve) => dead.close(resolve));
   const watch = new LinkTimeouts(DEFAULT_LIMITS, true);
   const front = await openHttpListener({
-    host: HOST, port: 0, limits: DEFAULT_LIMITS, watch,
+    host: HOST,
+    port: 0,
+    limits: DEFAULT_LIMITS,
+    watch,
     nativePort,
     onFault: () => undefined,
     onLink: () => new Recorder((link, bytes) => void link.send(bytes)),

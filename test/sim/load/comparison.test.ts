@@ -46,7 +46,7 @@ function ramp(isReached: boolean, ...steps: Step[]): LoadResult {
 
 test('a growing rate reports the sustained rate, the rate that reached the objective, and the bottleneck', () => {
   const resultWith = (last: Row): string => resultText(ramp(true, step(1000, {}), step(2000, last)));
-  const text = resultWith({ 'masterCpus': 0.97, 'offerLatencyMs.p99': 250 });
+  const text = resultWith({ masterCpus: 0.97, 'offerLatencyMs.p99': 250 });
   assert.match(text, /^sustained rate +1,000 tasks\/s$/m);
   assert.match(text, /^objective +offerLatencyMs\.p99 > 100: reached at 2,000 tasks\/s$/m);
   assert.match(text, /^bottleneck +master CPU 97 %$/m);
@@ -79,7 +79,10 @@ test('failures and different settings are reported before the figures of load te
     '',
   ]);
   const rows = lines.map((line) => line.trim().split(/ {2,}/));
-  assert.deepEqual(rows.slice(5, 7), [['agents', '100', '7', '100'], ['api', 'native', 'json', 'native']]);
+  assert.deepEqual(rows.slice(5, 7), [
+    ['agents', '100', '7', '100'],
+    ['api', 'native', 'json', 'native'],
+  ]);
   assert.deepEqual(rows.at(-1), ['bytesPerAgent', '15 kB', '15 kB (1.00×)', '15 kB (1.00×)']);
 });
 

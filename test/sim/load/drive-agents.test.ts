@@ -44,7 +44,10 @@ test('an agent repeats its registration until the master answers', () => {
     context.timers.advance((nowMs += ms));
     return link!.sent().map(({ type }) => type);
   };
-  assert.deepEqual([0, 2900, 200, 5900, 200].map((ms) => sentAfter(ms).length), [1, 0, 1, 0, 1]);
+  assert.deepEqual(
+    [0, 2900, 200, 5900, 200].map((ms) => sentAfter(ms).length),
+    [1, 0, 1, 0, 1],
+  );
   assert.deepEqual(sentAfter(12_100), ['REGISTER_AGENT']);
   link!.says({ type: 'AGENT_REGISTERED', agentId: 'S0' as AgentId, masterId: 'M', totalPingTimeoutSeconds: 75 });
   assert.deepEqual(sentAfter(60_000), []);

@@ -94,7 +94,10 @@ test('a replaced framework finishes its tasks before its teardown; new tasks go 
   assert.equal(driven.subscribed(), 1, 'in one place there is one framework');
   sendStatus(former!, 'churn-1.3', 'TASK_FINISHED');
   driven.advance(7);
-  assert.deepEqual(former!.sent().map(({ type }) => type), ['TEARDOWN']);
+  assert.deepEqual(
+    former!.sent().map(({ type }) => type),
+    ['TEARDOWN'],
+  );
   offer(former!, 'O3');
   assert.deepEqual(former!.sent(), [], 'an offer that crossed the teardown is not declined');
   former!.ends('framework removed');

@@ -39,9 +39,11 @@ async function subscribeTo(answers: readonly Answer[], credential: WorkerContext
   return faults;
 }
 
-const answer = (status: number, text: string): Answer => (_request, response) => {
-  response.writeHead(status, { connection: 'close' }).end(text);
-};
+const answer =
+  (status: number, text: string): Answer =>
+  (_request, response) => {
+    response.writeHead(status, { connection: 'close' }).end(text);
+  };
 
 test('a rejected SUBSCRIBE is reported with its reason, and retried with exponential backoff', async (t) => {
   const pauses: number[] = [];

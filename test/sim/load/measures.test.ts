@@ -5,13 +5,18 @@ import { checkEnd } from '../../../src/sim/load/end-check.js';
 import { type Moment, overSeconds, rowOf } from '../../../src/sim/load/figures.js';
 import { addLatencies, createLatencySet, packLatencies, PERCENTILES } from '../../../src/sim/load/histograms.js';
 import {
-  checkUnused, createMasterMetrics, MASTER_CPU_READ_MS, MASTER_CPU_SECS,
+  checkUnused,
+  createMasterMetrics,
+  MASTER_CPU_READ_MS,
+  MASTER_CPU_SECS,
 } from '../../../src/sim/load/master-metrics.js';
 import { type Counts, createMeasures, noCounts } from '../../../src/sim/load/measures.js';
 import { parseObjective } from '../../../src/sim/load/objective.js';
 import { WaitingTimes } from '../../../src/sim/load/waiting-times.js';
 import {
-  createDurationHistogram, percentileMs, recordDuration,
+  createDurationHistogram,
+  percentileMs,
+  recordDuration,
 } from '../../../src/sim/workloads/model/duration-histogram.js';
 
 test('histograms of several processes add up, with two significant digits', () => {
@@ -19,7 +24,12 @@ test('histograms of several processes add up, with two significant digits', () =
   for (let ms = 1; ms <= 1000; ms++) recordDuration((ms % 2 === 0 ? one : other).taskLatencyMs, ms);
   for (const set of [one, other]) addLatencies(sum, JSON.parse(JSON.stringify(packLatencies(set))) as object);
   assert.equal(sum.taskLatencyMs.totalCount, 1000);
-  for (const [name, ms] of [['p50', 500], ['p90', 900], ['p99', 990], ['max', 1000]] as const) {
+  for (const [name, ms] of [
+    ['p50', 500],
+    ['p90', 900],
+    ['p99', 990],
+    ['max', 1000],
+  ] as const) {
     const readings = percentileMs(sum.taskLatencyMs, PERCENTILES[name]);
     assert.ok(Math.abs(readings - ms) <= ms / 100, `${name} is ${readings}`);
   }

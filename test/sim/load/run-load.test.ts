@@ -62,10 +62,13 @@ test('a test whose tasks outlast the time for draining reports them at the first
 test('a test with a limited number of tasks ends when all run', { timeout: 30_000 }, async () => {
   let isOver = false;
   const counts = { ...noCounts(), agents: 100, frameworks: 20, submitted: 50, running: 52, lost: 9, lostRunning: 2 };
-  const own = worker({}, {
-    stop: () => void (isOver = true),
-    sample: () => Promise.resolve({ counts, latencies: {} }),
-  });
+  const own = worker(
+    {},
+    {
+      stop: () => void (isOver = true),
+      sample: () => Promise.resolve({ counts, latencies: {} }),
+    },
+  );
   const given = options(own, Infinity, { isStopped: () => isOver });
   const parameters = { ...given.setup.parameters, tasks: 50 };
   await runLoad({ ...given, setup: { ...given.setup, parameters } });
@@ -82,13 +85,16 @@ test('a workload does not end before its last task if one was submitted when the
   let looks = 0;
   let endedAtStop = 0;
   const counts = { ...noCounts(), agents: 100, frameworks: 20, submitted: 51, ended: 49 };
-  const own = worker({}, {
-    stop: () => void (endedAtStop = counts.ended),
-    sample: () => {
-      if (looks > 0) Object.assign(counts, { runningAfterKill: 1, ended: ++looks < 10 ? 50 : 51 });
-      return Promise.resolve({ counts: { ...counts }, latencies: {} });
+  const own = worker(
+    {},
+    {
+      stop: () => void (endedAtStop = counts.ended),
+      sample: () => {
+        if (looks > 0) Object.assign(counts, { runningAfterKill: 1, ended: ++looks < 10 ? 50 : 51 });
+        return Promise.resolve({ counts: { ...counts }, latencies: {} });
+      },
     },
-  });
+  );
   const given = options(own, 0, { allTasks: 50, killMaster: () => Promise.resolve(void (looks = 1)) });
   const parameters = { ...given.setup.parameters, restartAtMs: 1 };
   const { problems } = await runLoad({ ...given, setup: { ...given.setup, parameters } });
@@ -150,17 +156,23 @@ test('agents that do not reconnect after the master was killed are reported', as
   assert.deepEqual(followed, ['another:1', 'one more task']);
   const back = ['all frameworks have reconnected', 'a task submitted at the kill runs'];
   const came = ['master killed', 'another one leads', ...back];
-  assert.deepEqual(marks.map(({ text }) => text), came);
+  assert.deepEqual(
+    marks.map(({ text }) => text),
+    came,
+  );
   assert.deepEqual(problems, ['only 99 of 100 agents have reconnected']);
 });
 
 test('a growing rate ends at a million waiting tasks', { timeout: 30_000 }, async () => {
   let withdrawn = false;
   const counts = { ...noCounts(), agents: 100, frameworks: 20, waiting: 1_000_001 };
-  const own = worker({}, {
-    stop: (withdraw) => void (withdrawn = withdraw),
-    sample: () => Promise.resolve({ counts: withdrawn ? { ...counts, waiting: 0 } : counts, latencies: {} }),
-  });
+  const own = worker(
+    {},
+    {
+      stop: (withdraw) => void (withdrawn = withdraw),
+      sample: () => Promise.resolve({ counts: withdrawn ? { ...counts, waiting: 0 } : counts, latencies: {} }),
+    },
+  );
   const { objective } = await runLoad(options(own, 600_000, { objective: parseObjective('endsPerSecond < 0') }));
   assert.equal(objective?.isReached, true, 'too many waiting tasks count as reached');
 });
@@ -170,18 +182,21 @@ function stoppingPart(lastLook: number): RemoteWorker {
   const launchedMs = createLatencySet();
   let looks = 0;
   let isOver = false;
-  return worker({}, {
-    stop: () => void (isOver = true),
-    sample: () => {
-      const submitted = ++looks * 100;
-      const launched = Math.min(looks, lastLook) * 100;
-      launchedMs.offerLatencyMs.reset();
-      if (looks <= lastLook) recordDuration(launchedMs.offerLatencyMs, 5, 100);
-      const waiting = isOver ? 0 : submitted - launched;
-      const counts = { ...noCounts(), agents: 100, frameworks: 20, submitted, launched, ended: submitted, waiting };
-      return Promise.resolve({ counts, latencies: packLatencies(launchedMs) });
+  return worker(
+    {},
+    {
+      stop: () => void (isOver = true),
+      sample: () => {
+        const submitted = ++looks * 100;
+        const launched = Math.min(looks, lastLook) * 100;
+        launchedMs.offerLatencyMs.reset();
+        if (looks <= lastLook) recordDuration(launchedMs.offerLatencyMs, 5, 100);
+        const waiting = isOver ? 0 : submitted - launched;
+        const counts = { ...noCounts(), agents: 100, frameworks: 20, submitted, launched, ended: submitted, waiting };
+        return Promise.resolve({ counts, latencies: packLatencies(launchedMs) });
+      },
     },
-  });
+  );
 }
 
 async function untilBroken(text: string): Promise<Measured> {
@@ -205,13 +220,16 @@ test('it does so even if the figure of the objective is unknown then', async () 
 test('a window has no latencies from before its start', async () => {
   const timed = createLatencySet();
   recordDuration(timed.offerLatencyMs, 10);
-  const own = worker({}, {
-    sample: (latencies) => {
-      const packed = latencies ? packLatencies(timed) : {};
-      if (latencies) timed.offerLatencyMs.reset();
-      return Promise.resolve({ counts: noCounts(), latencies: packed });
+  const own = worker(
+    {},
+    {
+      sample: (latencies) => {
+        const packed = latencies ? packLatencies(timed) : {};
+        if (latencies) timed.offerLatencyMs.reset();
+        return Promise.resolve({ counts: noCounts(), latencies: packed });
+      },
     },
-  });
+  );
   const watch = new Watch(options(own, 0));
   await watch.until('warm-up', () => true); // the first sample produces a row
   recordDuration(timed.offerLatencyMs, 20);

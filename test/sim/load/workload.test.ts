@@ -8,7 +8,11 @@ import { LOAD_SETTINGS, SCENARIO_SETTINGS } from '../../../src/daemon/settings/l
 import { createResponseReader } from '../../../src/sim/load/http-calls.js';
 import { parseMix, PROFILES } from '../../../src/sim/load/profiles.js';
 import {
-  countTasks, findScenario, type ScenarioParameters, SCENARIOS, workloadOf,
+  countTasks,
+  findScenario,
+  type ScenarioParameters,
+  SCENARIOS,
+  workloadOf,
 } from '../../../src/sim/load/scenarios.js';
 import { checkOpenFiles, sourceAddresses } from '../../../src/sim/load/system-limits.js';
 import { amountsOf } from '../../../src/sim/workloads/model/amounts.js';
@@ -30,13 +34,20 @@ test('every scenario makes a deterministic workload', () => {
   for (const [scenario, { parameters }] of Object.entries(SCENARIOS)) {
     const [one, other] = [1, 2].map(() => {
       const { batches, agents } = workloadOf({ scenario, parameters, seed: 7 });
-      assert.equal(agents.reduce((sum, { count }) => sum + count, 0), parameters.agents, scenario);
+      assert.equal(
+        agents.reduce((sum, { count }) => sum + count, 0),
+        parameters.agents,
+        scenario,
+      );
       const first: TaskBatch[] = [];
       for (const batch of batches()) if (first.push(batch) === 50) break;
       return first;
     });
     assert.deepEqual(one, other, scenario);
-    assert.ok(one!.every(({ atMs }, i) => i === 0 || atMs >= one![i - 1]!.atMs), `${scenario}: by time`);
+    assert.ok(
+      one!.every(({ atMs }, i) => i === 0 || atMs >= one![i - 1]!.atMs),
+      `${scenario}: by time`,
+    );
   }
 });
 
@@ -119,7 +130,11 @@ test('a fill above 1 submits that share at once, and then as many tasks as end',
 });
 
 test('even, random and bursty arrivals have the same rate', () => {
-  for (const [arrivals, expected] of [['even', 0], ['poisson', 1], ['bursty', 1.7]] as const) {
+  for (const [arrivals, expected] of [
+    ['even', 0],
+    ['poisson', 1],
+    ['bursty', 1.7],
+  ] as const) {
     const batches = batchesOf({ arrivals, rate: 100, jobTasks: 1 }, 600_000);
     assert.ok(Math.abs(batches.length - 60_000) < 3000, `${arrivals}: ${batches.length} tasks in ten minutes`);
     const gaps = batches.slice(1).map(({ atMs }, i) => atMs - batches[i]!.atMs);
@@ -131,13 +146,18 @@ test('even, random and bursty arrivals have the same rate', () => {
 
 test('with heavy-tailed run times most tasks are short and a few very long, with the given mean', () => {
   const heavy = { lengthSpread: 'heavy', taskLengthMs: 10_000, jobTasks: 1, rate: 1000 } as const;
-  const lengths = batchesOf(heavy, 60_000).map(({ lengthMs }) => lengthMs).sort((a, b) => a - b);
+  const lengths = batchesOf(heavy, 60_000)
+    .map(({ lengthMs }) => lengthMs)
+    .sort((a, b) => a - b);
   const meanMs = lengths.reduce((sum, lengthMs) => sum + lengthMs, 0) / lengths.length;
   assert.ok(Math.abs(meanMs - 10_000) < 500, `${meanMs}`);
   const [median = 0, hundredth = 0] = [0.5, 0.99].map((share) => lengths[Math.floor(share * lengths.length)]);
   assert.ok(median < 1000 && hundredth > 150_000, `${median} ${hundredth}`);
   const { read } = SCENARIO_SETTINGS.lengthSpread;
-  assert.deepEqual(['heavy', '0.3', 1].map((value) => read(value, 'x')), ['heavy', 0.3, 1]);
+  assert.deepEqual(
+    ['heavy', '0.3', 1].map((value) => read(value, 'x')),
+    ['heavy', 0.3, 1],
+  );
   for (const value of ['long', '', '2', -1, null]) assert.throws(() => read(value, 'x'), /0 to 1, or 'heavy'/);
   const endless = batchesOf({ lengthSpread: 'heavy', mix: 'service:1' }, 1000);
   assert.ok(endless.every(({ lengthMs }) => lengthMs === Infinity));
@@ -146,8 +166,17 @@ test('with heavy-tailed run times most tasks are short and a few very long, with
 test('each probe has a task every ten seconds after the warm-up, independent of other frameworks', () => {
   const batches = batchesOf({ mix: 'batch:2,probe:2', warmUpMs: 3000 }, 23_000);
   const probes = batches.filter(({ framework }) => framework >= 2);
-  const expected = [[3000, 2], [8000, 3], [13_000, 2], [18_000, 3], [23_000, 2]];
-  assert.deepEqual(probes.map(({ atMs, framework }) => [atMs, framework]), expected);
+  const expected = [
+    [3000, 2],
+    [8000, 3],
+    [13_000, 2],
+    [18_000, 3],
+    [23_000, 2],
+  ];
+  assert.deepEqual(
+    probes.map(({ atMs, framework }) => [atMs, framework]),
+    expected,
+  );
   assert.ok(probes.every(({ count }) => count === 1));
 });
 
@@ -155,11 +184,17 @@ test('a mix of probes alone has only their tasks, and a repeated profile gets un
   assert.equal(batchesOf({ mix: 'probe:2', warmUpMs: 0 }, 12_000).length, 3);
   const parameters = { ...findScenario('steady').parameters, mix: 'batch:2,ci:1,batch:1' };
   const { frameworks } = workloadOf({ scenario: 'steady', parameters, seed: 1 });
-  assert.deepEqual(frameworks.map(({ name }) => name), ['batch-1', 'batch-2', 'ci-1', 'batch-3']);
+  assert.deepEqual(
+    frameworks.map(({ name }) => name),
+    ['batch-1', 'batch-2', 'ci-1', 'batch-3'],
+  );
 });
 
 test('a mix consists of framework profiles', () => {
-  const [batch, ci] = [{ profile: 'batch', frameworks: 20 }, { profile: 'ci', frameworks: 1 }];
+  const [batch, ci] = [
+    { profile: 'batch', frameworks: 20 },
+    { profile: 'ci', frameworks: 1 },
+  ];
   assert.deepEqual(parseMix('batch:20, ci'), [batch, ci]);
   for (const text of ['', 'batch:0', 'nobody:3', 'batch:x', 'constructor:1']) {
     assert.throws(() => parseMix(text), new RegExp(`--mix.*${Object.keys(PROFILES)[0]}`), text);
@@ -183,7 +218,10 @@ test('HTTP responses are parsed from chunks of any size', () => {
     const answers: [number, string][] = [];
     const read = createResponseReader((status, body) => void answers.push([status, body]));
     for (let at = 0; at < text.length; at += size) read(text.slice(at, at + size));
-    assert.deepEqual(answers, [[202, ''], [400, 'why']]);
+    assert.deepEqual(answers, [
+      [202, ''],
+      [400, 'why'],
+    ]);
   }
 });
 

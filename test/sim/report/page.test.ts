@@ -12,7 +12,16 @@ function pageOf(...parts: Part[]): string {
 }
 
 test('all texts of a report are escaped', () => {
-  const series = [{ name: EVIL, levels: [EVIL], points: [[0, 1], [1, 2]] as const }];
+  const series = [
+    {
+      name: EVIL,
+      levels: [EVIL],
+      points: [
+        [0, 1],
+        [1, 2],
+      ] as const,
+    },
+  ];
   const bars = { label: EVIL, value: 1, text: EVIL, color: EVIL };
   const cell = { value: EVIL, hint: EVIL };
   const parts: Part[] = [
@@ -37,24 +46,34 @@ test('a page is self-contained', () => {
 });
 
 test('the structure of a small chart', () => {
-  const points = [[0, 1, 4], [1000, 2, 8], [2000, null, null], [3000, 1, 2]] as const;
+  const points = [
+    [0, 1, 4],
+    [1000, 2, 8],
+    [2000, null, null],
+    [3000, 1, 2],
+  ] as const;
   const series = [{ name: 'offers', levels: ['p50', 'p99'], points }];
   const html = pageOf({ kind: 'lines', title: 'Latency', unit: 'ms', series });
   const figure = html.slice(html.indexOf('<figure'), html.indexOf('</figure>'));
   assert.match(figure, /<figcaption>Latency<\/figcaption>.*<i class="c0"><\/i>offers \(p50, p99\)/s);
   assert.match(figure, /aria-label="Latency\. offers: 1 ms to 8 ms"/);
   const drawn = figure.slice(figure.indexOf('<g class="c0">'), figure.indexOf('<g class="readings">'));
-  assert.deepEqual([...drawn.matchAll(/<path class="(\w+)".*? d="([^"]+)"/g)].map((match) => match.slice(1)), [
-    ['band', 'M52.0 126.0L218.7 26.0L218.7 176.0L52.0 201.0z'],
-    ['edge', 'M52.0 126.0L218.7 26.0'],
-    ['line', 'M52.0 201.0L218.7 176.0'],
-    ['band', 'M552.0 176.0L552.0 201.0z'],
-    ['edge', 'M552.0 176.0h0.1'],
-    ['line', 'M552.0 201.0h0.1'],
-  ]);
+  assert.deepEqual(
+    [...drawn.matchAll(/<path class="(\w+)".*? d="([^"]+)"/g)].map((match) => match.slice(1)),
+    [
+      ['band', 'M52.0 126.0L218.7 26.0L218.7 176.0L52.0 201.0z'],
+      ['edge', 'M52.0 126.0L218.7 26.0'],
+      ['line', 'M52.0 201.0L218.7 176.0'],
+      ['band', 'M552.0 176.0L552.0 201.0z'],
+      ['edge', 'M552.0 176.0h0.1'],
+      ['line', 'M552.0 201.0h0.1'],
+    ],
+  );
   const titles = [...figure.matchAll(/<title>([^<]+)<\/title>/g)].map((match) => match[1]);
   assert.deepEqual(titles, [
-    '0 ms\noffers: p50 1 ms, p99 4 ms', '1 s\noffers: p50 2 ms, p99 8 ms', '3 s\noffers: p50 1 ms, p99 2 ms',
+    '0 ms\noffers: p50 1 ms, p99 4 ms',
+    '1 s\noffers: p50 2 ms, p99 8 ms',
+    '3 s\noffers: p50 1 ms, p99 2 ms',
   ]);
 });
 
@@ -68,11 +87,26 @@ test('runs are compared with the first one, and colored by which is better', () 
   const html = pageOf({ kind: 'comparison', runs: ['main', 'branch'], rows });
   const cells = [...html.matchAll(/<t[dh]\b[^>]*>[^<]*/g)].map(([cell]) => cell.replace(/ scope="\w+"/, ''));
   assert.deepEqual(cells, [
-    '<th class="text">', '<th>main', '<th>branch', '<th>vs main',
-    '<th>launches', '<td>10,000 tasks/s', '<td>12,500 tasks/s', '<td class="good">1.25×',
-    '<th>memory', '<td>1 GB', '<td>1.5 GB', '<td class="bad">1.50×',
-    '<th>alike', '<td>100 ms', '<td>101 ms', '<td>1.01×',
-    '<th>unknown', '<td>', '<td>3 ms', '<td>',
+    '<th class="text">',
+    '<th>main',
+    '<th>branch',
+    '<th>vs main',
+    '<th>launches',
+    '<td>10,000 tasks/s',
+    '<td>12,500 tasks/s',
+    '<td class="good">1.25×',
+    '<th>memory',
+    '<td>1 GB',
+    '<td>1.5 GB',
+    '<td class="bad">1.50×',
+    '<th>alike',
+    '<td>100 ms',
+    '<td>101 ms',
+    '<td>1.01×',
+    '<th>unknown',
+    '<td>',
+    '<td>3 ms',
+    '<td>',
   ]);
 });
 

@@ -41,8 +41,14 @@ test('downsampled lines keep first, last, and every peak of a column', () => {
   assert.ok(kept.length <= 4 * 100, `${kept.length} points`);
   assert.ok(kept.some((spot) => spot.y === 99) && kept.some((spot) => spot.y === -99));
   assert.deepEqual([kept[0], kept.at(-1)], [spots[0], spots.at(-1)]);
-  assert.ok(kept.every((spot, i) => i === 0 || kept[i - 1]!.x <= spot.x), 'in order');
-  const few = [{ x: 0, y: 1 }, { x: 3, y: 2 }];
+  assert.ok(
+    kept.every((spot, i) => i === 0 || kept[i - 1]!.x <= spot.x),
+    'in order',
+  );
+  const few = [
+    { x: 0, y: 1 },
+    { x: 3, y: 2 },
+  ];
   assert.deepEqual(downsample(few), few);
 });
 

@@ -13,6 +13,11 @@ test('tasks of a job that are lost together stay one batch', () => {
   for (let i = 0; i < 3; i++) addLostTask(backlog, { ...batch, lostMs: 500 }, 900);
   addLostTask(backlog, { ...batch, job: 8 }, 900);
   const batches = backlog.waiting.map(({ batch: { job, lostMs }, left }) => [job, lostMs, left]);
-  assert.deepEqual(batches, [[7, undefined, 100], [7, 500, 40], [7, 900, 3], [8, 900, 1]]);
+  assert.deepEqual(batches, [
+    [7, undefined, 100],
+    [7, 500, 40],
+    [7, 900, 3],
+    [8, 900, 1],
+  ]);
   assert.equal(backlog.count, 144);
 });

@@ -15,9 +15,10 @@ function read(format: TraceFormat, lines: readonly string[]): { tasks: TraceTask
     createOrderedRows: () => assert.fail('the lines are independent'),
   });
   const rows = lines.map((line) => cellsOf(line, format.separator));
-  const head = format.hasHeader === 'always'
-    ? readHeader('log', rows.shift()!, format, { decimal: null, assumed: '.' })
-    : publishedHeader('log', format.columns);
+  const head =
+    format.hasHeader === 'always'
+      ? readHeader('log', rows.shift()!, format, { decimal: null, assumed: '.' })
+      : publishedHeader('log', format.columns);
   rows.forEach((cells, at) => reader.line({ head, number: at + 1, cells }));
   reader.end();
   return found;
@@ -35,12 +36,27 @@ test('sacct: a job is a gang with a task for each node; steps are ignored, and j
   ]);
   assert.deepEqual(tasks, [
     {
-      job: '7_1', user: 'lab/ann', submitMs: 86_400_000, lengthMs: 7_200_000, statedMs: 86_400_000,
-      isGang: true, count: 2, cpus: 4, mem: 8192,
+      job: '7_1',
+      user: 'lab/ann',
+      submitMs: 86_400_000,
+      lengthMs: 7_200_000,
+      statedMs: 86_400_000,
+      isGang: true,
+      count: 2,
+      cpus: 4,
+      mem: 8192,
     },
     {
-      job: '8', user: 'bob', submitMs: 100_000, lengthMs: 30_000, statedMs: 30_000,
-      isGang: true, count: 2, cpus: 8, mem: 512, gpus: 1,
+      job: '8',
+      user: 'bob',
+      submitMs: 100_000,
+      lengthMs: 30_000,
+      statedMs: 30_000,
+      isGang: true,
+      count: 2,
+      cpus: 8,
+      mem: 512,
+      gpus: 1,
     },
   ]);
   assert.deepEqual(skipped, ['that never ran']);
@@ -50,15 +66,23 @@ test('sacct: a job is a gang with a task for each node; steps are ignored, and j
 test('sacct: a constraint or a name may contain the separator', () => {
   const header = 'Constraints|JobID|JobName|Submit|Elapsed|NCPUS';
   const { tasks } = read(TRACE_FORMATS.sacct, [header, 'a|b|c|1|x|10|00:05|2', 'a|b|2|x|y|20|00:05|3', 'a|3|x']);
-  assert.deepEqual(tasks.map(({ job, submitMs, cpus }) => [job, submitMs, cpus]), [['1', 10_000, 2], ['2', 20_000, 3]]);
+  assert.deepEqual(
+    tasks.map(({ job, submitMs, cpus }) => [job, submitMs, cpus]),
+    [
+      ['1', 10_000, 2],
+      ['2', 20_000, 3],
+    ],
+  );
 });
 
 test('sacct: times are those of the calendar', () => {
-  fc.assert(fc.property(fc.integer({ min: 0, max: 2 ** 32 }), (seconds) => {
-    const time = new Date(1000 * seconds).toISOString().slice(0, 19);
-    const { tasks } = read(TRACE_FORMATS.sacct, ['JobID|Submit|ElapsedRaw|NCPUS', `1|${time}|5|1`]);
-    assert.equal(tasks[0]!.submitMs, 1000 * seconds);
-  }));
+  fc.assert(
+    fc.property(fc.integer({ min: 0, max: 2 ** 32 }), (seconds) => {
+      const time = new Date(1000 * seconds).toISOString().slice(0, 19);
+      const { tasks } = read(TRACE_FORMATS.sacct, ['JobID|Submit|ElapsedRaw|NCPUS', `1|${time}|5|1`]);
+      assert.equal(tasks[0]!.submitMs, 1000 * seconds);
+    }),
+  );
 });
 
 test('SWF: the parts of a job count once, with or without a line for the whole job', () => {
@@ -69,6 +93,12 @@ test('SWF: the parts of a job count once, with or without a line for the whole j
     ...[line(2, 10, 60, 1), line(2, 10, 20, 2), line(2, -1, 40, 3)],
     line(3, -1, 5, 1),
   ]);
-  assert.deepEqual(tasks.map(({ job, lengthMs }) => [job, lengthMs]), [['2', 60_000], ['1', 900_000]]);
+  assert.deepEqual(
+    tasks.map(({ job, lengthMs }) => [job, lengthMs]),
+    [
+      ['2', 60_000],
+      ['1', 900_000],
+    ],
+  );
   assert.deepEqual(skipped, ['without a time of submission']);
 });

@@ -7,7 +7,10 @@ import { inRacks } from '../../../src/sim/workloads/model/agent-groups.js';
 import type { LaunchedTask, TaskStep } from '../../../src/sim/workloads/model/framework-state.js';
 import { frameworkReceives } from '../../../src/sim/workloads/model/simulated-framework.js';
 import {
-  DEFAULT_BEHAVIOR, type OfferBehavior, type TaskBatch, type Workload,
+  DEFAULT_BEHAVIOR,
+  type OfferBehavior,
+  type TaskBatch,
+  type Workload,
 } from '../../../src/sim/workloads/model/workload.js';
 import type { SchedulerCall } from '../../../src/protocol/messages/messages.js';
 
@@ -90,11 +93,19 @@ test('if a task of a gang is lost, the others are killed, and the gang waits aga
   const [first, ...others] = framework.tasks.keys();
   const preempted = { taskId: first!, state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' } as const;
   frameworkReceives(framework, { type: 'UPDATE', status: preempted }, 600, outlet);
-  assert.deepEqual(calls.splice(0).map((call) => call.type === 'KILL' && call.taskId), others);
+  assert.deepEqual(
+    calls.splice(0).map((call) => call.type === 'KILL' && call.taskId),
+    others,
+  );
   for (const taskId of others) {
     frameworkReceives(framework, { type: 'UPDATE', status: { taskId, state: 'TASK_KILLED' } }, 700, outlet);
   }
   assert.deepEqual(steps, ['lost', 'lost', 'lost']);
   const stated = calls.map((call) => call.type === 'REVIVE' && call.demand?.['a']?.map((one) => [one.count, one.gang]));
-  assert.deepEqual(stated, [[[3, true], [2, true]]]);
+  assert.deepEqual(stated, [
+    [
+      [3, true],
+      [2, true],
+    ],
+  ]);
 });

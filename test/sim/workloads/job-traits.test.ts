@@ -10,9 +10,10 @@ const WORKLOAD: Workload = {
   name: 'test',
   agents: inRacks([{ count: 10, resources: 'cpus:10;mem:100' }], 5),
   frameworks: [{ name: 'f', role: 'r', behavior: DEFAULT_BEHAVIOR }],
-  batches: () => Array.from({ length: 1000 }, (_, job) => {
-    return { atMs: job, framework: 0, job, count: 1 + (job % 100), need: { cpus: 1, mem: 1 }, lengthMs: 1 };
-  }),
+  batches: () =>
+    Array.from({ length: 1000 }, (_, job) => {
+      return { atMs: job, framework: 0, job, count: 1 + (job % 100), need: { cpus: 1, mem: 1 }, lengthMs: 1 };
+    }),
 };
 
 const gangSizes = ({ batches }: Workload): number[] => [...batches()].flatMap((job) => (job.isGang ? [job.count] : []));
@@ -36,8 +37,19 @@ test('priorities are a function of the seed, and frameworks state them', () => {
 
 test('racks differ by at most one agent, also with several groups', () => {
   const sizes = new Map<string | undefined, number>();
-  for (const { count, attributes } of inRacks([5, 1, 6, 1].map((agents) => ({ count: agents, resources: '' })), 4)) {
+  for (const { count, attributes } of inRacks(
+    [5, 1, 6, 1].map((agents) => ({ count: agents, resources: '' })),
+    4,
+  )) {
     sizes.set(attributes, (sizes.get(attributes) ?? 0) + count);
   }
-  assert.deepEqual([...sizes], [['rack:r1', 4], ['rack:r2', 3], ['rack:r3', 3], ['rack:r4', 3]]);
+  assert.deepEqual(
+    [...sizes],
+    [
+      ['rack:r1', 4],
+      ['rack:r2', 3],
+      ['rack:r3', 3],
+      ['rack:r4', 3],
+    ],
+  );
 });

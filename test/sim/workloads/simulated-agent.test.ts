@@ -27,7 +27,10 @@ test('an unacknowledged update is retried with exponential backoff', () => {
   assert.deepEqual([again(UPDATE_RETRY_MS - 1), again(UPDATE_RETRY_MS), again(2 * UPDATE_RETRY_MS)], [0, 1, 0]);
   assert.equal(again(3 * UPDATE_RETRY_MS), 1);
   const states = sent.map((message) => (message.type === 'STATUS_UPDATE' ? message.update.status : null));
-  assert.deepEqual(states.map((status) => status?.state), ['TASK_RUNNING', 'TASK_RUNNING', 'TASK_RUNNING']);
+  assert.deepEqual(
+    states.map((status) => status?.state),
+    ['TASK_RUNNING', 'TASK_RUNNING', 'TASK_RUNNING'],
+  );
   const { uuid } = states[0]!;
   const acknowledged = { type: 'STATUS_UPDATE_ACKNOWLEDGEMENT', frameworkId: frameworkInfo.id, agentId } as const;
   agentReceives(agent, 90_000, { ...acknowledged, taskId: task.taskId, uuid: uuid! }, outlet);
@@ -60,7 +63,10 @@ test('a task that was lost on its way to the agent is reported as dropped until 
   reconnect();
   const received = framework.statuses();
   // The agent does not report the task when it reregisters, so the master sends its terminal state, too.
-  assert.deepEqual(received.map(({ source }) => source), ['SOURCE_AGENT', 'SOURCE_MASTER', 'SOURCE_AGENT']);
+  assert.deepEqual(
+    received.map(({ source }) => source),
+    ['SOURCE_AGENT', 'SOURCE_MASTER', 'SOURCE_AGENT'],
+  );
   assert.deepEqual([...new Set(received.map(({ state }) => state))], ['TASK_DROPPED']);
   framework.acknowledge(received[0]!);
   deliver();

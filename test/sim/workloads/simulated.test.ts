@@ -95,7 +95,10 @@ test('real tasks on a simulated agent fail instead of appearing done', () => {
   const task = { name: 'build', taskId: 't1' as TaskId, agentId: agent.id, command: { value: 'make release' } };
   const outlet = { send: (message: AgentCall) => void sent.push(message), setTimer: () => undefined };
   agentReceives(agent, 0, { type: 'RUN_TASK', frameworkInfo, task }, outlet);
-  assert.deepEqual(sent.map((call) => call.type === 'STATUS_UPDATE' && call.update.status.state), ['TASK_FAILED']);
+  assert.deepEqual(
+    sent.map((call) => call.type === 'STATUS_UPDATE' && call.update.status.state),
+    ['TASK_FAILED'],
+  );
 });
 
 test('a framework reconciles with a new master until the state of each task is known', () => {

@@ -4,14 +4,23 @@ import { test } from 'node:test';
 import { amountsOf } from '../../../src/sim/workloads/model/amounts.js';
 import { meanOf, type Quantiles, valueAt } from '../../../src/sim/workloads/model/quantiles.js';
 import {
-  publishedMachines, type SyntheticOptions, syntheticWorkload,
+  publishedMachines,
+  type SyntheticOptions,
+  syntheticWorkload,
 } from '../../../src/sim/workloads/model/synthetic.js';
 
 const OPTIONS: SyntheticOptions = { seed: 1, tasks: 100_000, frameworks: 20, roles: 5, agents: 1000, load: 0.5 };
 
 test('a distribution has the given quantiles, and their mean', () => {
-  const quantiles: Quantiles = [[0, 1], [0.5, 10], [1, 1000]];
-  assert.deepEqual([0, 0.5, 1].map((share) => valueAt(quantiles, share)), [1, 10, 1000]);
+  const quantiles: Quantiles = [
+    [0, 1],
+    [0.5, 10],
+    [1, 1000],
+  ];
+  assert.deepEqual(
+    [0, 0.5, 1].map((share) => valueAt(quantiles, share)),
+    [1, 10, 1000],
+  );
   let sum = 0;
   for (let i = 0; i < 10_000; i++) sum += valueAt(quantiles, (i + 0.5) / 10_000);
   assert.ok(Math.abs(sum / 10_000 / meanOf(quantiles) - 1) < 0.001);
@@ -32,14 +41,20 @@ test('jobs can be cut to a size; tasks arrive at the same rate', () => {
 test('jobs are as published: most have one task, the largest hundredth has more than half of all tasks', () => {
   const jobs = [...syntheticWorkload(OPTIONS).batches()];
   const sizes = jobs.map(({ count }) => count).sort((a, b) => b - a);
-  assert.equal(sizes.reduce((sum, size) => sum + size, 0), OPTIONS.tasks);
+  assert.equal(
+    sizes.reduce((sum, size) => sum + size, 0),
+    OPTIONS.tasks,
+  );
   const single = sizes.filter((size) => size === 1).length / sizes.length;
   assert.ok(single > 0.82 && single < 0.9, `${single} of the jobs have one task`);
   const top = sizes.slice(0, Math.ceil(sizes.length / 100)).reduce((sum, size) => sum + size, 0);
   assert.ok(top / OPTIONS.tasks > 0.45, `the largest hundredth has ${top} tasks`);
   const gpus = jobs.filter(({ need }) => need.gpus !== undefined).length / jobs.length;
   assert.ok(gpus > 0.83 && gpus < 0.91, `${gpus} want a GPU`);
-  assert.ok(jobs.every(({ atMs }, i) => i === 0 || atMs >= jobs[i - 1]!.atMs), 'in the order of their times');
+  assert.ok(
+    jobs.every(({ atMs }, i) => i === 0 || atMs >= jobs[i - 1]!.atMs),
+    'in the order of their times',
+  );
 });
 
 test('a workload is a function of its seed', () => {
@@ -50,7 +65,10 @@ test('a workload is a function of its seed', () => {
 
 test('machines have the published mix for any number; tasks shrink with small agents', () => {
   for (const count of [1, 2, 7, 1270]) {
-    assert.equal(publishedMachines(count).reduce((sum, group) => sum + group.count, 0), count);
+    assert.equal(
+      publishedMachines(count).reduce((sum, group) => sum + group.count, 0),
+      count,
+    );
   }
   assert.equal(publishedMachines(1270)[0]!.count, 549);
   const agents = [{ count: 10, resources: 'cpus:4;mem:8192' }];
@@ -63,5 +81,8 @@ test('machines have the published mix for any number; tasks shrink with small ag
 test('roles are distributed over parent roles of different size', () => {
   const { frameworks } = syntheticWorkload({ ...OPTIONS, frameworks: 6, roles: 3, branches: 2 });
   const roles = ['branch-1/role-1', 'branch-2/role-2', 'branch-1/role-3'];
-  assert.deepEqual(frameworks.map(({ role }) => role), [...roles, ...roles]);
+  assert.deepEqual(
+    frameworks.map(({ role }) => role),
+    [...roles, ...roles],
+  );
 });

@@ -36,8 +36,11 @@ test('second 101 of a trace is a time, 101 % of a machine means unknown', () => 
   const lines = ['t,1,j,1,Terminated,101,200,100,101', 't,1,j,1,Terminated,-5,101,100,50'];
   lines.forEach((line, at) => trace.line({ head, number: at + 1, cells: line.split(',') }));
   trace.end();
-  assert.deepEqual(given.map(({ submitMs, lengthMs, mem }) => [submitMs, lengthMs, mem]), [
-    [101_000, 99_000, 0],
-    [0, 101_000, 500],
-  ]);
+  assert.deepEqual(
+    given.map(({ submitMs, lengthMs, mem }) => [submitMs, lengthMs, mem]),
+    [
+      [101_000, 99_000, 0],
+      [0, 101_000, 500],
+    ],
+  );
 });

@@ -44,29 +44,33 @@ export function startRangeTask(info: TaskInfo, context: CommandContext, events: 
     return progress;
   };
 
-  const task = startCommandTask(info, {
-    ...context,
-    prepare: async (given, kill) => {
-      const launch = await context.prepare(given, kill);
-      return runsRanges ? { ...launch, command: rangeCommand(launch, range) } : launch;
+  const task = startCommandTask(
+    info,
+    {
+      ...context,
+      prepare: async (given, kill) => {
+        const launch = await context.prepare(given, kill);
+        return runsRanges ? { ...launch, command: rangeCommand(launch, range) } : launch;
+      },
+      started: (process) => context.started((runner = process)),
     },
-    started: (process) => context.started((runner = process)),
-  }, {
-    running: (started) => {
-      place = started ?? null;
-      if (started === undefined) return;
-      if (runsRanges) timer = setTimeout(() => check(started, false), RANGE_MS);
-      else check(started, true);
+    {
+      running: (started) => {
+        place = started ?? null;
+        if (started === undefined) return;
+        if (runsRanges) timer = setTimeout(() => check(started, false), RANGE_MS);
+        else check(started, true);
+      },
+      ended: (report) => {
+        if (place === null) return events.ended(report);
+        const { exit, succeededMs } = check(place, true);
+        if (exit === null) return events.ended(report);
+        const last = `tasks/${range.prefix}${range.first + (succeededMs?.length ?? 0)}${range.suffix}`;
+        const failure = setupFailureOf(exit.status, place.launch.directory, last);
+        events.ended(failure ?? reportOf(exit.status, null, exit.missing));
+      },
     },
-    ended: (report) => {
-      if (place === null) return events.ended(report);
-      const { exit, succeededMs } = check(place, true);
-      if (exit === null) return events.ended(report);
-      const last = `tasks/${range.prefix}${range.first + (succeededMs?.length ?? 0)}${range.suffix}`;
-      const failure = setupFailureOf(exit.status, place.launch.directory, last);
-      events.ended(failure ?? reportOf(exit.status, null, exit.missing));
-    },
-  });
+  );
   return {
     signal: (wanted) => {
       const hasRunner = runsRanges && place !== null && check(place, false).succeededMs !== null;

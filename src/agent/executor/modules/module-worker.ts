@@ -11,7 +11,10 @@ import { MeteError } from '../../../base/errors.js';
 import { createHttpClient, type HttpClient } from '../../../platform/http/client.js';
 import type { AnyModule, RunContext } from '../../../modules/definition.js';
 import {
-  checkModuleTask, INLINE_RESULT_BYTES, type ModuleTask, type TaskResult,
+  checkModuleTask,
+  INLINE_RESULT_BYTES,
+  type ModuleTask,
+  type TaskResult,
 } from '../../../modules/module-task.js';
 import { pack, unpack } from '../../../protocol/codec/pack.js';
 import { sendable } from '../../../protocol/codec/sendable.js';
@@ -20,7 +23,11 @@ import { retrying } from '../retry.js';
 import { markThread } from './thread-processes.js';
 import { openInputs, type Inputs } from './worker-inputs.js';
 import {
-  cellsOf, type WorkerMessage, type WorkerSetup, type WorkOutcome, type WorkRequest,
+  cellsOf,
+  type WorkerMessage,
+  type WorkerSetup,
+  type WorkOutcome,
+  type WorkRequest,
 } from './worker-protocol.js';
 
 /** Low enough to yield to the control plane, without starving next to other programs. */

@@ -39,7 +39,7 @@ function startRead(message: ReadMessage, http: HttpClient): RemoteRead {
   const pour = async (): Promise<void> => {
     const { chunks } = await http.get(url, { range: { from: at, to } });
     for await (const chunk of chunks) {
-      for (let done = 0; done < chunk.length; ) {
+      for (let done = 0; done < chunk.length;) {
         await free();
         if (stopped) return;
         const piece = chunk.subarray(done, done + HALF_BYTES);

@@ -15,7 +15,12 @@ import { threadOptions } from './closed-directory.js';
 import { createRemoteReads, type RemoteReads } from './remote-reads.js';
 import { endThread } from './thread-processes.js';
 import {
-  cellsOf, SHARED_BYTES, type WorkerMessage, type WorkerSetup, type WorkOutcome, type WorkRequest,
+  cellsOf,
+  SHARED_BYTES,
+  type WorkerMessage,
+  type WorkerSetup,
+  type WorkOutcome,
+  type WorkRequest,
 } from './worker-protocol.js';
 
 /** V8's default for such a large heap would waste tens of MB per thread. */

@@ -40,7 +40,7 @@ function openSame(input: TaskInput): number | null {
 function* readFile(file: () => number | null, input: TaskInput, from: number, to: number): Generator<Uint8Array> {
   // A plain Uint8Array: V8 would optimize a module's code less if it saw both Buffer and Uint8Array.
   const buffer = new Uint8Array(Math.min(CHUNK_BYTES, to - from));
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const descriptor = file();
     if (descriptor === null) throw new Error(`${input.path} was changed while it was read`);
     const count = readSync(descriptor, buffer, 0, Math.min(buffer.length, to - at), at);

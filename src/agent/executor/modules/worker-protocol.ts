@@ -15,8 +15,7 @@ export interface WorkRequest {
 
 /** The outcome of a task: the encoded result, or an error message. */
 export type WorkOutcome =
-  | { readonly ok: true; readonly data: Uint8Array }
-  | { readonly ok: false; readonly message: string };
+  { readonly ok: true; readonly data: Uint8Array } | { readonly ok: false; readonly message: string };
 
 /** The `workerData` of a worker. */
 export interface WorkerSetup {

@@ -41,9 +41,10 @@ export interface AttachInputOptions {
 /** Reads the stream and responds at its end. */
 export function attachInput(exchange: Exchange, { sessions, messageType, refuse }: AttachInputOptions): void {
   const reader = createRecordReader(MAX_RECORD_BYTES);
-  const decode = messageType === JSON_TYPE
-    ? (record: Uint8Array) => agentOperatorCallFromV1(parseJsonBody(record))
-    : agentOperatorCallFromProtobuf;
+  const decode =
+    messageType === JSON_TYPE
+      ? (record: Uint8Array) => agentOperatorCallFromV1(parseJsonBody(record))
+      : agentOperatorCallFromProtobuf;
   let name: ContainerName | null = null;
   let hasAnswered = false;
   const answer = (status: number, text = ''): void => {

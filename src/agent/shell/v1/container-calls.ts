@@ -15,7 +15,13 @@ import { validateId } from '../../../protocol/valid-id.js';
 import { attachInput, type PlainResponse } from './attach-input.js';
 import { removeOutput } from './container-output.js';
 import {
-  mayAttach, mayUse, nestedRefusal, parentOf, standaloneRefusal, standaloneUser, userOfNested,
+  mayAttach,
+  mayUse,
+  nestedRefusal,
+  parentOf,
+  standaloneRefusal,
+  standaloneUser,
+  userOfNested,
 } from './container-permissions.js';
 import type { OperatorLaunch } from './open-process.js';
 import type { AgentReadContext } from './operator-reads.js';

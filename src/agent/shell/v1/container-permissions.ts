@@ -11,7 +11,12 @@ import type { ContainerId } from '../../../protocol/schema/schema.js';
 import type { ResolvedConfig } from '../../core/config.js';
 import type { AgentState, Executor } from '../../core/state.js';
 import {
-  defaultUsersOf, isOwnUser, replacementOfRoot, roleOf, TASK_USER, userOfGrouped,
+  defaultUsersOf,
+  isOwnUser,
+  replacementOfRoot,
+  roleOf,
+  TASK_USER,
+  userOfGrouped,
 } from '../../core/task-users.js';
 import { type OperatorLaunch, type ParentContainer, taskIn } from './open-process.js';
 import type { ContainerName } from './sessions.js';

@@ -27,7 +27,8 @@ import type { Executor, Task } from '../../core/state.js';
 
 /** The container beside whose processes a command runs: that of an executor, or a standalone one. */
 export interface ParentContainer extends Pick<
-  Executor, 'containerId' | 'directory' | 'generated' | 'info' | 'launched' | 'pid' | 'queued' | 'user'
+  Executor,
+  'containerId' | 'directory' | 'generated' | 'info' | 'launched' | 'pid' | 'queued' | 'user'
 > {
   readonly framework: Pick<Executor['framework'], 'info'>;
 }
@@ -91,12 +92,18 @@ function variablesOfTask({ user }: ParentContainer, task: Task | undefined, cont
 
 /** A command outside of images, as a child of this agent. Throws MeteError if it is empty or the user unknown. */
 function childOf(executor: ParentContainer, launch: OperatorLaunch): Child {
-  const { command: info = {}, containerId: { parent } } = launch;
+  const {
+    command: info = {},
+    containerId: { parent },
+  } = launch;
   const nestedId = parent !== undefined && isNested(parent.value) ? parent.value : null;
   const task = nestedId === null ? undefined : taskIn(executor, nestedId);
   const ofTask = nestedId === null ? null : variablesOfTask(executor, task, nestedId);
   // Without /proc the variables of a process are unknown.
-  const known = new Map([['PATH', process.env['PATH'] ?? ''], ['MESOS_SANDBOX', executor.directory]]);
+  const known = new Map([
+    ['PATH', process.env['PATH'] ?? ''],
+    ['MESOS_SANDBOX', executor.directory],
+  ]);
   const variables = ofTask ?? (hasProc() ? environmentOf(executor.pid!) : known);
   // A generated executor does not have the variables of its command.
   const [{ info: given } = executor] = executor.launched.values();

@@ -2,7 +2,9 @@
 import type { Access, Subject } from '../../../platform/http/access.js';
 import type { VirtualFiles } from '../../../platform/http/virtual-files.js';
 import type {
-  AgentOperatorRequest, AgentOperatorResponseBody, AgentOperatorResponseType,
+  AgentOperatorRequest,
+  AgentOperatorResponseBody,
+  AgentOperatorResponseType,
 } from '../../../protocol/messages/agent-operator.js';
 import { MESOS_VERSION } from '../../../protocol/mesos-version.js';
 import type { LoggingLevel } from '../../../platform/telemetry/logging-level.js';

@@ -12,7 +12,9 @@ import type { RouteHandler } from '../../../platform/http/router.js';
 import { type CallRules, JSON_TYPE, jsonCalls, PROTOBUF_TYPE, readCall } from '../../../platform/http/v1-call.js';
 import { FileRefusal } from '../../../platform/http/virtual-files.js';
 import {
-  type AgentOperatorRequest, type AgentOperatorResponseType, NOT_SERVED_CALLS,
+  type AgentOperatorRequest,
+  type AgentOperatorResponseType,
+  NOT_SERVED_CALLS,
 } from '../../../protocol/messages/agent-operator.js';
 import { agentOperatorCallFromV1, printAgentResponseV1 } from '../../../protocol/v1/operator-json.js';
 import { agentOperatorCallFromProtobuf, agentResponseToProtobuf } from '../../../protocol/protobuf/agent-operator.js';
@@ -93,17 +95,22 @@ async function answer<T extends AgentOperatorResponseType>(
 
 /** The calls of executors, whose tokens are only valid for containers below their own. */
 const EXECUTOR_CALLS: ReadonlySet<string> = new Set([
-  'LAUNCH_NESTED_CONTAINER', 'LAUNCH_NESTED_CONTAINER_SESSION', 'WAIT_NESTED_CONTAINER', 'KILL_NESTED_CONTAINER',
-  'REMOVE_NESTED_CONTAINER', 'ATTACH_CONTAINER_OUTPUT', 'LAUNCH_CONTAINER', 'WAIT_CONTAINER', 'KILL_CONTAINER',
-  'REMOVE_CONTAINER', 'GET_HEALTH', 'GET_VERSION',
+  'LAUNCH_NESTED_CONTAINER',
+  'LAUNCH_NESTED_CONTAINER_SESSION',
+  'WAIT_NESTED_CONTAINER',
+  'KILL_NESTED_CONTAINER',
+  'REMOVE_NESTED_CONTAINER',
+  'ATTACH_CONTAINER_OUTPUT',
+  'LAUNCH_CONTAINER',
+  'WAIT_CONTAINER',
+  'KILL_CONTAINER',
+  'REMOVE_CONTAINER',
+  'GET_HEALTH',
+  'GET_VERSION',
 ]);
 
 /** Authorizes a call; reads additionally filter their result. */
-function mayCall(
-  context: AgentReadContext,
-  subject: Subject,
-  request: AgentOperatorRequest,
-): boolean {
+function mayCall(context: AgentReadContext, subject: Subject, request: AgentOperatorRequest): boolean {
   const { access, state, workDir } = context;
   if (subject !== null && typeof subject === 'object' && !EXECUTOR_CALLS.has(request.type)) return false;
   switch (request.type) {
@@ -133,7 +140,9 @@ async function prune({ pruneImages }: AgentReadContext, excluded: readonly strin
 
 /** Calls that only read, and are not recorded in the audit log. */
 const READS: ReadonlySet<string> = new Set([
-  ...Object.keys(AGENT_READS).filter((type) => type !== 'READ_FILE'), 'UNKNOWN', ...NOT_SERVED_CALLS,
+  ...Object.keys(AGENT_READS).filter((type) => type !== 'READ_FILE'),
+  'UNKNOWN',
+  ...NOT_SERVED_CALLS,
 ]);
 
 /** The details of a call for the audit log. Commands may contain secrets. */

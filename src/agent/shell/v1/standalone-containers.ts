@@ -95,7 +95,11 @@ export class StandaloneContainers {
     containerizer: Containerizer,
     signal: AbortSignal,
   ): Promise<Container> {
-    const { cgroups, workDir, secrets: { resolve: resolveSecret, files } } = this.options;
+    const {
+      cgroups,
+      workDir,
+      secrets: { resolve: resolveSecret, files },
+    } = this.options;
     const directory = this.sandboxOf(id);
     const user = userToRunAs(command.user, canSwitchUser());
     const own = { PATH: DEFAULT_PATH, MESOS_SANDBOX: directory, MESOS_DIRECTORY: directory };
@@ -105,7 +109,10 @@ export class StandaloneContainers {
     const isPlain = !hasImage(container);
     const usual = isPlain ? loginVariables(user) : {};
     const devices = pickDevices(this.options.devices, resources);
-    this.options.holdDevices(id, devices.map((device) => device.id));
+    this.options.holdDevices(
+      id,
+      devices.map((device) => device.id),
+    );
     const ofDevices = deviceVariables(this.options.devices.all, devices, isPlain ? 'all' : 'own');
     const environment = { ...usual, ...own, ...variablesOf(command, resolveSecret), ...ofDevices };
     const secretFiles = isPlain ? undefined : createFiles();
@@ -153,7 +160,10 @@ export class StandaloneContainers {
   asParent(id: string): ParentContainer | undefined {
     const entry = this.entries.get(id) ?? null;
     if (entry === null || entry.isOver) return undefined;
-    const { container: { pid, directory }, user = currentUser() } = entry;
+    const {
+      container: { pid, directory },
+      user = currentUser(),
+    } = entry;
     return {
       containerId: id as ContainerId,
       directory,

@@ -77,7 +77,7 @@ export class BlockIndex {
   /** The first block from `from` on in which a task may fit from step `first` to `last`; `blocks` if there is none. */
   next(need: Float64Array, first: number, last: number, from: number): number {
     const { blocks } = this;
-    for (let block = from; block < blocks; ) {
+    for (let block = from; block < blocks;) {
       if (block % GROUP === 0 && !this.mayFit(need, first, blocks + block / GROUP)) block += GROUP;
       else if (this.mayFit(need, first, block) && this.mayStay(need, first, last, block)) return block;
       else block++;

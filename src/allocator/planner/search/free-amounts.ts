@@ -92,7 +92,11 @@ export class FreeAmounts {
 
   /** Takes over index and sums of the last steps; the sums without the rows that have another load now. */
   private inherit(former: FreeAmounts, steps: number): void {
-    const { amounts, stride, sums: { free } } = this;
+    const {
+      amounts,
+      stride,
+      sums: { free },
+    } = this;
     this.index.inherit(former.index, steps);
     const length = steps * this.kinds;
     free.set(former.sums.free.subarray(former.sums.free.length - length), free.length - length);
@@ -104,7 +108,12 @@ export class FreeAmounts {
 
   /** Turns the changes into the amounts of the first steps of a row, and adds those of an agent to the sums. */
   private writeRow(row: number, steps: number): void {
-    const { amounts, changes, kinds, sums: { free } } = this;
+    const {
+      amounts,
+      changes,
+      kinds,
+      sums: { free },
+    } = this;
     const from = row * this.stride + this.offset;
     const isAgent = row < this.agents;
     for (let k = 0; k < kinds; k++) {

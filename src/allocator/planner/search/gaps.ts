@@ -5,7 +5,14 @@
  * agents that have changed.
  */
 import {
-  countOf, type PlannedStart, type PlannedWork, type Slot, type Starts, startsById, type Waiting, type WaitingTasks,
+  countOf,
+  type PlannedStart,
+  type PlannedWork,
+  type Slot,
+  type Starts,
+  startsById,
+  type Waiting,
+  type WaitingTasks,
 } from './plan-model.js';
 import type { PlanSpace } from './plan-space.js';
 import { type RoleTurn, RoleTurns } from './role-turns.js';

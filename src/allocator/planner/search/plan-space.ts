@@ -63,7 +63,12 @@ export class PlanSpace {
     let step = first;
     for (; step < end && left > 0; step++) {
       if (step === 0 && work.spread?.isEven === true && !work.isGang) {
-        left -= this.placeEvenly(work, left, Array.from({ length: this.agents }, (_, agent) => agent), slots);
+        left -= this.placeEvenly(
+          work,
+          left,
+          Array.from({ length: this.agents }, (_, agent) => agent),
+          slots,
+        );
         continue;
       }
       if (work.pools !== undefined) left -= this.placeInPools(work, left, step, slots);

@@ -7,8 +7,16 @@
 import { FreeAmounts } from './free-amounts.js';
 import { addUse } from './load.js';
 import {
-  countOf, oldestOf, type Plan, type PlanInput, type PlannedStart, type PlanOptions, type PlanRequest, type Slot,
-  type Waiting, type WaitingTasks,
+  countOf,
+  oldestOf,
+  type Plan,
+  type PlanInput,
+  type PlannedStart,
+  type PlanOptions,
+  type PlanRequest,
+  type Slot,
+  type Waiting,
+  type WaitingTasks,
 } from './plan-model.js';
 import { PlanSpace } from './plan-space.js';
 import { isOverdue, ordered } from './request-order.js';

@@ -31,7 +31,7 @@ export class TimeLine {
   constructor(nowMs: number, { fineness, horizonMs }: TimeLineOptions) {
     const starts = [nowMs];
     let size = SHORTEST_STEP_MS;
-    for (let at = nowMs; at < nowMs + horizonMs; ) {
+    for (let at = nowMs; at < nowMs + horizonMs;) {
       // Boundaries of a longer step are also boundaries of the shorter ones.
       at = (Math.floor(at / size) + 1) * size;
       while (2 * size * fineness <= at - nowMs) {

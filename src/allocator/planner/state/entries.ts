@@ -76,7 +76,11 @@ function poolsOf({ pools, usablePools }: PlanCache, client: Client): PlannedWork
     const usable = new Map<number, number[]>();
     for (const [agent, all] of pools) {
       const own = all.filter(({ pool }) => mayUse(client, pool));
-      if (own.length > 0) usable.set(agent, own.map(({ row }) => row));
+      if (own.length > 0)
+        usable.set(
+          agent,
+          own.map(({ row }) => row),
+        );
     }
     usablePools.set(key, usable.size === 0 ? undefined : usable);
   }

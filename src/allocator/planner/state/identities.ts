@@ -41,8 +41,12 @@ function byId(demand: readonly RequestRecord[]): Map<string, RequestRecord[]> {
 
 export function hasEqualTasks(a: RequestRecord, b: RequestRecord): boolean {
   return (
-    a.durationMs === b.durationMs && a.priority === b.priority && a.gang === b.gang && a.near === b.near &&
-    a.agentId === b.agentId && equalQuantities(a.resources, b.resources) &&
+    a.durationMs === b.durationMs &&
+    a.priority === b.priority &&
+    a.gang === b.gang &&
+    a.near === b.near &&
+    a.agentId === b.agentId &&
+    equalQuantities(a.resources, b.resources) &&
     JSON.stringify(a.constraints) === JSON.stringify(b.constraints)
   );
 }

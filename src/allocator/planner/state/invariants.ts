@@ -25,7 +25,10 @@ export function checkPlanInvariants(state: AllocatorState): void {
   const agents = new Set([...state.agents.values()].map(({ index }) => index));
   for (const [index, ends] of plan.ends) {
     check(agents.has(index) && ends.length > 0, 'known ends are those of agents');
-    check(ends.every(({ endMs, amounts }) => endMs < Infinity && amounts.size > 0), 'known ends are finite');
+    check(
+      ends.every(({ endMs, amounts }) => endMs < Infinity && amounts.size > 0),
+      'known ends are finite',
+    );
   }
   for (const [index, resources] of plan.withheld) {
     check(agents.has(index) && !resources.isEmpty, 'withheld resources are those of agents');

@@ -144,7 +144,10 @@ export class PlannedOffers {
   private neededAfter(own: Slot, row: number, kind: number): number {
     if (this.dueSlots === undefined) {
       this.dueSlots = new Map();
-      for (const { request: { work }, slots } of this.due) {
+      for (const {
+        request: { work },
+        slots,
+      } of this.due) {
         for (const slot of slots) {
           if (!this.dueSlots.has(slot.agent)) this.dueSlots.set(slot.agent, []);
           this.dueSlots.get(slot.agent)!.push({ work, slot });

@@ -41,7 +41,10 @@ export function newCache(state: AllocatorState, names: readonly string[], spare:
     firstEndsMs[place] = own.firstEndMs;
     loads[place] = own.loads[0]!;
     if (own.pools.length === 1) return;
-    pools.set(place, own.pools.slice(1).map((pool, i) => ({ pool, row: loads.push(own.loads[i + 1]!) - 1 })));
+    pools.set(
+      place,
+      own.pools.slice(1).map((pool, i) => ({ pool, row: loads.push(own.loads[i + 1]!) - 1 })),
+    );
   });
   const cluster = { kinds: names.length, agents: count, loads, quotas: [...quotas.values()] };
   const space = new PlanSpace(new FreeAmounts(timeLine(state), cluster, plan.former));

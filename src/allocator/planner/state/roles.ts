@@ -49,7 +49,11 @@ export type Selection = 'all' | 'plan' | 'new';
 
 /** The roles with waiting requests, those above them, and their subqueues. The result is valid until the next call. */
 export function waitingRoles(state: AllocatorState, cache: PlanCache, selection: Selection = 'all'): Waiting<Entry> {
-  const { roleSorter, plan: { cooldowns }, clockMs } = state;
+  const {
+    roleSorter,
+    plan: { cooldowns },
+    clockMs,
+  } = state;
   const { version } = roleSorter;
   orderQueues(state, cache);
   if (cache.tree?.version !== version) cache.tree = { version, rows: treeOf(state, cache) };
@@ -129,8 +133,15 @@ function treeOf(state: AllocatorState, { queues, subqueues }: PlanCache): RoleRo
       const role = nodes.get(node);
       if (role === undefined) continue;
       rows.push({
-        node, role, parent, weight: weightOf(state, node), held: null,
-        share: 0, queue: NO_ENTRIES, oldestMs: Infinity, mayPromise: false,
+        node,
+        role,
+        parent,
+        weight: weightOf(state, node),
+        held: null,
+        share: 0,
+        queue: NO_ENTRIES,
+        oldestMs: Infinity,
+        mayPromise: false,
       });
       if (role === null) addChildren(node, rows.length - 1);
     }

@@ -9,7 +9,12 @@ import { planIn } from '../search/planner.js';
 import { stepStartMs } from '../search/time-line.js';
 import type { AllocatorState } from '../../state.js';
 import {
-  beginHold, endPlannableHolds, Holds, isUnprotected, OVERTAKE_MS, withoutOvertakers,
+  beginHold,
+  endPlannableHolds,
+  Holds,
+  isUnprotected,
+  OVERTAKE_MS,
+  withoutOvertakers,
 } from '../../queue/holds.js';
 import { tierOf } from '../../queue/records.js';
 import { dropLaterStarts, requestsAbove, sortSubqueues, yieldToHigherTiers } from '../../queue/subqueues.js';
@@ -120,7 +125,10 @@ function replan(state: AllocatorState, cache: PlanCache): readonly PlannedStart<
     const before = start.isPromised ? known.get(start.request.id) : undefined;
     return before?.request === start.request && haveSameSlots(before, start) ? before : start;
   });
-  for (const { request: { id, record }, isPromised } of later) {
+  for (const {
+    request: { id, record },
+    isPromised,
+  } of later) {
     if (isPromised && !known.has(id)) record.identity!.promisedMs = clockMs;
   }
   // A new promise can change the order of its role. One that has moved leaves room for requests before it.
@@ -136,10 +144,13 @@ function replan(state: AllocatorState, cache: PlanCache): readonly PlannedStart<
 }
 
 function haveSameSlots({ slots: a }: PlannedStart<Entry>, { slots: b }: PlannedStart<Entry>): boolean {
-  return a.length === b.length && a.every(({ agent, count, startMs, draws }, i) => {
-    const other = b[i]!;
-    return agent === other.agent && count === other.count && startMs === other.startMs && draws === other.draws;
-  });
+  return (
+    a.length === b.length &&
+    a.every(({ agent, count, startMs, draws }, i) => {
+      const other = b[i]!;
+      return agent === other.agent && count === other.count && startMs === other.startMs && draws === other.draws;
+    })
+  );
 }
 
 function fill(state: AllocatorState, cache: PlanCache): readonly PlannedStart<Entry>[] {

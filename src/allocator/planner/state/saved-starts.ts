@@ -6,10 +6,15 @@ import type { PlanCache, SavedSlot, SavedStart } from './table.js';
 
 /** The later starts, without slots on agents that are gone. */
 export function savedStarts(state: AllocatorState, isWanted = (_serial: number): boolean => true): SavedStart[] {
-  const { plan: { cache, saved }, agents } = state;
-  const starts = cache?.later.filter(({ request }) => isWanted(request.id)).map(({ request, isPromised, slots }) => {
-    return { serial: request.id, isPromised, slots: slots.map((slot) => savedSlot(cache, slot)) };
-  });
+  const {
+    plan: { cache, saved },
+    agents,
+  } = state;
+  const starts = cache?.later
+    .filter(({ request }) => isWanted(request.id))
+    .map(({ request, isPromised, slots }) => {
+      return { serial: request.id, isPromised, slots: slots.map((slot) => savedSlot(cache, slot)) };
+    });
   return (starts ?? saved.filter(({ serial }) => isWanted(serial)))
     .map((start) => ({ ...start, slots: start.slots.filter(({ agent }) => agents.get(agent.id) === agent) }))
     .filter(({ slots }) => slots.length > 0);

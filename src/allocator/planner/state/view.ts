@@ -64,10 +64,16 @@ export function heldForPlans(
 export function isFirm(state: AllocatorState, { serial, isPromised, slots }: SavedStart): boolean {
   const { plan, clockMs, settings } = state;
   const request = plan.cache?.later.find((start) => start.request.id === serial)?.request;
-  const mayYield = request !== undefined && request.record.durationMs !== undefined &&
+  const mayYield =
+    request !== undefined &&
+    request.record.durationMs !== undefined &&
     !holdsPromise(request, settings.planOrder, clockMs);
-  return isPromised && !mayYield && slots.every(({ agent, startMs }) => {
-    const ends = plan.ends.get(agent.index) ?? [];
-    return ends.every(({ endMs, isEstimate }) => endMs > startMs || (!isEstimate && endMs >= clockMs));
-  });
+  return (
+    isPromised &&
+    !mayYield &&
+    slots.every(({ agent, startMs }) => {
+      const ends = plan.ends.get(agent.index) ?? [];
+      return ends.every(({ endMs, isEstimate }) => endMs > startMs || (!isEstimate && endMs >= clockMs));
+    })
+  );
 }

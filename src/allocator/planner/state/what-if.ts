@@ -182,7 +182,11 @@ class Trials {
 
   /** The first start of the subject in this form. The space is as before afterwards. */
   private plan(changed: Entry): PlannedStart<Entry> | undefined {
-    const { cache: { space, total }, promises, laterStarts } = this;
+    const {
+      cache: { space, total },
+      promises,
+      laterStarts,
+    } = this;
     const order = this.state.settings.planOrder;
     const promised = new Set(promises.map(({ request }) => request.id));
     const entries = this.queue.map((entry) => (entry === this.subject ? changed : entry));
@@ -216,7 +220,13 @@ function modelFor({ agents }: PlanCache, { record, work: { excluded, places } }:
 function endsBefore({ plan }: AllocatorState, { slots }: SavedStart): ExplainedStart['waitsFor'] {
   const last = new Map<string, ExplainedStart['waitsFor'][number]>();
   for (const { agent, startMs } of slots) {
-    for (const { client: { framework: { id } }, endMs, isEstimate } of plan.ends.get(agent.index) ?? []) {
+    for (const {
+      client: {
+        framework: { id },
+      },
+      endMs,
+      isEstimate,
+    } of plan.ends.get(agent.index) ?? []) {
       const isLater = endMs > (last.get(id)?.endMs ?? -Infinity);
       if (endMs <= startMs && isLater) last.set(id, { frameworkId: id, endMs, isEstimate });
     }

@@ -46,7 +46,13 @@ export function updatePromised(cache: PlanCache): void {
 
 /** Updates what is withheld on the agents that have changed; on all of them with a new cache. */
 export function withhold(state: AllocatorState, cache: PlanCache, isNewCache: boolean): void {
-  const { space, numbering: { names }, promised, unsettled, agents } = cache;
+  const {
+    space,
+    numbering: { names },
+    promised,
+    unsettled,
+    agents,
+  } = cache;
   if (isNewCache) {
     for (const index of state.plan.withheld.keys()) unsettled.add(cache.places[index]!);
   }
@@ -96,7 +102,9 @@ function neededIn(
 ): number {
   const load = free.loadOf(row);
   let most = 0;
-  for (const { slot: { startMs } } of slots) {
+  for (const {
+    slot: { startMs },
+  } of slots) {
     const step = line.stepAt(startMs);
     let needed = -endingBy(load, free.kinds, kind, startMs);
     for (const { work, slot } of slots) {

@@ -36,8 +36,14 @@ export function demonstrateDrf(engine: EngineFactory): string {
     sorter.allocated(user, 'cluster', DEMANDS[user]!);
     tasks[user]!++;
     const after = sorter.shares();
-    rows.push([String(step), `${fraction(shares['A']!)}  ${fraction(shares['B']!)}`, user, DEMANDS[user]!.toString(),
-      `${fraction(after['A']!)}  ${fraction(after['B']!)}`, free.isEmpty ? 'nothing' : free.toString()]);
+    rows.push([
+      String(step),
+      `${fraction(shares['A']!)}  ${fraction(shares['B']!)}`,
+      user,
+      DEMANDS[user]!.toString(),
+      `${fraction(after['A']!)}  ${fraction(after['B']!)}`,
+      free.isEmpty ? 'nothing' : free.toString(),
+    ]);
   }
   sorter.close();
   const head = ['step', 'shares A, B', 'next', 'allocated', 'shares after', 'free'];

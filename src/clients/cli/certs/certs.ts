@@ -12,7 +12,12 @@ import { rejectValue } from '../../../daemon/settings/setting.js';
 import { readJsonFile, readTextFile } from '../../../daemon/settings/text-file.js';
 import { integer, oneOf } from '../../../daemon/settings/value-types.js';
 import {
-  type Certificate, createAuthority, issueCertificate, peerOf, type Revocation, revocationList,
+  type Certificate,
+  createAuthority,
+  issueCertificate,
+  peerOf,
+  type Revocation,
+  revocationList,
 } from '../../../platform/tls/certificates.js';
 import type { CommandContext } from '../context.js';
 import { isNameOfPurpose } from '../../../platform/tls/purposes.js';
@@ -90,7 +95,10 @@ function wantedOf(text: string): Wanted {
   if (!/^[\w][\w.@-]{0,63}$/.test(name)) {
     return rejectValue('name', name, 'it is not a name', 'use up to 64 letters, digits and . _ @ -, as m1=10.77.0.1');
   }
-  const hosts = list.split(',').map((host) => host.trim()).filter((host) => host !== '');
+  const hosts = list
+    .split(',')
+    .map((host) => host.trim())
+    .filter((host) => host !== '');
   const invalid = hosts.find((host) => isIP(host) === 0 && !/^(\*\.)?[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(host));
   if (invalid === undefined) return { name, hosts };
   return rejectValue(name, invalid, 'it is neither a host name nor an IP address', 'write NAME=HOST,ADDRESS');
@@ -270,4 +278,3 @@ export function revokeCertificates(
   out(`revoked ${names.join(', ')}; copy ${join(dir, FILES.ca)} to all machines, which read it within a second`);
   for (const name of names) if (hasPassword(dir, name)) out(`${name} also has a password; to end it: ${removal(name)}`);
 }
-

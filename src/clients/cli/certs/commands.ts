@@ -31,9 +31,7 @@ export function addCertsCommands(program: Command, context: CommandContext): voi
     });
   group
     .command('issue')
-    .description(
-      'make certificates: NAME=HOST for a machine, NAME for a user; the name is the principal in ACLs',
-    )
+    .description('make certificates: NAME=HOST for a machine, NAME for a user; the name is the principal in ACLs')
     .argument('<name[=host,…]...>')
     .option(...DIRECTORY)
     .option('--days <n>', 'lifetime in days', '365')

@@ -63,6 +63,7 @@ export function configurationsFor(purpose: Purpose | null, isStrict: boolean): R
 /** Whether a configuration is as some version of `mete certs issue` has written it. */
 export function isGenerated(name: ConfigurationName, text: string): boolean {
   const known = [true, false].flatMap((isStrict) =>
-    (['master', 'agent'] as const).map((purpose) => configurationsFor(purpose, isStrict)[name]));
+    (['master', 'agent'] as const).map((purpose) => configurationsFor(purpose, isStrict)[name]),
+  );
   return [printed(FORMER[name]), ...known].includes(text);
 }

@@ -11,7 +11,11 @@ import { text as readText } from 'node:stream/consumers';
 import { readCredentials, readSecret } from '../../../daemon/settings/credentials.js';
 import { rejectValue } from '../../../daemon/settings/setting.js';
 import {
-  hashPassword, isPasswordOf, type KnownSecret, type PasswordHash, readHash,
+  hashPassword,
+  isPasswordOf,
+  type KnownSecret,
+  type PasswordHash,
+  readHash,
 } from '../../../platform/tls/password-hash.js';
 import type { CommandContext } from '../context.js';
 import { FILES } from './configuration.js';
@@ -55,12 +59,14 @@ export function hashedCredentials(dir: string): string {
       if (typeof secret !== 'string') former.set(principal, secret);
     }
   }
-  return printed(knownIn(join(dir, FILES.credentials)).map(([principal, secret]) => {
-    if (typeof secret !== 'string') return { principal, secret_hash: secret.text };
-    const hash = former.get(principal);
-    const isSame = hash !== undefined && isPasswordOf(secret, hash);
-    return { principal, secret_hash: isSame ? hash.text : hashPassword(secret) };
-  }));
+  return printed(
+    knownIn(join(dir, FILES.credentials)).map(([principal, secret]) => {
+      if (typeof secret !== 'string') return { principal, secret_hash: secret.text };
+      const hash = former.get(principal);
+      const isSame = hash !== undefined && isPasswordOf(secret, hash);
+      return { principal, secret_hash: isSame ? hash.text : hashPassword(secret) };
+    }),
+  );
 }
 
 /** Reads a line from a terminal without showing it. */
@@ -84,7 +90,7 @@ async function readPassword(context: CommandContext, file: string | undefined): 
   if (file !== undefined) return readSecret(file, '--secret-file', context.err);
   if (process.stdin.isTTY) {
     const password = await promptPassword(context, 'Password: ');
-    if (await promptPassword(context, 'The same again: ') === password && password !== '') return password;
+    if ((await promptPassword(context, 'The same again: ')) === password && password !== '') return password;
     return rejectValue('password', undefined, 'the two inputs are empty or differ', 'type it again');
   }
   const password = (await readText(process.stdin)).trim();

@@ -55,7 +55,10 @@ async function frameworks(request: MasterClient, typed: string): Promise<Candida
 
 async function agents(request: MasterClient, typed: string): Promise<Candidate[]> {
   const { slaves } = (await request(`/slaves?${queryOf(typed)}`)) as { slaves: AgentJson[] };
-  return candidatesOf(slaves.map(({ id, hostname, resources }) => [id, hostname, resourceText(resources)]), typed);
+  return candidatesOf(
+    slaves.map(({ id, hostname, resources }) => [id, hostname, resourceText(resources)]),
+    typed,
+  );
 }
 
 async function roles(request: MasterClient, typed: string): Promise<Candidate[]> {

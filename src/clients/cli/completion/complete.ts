@@ -25,7 +25,18 @@ const FOR_RUNNING: ReadonlySet<string> = new Set(['kill', 'why']);
 
 /** Commands whose argument is a job of the master. */
 const FOR_JOBS: ReadonlySet<string> = new Set([
-  'job', 'scale', 'restart', 'stop', 'wait', 'retry', 'hold', 'release', 'requeue', 'rollback', 'delete', 'services',
+  'job',
+  'scale',
+  'restart',
+  'stop',
+  'wait',
+  'retry',
+  'hold',
+  'release',
+  'requeue',
+  'rollback',
+  'delete',
+  'services',
 ]);
 
 /** The built-in modules; others are files. */
@@ -79,7 +90,10 @@ function flagsOf(command: Command, used: Readonly<Record<string, string>>): Cand
 }
 
 function commandsOf(command: Command): Candidate[] {
-  const commands = command.createHelp().visibleCommands(command).filter((inner) => inner.name() !== 'help');
+  const commands = command
+    .createHelp()
+    .visibleCommands(command)
+    .filter((inner) => inner.name() !== 'help');
   return commands.flatMap((inner) => {
     const about = inner.summary() || inner.description();
     return [inner.name(), ...inner.aliases()].map((value) => ({ value, about }));

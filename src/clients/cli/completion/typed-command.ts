@@ -50,9 +50,10 @@ export function readWords(program: Command, words: readonly string[]): TypedComm
       if (value === undefined) option = found;
       else flags[found.attributeName()] = value;
     } else {
-      const inner = argumentCount > 0
-        ? undefined
-        : command.commands.find((one) => one.name() === word || one.aliases().includes(word));
+      const inner =
+        argumentCount > 0
+          ? undefined
+          : command.commands.find((one) => one.name() === word || one.aliases().includes(word));
       if (inner === undefined) argumentCount++;
       else command = inner;
     }

@@ -35,9 +35,12 @@ export function chooseContext(flags: ClusterFlags, environment: Environment, has
   if (context === undefined && hasMaster) return null;
   const saved = readContexts(environment);
   const variable = environment['METE_CONTEXT'] ?? '';
-  const [name, selectedBy] = typeof context === 'string'
-    ? [context, '--context']
-    : variable === '' ? [saved.current, 'mete context use'] : [variable, 'METE_CONTEXT'];
+  const [name, selectedBy] =
+    typeof context === 'string'
+      ? [context, '--context']
+      : variable === ''
+        ? [saved.current, 'mete context use']
+        : [variable, 'METE_CONTEXT'];
   return name === null ? null : { name, selectedBy, ...contextNamed(saved, name, selectedBy) };
 }
 

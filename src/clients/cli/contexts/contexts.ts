@@ -38,7 +38,11 @@ export function listContexts({ json }: ShowFlags, { environment, out, terminal }
 export function showContext(name: string | undefined, { json }: ShowFlags, context: CommandContext): void {
   const { environment, out, terminal } = context;
   const saved = readContexts(environment);
-  const { name: found, selectedBy, ...fields }: Partial<ChosenContext> = name === undefined
+  const {
+    name: found,
+    selectedBy,
+    ...fields
+  }: Partial<ChosenContext> = name === undefined
     ? (contextOf({}, context) ?? withoutContext(environment))
     : { name, ...contextNamed(saved, name) };
   const master = hidePassword(fields.master ?? '');

@@ -32,7 +32,13 @@ export interface SavedContexts {
 }
 
 const FIELDS: readonly string[] = [
-  'master', 'principal', 'secretFile', 'credential', 'tlsCa', 'tlsCert', 'tlsKey',
+  'master',
+  'principal',
+  'secretFile',
+  'credential',
+  'tlsCa',
+  'tlsCert',
+  'tlsKey',
 ] satisfies (keyof SavedContext)[];
 const SOURCE = 'contexts file';
 const HINT = 'correct the file, or delete it and create it again with mete context set';

@@ -116,7 +116,7 @@ export async function startCluster(
   const { agents, resources } = options;
   const isDivided = resources !== undefined && agents > 1 && dividesPorts(options.workDir, context);
   const resourcesOf = (index: number): string =>
-    (isDivided ? withOwnPorts(resources, agents, index) : String(resources ?? shareOfMachine(agents, index, whole)));
+    isDivided ? withOwnPorts(resources, agents, index) : String(resources ?? shareOfMachine(agents, index, whole));
   return startLocalCluster({
     agents,
     ip: options.ip ?? '127.0.0.1',
@@ -131,20 +131,14 @@ export async function startCluster(
 }
 
 /** Starts the cluster as a daemon and prints its address. */
-export async function startUp(
-  config: UpConfiguration,
-  context: CommandContext,
-  signal: AbortSignal,
-): Promise<Daemon> {
+export async function startUp(config: UpConfiguration, context: CommandContext, signal: AbortSignal): Promise<Daemon> {
   const { out, err } = context;
   const exposure = clusterExposure(config);
   if (exposure !== null) err(`mete: warning: ${exposure}`);
   const cluster = await startCluster(config, context, signal);
   const isSecure = config.tlsCert !== undefined;
   const url = urlOf({ address: cluster.master, isSecure });
-  out(
-    `mete master on ${url}, ${config.agents} agents; logs and sandboxes in ${cluster.workDir}`,
-  );
+  out(`mete master on ${url}, ${config.agents} agents; logs and sandboxes in ${cluster.workDir}`);
   const how = isSecure ? `${url} --tls-ca ${config.tlsCa ?? 'FILE'}` : cluster.master;
   out(`try: mete run pi --master ${how}    Ctrl-C stops the cluster`);
   return { address: cluster.master, isSecure, ended: cluster.broken, close: () => cluster.close() };

@@ -2,11 +2,22 @@
 import { MeteError } from '../../../base/errors.js';
 import type { SharedColumn } from '../../columns/column.js';
 import {
-  explanationOf, HISTORY_LISTS, historyNotes, mainUsedColumns, taskColumnsAt, usageColumns, usageRows, usedColumns,
+  explanationOf,
+  HISTORY_LISTS,
+  historyNotes,
+  mainUsedColumns,
+  taskColumnsAt,
+  usageColumns,
+  usageRows,
+  usedColumns,
 } from '../../columns/history.js';
 import { csvLine } from '../../columns/spreadsheet.js';
 import type {
-  Grouping, HistoryTaskJson, HistoryTasksJson, HistoryUsageJson, PeriodJson,
+  Grouping,
+  HistoryTaskJson,
+  HistoryTasksJson,
+  HistoryUsageJson,
+  PeriodJson,
 } from '../../../protocol/history-responses.js';
 import type { CommandContext } from '../context.js';
 import type { MasterClient } from '../master-client.js';
@@ -51,7 +62,10 @@ async function requestHistory<T extends PeriodJson>(request: MasterClient, path:
 
 /** The lines of a table, the first with the headings. */
 function linesOf<Row>(columns: readonly SharedColumn<Row>[], rows: readonly Row[], printing: Printing): string[] {
-  const { format, context: { terminal } } = printing;
+  const {
+    format,
+    context: { terminal },
+  } = printing;
   const head = columns.map(headingOf);
   const forPeople = columns.map(({ exact: _exact, ...column }) => column);
   const isTable = format === 'table';
@@ -106,7 +120,11 @@ function printPage(page: HistoryTasksJson, isFirst: boolean, printing: Printing)
     if (isFirst) context.write(`${JSON.stringify(period).slice(0, -1)},"tasks":[`);
     context.write(tasks.map((task, i) => `${isFirst && i === 0 ? '' : ','}\n${JSON.stringify(task)}`).join(''));
   } else if (tasks.length > 0 || (isFirst && format !== 'table')) {
-    context.out(taskLines(page, printing).slice(isFirst || format === 'table' ? 0 : 1).join('\n'));
+    context.out(
+      taskLines(page, printing)
+        .slice(isFirst || format === 'table' ? 0 : 1)
+        .join('\n'),
+    );
   }
 }
 

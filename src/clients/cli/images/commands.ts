@@ -81,7 +81,11 @@ async function pull(names: readonly string[], flags: Flags, context: CommandCont
 async function list(flags: Flags, context: CommandContext): Promise<void> {
   const images = await withStore(flags, context, (store) => store.list());
   const shown = images.map(({ name, digest, bytes, pulledMs, usedMs }) => ({
-    name, digest, bytes, pulled: new Date(pulledMs).toISOString(), used: new Date(usedMs).toISOString(),
+    name,
+    digest,
+    bytes,
+    pulled: new Date(pulledMs).toISOString(),
+    used: new Date(usedMs).toISOString(),
   }));
   if (flags.json === true) return context.out(JSON.stringify(shown, null, 2));
   const rows = shown.map(({ name, digest, bytes, used }) => {
@@ -115,14 +119,19 @@ export function addImageCommands(program: Command, context: CommandContext, done
   const image = program.command('image').description('pull, list and remove the images of this machine');
   const command = (usage: string, description: string): Command =>
     withSettings(image.command(usage).description(description), SETTINGS);
-  command('pull <name...>', 'download and unpack images, so that tasks start without waiting for a download')
-    .action(async (names: string[], flags: Flags) => done(await pull(names, flags, context)));
-  withOutput(command('list', 'list the images, most recently used first'), context)
-    .action((flags: Flags) => list(flags, context));
-  command('inspect <name>', 'print the digest, layers and configuration of an image as JSON')
-    .action((name: string, flags: Flags) => inspect(name, flags, context));
-  command('remove <name...>', 'remove images that no container uses')
-    .action((names: string[], flags: Flags) => remove(names, flags, context));
-  command('prune', 'remove all images that were not used for 10 minutes')
-    .action((flags: Flags) => prune(flags, context));
+  command('pull <name...>', 'download and unpack images, so that tasks start without waiting for a download').action(
+    async (names: string[], flags: Flags) => done(await pull(names, flags, context)),
+  );
+  withOutput(command('list', 'list the images, most recently used first'), context).action((flags: Flags) =>
+    list(flags, context),
+  );
+  command('inspect <name>', 'print the digest, layers and configuration of an image as JSON').action(
+    (name: string, flags: Flags) => inspect(name, flags, context),
+  );
+  command('remove <name...>', 'remove images that no container uses').action((names: string[], flags: Flags) =>
+    remove(names, flags, context),
+  );
+  command('prune', 'remove all images that were not used for 10 minutes').action((flags: Flags) =>
+    prune(flags, context),
+  );
 }

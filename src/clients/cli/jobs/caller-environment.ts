@@ -1,11 +1,20 @@
 /** The environment of a client, as the variables of the commands that it submits. */
 
 /** Variables that describe the caller's own process or task. The new task gets its own. */
-const OWN = new RegExp(`^(?:${[
-  '_', 'PWD', 'OLDPWD', 'SHLVL', 'HOSTNAME', 'PORT_GANG', 'MESOS_\\w+', '(?:CUDA|ROCR|HIP)_VISIBLE_DEVICES',
-  'METE_(?:JOB|NUMBER|NUMBER_BASE|INDEX|COUNT|HOSTS?|PEERS|CPUS|RESTARTS|SCHEDULED|LEADER|STEP)',
-  'METE_(?:TASK_ID|SESSION_ID|DRIVER_TOKEN|CACHE_DIR|OPEN_FILES)',
-].join('|')})$`);
+const OWN = new RegExp(
+  `^(?:${[
+    '_',
+    'PWD',
+    'OLDPWD',
+    'SHLVL',
+    'HOSTNAME',
+    'PORT_GANG',
+    'MESOS_\\w+',
+    '(?:CUDA|ROCR|HIP)_VISIBLE_DEVICES',
+    'METE_(?:JOB|NUMBER|NUMBER_BASE|INDEX|COUNT|HOSTS?|PEERS|CPUS|RESTARTS|SCHEDULED|LEADER|STEP)',
+    'METE_(?:TASK_ID|SESSION_ID|DRIVER_TOKEN|CACHE_DIR|OPEN_FILES)',
+  ].join('|')})$`,
+);
 
 /** Those that the instances of a gang get. A Slurm job gets none, so there they are the user's. */
 const OF_GANG = /^(?:RANK|LOCAL_RANK|WORLD_SIZE|(?:PET_)?MASTER_(?:ADDR|PORT)|PET_NODE_RANK|PET_NNODES)$/;

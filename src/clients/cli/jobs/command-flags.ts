@@ -35,7 +35,14 @@ interface FieldFlag {
 const SETTING_FIELDS = ['image', 'role', 'priority', 'preemptible', 'user'] as const;
 /** Fields that are operands or settings, or whose flags are written out in `addCommandFlags`. */
 const OTHERWISE: readonly string[] = [
-  ...SETTING_FIELDS, 'name', 'command', 'script', 'module', 'resources', 'stdin', 'after',
+  ...SETTING_FIELDS,
+  'name',
+  'command',
+  'script',
+  'module',
+  'resources',
+  'stdin',
+  'after',
 ];
 /** Fields of a task whose flags make it a job of the master, as all other fields of a job do. */
 const ASKING_FOR_JOB: readonly string[] = ['health', 'secrets', 'killTimeout', 'minRuntime'];
@@ -112,11 +119,13 @@ function gpusIn(text: string): number {
 /** `NAME=value` of each use of a flag. */
 function pairsIn(flag: string, given: readonly string[]): Record<string, string> {
   const hint = `write ${flag} ${EXAMPLES[flag] ?? 'NAME=value'}`;
-  return Object.fromEntries(given.map((text) => {
-    const at = text.indexOf('=');
-    if (at < 1) throw invalid(flag, text, 'it has no name or no value', hint);
-    return [text.slice(0, at), text.slice(at + 1)];
-  }));
+  return Object.fromEntries(
+    given.map((text) => {
+      const at = text.indexOf('=');
+      if (at < 1) throw invalid(flag, text, 'it has no name or no value', hint);
+      return [text.slice(0, at), text.slice(at + 1)];
+    }),
+  );
 }
 
 function valueOf(field: FieldFlag, given: unknown): unknown {

@@ -64,7 +64,8 @@ export function addExecuteCommands(program: Command, context: CommandContext, do
       done(await runExecute(flags, context));
     });
   addCommandFlags(execute);
-  program.command('driver', { hidden: true })
+  program
+    .command('driver', { hidden: true })
     .description('run the driver of a detached job (started by --detach)')
     .argument('[module...]', 'a module with its options')
     .allowUnknownOption()

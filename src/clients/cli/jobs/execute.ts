@@ -20,7 +20,10 @@ import { startCommand } from './start-command.js';
 
 /** `mete execute --command LINE`: returns the exit code of the command. */
 export async function runExecute(flags: Fields, context: CommandContext): Promise<number> {
-  const { others: { detach, driverResources, port, ...settings }, ...split } = splitFlags(flags);
+  const {
+    others: { detach, driverResources, port, ...settings },
+    ...split
+  } = splitFlags(flags);
   if (port !== undefined) throw invalid('--port', port, 'it is not a name', 'write --port http');
   const config = inContext(configOf(EXECUTE_SETTINGS, settings, context), flags, context.environment);
   const { command = null, image } = config;

@@ -28,8 +28,10 @@ function lineOf({ taskId, state, agentId, message, reason, source }: TaskStatus)
 
 /** A command, and how this process reaches the cluster. */
 export interface Task
-  extends ClientSettings, ServerSettings,
-  Pick<ExecuteConfiguration, 'name' | 'quiet' | 'zkSessionTimeoutMs' | 'logLevel' | 'logFile' | 'logFormat'> {
+  extends
+    ClientSettings,
+    ServerSettings,
+    Pick<ExecuteConfiguration, 'name' | 'quiet' | 'zkSessionTimeoutMs' | 'logLevel' | 'logFile' | 'logFormat'> {
   readonly template: TaskTemplate;
   /** The flag that has set the shortest time limit. */
   readonly limitFlag: string;

@@ -59,7 +59,11 @@ export async function runCommand(
   }
   const { input: _input, copies: _copies, out: _out, agents, resources, ...others } = flags;
   const split = splitFlags(others);
-  const { fields: asked, task: { env }, others: { detach, driverResources, ...settings } } = split;
+  const {
+    fields: asked,
+    task: { env },
+    others: { detach, driverResources, ...settings },
+  } = split;
   const isDetached = detach === true;
   const hasDriver = isDetached || Object.keys(asked).length > 0;
   const own = moduleFlagsOf(split, hasDriver);
@@ -78,7 +82,8 @@ export async function runCommand(
   return cancellable((cancel) =>
     config.local
       ? runLocally({ agents, resources }, request, config, context, cancel)
-      : runOn(config.master ?? [DEFAULT_MASTER], request, config, context, cancel));
+      : runOn(config.master ?? [DEFAULT_MASTER], request, config, context, cancel),
+  );
 }
 
 /** Runs a module on a temporary cluster with agents of this `size`. */

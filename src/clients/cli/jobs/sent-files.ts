@@ -149,13 +149,16 @@ export async function saveInput(options: InputOptions, { openInput, err }: Comma
       if (!goesOn) return null;
     }
     const path = join(directory, INPUT_FILE);
-    await pipeline(async function* () {
-      let bytes = 0;
-      for (let next = await first; next.done !== true && bytes <= maxBytes; next = await chunks.next()) {
-        bytes += next.value.length;
-        yield next.value;
-      }
-    }, createWriteStream(path, { mode: 0o600 }));
+    await pipeline(
+      async function* () {
+        let bytes = 0;
+        for (let next = await first; next.done !== true && bytes <= maxBytes; next = await chunks.next()) {
+          bytes += next.value.length;
+          yield next.value;
+        }
+      },
+      createWriteStream(path, { mode: 0o600 }),
+    );
     const file = packed(path, INPUT_FILE);
     return file.bytes === 0 ? null : file;
   } finally {

@@ -105,7 +105,11 @@ async function submit(
   directory: string,
   context: CommandContext,
 ): Promise<number> {
-  const { flags: { fields }, name, driver } = request;
+  const {
+    flags: { fields },
+    name,
+    driver,
+  } = request;
   const isAsked = Object.keys(fields).length > 0;
   const beyond = flagBeyondJobs(task.template);
   if (isAsked && beyond !== null) {

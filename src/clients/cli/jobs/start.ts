@@ -36,7 +36,10 @@ async function runModules(
   context: CommandContext,
 ): Promise<ModuleOutcome[]> {
   const config = loadConfig(RUN_SETTINGS, { tlsCert, tlsKey, tlsCa, tlsVerify, tlsCurves }, {}, undefined);
-  const progress = createModuleProgress(modules.map(({ module }) => module), context);
+  const progress = createModuleProgress(
+    modules.map(({ module }) => module),
+    context,
+  );
   try {
     return await Promise.all(
       modules.map((request) =>

@@ -19,7 +19,10 @@ const OVER: ReadonlySet<string> = new Set(['running', 'suppressed', 'demand-met'
 export async function reasonOfWaiting(request: MasterClient, about: Record<string, string>): Promise<string | null> {
   try {
     const query = new URLSearchParams(about).toString();
-    const { summary, reasons: [first] } = (await request(`/why?${query}`)) as ExplanationJson;
+    const {
+      summary,
+      reasons: [first],
+    } = (await request(`/why?${query}`)) as ExplanationJson;
     return first !== undefined && OVER.has(first.reason) ? null : printableCell(summary);
   } catch {
     return UNKNOWN;

@@ -179,7 +179,12 @@ async function openElected(
     led();
     const request = (): ReturnType<MasterClient> =>
       clientAt(leader!, null, REQUEST_TIMEOUT_MS, identity)('/state-summary');
-    await until(() => request().then(() => true, () => false));
+    await until(() =>
+      request().then(
+        () => true,
+        () => false,
+      ),
+    );
     return masters.find(({ address }) => address === leader)!;
   };
   let current = await next(null, () => undefined);

@@ -5,7 +5,14 @@ import type { Config } from '../../../daemon/settings/config.js';
 import { PLAYED_SETTINGS, SCENARIO_SETTINGS } from '../../../daemon/settings/load-settings.js';
 import { flagOf, publicName, rejectValue } from '../../../daemon/settings/setting.js';
 import {
-  countTasks, findScenario, played, type ScenarioParameters, type Setup, TRACE_PARAMETERS, type TraceSource, workloadOf,
+  countTasks,
+  findScenario,
+  played,
+  type ScenarioParameters,
+  type Setup,
+  TRACE_PARAMETERS,
+  type TraceSource,
+  workloadOf,
 } from '../../../sim/load/scenarios.js';
 import { agentGroupsOf } from '../../../sim/load/mixed-workload.js';
 import { openTrace } from '../../../sim/workloads/trace-workload.js';

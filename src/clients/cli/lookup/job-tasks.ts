@@ -12,7 +12,12 @@ import { LISTS, searchTasks } from '../tasks/task-table.js';
 const MAX_TASKS = 2_000;
 
 function stemOf(text: string): string {
-  return text.replace(/[^\w-]+/g, '-').replace(/^[_-]+/, '').slice(0, 54) || 'run';
+  return (
+    text
+      .replace(/[^\w-]+/g, '-')
+      .replace(/^[_-]+/, '')
+      .slice(0, 54) || 'run'
+  );
 }
 
 /** For jobs without a name, and detached ones, whose names may repeat: `import_3fa2c19b`. */
@@ -36,7 +41,10 @@ export async function jobCalled(request: MasterClient, text: string, isTarget = 
   const named = jobs.filter((job) => text !== '' && isCalled(job)).sort((a, b) => b.created - a.created);
   const active = named.filter((job) => !hasEnded(job));
   if (isTarget && active.length > 1) {
-    const hint = `select one: ${active.slice(0, 10).map(({ name }) => name).join(', ')}`;
+    const hint = `select one: ${active
+      .slice(0, 10)
+      .map(({ name }) => name)
+      .join(', ')}`;
     throw invalid('job', text, 'it is ambiguous', hint);
   }
   const found = active[0] ?? named[0];

@@ -34,16 +34,19 @@ export function addAgentVerbs(agent: Command, context: CommandContext): void {
       const { drainAgents } = await import('./agents.js');
       await drainAgents(texts, withOuter(flags, command), context);
     });
-  verb('mark-gone', 'give up an agent that is lost for good: its tasks count as ended, and it can never reregister')
-    .action(async (texts: string[], flags: ChangeFlags, command: Command) => {
-      const { markAgentsGone } = await import('./agents.js');
-      await markAgentsGone(texts, withOuter(flags, command), context);
-    });
-  verb('deactivate', 'offer no resources of an agent; its tasks keep running')
-    .action(async (texts: string[], flags: ChangeFlags, command: Command) => {
+  verb(
+    'mark-gone',
+    'give up an agent that is lost for good: its tasks count as ended, and it can never reregister',
+  ).action(async (texts: string[], flags: ChangeFlags, command: Command) => {
+    const { markAgentsGone } = await import('./agents.js');
+    await markAgentsGone(texts, withOuter(flags, command), context);
+  });
+  verb('deactivate', 'offer no resources of an agent; its tasks keep running').action(
+    async (texts: string[], flags: ChangeFlags, command: Command) => {
       const { changeAgents } = await import('./agents.js');
       await changeAgents('deactivate', texts, withOuter(flags, command), context);
-    });
+    },
+  );
   verb('reactivate', 'offer the resources of a drained or deactivated agent again')
     .alias('undrain')
     .action(async (texts: string[], flags: ChangeFlags, command: Command) => {

@@ -67,7 +67,11 @@ export async function markAgentsGone(
 ): Promise<void> {
   const request = clientOf(flags, context);
   const lost = await findUnreachable(request, texts);
-  const agents = await findTargets(request, ['agent'], texts.filter((text) => !lost.has(text)));
+  const agents = await findTargets(
+    request,
+    ['agent'],
+    texts.filter((text) => !lost.has(text)),
+  );
   await reportChanges(flags, context, async (report) => {
     const changes = [...lost.values(), ...agents.map((agent) => changeOf('mark-gone', agent))];
     for (const change of changes) await markGone(request, change, flags, report);
@@ -119,14 +123,21 @@ async function startDrain(
 export async function drainAgents(texts: readonly string[], flags: DrainFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
   const lost = flags.markGone === true ? await findUnreachable(request, texts) : new Map<string, Change>();
-  const agents = await findTargets(request, ['agent'], texts.filter((text) => !lost.has(text)));
+  const agents = await findTargets(
+    request,
+    ['agent'],
+    texts.filter((text) => !lost.has(text)),
+  );
   const started: Agent[] = [];
   const start = async (agent: Agent, report: ReportChange): Promise<void> => {
     const tasks = await searchTasks(request, 'active', { slave_id: agent.id });
     const what = `${nameOfAgent(agent.record)} with ${counted(tasks.total, 'task')}`;
     const preview = await readDrain(request, agent.id);
-    const change =
-      { ...changeOf('drain', agent), tasks: tasks.total, ...(preview === null ? {} : { fates: preview.tasks }) };
+    const change = {
+      ...changeOf('drain', agent),
+      tasks: tasks.total,
+      ...(preview === null ? {} : { fates: preview.tasks }),
+    };
     const fates = preview === null ? null : previewText(preview, context);
     if (flags.dryRun === true) {
       return report(`would drain ${what}${fates ?? taskTable('Tasks that would be killed', tasks, context)}`, change);
@@ -157,7 +168,7 @@ export async function changeAgents(
   const agents = await findTargets(request, ['agent'], texts);
   const type = verb === 'deactivate' ? 'DEACTIVATE_AGENT' : 'REACTIVATE_AGENT';
   const isDone = ({ deactivated, drain_info: drain }: AgentJson): boolean =>
-    (verb === 'deactivate' ? deactivated : !deactivated && drain === undefined);
+    verb === 'deactivate' ? deactivated : !deactivated && drain === undefined;
   await reportChanges(flags, context, async (report) => {
     for (const agent of agents) {
       if (isDone(agent.record)) {

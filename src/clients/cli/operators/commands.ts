@@ -89,18 +89,19 @@ function addMaintenanceCommands(program: Command, context: CommandContext): void
     .action(async (texts: string[], flags: ScheduleFlags) => {
       await (await import('./maintenance.js')).scheduleMaintenance(texts, flags, context);
     });
-  verb('cancel', 'remove machines from the schedule')
-    .action(async (texts: string[], flags: ChangeFlags) => {
-      await (await import('./maintenance.js')).cancelMaintenance(texts, flags, context);
-    });
-  verb('start', 'shut down the agents of scheduled machines; their tasks are killed')
-    .action(async (texts: string[], flags: ChangeFlags) => {
+  verb('cancel', 'remove machines from the schedule').action(async (texts: string[], flags: ChangeFlags) => {
+    await (await import('./maintenance.js')).cancelMaintenance(texts, flags, context);
+  });
+  verb('start', 'shut down the agents of scheduled machines; their tasks are killed').action(
+    async (texts: string[], flags: ChangeFlags) => {
       await (await import('./maintenance.js')).startMaintenance(texts, flags, context);
-    });
-  verb('stop', 'end the maintenance of machines: their agents can register again')
-    .action(async (texts: string[], flags: ChangeFlags) => {
+    },
+  );
+  verb('stop', 'end the maintenance of machines: their agents can register again').action(
+    async (texts: string[], flags: ChangeFlags) => {
       await (await import('./maintenance.js')).stopMaintenance(texts, flags, context);
-    });
+    },
+  );
 }
 
 export function addOperatorCommands(program: Command, context: CommandContext): void {

@@ -21,8 +21,9 @@ export async function readDrain(request: MasterClient, agentId: string): Promise
 export function previewText({ tasks }: DrainView, { terminal }: CommandContext): string {
   if (tasks.length === 0) return '';
   const sorted = FATES.flatMap(([fate]) => tasks.filter((task) => task.fate === fate));
-  const rows = sorted.slice(0, MAX_TASKS).map(({ task_id: id, name, fate }) =>
-    [terminal.isTerminal ? shortTaskId(id) : id, name, fate]);
+  const rows = sorted
+    .slice(0, MAX_TASKS)
+    .map(({ task_id: id, name, fate }) => [terminal.isTerminal ? shortTaskId(id) : id, name, fate]);
   const more = tasks.length > MAX_TASKS ? [`and ${tasks.length - MAX_TASKS} more`] : [];
   const counts = fateCounts(tasks).map((line) => wrapWords(line, terminal.columns, '  '));
   return ['', '', printTable(['ID', 'NAME', 'FATE'], rows, terminal), ...more, '', ...counts].join('\n');

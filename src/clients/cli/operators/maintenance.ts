@@ -6,7 +6,11 @@ import { counted } from '../../../base/counted.js';
 import { printDuration } from '../../../base/duration.js';
 import { MeteError } from '../../../base/errors.js';
 import type {
-  AgentJson, AgentListJson, MachineJson, MaintenanceStatusJson, MaintenanceWindowJson,
+  AgentJson,
+  AgentListJson,
+  MachineJson,
+  MaintenanceStatusJson,
+  MaintenanceWindowJson,
 } from '../../../protocol/master-responses.js';
 import { type Change, type ChangeFlags, reportChanges } from '../changes.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
@@ -42,7 +46,13 @@ function changeOf(action: string, machines: readonly MachineJson[]): Change {
 }
 
 function machineOf({ hostname, pid }: AgentJson): Required<MachineJson> {
-  return { hostname, ip: pid.replace(/^.*@/, '').replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1') };
+  return {
+    hostname,
+    ip: pid
+      .replace(/^.*@/, '')
+      .replace(/:\d+$/, '')
+      .replace(/^\[(.*)\]$/, '$1'),
+  };
 }
 
 async function readWindows(request: MasterClient): Promise<readonly MaintenanceWindowJson[]> {
@@ -82,9 +92,11 @@ async function findScheduled(
   const machines = new Map(agents.map(({ record }, i) => [others[i]!, machineOf(record)]));
   return texts.map((text) => {
     const agent = machines.get(text);
-    const machine = named.get(text.toLowerCase()) ?? all.find(({ hostname, ip }) => {
-      return (hostname ?? agent?.hostname) === agent?.hostname && (ip ?? agent?.ip) === agent?.ip;
-    });
+    const machine =
+      named.get(text.toLowerCase()) ??
+      all.find(({ hostname, ip }) => {
+        return (hostname ?? agent?.hostname) === agent?.hostname && (ip ?? agent?.ip) === agent?.ip;
+      });
     if (machine !== undefined) return machine;
     const hint = 'mete maintenance show lists the schedule';
     throw new MeteError('NOT_FOUND', { field: 'machine', value: text, reason: 'no maintenance is scheduled', hint });
@@ -197,11 +209,7 @@ export async function cancelMaintenance(
 }
 
 /** `2 agents with 5 tasks` */
-async function agentsOn(
-  request: MasterClient,
-  slaves: readonly AgentJson[],
-  machine: MachineJson,
-): Promise<string> {
+async function agentsOn(request: MasterClient, slaves: readonly AgentJson[], machine: MachineJson): Promise<string> {
   const agents = slaves.filter((agent) => {
     const own = machineOf(agent);
     return keyOf({ ...own, ...machine }) === keyOf(own);

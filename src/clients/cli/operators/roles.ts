@@ -28,7 +28,11 @@ const NO_QUOTA: Quota = { guarantee: {}, limit: {} };
 
 /** `cpus:0` is a limit, so zero amounts are printed. */
 function amountText(amounts: Readonly<Record<string, unknown>>): string {
-  return Object.entries(amounts).map(([name, amount]) => `${name}:${String(amount)}`).join('; ') || 'none';
+  return (
+    Object.entries(amounts)
+      .map(([name, amount]) => `${name}:${String(amount)}`)
+      .join('; ') || 'none'
+  );
 }
 
 function quotaText({ guarantee, limit }: Quota): string {
@@ -40,9 +44,10 @@ export async function showQuota(text: string | undefined, flags: ShowFlags, cont
   const request = clientOf(flags, context);
   const hasQuota = ({ quota }: RoleJson): boolean =>
     Object.keys(quota.guarantee).length + Object.keys(quota.limit).length > 0;
-  const roles = text === undefined
-    ? (await readRoles(request)).filter(hasQuota)
-    : [(await findObject(request, ['role'], text)).record];
+  const roles =
+    text === undefined
+      ? (await readRoles(request)).filter(hasQuota)
+      : [(await findObject(request, ['role'], text)).record];
   if (flags.json === true) {
     const quotas = roles.map(({ name, quota }) => ({ role: name, ...quota }));
     return context.out(JSON.stringify(quotas, null, 2));

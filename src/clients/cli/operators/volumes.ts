@@ -69,7 +69,10 @@ export async function createVolume(
   const principal = principalOf(flags, context);
   const { record: agent } = await findTarget(request, ['agent'], agentText);
   const { reserved, used } = resourcesOf(agent);
-  const disk = reserved.reserved(role).filter((lot) => lot.descriptor.name === 'disk' && !isVolume(lot)).minus(used);
+  const disk = reserved
+    .reserved(role)
+    .filter((lot) => lot.descriptor.name === 'disk' && !isVolume(lot))
+    .minus(used);
   if (disk.isEmpty) {
     const reason = `${nameOfAgent(agent)} has no unused disk that is reserved for role ${role}`;
     const hint = `mete reserve add ${agentText} ${role} disk:${sizeMb}`;

@@ -6,7 +6,9 @@ import { decodeText } from '../../../base/text-decoder.js';
 import type { MasterInfo } from '../../../protocol/messages/framework.js';
 import type { Registry } from '../../../protocol/stored/registry.js';
 import {
-  type RegistrySnapshot, restoreRegistry, snapshotRegistry,
+  type RegistrySnapshot,
+  restoreRegistry,
+  snapshotRegistry,
 } from '../../../protocol/stored/registry-snapshot.js';
 import { REGISTRY_FORM, snapshotForm } from '../../../protocol/stored/registry-form.js';
 
@@ -51,10 +53,12 @@ export function readBackup(path: string): Registry {
   if (mete !== 'registry') throw noBackup(path, 'it is not a registry backup');
   if (typeof form === 'number' && form > REGISTRY_FORM) {
     const hint = 'use the version of mete that wrote it, or a later one';
-    throw new MeteError(
-      'REGISTRY_TOO_NEW',
-      { field: 'file', value: path, reason: `its format version ${form} is not supported`, hint },
-    );
+    throw new MeteError('REGISTRY_TOO_NEW', {
+      field: 'file',
+      value: path,
+      reason: `its format version ${form} is not supported`,
+      hint,
+    });
   }
   return restoreRegistry(registry);
 }

@@ -80,10 +80,11 @@ function electionLocation(
   const files = loadConfig(TLS_SETTINGS, { tlsCa, tlsCert, tlsKey, tlsVerify }, environment, undefined);
   const tls = tlsOfClient(files, environment, () => undefined);
   const open = () => openRegistryAt({ url, timeoutMs: TIMEOUT_MS, log: () => undefined, tls });
-  const inTime = <T>(backend: RegistryBackend, work: Promise<T>) => withTimeout(2 * TIMEOUT_MS, work, () => {
-    const { reason = 'no response', hint = 'check that the servers are running' } = backend.retryError?.() ?? {};
-    return new MeteError('UNREACHABLE', { field: '--zk', value: printEnsembleUrl(url), reason, hint });
-  });
+  const inTime = <T>(backend: RegistryBackend, work: Promise<T>) =>
+    withTimeout(2 * TIMEOUT_MS, work, () => {
+      const { reason = 'no response', hint = 'check that the servers are running' } = backend.retryError?.() ?? {};
+      return new MeteError('UNREACHABLE', { field: '--zk', value: printEnsembleUrl(url), reason, hint });
+    });
   const during = async <T>(work: (backend: Awaited<ReturnType<typeof open>>) => Promise<T>): Promise<T> => {
     const backend = await open();
     try {
@@ -211,8 +212,9 @@ export function addRegistryCommands(program: Command, context: CommandContext): 
       .option('--zk <zk://…|etcd://…|file://path>', 'ZooKeeper or etcd servers of the masters ($METE_ZK)');
     return withTlsFlags(placed);
   };
-  withOutput(command('show', 'show a summary of the registry'), context, 'print the whole registry as JSON')
-    .action((flags: Flags) => show(flags, context));
+  withOutput(command('show', 'show a summary of the registry'), context, 'print the whole registry as JSON').action(
+    (flags: Flags) => show(flags, context),
+  );
   command('check', 'verify that the registry is readable and not corrupted')
     .option('--json', 'print the result as JSON')
     .action((flags: Flags) => check(flags, context));

@@ -108,7 +108,7 @@ export class JournalPosition {
 
   /** Replays events while the condition holds for the next one, until there is a later move. */
   private async skip(move: number, holds: (number: number, atMs: number) => boolean): Promise<void> {
-    for (let isDone = false; !isDone && move === this.latest; ) {
+    for (let isDone = false; !isDone && move === this.latest;) {
       const endMs = performance.now() + SLICE_MS;
       isDone = true;
       this.walk.skipWhile(({ number, atMs }) => {

@@ -27,11 +27,7 @@ Examples:
   mete sim trace jobs.csv --agents '20*cpus:16;mem:65536'
   mete sim --from 127.0.0.1:5050 --add-agents '2*cpus:8;mem:16384'`;
 
-export function addSimulationCommands(
-  program: Command,
-  context: CommandContext,
-  done: (code: number) => void,
-): void {
+export function addSimulationCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   const sim = program
     .command('sim')
     .summary('simulate clusters in virtual time')

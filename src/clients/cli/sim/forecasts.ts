@@ -41,7 +41,12 @@ export function measureForecasts(
     return { needs, forecasts: checkForecasts(workload, options) };
   });
   live.close();
-  context.out(formatTable(TITLES, results.map(({ needs, forecasts }) => [needs, ...figuresOf(forecasts)])));
+  context.out(
+    formatTable(
+      TITLES,
+      results.map(({ needs, forecasts }) => [needs, ...figuresOf(forecasts)]),
+    ),
+  );
   if (flags.json !== undefined) writeOutput('--json', flags.json, [`${JSON.stringify({ results }, null, 2)}\n`]);
   return ExitCode.OK;
 }

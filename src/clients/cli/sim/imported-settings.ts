@@ -6,9 +6,19 @@ import { publicName } from '../../../daemon/settings/setting.js';
 import { allocatorOptions } from '../../../daemon/allocator-options.js';
 
 /** Settings that affect offers. */
-const IMPORTED = ['roleSorter', 'frameworkSorter', 'usageHalfLifeMs', 'allocationIntervalMs', 'reofferIntervalMs',
-  'firstOffers', 'minAllocatableResources', 'fairSharingExcludedResourceNames', 'filterGpuResources',
-  'offerTimeoutMs', 'planOrder'] as const;
+const IMPORTED = [
+  'roleSorter',
+  'frameworkSorter',
+  'usageHalfLifeMs',
+  'allocationIntervalMs',
+  'reofferIntervalMs',
+  'firstOffers',
+  'minAllocatableResources',
+  'fairSharingExcludedResourceNames',
+  'filterGpuResources',
+  'offerTimeoutMs',
+  'planOrder',
+] as const;
 
 export interface ImportedSettings {
   /** Values by the name of the master's flag. */

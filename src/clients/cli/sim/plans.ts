@@ -5,7 +5,11 @@ import { invalid } from '../../../base/errors.js';
 import { flagOf } from '../../../daemon/settings/setting.js';
 import { valueText } from '../../../sim/report/units.js';
 import {
-  combined, overstated, sampled, simulatePlan, simulateWithMaster,
+  combined,
+  overstated,
+  sampled,
+  simulatePlan,
+  simulateWithMaster,
 } from '../../../sim/workloads/plan-simulation.js';
 import { checkOutputs, writeOutput } from '../../../platform/storage/output-file.js';
 import type { Workload } from '../../../sim/workloads/model/workload.js';
@@ -91,10 +95,12 @@ export function simulatePlans(workload: Workload, flags: SimulationFlags & PlanF
   if (empty >= 0) throw invalid('--samples', samples?.[empty], 'the trace has no job there', 'give smaller numbers');
   const live = createSyncLiveDisplay();
   const results = orders.map((order) => {
-    return combined(parts.map((part, i) => {
-      if (live.redraws) live.show([`${order}: ${i} of ${parts.length} simulations done`]);
-      return master === null ? simulatePlan(part, order) : simulateWithMaster(part, order, master);
-    }));
+    return combined(
+      parts.map((part, i) => {
+        if (live.redraws) live.show([`${order}: ${i} of ${parts.length} simulations done`]);
+        return master === null ? simulatePlan(part, order) : simulateWithMaster(part, order, master);
+      }),
+    );
   });
   live.close();
   const rows = results.map(({ order, count, meanSlowdown, meanWaitMs, longestWaitMs, utilisation }) => {

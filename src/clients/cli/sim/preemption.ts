@@ -28,13 +28,16 @@ export function comparePreemption(runs: readonly [on: SimulationResult, off: Sim
       return own === undefined ? '–' : `${spanText(own.p50)}, ${spanText(own.p99)}`;
     });
   });
-  return formatTable([runs[0].policy, '--preemption', '--no-preemption'], [
-    row('tasks preempted', ({ tasks }) => String(tasks)),
-    row('work lost', lostText),
-    ...waits,
-    row('fairness', (_, { fairness }) => fairness?.toFixed(3) ?? '–'),
-    row('makespan', (_, { makespanMs }) => spanText(makespanMs)),
-  ]);
+  return formatTable(
+    [runs[0].policy, '--preemption', '--no-preemption'],
+    [
+      row('tasks preempted', ({ tasks }) => String(tasks)),
+      row('work lost', lostText),
+      ...waits,
+      row('fairness', (_, { fairness }) => fairness?.toFixed(3) ?? '–'),
+      row('makespan', (_, { makespanMs }) => spanText(makespanMs)),
+    ],
+  );
 }
 
 /** The tasks that a running cluster would lose. */

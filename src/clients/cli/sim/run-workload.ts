@@ -7,7 +7,9 @@ import { findScenario, type Turnover, workloadOf } from '../../../sim/load/scena
 import { reportPage } from '../../../sim/report/page.js';
 import { valueText } from '../../../sim/report/units.js';
 import {
-  type SimulateOptions, simulateWorkload, type SimulationResult,
+  type SimulateOptions,
+  simulateWorkload,
+  type SimulationResult,
 } from '../../../sim/workloads/simulate-workload.js';
 import { openTrace } from '../../../sim/workloads/trace-workload.js';
 import { inRacks } from '../../../sim/workloads/model/agent-groups.js';
@@ -21,7 +23,14 @@ import { createSyncLiveDisplay } from '../live-display.js';
 import type { TraceFileFlags } from '../trace-flags.js';
 import { setupOf } from '../load/setup.js';
 import {
-  adapted, agentGroups, notesOnIdleFlags, notesOnQuotas, policiesOf, type ResultFlags, rolesOf, type SimulationFlags,
+  adapted,
+  agentGroups,
+  notesOnIdleFlags,
+  notesOnQuotas,
+  policiesOf,
+  type ResultFlags,
+  rolesOf,
+  type SimulationFlags,
   withShares,
 } from './flags.js';
 import { measureForecasts } from './forecasts.js';
@@ -178,14 +187,15 @@ function simulatePolicies(
   const preemption = preemptionOfFlags(flags);
   // Only frameworks that state their demand can preempt.
   const played = preemption === undefined ? workload : withBehavior(workload, { statesDemand: true });
-  const run = (more: Partial<SimulateOptions>): SimulationResult[] => policiesOf(flags).map((policy) => {
-    const common = { ...options, ...more, engine: factory, policy };
-    if (!live.redraws) return simulateWorkload(played, common);
-    const onProgress = (elapsedMs: number, ended: number): void => {
-      live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
-    };
-    return simulateWorkload(played, { ...common, onProgress });
-  });
+  const run = (more: Partial<SimulateOptions>): SimulationResult[] =>
+    policiesOf(flags).map((policy) => {
+      const common = { ...options, ...more, engine: factory, policy };
+      if (!live.redraws) return simulateWorkload(played, common);
+      const onProgress = (elapsedMs: number, ended: number): void => {
+        live.show([`${policy}: ${valueText(elapsedMs, 'ms')} of virtual time, ${ended} tasks done`]);
+      };
+      return simulateWorkload(played, { ...common, onProgress });
+    });
   const results = run(preemption === undefined ? {} : { preemption });
   const noPreemption = preemption === undefined ? undefined : run({ preemption: null });
   live.close();

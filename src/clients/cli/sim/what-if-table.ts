@@ -38,10 +38,13 @@ export function whatIfTable(
   );
   if (fitsTerminal(wide, terminal)) return wide;
   const head = after === null ? ['framework', 'resources'] : ['framework', 'unchanged', 'changed'];
-  return formatTable(head, frameworks.flatMap(({ name, role, now, runs }) => [
-    [`${name} (${role})`],
-    ['  allocated', ...runs.map(() => now)],
-    ['  offered', ...runs.map(({ offered }) => offered)],
-    [`  ${time}`, ...runs.map(({ later }) => later)],
-  ]));
+  return formatTable(
+    head,
+    frameworks.flatMap(({ name, role, now, runs }) => [
+      [`${name} (${role})`],
+      ['  allocated', ...runs.map(() => now)],
+      ['  offered', ...runs.map(({ offered }) => offered)],
+      [`  ${time}`, ...runs.map(({ later }) => later)],
+    ]),
+  );
 }

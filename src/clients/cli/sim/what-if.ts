@@ -129,7 +129,10 @@ export async function whatIf(flags: WhatIfFlags, context: CommandContext): Promi
   const after = isChanged ? outlook('changed', changed) : null;
   live.close();
   const taken = { settings: own.settings, ...awayOf(snapshot) };
-  const notes = notesOnQuotas(wanted.quotas.map(({ role }) => role), roles);
+  const notes = notesOnQuotas(
+    wanted.quotas.map(({ role }) => role),
+    roles,
+  );
   const { terminal } = context;
   const texts = [describeTaken(own, taken, wanted.policy), ...notes];
   if (preemption !== undefined) texts.unshift(describePreempted(preempted));
@@ -171,8 +174,12 @@ function describeTaken(own: ImportedSettings, away: Away, policy: PolicyName | u
 }
 
 function json(result: unknown): string {
-  return JSON.stringify(result, (_key, value: unknown) => {
-    if (!(value instanceof Float64Array)) return value;
-    return Object.fromEntries(KINDS.map((kind, i) => [kind, value[i]]));
-  }, 2);
+  return JSON.stringify(
+    result,
+    (_key, value: unknown) => {
+      if (!(value instanceof Float64Array)) return value;
+      return Object.fromEntries(KINDS.map((kind, i) => [kind, value[i]]));
+    },
+    2,
+  );
 }

@@ -57,12 +57,14 @@ function failure(server: string, error: unknown): MeteError {
     field: 'agent',
     value: server,
     reason: explained?.reason ?? errorMessage(cause),
-    hint: explained?.hint ?? {
-      NOT_AUTHENTICATED: 'set --principal and --secret-file, or --credential',
-      FORBIDDEN: 'the principal needs access_sandboxes in the ACLs of the agent',
-      NOT_FOUND: 'the sandbox may have been removed',
-      UNAVAILABLE: 'files are read from the agent directly: check that its address can be reached from here',
-    }[code],
+    hint:
+      explained?.hint ??
+      {
+        NOT_AUTHENTICATED: 'set --principal and --secret-file, or --credential',
+        FORBIDDEN: 'the principal needs access_sandboxes in the ACLs of the agent',
+        NOT_FOUND: 'the sandbox may have been removed',
+        UNAVAILABLE: 'files are read from the agent directly: check that its address can be reached from here',
+      }[code],
     cause: error,
   });
 }

@@ -71,7 +71,10 @@ class AgentClient {
   private servers: string[];
   private authorization: string | undefined;
 
-  constructor({ hostname, port, pid }: AgentJson, private readonly access: AgentAccess) {
+  constructor(
+    { hostname, port, pid }: AgentJson,
+    private readonly access: AgentAccess,
+  ) {
     this.servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
   }
 

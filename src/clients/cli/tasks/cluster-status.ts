@@ -41,15 +41,18 @@ export async function showCluster(
   const used = Object.entries(overview.resources)
     .filter(([, { total }]) => total > 0)
     .map(([name, { total, allocated }]) => `${name} ${allocated} of ${total}`);
-  const facts = factLines([
-    ['Cluster', overview.cluster],
-    ['Master', hostPort(overview.hostname, overview.port)],
-    ['Version', overview.mete_version],
-    ['Elected', timeText(overview.elected_time)],
-    ['Agents', countText(overview.agents)],
-    ['Tasks', countText(overview.tasks)],
-    ['Used', used.join(', ')],
-  ], context.terminal);
+  const facts = factLines(
+    [
+      ['Cluster', overview.cluster],
+      ['Master', hostPort(overview.hostname, overview.port)],
+      ['Version', overview.mete_version],
+      ['Elected', timeText(overview.elected_time)],
+      ['Agents', countText(overview.agents)],
+      ['Tasks', countText(overview.tasks)],
+      ['Used', used.join(', ')],
+    ],
+    context.terminal,
+  );
   const failed = await searchTasks(request, 'completed', { state: FAILED });
   context.out(facts + frameworkTable(overview.frameworks, context) + taskTable('Latest failures', failed, context));
 }

@@ -105,7 +105,9 @@ export async function findContainer(request: MasterClient, text: string): Promis
   const { record: task } = await findTarget(request, ['task'], text);
   const parent = containerOf(task);
   const query = new URLSearchParams({ slave_id: task.slave_id }).toString();
-  const { slaves: [agent] } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
+  const {
+    slaves: [agent],
+  } = (await request(`/slaves?${query}`)) as { slaves: AgentJson[] };
   if (agent !== undefined) return { task, parent, agent };
   const hint = 'wait until it has registered again';
   const reason = 'it is not registered with the master';

@@ -55,7 +55,10 @@ class JobFollower {
   hasNews = false;
   isComplete = true;
 
-  constructor(private readonly options: FollowedJob, private readonly context: CommandContext) {}
+  constructor(
+    private readonly options: FollowedJob,
+    private readonly context: CommandContext,
+  ) {}
 
   /** The status of the first instance that has failed; that of the job if its tasks do not tell. */
   exitCode({ state }: JobView): number {
@@ -88,17 +91,19 @@ class JobFollower {
   private async readersOf({ task, start }: Followed): Promise<(() => Promise<boolean>)[]> {
     const { request, access, streams, write } = this.options;
     const sandbox = await openSandbox(request, access, task);
-    return streams.map((name) => outputReader({
-      sandbox,
-      name,
-      tail: start?.tail,
-      sinceMs: start?.sinceMs,
-      write: (bytes) => {
-        this.hasNews = true;
-        write(task, name, bytes);
-        return this.context.drained?.();
-      },
-    }));
+    return streams.map((name) =>
+      outputReader({
+        sandbox,
+        name,
+        tail: start?.tail,
+        sinceMs: start?.sinceMs,
+        write: (bytes) => {
+          this.hasNews = true;
+          write(task, name, bytes);
+          return this.context.drained?.();
+        },
+      }),
+    );
   }
 
   private async readTask(followed: Followed, isJobOver: boolean): Promise<void> {
@@ -123,7 +128,12 @@ class JobFollower {
 
 /** Returns the exit code of the job. It retries while no master responds: a standby may take over. */
 export async function followJob(options: FollowedJob, context: CommandContext): Promise<number> {
-  const { request, job: { name }, onJob, signal } = options;
+  const {
+    request,
+    job: { name },
+    onJob,
+    signal,
+  } = options;
   const follower = new JobFollower(options, context);
   let pauseMs = MIN_PAUSE_MS;
   let failures = 0;

@@ -79,11 +79,7 @@ function startOf({ tail, since }: LogFlags): Pick<Output, 'tail' | 'sinceMs'> {
 }
 
 /** Returns the exit code: that of the first failed task if the output was followed to the end. */
-export async function printLogs(
-  texts: readonly string[],
-  flags: LogFlags,
-  context: CommandContext,
-): Promise<number> {
+export async function printLogs(texts: readonly string[], flags: LogFlags, context: CommandContext): Promise<number> {
   const request = clientOf(flags, context);
   const lookup = { request, context, isPrevious: flags.previous, waits: flags.follow, maxIndices: MAX_INSTANCES };
   const tasks: NamedTask[] = [];
@@ -96,11 +92,13 @@ export async function printLogs(
   const hasMany = tasks.length + jobs.reduce((sum, { count }) => sum + count, 0) > 1;
   let last = '';
   /** As `tail` does, names the task whose output follows. */
-  const writeOf = (text: string) => (bytes: Uint8Array): void => {
-    if (hasMany && last !== text) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
-    last = text;
-    context.write(bytes);
-  };
+  const writeOf =
+    (text: string) =>
+    (bytes: Uint8Array): void => {
+      if (hasMany && last !== text) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
+      last = text;
+      context.write(bytes);
+    };
   const print = ([text, record]: NamedTask): Promise<number> =>
     printTask(text, record, { request, flags, write: writeOf(text) }, context);
   if (flags.follow !== true) {

@@ -39,7 +39,7 @@ async function positionOfTail(files: AgentFiles, path: string, lines: number): P
   const whole: Pick<AgentFiles, 'size' | 'read'> = {
     size: () => files.readLog!(path, { position: -1 }, NO_DATA),
     read: async (_path, { from, to }, onData) => {
-      for (let at = from; at < to!; ) {
+      for (let at = from; at < to!;) {
         const end = await files.readLog!(path, { position: at, length: to! - at }, onData);
         if (end === null || end <= at) return;
         at = end;
@@ -81,7 +81,13 @@ export interface Output {
 
 /** Reads what is new since the last call, and returns whether the file exists. */
 export function outputReader(output: Output): () => Promise<boolean> {
-  const { sandbox: { files, findDirectory }, name, tail, sinceMs, write } = output;
+  const {
+    sandbox: { files, findDirectory },
+    name,
+    tail,
+    sinceMs,
+    write,
+  } = output;
   let reader: LogReader | null = null;
   return async () => {
     let end = Infinity;

@@ -36,7 +36,11 @@ export async function openSandbox(
       hint,
     });
   }
-  const files = filesOfAgent(agent, tls, agentReader(credential, () => request(tokenPath(agent.id))));
+  const files = filesOfAgent(
+    agent,
+    tls,
+    agentReader(credential, () => request(tokenPath(agent.id))),
+  );
   return {
     files,
     async findDirectory() {

@@ -49,35 +49,45 @@ function imageOf({ container }: TaskJson): string | undefined {
 
 /** The addresses of a container with networks of its own. */
 function addressOf(task: TaskJson): string {
-  return networksOf(task).map(({ name, ip_addresses: addresses = [] }) => {
-    return `${addresses.map(({ ip_address: address }) => address).join(', ') || '-'} (${name})`;
-  }).join(', ');
+  return networksOf(task)
+    .map(({ name, ip_addresses: addresses = [] }) => {
+      return `${addresses.map(({ ip_address: address }) => address).join(', ') || '-'} (${name})`;
+    })
+    .join(', ');
 }
 
 function portsOf(task: TaskJson): string {
   const mappings = networksOf(task).flatMap(({ port_mappings: ports = [] }) => ports);
-  return mappings.map(({ host_port: host, container_port: own, protocol = 'tcp' }) => {
-    return `${hostPort(task.hostname, host)} → ${own}/${protocol}`;
-  }).join(', ');
+  return mappings
+    .map(({ host_port: host, container_port: own, protocol = 'tcp' }) => {
+      return `${hostPort(task.hostname, host)} → ${own}/${protocol}`;
+    })
+    .join(', ');
 }
 
 function taskStatus(task: TaskJson, { terminal }: CommandContext): string {
   const { hostname, port } = task;
-  const facts = factLines([
-    ['Task', task.id],
-    ['Name', task.name],
-    ['State', task.state],
-    ['Reason', reasonOf(task)],
-    ['Framework', `${task.framework_name} (${task.framework_id})`],
-    ['Agent', hostname === '' ? `not registered (${task.slave_id})` : `${hostPort(hostname, port)} (${task.slave_id})`],
-    ['Executor', task.executor_id],
-    ['Role', task.role],
-    ['User', task.user],
-    ['Resources', resourceText(task.resources)],
-    ['Image', imageOf(task)],
-    ['Address', addressOf(task)],
-    ['Ports', portsOf(task)],
-  ], terminal);
+  const facts = factLines(
+    [
+      ['Task', task.id],
+      ['Name', task.name],
+      ['State', task.state],
+      ['Reason', reasonOf(task)],
+      ['Framework', `${task.framework_name} (${task.framework_id})`],
+      [
+        'Agent',
+        hostname === '' ? `not registered (${task.slave_id})` : `${hostPort(hostname, port)} (${task.slave_id})`,
+      ],
+      ['Executor', task.executor_id],
+      ['Role', task.role],
+      ['User', task.user],
+      ['Resources', resourceText(task.resources)],
+      ['Image', imageOf(task)],
+      ['Address', addressOf(task)],
+      ['Ports', portsOf(task)],
+    ],
+    terminal,
+  );
   const changes = task.statuses.map(({ state, timestamp, healthy }) => {
     const health = healthy === undefined ? '' : healthy ? 'healthy' : 'unhealthy';
     return [clockText(timestamp), ageText(timestamp), state, health];
@@ -93,21 +103,24 @@ async function frameworkStatus(
 ): Promise<string> {
   const { roles = [framework.role ?? '*'], unregistered_time: endedAt } = framework;
   const counts = Object.entries(framework.tasks).filter(([, count]) => count > 0);
-  const facts = factLines([
-    ['Framework', framework.id],
-    ['Name', framework.name],
-    ['State', frameworkState(framework)],
-    ['Roles', roles.join(', ')],
-    ['User', framework.user],
-    ['Principal', framework.principal],
-    ['Host', framework.hostname],
-    ['Tasks', counts.map(([state, count]) => `${count} ${state}`).join(', ') || 'none'],
-    ['Used', resourceText(framework.used_resources)],
-    ['Offered', resourceText(framework.offered_resources)],
-    ['Registered', timeText(framework.registered_time)],
-    ['Reregistered', timeText(framework.reregistered_time)],
-    ['Ended', timeText(endedAt)],
-  ], context.terminal);
+  const facts = factLines(
+    [
+      ['Framework', framework.id],
+      ['Name', framework.name],
+      ['State', frameworkState(framework)],
+      ['Roles', roles.join(', ')],
+      ['User', framework.user],
+      ['Principal', framework.principal],
+      ['Host', framework.hostname],
+      ['Tasks', counts.map(([state, count]) => `${count} ${state}`).join(', ') || 'none'],
+      ['Used', resourceText(framework.used_resources)],
+      ['Offered', resourceText(framework.offered_resources)],
+      ['Registered', timeText(framework.registered_time)],
+      ['Reregistered', timeText(framework.reregistered_time)],
+      ['Ended', timeText(endedAt)],
+    ],
+    context.terminal,
+  );
   const failed = await searchTasks(request, 'completed', { framework_id: framework.id, state: FAILED });
   return facts + taskTable('Latest failures', failed, context);
 }
@@ -115,19 +128,22 @@ async function frameworkStatus(
 async function agentStatus(agent: AgentJson, request: MasterClient, context: CommandContext): Promise<string> {
   const attributes = Object.entries(agent.attributes).map(([name, value]) => `${name}:${value}`);
   const reserved = Object.entries(agent.reserved_resources);
-  const facts = factLines([
-    ['Agent', agent.id],
-    ['Address', hostPort(agent.hostname, agent.port)],
-    ['State', agentState(agent)],
-    ['Version', agent.version],
-    ['Attributes', attributes.join('; ')],
-    ['Total', resourceText(agent.resources)],
-    ['Used', resourceText(agent.used_resources)],
-    ['Offered', resourceText(agent.offered_resources)],
-    ['Reserved', reserved.map(([role, amounts]) => `${role}: ${resourceText(amounts)}`).join(', ')],
-    ['Registered', timeText(agent.registered_time)],
-    ['Reregistered', timeText(agent.reregistered_time)],
-  ], context.terminal);
+  const facts = factLines(
+    [
+      ['Agent', agent.id],
+      ['Address', hostPort(agent.hostname, agent.port)],
+      ['State', agentState(agent)],
+      ['Version', agent.version],
+      ['Attributes', attributes.join('; ')],
+      ['Total', resourceText(agent.resources)],
+      ['Used', resourceText(agent.used_resources)],
+      ['Offered', resourceText(agent.offered_resources)],
+      ['Reserved', reserved.map(([role, amounts]) => `${role}: ${resourceText(amounts)}`).join(', ')],
+      ['Registered', timeText(agent.registered_time)],
+      ['Reregistered', timeText(agent.reregistered_time)],
+    ],
+    context.terminal,
+  );
   return facts + taskTable('Tasks', await searchTasks(request, 'active', { slave_id: agent.id }), context);
 }
 
@@ -142,11 +158,7 @@ function statusOf(
 }
 
 /** Without a text, the status of the cluster. */
-export async function showStatus(
-  text: string | undefined,
-  flags: ShowFlags,
-  context: CommandContext,
-): Promise<void> {
+export async function showStatus(text: string | undefined, flags: ShowFlags, context: CommandContext): Promise<void> {
   const request = clientOf(flags, context);
   if (text === undefined) return showCluster(request, flags, context);
   const job = await jobInsteadOfTask(request, text);

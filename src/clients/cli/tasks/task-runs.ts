@@ -134,12 +134,14 @@ function startOf({ statuses }: TaskJson): number {
 export async function runsCalled(lookup: Lookup, text: string): Promise<TaskJson[]> {
   const { objects } = await listObjects(lookup.request, ['task'], text);
   const live = objects.flatMap((object) =>
-    (object.kind === 'task' && [object.id, object.name].includes(text) ? [object.record] : []));
+    object.kind === 'task' && [object.id, object.name].includes(text) ? [object.record] : [],
+  );
   // Only a later task can matter, unless the previous one is wanted. That spares the master most of its history.
   const since = lookup.isPrevious === true ? 0 : live.reduce((latest, task) => Math.max(latest, startOf(task)), 0);
   const past = since === Infinity ? [] : await pastTasks(lookup, { name: text, since: String(since) }, 4, () => true);
   const byTask = groupBy([...live, ...past], ({ framework_id, id }) => `${framework_id}/${id}`);
-  return [...byTask.values()].flatMap((same) => same.slice(0, 1))
+  return [...byTask.values()]
+    .flatMap((same) => same.slice(0, 1))
     .sort((a, b) => Number(isTerminal(a.state)) - Number(isTerminal(b.state)) || startOf(b) - startOf(a));
 }
 
@@ -179,9 +181,8 @@ export async function presentRun(lookup: Lookup, text: string, latest?: TaskJson
     if (task !== undefined) return task;
     const isWaiting = ['WAITING', 'BACKOFF'].includes(instance?.state ?? '') && !hasEnded(job);
     if (!isWaiting || !waits) {
-      const reason = instance === undefined
-        ? `job ${job.name} has no such instance`
-        : `it is ${instance.state}, and has no task`;
+      const reason =
+        instance === undefined ? `job ${job.name} has no such instance` : `it is ${instance.state}, and has no task`;
       const hint = isWaiting ? `mete why ${job.name} says why` : `mete history ${text} lists earlier runs`;
       throw new MeteError('NOT_FOUND', { field: 'task', value: text, reason, hint });
     }
@@ -218,9 +219,10 @@ async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
 
 /** The tasks for a text, at least one. `job` is that of `jobInsteadOfTask`. Throws MeteError. */
 export async function findRuns(lookup: Lookup, text: string, job: JobView | null): Promise<Runs> {
-  const runs = job === null
-    ? await taskRuns(lookup, text)
-    : { tasks: await instanceRuns(lookup, job.name, job), count: job.count };
+  const runs =
+    job === null
+      ? await taskRuns(lookup, text)
+      : { tasks: await instanceRuns(lookup, job.name, job), count: job.count };
   if (runs.tasks.length > 0) return runs;
   throw job === null || lookup.isPrevious === true ? noPreviousRun(text) : noTaskError(job);
 }

@@ -42,7 +42,11 @@ function printPlan({ text, waits_for: waitsFor, earlier }: PlanJson, width: numb
 function printExplanation(explanation: ExplanationJson, { terminal }: CommandContext): string {
   const { summary, demand = [], plan, forecast, reasons, agents } = explanation;
   if (terminal.isTsv === true) {
-    return printTable(['REASON', 'TEXT'], reasons.map(({ reason, text }) => [reason, text]), terminal);
+    return printTable(
+      ['REASON', 'TEXT'],
+      reasons.map(({ reason, text }) => [reason, text]),
+      terminal,
+    );
   }
   const width = Math.min(terminal.columns, MAX_WIDTH);
   const sections = [wrapWords(printableCell(summary), width)];
@@ -99,7 +103,12 @@ function backoffText(retry: number): string {
 /** What a job does that needs no resources now. It may have got them since its state was printed. */
 async function progressOf(request: MasterClient, { name, running, failed }: JobView): Promise<Cause | null> {
   const job = await readJob(request, name, running + failed + MAX_INSTANCES);
-  const { instances, state, message, spec: { hold = false, parallelism = Infinity } } = job;
+  const {
+    instances,
+    state,
+    message,
+    spec: { hold = false, parallelism = Infinity },
+  } = job;
   if (state === 'SCHEDULED') return causeOf(job, 'schedule', 'waits for its next run');
   if (job.waiting === 0 && state !== 'WAITING') return causeOf(job, 'demand-met', 'no longer waits');
   if (hold) return causeOf(job, 'job', message);

@@ -36,7 +36,8 @@ export function agentRows(lists: AgentListJson): Rows {
 export function deviceTable({ slaves }: AgentListJson): Rows {
   const columns = Object.values(DEVICE_COLUMNS);
   const rows = slaves.flatMap((agent) =>
-    (agent.devices ?? []).map((device) => [hostOf(agent), ...columns.map((column) => cellOf(column, device, false))]));
+    (agent.devices ?? []).map((device) => [hostOf(agent), ...columns.map((column) => cellOf(column, device, false))]),
+  );
   return { columns: ['HOST', ...columns.map((column) => headingOf(column))], rows };
 }
 

@@ -17,7 +17,14 @@ import { deviceTable } from './agent-list.js';
 import { BATCH, printAllTasks } from './all-tasks.js';
 import { type View, VIEWS } from './tables.js';
 import {
-  addTaskFilters, countTasks, DEFAULT_LIMIT, hasFilters, limitOf, listTasks, missingTexts, type TaskFilters,
+  addTaskFilters,
+  countTasks,
+  DEFAULT_LIMIT,
+  hasFilters,
+  limitOf,
+  listTasks,
+  missingTexts,
+  type TaskFilters,
   taskRows,
 } from './task-list.js';
 
@@ -42,7 +49,8 @@ export function addViewCommands(program: Command, context: CommandContext): void
       .action((flags: ViewFlags) =>
         flags.watch === true
           ? cancellable(({ signal }) => watch(view, flags, context, signal))
-          : show(view, flags, context));
+          : show(view, flags, context),
+      );
     if (view.name === 'tasks') addTaskFilters(command, context);
     if (view.name === 'agents') command.option('--devices', 'list each GPU or other device, and the task that has it');
   }
@@ -61,7 +69,11 @@ function tableOf(view: View, response: Fields, { terminal }: CommandContext): st
   const { columns, rows } = view.table(response, terminal);
   if (!terminal.isTerminal) return printTable(columns, rows, terminal);
   const shorten = (cell: string, column: number): string => (IDS.has(columns[column]!) ? shortId(cell) : cell);
-  return printTable(columns, rows.map((row) => row.map(shorten)), terminal);
+  return printTable(
+    columns,
+    rows.map((row) => row.map(shorten)),
+    terminal,
+  );
 }
 
 /** With `--json` the full response; a table needs no tasks, which may be many. */

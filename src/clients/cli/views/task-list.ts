@@ -49,12 +49,17 @@ export function hasFilters({ state, framework, agent, since, limit, all }: TaskF
 
 /** `failed,lost` to `TASK_FAILED,TASK_LOST`. */
 export function readStates(given: readonly string[]): string {
-  const states = given.flatMap((text) => text.split(',')).map((word) => {
-    const state = `TASK_${word.trim().toUpperCase().replace(/^TASK_/, '')}`;
-    if (Object.hasOwn(TASK_STATES, state)) return state;
-    const known = Object.keys(TASK_STATES).map((name) => name.slice('TASK_'.length).toLowerCase());
-    return rejectValue('--state', word, 'there is no such state', `use one of ${known.join(', ')}`);
-  });
+  const states = given
+    .flatMap((text) => text.split(','))
+    .map((word) => {
+      const state = `TASK_${word
+        .trim()
+        .toUpperCase()
+        .replace(/^TASK_/, '')}`;
+      if (Object.hasOwn(TASK_STATES, state)) return state;
+      const known = Object.keys(TASK_STATES).map((name) => name.slice('TASK_'.length).toLowerCase());
+      return rejectValue('--state', word, 'there is no such state', `use one of ${known.join(', ')}`);
+    });
   return states.join(',');
 }
 
@@ -121,7 +126,11 @@ export function taskRows(tasks: readonly TaskJson[], { terminal }: CommandContex
     return cellOf(TASK_COLUMNS[key], task, isForPeople);
   };
   const rows = tasks.map((task) => TASK_LISTS[keys].map((key) => cell(task, key)));
-  return printTable(TASK_LISTS[keys].map((key) => headingOf(TASK_COLUMNS[key])), rows, terminal);
+  return printTable(
+    TASK_LISTS[keys].map((key) => headingOf(TASK_COLUMNS[key])),
+    rows,
+    terminal,
+  );
 }
 
 /** The number of all tasks. */

@@ -77,7 +77,7 @@ export class ImageFiles {
   find(path: string): FoundPath {
     const rest = path.split('/').reverse();
     const way: Directory[] = [this.root()];
-    for (let links = 0; rest.length > 0; ) {
+    for (let links = 0; rest.length > 0;) {
       const part = rest.pop()!;
       if (part === '..' && way.length > 1) way.pop();
       if (IGNORED.has(part)) continue;

@@ -17,8 +17,17 @@ export interface TarProgram {
 }
 
 const ARGUMENTS = [
-  '--extract', '--file=-', '--absolute-names', '--preserve-permissions', '--same-owner', '--numeric-owner',
-  '--xattrs', '--xattrs-include=*', '--delay-directory-restore', '--warning=no-timestamp', '--blocking-factor=128',
+  '--extract',
+  '--file=-',
+  '--absolute-names',
+  '--preserve-permissions',
+  '--same-owner',
+  '--numeric-owner',
+  '--xattrs',
+  '--xattrs-include=*',
+  '--delay-directory-restore',
+  '--warning=no-timestamp',
+  '--blocking-factor=128',
 ];
 
 /** Written at once. */

@@ -87,9 +87,12 @@ async function requestToken({ parameters }: Challenge, options: AuthorizeOptions
     throw temporaryError(response, { field: 'registry', value: host, reason });
   }
   if (statusCode !== 200) {
-    throw notAuthenticated(host, `its token server responded with ${statusCode} to ${
-      credentials === null ? 'a request without credentials' : 'the credentials'
-    }`);
+    throw notAuthenticated(
+      host,
+      `its token server responded with ${statusCode} to ${
+        credentials === null ? 'a request without credentials' : 'the credentials'
+      }`,
+    );
   }
   return tokenIn(body) ?? Promise.reject(notAuthenticated(host, 'its token server returned no token'));
 }

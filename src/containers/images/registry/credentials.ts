@@ -35,7 +35,10 @@ function fieldsOf(value: unknown, name: string): Fields {
 
 /** Keys are hosts, also with scheme and path: `https://index.docker.io/v1/`. */
 function placeOf(key: string): Pick<Entry, 'host' | 'path'> {
-  const [host = '', ...path] = key.replace(/^https?:\/\//, '').split('/').filter((part) => part !== '');
+  const [host = '', ...path] = key
+    .replace(/^https?:\/\//, '')
+    .split('/')
+    .filter((part) => part !== '');
   const isApi = /^v[12]$/.test(path[0] ?? '');
   return { host: registryHost(host).toLowerCase(), path: isApi ? '' : path.join('/') };
 }

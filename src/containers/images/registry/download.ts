@@ -88,7 +88,9 @@ async function receive(file: HashedFile, options: DownloadOptions): Promise<void
   }
   if (file.bytes < descriptor.size) {
     throw new MeteError('PEER_GONE', {
-      field: 'layer', value: descriptor.digest, hint: 'check the connection to the registry',
+      field: 'layer',
+      value: descriptor.digest,
+      hint: 'check the connection to the registry',
       reason: `the registry closed the connection after ${file.bytes} of ${descriptor.size} bytes`,
     });
   }

@@ -45,7 +45,10 @@ export class RegistrySource implements ImageSource {
   };
 
   readonly rootDigest = async (): Promise<string | null> => {
-    const { reference: { tag, digest }, signal } = this.options;
+    const {
+      reference: { tag, digest },
+      signal,
+    } = this.options;
     try {
       const response = await this.get(`manifests/${digest ?? tag}`, {}, true);
       response.resume();
@@ -81,11 +84,7 @@ export class RegistrySource implements ImageSource {
   }
 
   /** Resolves with status 200 or 206. */
-  private async get(
-    path: string,
-    more: Readonly<Record<string, string>>,
-    isHead = false,
-  ): Promise<IncomingMessage> {
+  private async get(path: string, more: Readonly<Record<string, string>>, isHead = false): Promise<IncomingMessage> {
     const { http, reference, credentials, signal } = this.options;
     const { host, repository } = reference;
     const base = await http.baseUrl(host, signal);

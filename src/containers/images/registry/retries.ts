@@ -46,7 +46,12 @@ export function isTemporary(error: unknown): boolean {
 /** Repeats `attempt` with exponential backoff; `hasProgress` starts the count again. */
 export async function withRetries<T>(
   attempt: () => Promise<T>,
-  { signal, retryMs, hasProgress = () => false, pause = sleep }: {
+  {
+    signal,
+    retryMs,
+    hasProgress = () => false,
+    pause = sleep,
+  }: {
     readonly signal: AbortSignal;
     readonly retryMs: number;
     readonly hasProgress?: () => boolean;
@@ -69,4 +74,3 @@ export async function withRetries<T>(
     }
   }
 }
-

@@ -3,7 +3,12 @@ import { createHash } from 'node:crypto';
 import { MeteError } from '../../../base/errors.js';
 import { type ImageConfig } from '../images.js';
 import {
-  type Descriptor, MAX_DOCUMENT_BYTES, parseConfigFile, parseDocument, type Platform, selectManifest,
+  type Descriptor,
+  MAX_DOCUMENT_BYTES,
+  parseConfigFile,
+  parseDocument,
+  type Platform,
+  selectManifest,
 } from '../manifest.js';
 
 export interface ImageSource {

@@ -41,7 +41,14 @@ async function removeLayers({ root, minAgeMs, nowMs }: CollectOptions): Promise<
   // Other processes may have started to use some of them meanwhile.
   const after = neededLayers(await readRecords(root), await readHolds(root));
   for (const [id, away] of moved) {
-    if (after.has(id) && (await rename(away, join(folder, id)).then(() => true, () => false))) continue;
+    if (
+      after.has(id) &&
+      (await rename(away, join(folder, id)).then(
+        () => true,
+        () => false,
+      ))
+    )
+      continue;
     await rm(away, { recursive: true, force: true });
   }
 }

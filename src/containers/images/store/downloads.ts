@@ -24,11 +24,7 @@ async function claim(folder: string, name: string, own: string): Promise<void> {
  * Downloads a blob to a file and passes it to `use`, then removes it. What an interrupted download received stays for
  * the next attempt.
  */
-export async function withDownload(
-  folder: string,
-  digest: string,
-  { download, use }: DownloadSteps,
-): Promise<void> {
+export async function withDownload(folder: string, digest: string, { download, use }: DownloadSteps): Promise<void> {
   const name = digest.slice('sha256:'.length);
   const own = join(folder, `${name}.${OWNER}-${++downloads}`);
   await claim(folder, name, own);

@@ -25,11 +25,13 @@ export async function markUnsynced(folder: string): Promise<void> {
 /** Paths and content of all marks. */
 async function marksIn(root: string): Promise<readonly { readonly layer: string; readonly boot: string }[]> {
   const folder = join(root, 'layers');
-  const marks = await Promise.all((await readdir(folder)).map(async (name) => {
-    const layer = join(folder, name);
-    const boot = await ifPresent(readFile(join(layer, MARK), 'utf8'));
-    return boot === null ? [] : [{ layer, boot }];
-  }));
+  const marks = await Promise.all(
+    (await readdir(folder)).map(async (name) => {
+      const layer = join(folder, name);
+      const boot = await ifPresent(readFile(join(layer, MARK), 'utf8'));
+      return boot === null ? [] : [{ layer, boot }];
+    }),
+  );
   return marks.flat();
 }
 

@@ -18,7 +18,14 @@ import { addLayer, useLayer } from './layer-folders.js';
 import { openSource, type SourceContext } from './open-source.js';
 import { ProgressReports } from './progress.js';
 import {
-  addHold, type ImageRecord, preparedImage, readHolds, readRecord, readRecords, recordPath, removeHolds,
+  addHold,
+  type ImageRecord,
+  preparedImage,
+  readHolds,
+  readRecord,
+  readRecords,
+  recordPath,
+  removeHolds,
 } from './records.js';
 import { prepareFolders, touch, writeJson } from './store-files.js';
 
@@ -58,7 +65,8 @@ export async function openImageStore(options: ImageStoreOptions): Promise<Manage
   const { root, insecureRegistries = [], dockerConfig, retryMs = 500, stallMs } = options;
   const plainHosts = registry.plainHost === null ? insecureRegistries : [...insecureRegistries, registry.plainHost];
   const context: SourceContext = {
-    root, retryMs,
+    root,
+    retryMs,
     http: new RegistryHttp(plainHosts, stallMs),
     credentials: dockerConfig === undefined ? null : parseDockerConfig(dockerConfig),
   };
@@ -129,9 +137,14 @@ class Store implements ImageStore {
   };
 
   readonly close = async (): Promise<void> => {
-    this.closing.abort(new MeteError('UNAVAILABLE', {
-      field: 'image store', value: this.root, reason: 'it was closed', hint: 'retry after the restart of the agent',
-    }));
+    this.closing.abort(
+      new MeteError('UNAVAILABLE', {
+        field: 'image store',
+        value: this.root,
+        reason: 'it was closed',
+        hint: 'retry after the restart of the agent',
+      }),
+    );
     await this.pulls.settle();
     this.context.http.close();
   };
@@ -211,22 +224,24 @@ class Store implements ImageStore {
     const either = AbortSignal.any([signal, failure.signal]);
     const work = layers.map(({ diffId, descriptor }) =>
       // Images share a layer that is on its way, but never wait for a registry that is not theirs.
-      this.layerLocks.run(`${host} ${diffId}`, async () => {
-        if (!(await useLayer(this.root, diffId))) {
-          await slots.run(async () => {
-            either.throwIfAborted();
-            await checkDiskSpace(this.root, descriptor.size);
-            const options = { ...this.limits, root: this.root, diffId, signal: either };
-            const unpack = (content: AsyncIterable<Buffer>): Promise<void> =>
-              addLayer({ ...options, source: content });
-            await source.layer(descriptor, unpack, (bytes) => report(diffId, bytes));
-          });
-        }
-        report(diffId, descriptor.size);
-      }).catch((error: unknown) => {
-        failure.abort(error);
-        throw error;
-      }),
+      this.layerLocks
+        .run(`${host} ${diffId}`, async () => {
+          if (!(await useLayer(this.root, diffId))) {
+            await slots.run(async () => {
+              either.throwIfAborted();
+              await checkDiskSpace(this.root, descriptor.size);
+              const options = { ...this.limits, root: this.root, diffId, signal: either };
+              const unpack = (content: AsyncIterable<Buffer>): Promise<void> =>
+                addLayer({ ...options, source: content });
+              await source.layer(descriptor, unpack, (bytes) => report(diffId, bytes));
+            });
+          }
+          report(diffId, descriptor.size);
+        })
+        .catch((error: unknown) => {
+          failure.abort(error);
+          throw error;
+        }),
     );
     const results = await Promise.allSettled(work);
     signal.throwIfAborted();

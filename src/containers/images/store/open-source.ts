@@ -30,7 +30,10 @@ export async function openSource(
     const { host, repository } = reference;
     const own = ownCredentials === undefined ? null : parseDockerConfig(ownCredentials).find(host, repository);
     return new RegistrySource({
-      reference, http, retryMs, signal,
+      reference,
+      http,
+      retryMs,
+      signal,
       credentials: own ?? credentials?.find(host, repository) ?? null,
       withDownload: (digest, steps) => withDownload(join(root, 'downloads'), digest, steps),
     });

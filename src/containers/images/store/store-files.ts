@@ -37,7 +37,9 @@ function pidNamespace(): string {
 
 /** A short name: mount options with many layers must fit into a page. 120 bits are unique enough for checksums. */
 export function layerIdOf(diffId: string): string {
-  return BigInt(`0x${diffId.slice('sha256:'.length).slice(0, 30)}`).toString(36).padStart(24, '0');
+  return BigInt(`0x${diffId.slice('sha256:'.length).slice(0, 30)}`)
+    .toString(36)
+    .padStart(24, '0');
 }
 
 export function hashOf(text: string): string {
@@ -79,7 +81,7 @@ export async function writeJson(root: string, path: string, value: unknown): Pro
 /** Null if the file is missing or damaged; it is a copy of what a registry has. */
 export async function readJson<T>(path: string): Promise<T | null> {
   const text = await ifPresent(readFile(path, 'utf8'));
-  return orElse(() => text === null ? null : (JSON.parse(text) as T), null);
+  return orElse(() => (text === null ? null : (JSON.parse(text) as T)), null);
 }
 
 /** Moves a folder away before its content is removed, so that it is never seen half empty. */

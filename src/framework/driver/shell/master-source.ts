@@ -35,7 +35,12 @@ const SESSION_MS = 10_000;
 export function parseMasters(given: Masters): MasterLocator {
   if (typeof given === 'object' && 'type' in given) return given;
   const isList = typeof given !== 'string' || isEnsembleUrl(given);
-  const masters = isList ? [given].flat() : given.split(',').map((text) => text.trim()).filter((text) => text !== '');
+  const masters = isList
+    ? [given].flat()
+    : given
+        .split(',')
+        .map((text) => text.trim())
+        .filter((text) => text !== '');
   const [first] = masters;
   if (first === undefined) {
     const detail = { field: 'master', value: undefined, reason: 'it is missing', hint: 'give the address of a master' };

@@ -169,11 +169,7 @@ export class SchedulerDriver {
     this.acceptOffers(offerIds, [{ type: 'LAUNCH', launch: { taskInfos: [...tasks] } }], filters);
   }
 
-  acceptOffers(
-    offerIds: readonly OfferId[],
-    operations: readonly OperationMessage[],
-    filters?: FiltersMessage,
-  ): void {
+  acceptOffers(offerIds: readonly OfferId[], operations: readonly OperationMessage[], filters?: FiltersMessage): void {
     const call: SchedulerCall = { type: 'ACCEPT', offerIds: [...offerIds], operations: [...operations] };
     this.call(filters === undefined ? call : { ...call, filters });
   }

@@ -13,7 +13,10 @@ const WAIT_MS = 2_000;
 export class WaitNotice {
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(private onWaiting: OnWaiting | undefined, private onLog?: OnLog) {}
+  constructor(
+    private onWaiting: OnWaiting | undefined,
+    private onLog?: OnLog,
+  ) {}
 
   /** The framework waits from now on. */
   start(frameworkId: FrameworkId, taskId?: string): void {

@@ -16,7 +16,13 @@ import { call } from '../../driver/core/calls.js';
 import { moduleDemand } from './module-demand.js';
 import type { ModuleEffects } from './module-events.js';
 import {
-  agentOf, MODULE_TIMERS, type ModuleState, newPiece, type Piece, setSpeculation, wantsOffers,
+  agentOf,
+  MODULE_TIMERS,
+  type ModuleState,
+  newPiece,
+  type Piece,
+  setSpeculation,
+  wantsOffers,
 } from './module-state.js';
 import { nextSpan } from './work-splitter.js';
 

@@ -136,7 +136,9 @@ async function bundleSource(path: string, stdin: StdinOptions, { keepNames, plug
       banner: { js: REQUIRE_FOR_CJS },
     });
     const [map, code] = outputFiles;
-    const sources = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>').map((name) => resolve(name));
+    const sources = Object.keys(metafile.inputs)
+      .filter((name) => name !== '<stdin>')
+      .map((name) => resolve(name));
     return { code: code!.contents, map: map!.text, sources };
   } catch (error) {
     const { errors } = error as Partial<BuildFailure>;

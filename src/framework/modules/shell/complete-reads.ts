@@ -41,6 +41,9 @@ export function completeReads(failed: (error: NodeJS.ErrnoException) => unknown)
 function readBytes(path: string, done: Callback<unknown[]>): void {
   readdir(pathOf(path), { withFileTypes: true, encoding: 'buffer' }, (error, entries) => {
     if (error !== null) return done(error);
-    done(null, entries.map((entry) => Object.assign(entry, { name: nameOf(entry.name as unknown as Buffer) })));
+    done(
+      null,
+      entries.map((entry) => Object.assign(entry, { name: nameOf(entry.name as unknown as Buffer) })),
+    );
   });
 }

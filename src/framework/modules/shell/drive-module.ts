@@ -105,8 +105,10 @@ function driveCore(run: ModuleRun, state: ModuleState): Promise<Driven> {
       transport: run.transport,
       now: () => runner.now(),
       push,
-      intercept: (message) => takeProgress(message, (taskId, doneUnits) =>
-        push({ type: 'ProgressReported', at: runner.now(), taskId, doneUnits })),
+      intercept: (message) =>
+        takeProgress(message, (taskId, doneUnits) =>
+          push({ type: 'ProgressReported', at: runner.now(), taskId, doneUnits }),
+        ),
     });
     const merger = createMerger({
       module: run.module,

@@ -29,7 +29,10 @@ export function createStackMapper(bundle: string, map: string, directory: string
   };
   return (text) => {
     if (!text.includes(bundle)) return text;
-    return text.split('\n').flatMap((line) => frameOf(line) ?? (OTHER_FRAME.test(line) ? [] : [line])).join('\n');
+    return text
+      .split('\n')
+      .flatMap((line) => frameOf(line) ?? (OTHER_FRAME.test(line) ? [] : [line]))
+      .join('\n');
   };
 }
 

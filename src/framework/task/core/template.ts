@@ -106,7 +106,10 @@ function portsIn(offered: Resources, names: readonly string[], { fixed = {}, abo
   const reserved = new Set(given.values());
   const count = names.length - given.size;
   const found: number[] = [];
-  for (const [least, most] of [[above + 1, Infinity], [0, above]] as const) {
+  for (const [least, most] of [
+    [above + 1, Infinity],
+    [0, above],
+  ] as const) {
     for (const { descriptor, ranges: pairs } of offered.lots) {
       if (descriptor.name !== 'ports') continue;
       for (let i = 0; i < pairs.length; i += 2) {
@@ -126,7 +129,17 @@ export function shareOf(template: TaskTemplate, offered: Resources, choice: Port
   const ports = names.length === 0 ? [] : portsIn(offered, names, choice);
   if (ports === null) return null;
   const needs = needsOf(template);
-  const wanted = ports.length === 0 ? needs : needs.plus(Resources.of([ranges('ports', ports.map((p) => [p, p]))]));
+  const wanted =
+    ports.length === 0
+      ? needs
+      : needs.plus(
+          Resources.of([
+            ranges(
+              'ports',
+              ports.map((p) => [p, p]),
+            ),
+          ]),
+        );
   const resources = takeForTask(offered, wanted);
   return resources === null ? null : { resources, ports };
 }

@@ -118,9 +118,12 @@ function followTask(options: ExecuteOptions, place: Placement, fail: (error: Met
   const output = followOutput({ ...sandbox, onOutput });
   if (input === null) return output;
   const end = new AbortController();
-  void sendInput({ ...sandbox, input, signal: end.signal }).then((reason) => {
-    if (reason !== null) fail(inputError(sandbox.agent, reason));
-  }, () => undefined);
+  void sendInput({ ...sandbox, input, signal: end.signal }).then(
+    (reason) => {
+      if (reason !== null) fail(inputError(sandbox.agent, reason));
+    },
+    () => undefined,
+  );
   return {
     finish: () => {
       end.abort();

@@ -153,7 +153,10 @@ class OneTaskScheduler {
   }
 
   private launchOn(offer: OfferMessage): boolean {
-    const { taskId, task: { template, name } } = this;
+    const {
+      taskId,
+      task: { template, name },
+    } = this;
     const share = shareOf(template, resourcesFromMessages(offer.resources));
     if (taskId === null || share === null || !mayRunOn(template, offer)) return false;
     this.offer = offer;
@@ -180,7 +183,10 @@ class OneTaskScheduler {
       this.hasEnded = true;
       // The driver acknowledges the status when this call has returned.
       setImmediate(() => {
-        this.task.ended(status, placement).then(() => this.endFramework(), (error: Error) => this.fail(error));
+        this.task.ended(status, placement).then(
+          () => this.endFramework(),
+          (error: Error) => this.fail(error),
+        );
       });
     }
   }

@@ -28,12 +28,16 @@ function post(url: string, data: Uint8Array, { authorization, tls, signal }: Tas
   };
   const options: RequestOptions = { method: 'POST', headers, signal };
   return new Promise((resolve, reject) => {
-    const request = tls === undefined
-      ? httpRequest(`http://${url}`, options)
-      : httpsRequest(`https://${url}`, { ...options, agent: false, ...clientOptions(tls) });
+    const request =
+      tls === undefined
+        ? httpRequest(`http://${url}`, options)
+        : httpsRequest(`https://${url}`, { ...options, agent: false, ...clientOptions(tls) });
     request.on('error', reject).on('response', (response) => {
       let text = '';
-      response.setEncoding('utf8').on('data', (piece: string) => (text += piece)).on('error', reject);
+      response
+        .setEncoding('utf8')
+        .on('data', (piece: string) => (text += piece))
+        .on('error', reject);
       response.on('end', () => resolve({ status: response.statusCode ?? 0, text }));
     });
     request.end(data);

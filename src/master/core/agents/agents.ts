@@ -66,12 +66,7 @@ export function registeredTotal({ agentInfo, workingResources }: Registration, c
 }
 
 /** Creates the record of an agent, without tasks and executors. Throws MeteError like `totalWith`. */
-export function newAgent(
-  state: MasterState,
-  id: AgentId,
-  call: Registration,
-  link: LinkRecord | null,
-): Agent {
+export function newAgent(state: MasterState, id: AgentId, call: Registration, link: LinkRecord | null): Agent {
   const checkpointed = resourcesFromMessages(call.checkpointedResources);
   return {
     id,

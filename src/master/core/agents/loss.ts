@@ -118,13 +118,7 @@ export interface Loss {
  * yet. However, if the agent may reregister and deliver earlier statuses first, the terminal status is left to the
  * agent.
  */
-export function loseTask(
-  state: MasterState,
-  task: Task,
-  lost: TaskState,
-  loss: Loss,
-  effects: MasterEffect[],
-): void {
+export function loseTask(state: MasterState, task: Task, lost: TaskState, loss: Loss, effects: MasterEffect[]): void {
   const { framework, id: taskId, agentId, executorId } = task;
   const hasEnded = isTerminal(task.state) && (!loss.unreachable || isTerminal(forwardedState(task)));
   const { message, unreachableTimeMs } = loss;

@@ -18,7 +18,13 @@ import type { Agent, Executor, Framework, MasterState, Task } from '../state.js'
 import { awaitAcknowledgement, statusUpdate } from '../tasks/status-updates.js';
 import { masterStatus, forwardedState } from '../tasks/master-statuses.js';
 import {
-  addTask, hasReleasedResources, recordedStatus, removeTask, resourcesOf, restoreTask, takeUnreachableTasks,
+  addTask,
+  hasReleasedResources,
+  recordedStatus,
+  removeTask,
+  resourcesOf,
+  restoreTask,
+  takeUnreachableTasks,
   type TaskPlacement,
 } from '../tasks/tasks.js';
 import { frameworkRoles } from '../validation/index.js';

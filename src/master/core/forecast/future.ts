@@ -90,9 +90,11 @@ class Future {
     this.free = { unreserved: free.unreserved.slice(), reserved: free.reserved.slice() };
     this.freeInAll = new Float64Array(kinds.length);
     free.unreserved.forEach((amount, at) => (this.freeInAll[at % kinds.length]! += amount));
-    this.wanted = clients.map(({ wants }) => Float64Array.from(wants.needs, ({ count }) => {
-      return count === Infinity ? MAX_BACKLOG ** this.draw() : count;
-    }));
+    this.wanted = clients.map(({ wants }) =>
+      Float64Array.from(wants.needs, ({ count }) => {
+        return count === Infinity ? MAX_BACKLOG ** this.draw() : count;
+      }),
+    );
     clients.forEach(({ arrivals }, client) => {
       for (const arrival of arrivals) this.submissions.push({ ...arrival, client });
     });

@@ -218,7 +218,10 @@ export function connectFramework(
   sendHeartbeat(state, framework, effects);
 }
 
-export function subscribedEvent(state: MasterState, framework: Framework): {
+export function subscribedEvent(
+  state: MasterState,
+  framework: Framework,
+): {
   type: 'SUBSCRIBED';
   frameworkId: FrameworkId;
   heartbeatIntervalSeconds: number;

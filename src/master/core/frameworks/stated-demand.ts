@@ -1,6 +1,9 @@
 /** Stated demand: what frameworks wait for in their roles. The allocator has the records. */
 import {
-  checkDemandCall, type DemandByRole, type DemandCall, demandFromMessage,
+  checkDemandCall,
+  type DemandByRole,
+  type DemandCall,
+  demandFromMessage,
 } from '../../../allocator/demand/demand-message.js';
 import { constraintCompiler } from '../../../allocator/filters/offer-constraints.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';

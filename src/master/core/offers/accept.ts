@@ -135,12 +135,7 @@ function rejectMalformed(
   });
 }
 
-function apply(
-  state: MasterState,
-  acceptance: Acceptance,
-  operation: OperationMessage,
-  effects: MasterEffect[],
-): void {
+function apply(state: MasterState, acceptance: Acceptance, operation: OperationMessage, effects: MasterEffect[]): void {
   const { type } = operation;
   if (type === 'LAUNCH') launch(state, acceptance, withLimits(acceptance, tasksOf(operation)), effects);
   else if (type === 'LAUNCH_GROUP') launchGroup(state, acceptance, limitGroup(acceptance, operation), effects);

@@ -24,9 +24,12 @@ export function limitOf(offers: readonly Offer[], nowMs: number): number {
 /** The tasks with the limit of their offers. Notes those that have a limit, before they are launched. */
 export function withLimits(acceptance: Acceptance, tasks: readonly TaskInfo[]): readonly TaskInfo[] {
   const { limitMs, limited, framework } = acceptance;
-  const result = limitMs === Infinity ? tasks : tasks.map((task) => {
-    return { ...task, maxCompletionTimeMs: Math.min(limitMs, task.maxCompletionTimeMs ?? Infinity) };
-  });
+  const result =
+    limitMs === Infinity
+      ? tasks
+      : tasks.map((task) => {
+          return { ...task, maxCompletionTimeMs: Math.min(limitMs, task.maxCompletionTimeMs ?? Infinity) };
+        });
   for (const task of result) {
     if (task.maxCompletionTimeMs !== undefined && !framework.tasks.has(task.taskId)) limited.push(task);
   }

@@ -15,9 +15,7 @@ import { usedByFramework } from '../usage.js';
 import { upgradeOperation, validateOperation } from '../validation/index.js';
 
 export type ResourceCall = CallOf<
-  | `${'RESERVE' | 'UNRESERVE'}_RESOURCES`
-  | `${'CREATE' | 'DESTROY'}_VOLUMES`
-  | `${'GROW' | 'SHRINK'}_VOLUME`
+  `${'RESERVE' | 'UNRESERVE'}_RESOURCES` | `${'CREATE' | 'DESTROY'}_VOLUMES` | `${'GROW' | 'SHRINK'}_VOLUME`
 >;
 
 const NO_AGENT: CallResult = { status: 400, body: 'No agent found with specified ID' };

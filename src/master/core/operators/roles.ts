@@ -5,7 +5,12 @@
  */
 import { checkWeight } from '../../../allocator/checks/checks.js';
 import {
-  addQuantities, containsQuantities, NO_QUANTITIES, type Quantities, quantitiesFromRecord, subtractQuantities,
+  addQuantities,
+  containsQuantities,
+  NO_QUANTITIES,
+  type Quantities,
+  quantitiesFromRecord,
+  subtractQuantities,
 } from '../../../resources/quantities.js';
 import { type QuotaEntry, setQuota } from '../../../protocol/stored/registry.js';
 import { limitsContain } from '../../../resources/limits.js';
@@ -17,7 +22,11 @@ import { usageOfRole } from '../frameworks/roles.js';
 import { allocatorQuota } from '../allocator-quota.js';
 import type { MasterState } from '../state.js';
 import {
-  validateCapacity, validateConsumption, validateQuota, validateQuotaInfo, validateWeight,
+  validateCapacity,
+  validateConsumption,
+  validateQuota,
+  validateQuotaInfo,
+  validateWeight,
 } from '../validation/index.js';
 
 function allowedRoles({ settings }: MasterState): ReadonlySet<string> | undefined {

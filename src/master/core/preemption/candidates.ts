@@ -11,7 +11,15 @@ import type { Ledger } from './ledger.js';
 import type { PreemptionState, Victim } from './model.js';
 import type { Protection } from './records.js';
 import {
-  claimantLabel, formerClaimants, gangOf, inheritedMs, isLent, lostMs, minRuntimeMs, priorityOf, progressOf,
+  claimantLabel,
+  formerClaimants,
+  gangOf,
+  inheritedMs,
+  isLent,
+  lostMs,
+  minRuntimeMs,
+  priorityOf,
+  progressOf,
 } from './task-facts.js';
 
 /** Amounts in the order of the request's resources. */

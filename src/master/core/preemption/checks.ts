@@ -150,7 +150,11 @@ export function checkWaiting(state: MasterState, own: PreemptionState, effects: 
 /** Other roles give way before the claimant's own role does. */
 function dueClaims(search: Search, waiting: Waiting, wait: Wait): Entitlement[] {
   const { requests: _, isQueue, ...claimant } = waiting;
-  const { state: { nowMs }, preemption: { settings }, ledger } = search;
+  const {
+    state: { nowMs },
+    preemption: { settings },
+    ledger,
+  } = search;
   const open = isQueue ? distinctOf(search, waiting, nowMs - settings.waitMs) : openRequests(waiting);
   const starvedMs = nowMs - (wait.starvedSinceMs ?? Infinity);
   const claims = (starvedMs >= settings.waitMs ? roleClaims(search, waiting, open) : []).map((claim) => {

@@ -151,11 +151,13 @@ function trySelection(
   const endedOn = groupBy(ended, ({ agent }) => agent);
   const offers = sites.flatMap((site) => site.offers);
   const gathered = sites.map(({ agent }) => ({ role: claim.role, resources: view.gathered(agent.id) }));
-  const usable = new Map([...placed].map(([{ agent, spare, allowed }, count]) => {
-    const all = spare.plus(sumOf(endedOn.get(agent) ?? []).nonShared());
-    // The fork does not know `maxPerAgent`.
-    return [agent.id, allowed === Infinity ? all : roomFor(count, claim.request.resources, all)];
-  }));
+  const usable = new Map(
+    [...placed].map(([{ agent, spare, allowed }, count]) => {
+      const all = spare.plus(sumOf(endedOn.get(agent) ?? []).nonShared());
+      // The fork does not know `maxPerAgent`.
+      return [agent.id, allowed === Infinity ? all : roomFor(count, claim.request.resources, all)];
+    }),
+  );
   const trial = { request: claim.request.index, tasks, usable, released: [...ended, ...offers, ...gathered] };
   const result = state.allocator.preemption.trial(claim, trial);
   if (result.tasks < tasks) return result.tasks;

@@ -95,7 +95,10 @@ function kill(state: MasterState, own: PreemptionState, preemption: Preemption, 
     giveUp(state, own, preemption, 'the priority of a victim was raised', effects);
     return;
   }
-  spare(own, preemption.victims.filter((victim) => !needed.has(victim)));
+  spare(
+    own,
+    preemption.victims.filter((victim) => !needed.has(victim)),
+  );
   preemption.victims = preemption.victims.filter((victim) => needed.has(victim) || !victim.tasks.some(isLive));
   preemption.isKilled = true;
   endNotice(state, preemption, effects);

@@ -40,7 +40,10 @@ export function currentRequest({ allocator }: MasterState, claim: Claim): Waitin
 }
 
 function tasksByAgent(victims: readonly Victim[]): Map<string, Task[]> {
-  return groupBy(victims.flatMap(({ tasks }) => tasks), ({ agentId }) => agentId);
+  return groupBy(
+    victims.flatMap(({ tasks }) => tasks),
+    ({ agentId }) => agentId,
+  );
 }
 
 /** What is free on the agent of a place and may be held. `tasks`: the victims there. */
@@ -76,19 +79,23 @@ export function releasePlaces(state: MasterState, preemption: Preemption, places
 /** The victims without whose end a room stays incomplete; others may have ended instead. REQUIRES: `holdRoom`. */
 export function neededVictims({ places, victims }: Preemption): Victim[] {
   const tasksOn = tasksByAgent(victims);
-  const rooms = new Map<string, Room>(places.map(({ agent, room, held }) => {
-    const coming = sumOf((tasksOn.get(agent.id) ?? []).filter(isLive));
-    return [agent.id, { missing: room.minus(held), coming }];
-  }));
-  return victims.toSorted((a, b) => b.cost - a.cost).filter((victim) => {
-    const parts = [...tasksByAgent([victim])].flatMap(([agentId, tasks]) => {
-      const room = rooms.get(agentId);
-      return room === undefined ? [] : [{ room, rest: room.coming.minus(sumOf(tasks.filter(isLive))) }];
+  const rooms = new Map<string, Room>(
+    places.map(({ agent, room, held }) => {
+      const coming = sumOf((tasksOn.get(agent.id) ?? []).filter(isLive));
+      return [agent.id, { missing: room.minus(held), coming }];
+    }),
+  );
+  return victims
+    .toSorted((a, b) => b.cost - a.cost)
+    .filter((victim) => {
+      const parts = [...tasksByAgent([victim])].flatMap(([agentId, tasks]) => {
+        const room = rooms.get(agentId);
+        return room === undefined ? [] : [{ room, rest: room.coming.minus(sumOf(tasks.filter(isLive))) }];
+      });
+      if (parts.some(({ room, rest }) => !rest.contains(room.missing))) return true;
+      for (const { room, rest } of parts) room.coming = rest;
+      return false;
     });
-    if (parts.some(({ room, rest }) => !rest.contains(room.missing))) return true;
-    for (const { room, rest } of parts) room.coming = rest;
-    return false;
-  });
 }
 
 /**
@@ -108,7 +115,10 @@ export function offerRoom(
   const complete = preemption.places.filter(isComplete);
   if (complete.length === 0 || (request.gang === true && complete.length < preemption.places.length)) return true;
   state.allocator.preemption.returnGathered(claim);
-  const tasks = Math.min(request.wanted, complete.reduce((sum, place) => sum + place.tasks, 0));
+  const tasks = Math.min(
+    request.wanted,
+    complete.reduce((sum, place) => sum + place.tasks, 0),
+  );
   const result = tryIn(state, claim, complete, request, tasks);
   releasePlaces(state, preemption, complete);
   if (result.tasks > 0) sendRoom(state, own, preemption, request, result, effects);

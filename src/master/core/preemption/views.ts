@@ -15,8 +15,7 @@ const OBSTACLES: Readonly<Record<Obstacle, string>> = {
   planned: 'it preempts nothing, because its promised start is soon',
   'no victims': `preemption would not help: ${TOO_FEW}`,
   'too young': `preemption would not help now: ${TOO_FEW}, and others have not reached their minimum runtime`,
-  'preempted before':
-    `preemption would not help: ${TOO_FEW}, and others were preempted for it before, or ${MAX_PREEMPTIONS} times`,
+  'preempted before': `preemption would not help: ${TOO_FEW}, and others were preempted for it before, or ${MAX_PREEMPTIONS} times`,
   'not preemptible': `preemption would not help: ${TOO_FEW}, and others are not preemptible`,
   'too costly': 'preemption would lose more work than it has missed so far',
   'not offered': 'preemption would not help: in a trial, quota or its minimum resources kept the room from it',

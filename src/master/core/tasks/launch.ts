@@ -39,7 +39,7 @@ export function launch(
 ): void {
   const { framework, agent } = acceptance;
   const context = contextOf(acceptance);
-  for (let next = 0; next < tasks.length; ) {
+  for (let next = 0; next < tasks.length;) {
     const given = tasks[next++]!;
     const forbidden = launchRefusal(state, framework, agent, given);
     if (forbidden !== null) {
@@ -276,8 +276,7 @@ export function launchTooLong(
   const owner = state.links.get(event.link)?.owner;
   const framework = state.frameworks.get(event.frameworkId);
   if (owner?.type !== 'agent' || framework === undefined) return;
-  const message =
-    event.reason ?? `Task and executor are too large for a message to an agent: ${event.bytes} bytes`;
+  const message = event.reason ?? `Task and executor are too large for a message to an agent: ${event.bytes} bytes`;
   for (const id of event.taskIds) {
     const task = framework.tasks.get(id);
     if (task?.agent !== owner.agent) continue;

@@ -8,7 +8,11 @@
 import { addColumns, type Columns, intoRows, type WithColumns } from '../../../protocol/codec/columns.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import {
-  isTerminal, type StatusUpdate, type TaskState, type TaskStatus, UUID_BYTES,
+  isTerminal,
+  type StatusUpdate,
+  type TaskState,
+  type TaskStatus,
+  UUID_BYTES,
 } from '../../../protocol/messages/task.js';
 import { isStart } from '../../../protocol/messages/unacknowledged-starts.js';
 import type { MasterEffect } from '../events.js';

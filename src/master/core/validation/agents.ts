@@ -15,8 +15,7 @@ export function validateRegisterAgent(message: MessageOf<'REGISTER_AGENT'>): Ref
 
 /** REREGISTER_AGENT: framework ids are unique; executors and tasks refer to reported frameworks. */
 export function validateReregisterAgent(message: MessageOf<'REREGISTER_AGENT'>): Refusal {
-  const refusal =
-    validateAgentInfo(message.agentInfo) ?? validateResourceList(message.checkpointedResources);
+  const refusal = validateAgentInfo(message.agentInfo) ?? validateResourceList(message.checkpointedResources);
   if (refusal !== null) return refusal;
   const frameworks = new Set<FrameworkId>();
   const executors = new Set<string>();

@@ -16,9 +16,7 @@ export function validateCreateDisk(createDisk: NonNullable<OperationMessage['cre
   if (hasProfile && targetProfile !== undefined) {
     return "'target_profile' must not be set when 'source' has a profile";
   }
-  return hasProfile || targetProfile !== undefined
-    ? null
-    : "'target_profile' must be set when 'source' has no profile";
+  return hasProfile || targetProfile !== undefined ? null : "'target_profile' must be set when 'source' has no profile";
 }
 
 export function validateDestroyDisk(

@@ -6,7 +6,11 @@ import { validateCommand } from './command.js';
 import { validateContainer } from './container.js';
 import { equalMessages, type Refusal } from './refusal.js';
 import {
-  toResources, validateRevocable, validateSingleRole, validateUniquePersistence, validateUsedResources,
+  toResources,
+  validateRevocable,
+  validateSingleRole,
+  validateUniquePersistence,
+  validateUsedResources,
 } from './resources.js';
 
 /** The context of an executor: its framework and agent. */

@@ -2,7 +2,12 @@
 export { validateRegisterAgent, validateReregisterAgent } from './agents.js';
 export { validateExecutorStatus } from './executor-calls.js';
 export {
-  frameworkRoles, keepImmutable, validateAdmission, validatePrincipal, validateRolesOfOptions, validateUpdateFramework,
+  frameworkRoles,
+  keepImmutable,
+  validateAdmission,
+  validatePrincipal,
+  validateRolesOfOptions,
+  validateUpdateFramework,
 } from './framework.js';
 export { validateInverseOffers, validateOffers } from './offers.js';
 export { validateOperationForm, validateOperationId } from './operation-form.js';

@@ -102,7 +102,9 @@ function printQuantities(amounts: ReadonlyMap<string, number>): string {
 
 /** `{ cpus: 1, mem: 2 }` */
 function printMap(amounts: Readonly<Record<string, number>>): string {
-  return `{ ${Object.entries(amounts).map(([name, amount]) => `${name}: ${printAmount(amount)}`).join(', ')} }`;
+  return `{ ${Object.entries(amounts)
+    .map(([name, amount]) => `${name}: ${printAmount(amount)}`)
+    .join(', ')} }`;
 }
 
 /** Validates a quota in the older format, whose guarantee is a list of resources. */

@@ -13,8 +13,15 @@ import type { OperationContext } from './operation-context.js';
 import { printResource, printResourceList, printResources } from './print-resources.js';
 import { equalMessages, printSet, type Refusal } from './refusal.js';
 import {
-  isDynamicallyReserved, isRefined, reservedRole, toResources, validateSingleProvider, validateSingleRole,
-  validateUniquePersistence, validateUsedResources, validateVolumes,
+  isDynamicallyReserved,
+  isRefined,
+  reservedRole,
+  toResources,
+  validateSingleProvider,
+  validateSingleRole,
+  validateUniquePersistence,
+  validateUsedResources,
+  validateVolumes,
 } from './resources.js';
 import { validateGrowVolume, validateShrinkVolume } from './volume-operations.js';
 

@@ -101,7 +101,10 @@ function validateTogether(tasks: readonly TaskInfo[], executor: ExecutorInfo, al
   if (revocable !== null) return `Task group and executor mix revocable and non-revocable resources: ${revocable}`;
   const values = parts.filter((part) => typeof part !== 'string');
   if (!overlap(values)) return null;
-  const ofTasks = values.slice(0, -1).map((value) => printResources(value, allocationRole)).join(', ');
+  const ofTasks = values
+    .slice(0, -1)
+    .map((value) => printResources(value, allocationRole))
+    .join(', ');
   const ofExecutor = printResourcesJson(values.at(-1)!, allocationRole);
   const where = `task resources [ ${ofTasks} ] and/or executor resources ${ofExecutor}`;
   return `There are overlapping resources in the task group's ${where}`;

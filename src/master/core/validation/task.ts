@@ -15,7 +15,12 @@ import { type ExecutorContext, validateExecutor } from './executor.js';
 import { printResourceList, printResources, printResourcesJson } from './print-resources.js';
 import type { Refusal } from './refusal.js';
 import {
-  overlap, sumResources, toResources, validateRevocable, validateSingleRole, validateUniquePersistence,
+  overlap,
+  sumResources,
+  toResources,
+  validateRevocable,
+  validateSingleRole,
+  validateUniquePersistence,
   validateUsedResources,
 } from './resources.js';
 

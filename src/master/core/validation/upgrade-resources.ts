@@ -63,10 +63,7 @@ function upgradeList(list: readonly unknown[], item: Upgrade): readonly unknown[
   return first === -1 ? list : list.map(item);
 }
 
-function upgradeFields(
-  object: Fields,
-  fields: readonly { readonly name: string; readonly inner: Upgrade }[],
-): Fields {
+function upgradeFields(object: Fields, fields: readonly { readonly name: string; readonly inner: Upgrade }[]): Fields {
   let upgraded = object;
   for (const { name, inner } of fields) {
     const value = object[name];

@@ -1,7 +1,11 @@
 /** Agents in /state and /slaves. */
 import { domainInfo } from '../../../protocol/messages/common.js';
 import type {
-  AgentJson, AgentListJson, AwaitedAgentJson, DomainJson, UnreachableAgentJson,
+  AgentJson,
+  AgentListJson,
+  AwaitedAgentJson,
+  DomainJson,
+  UnreachableAgentJson,
 } from '../../../protocol/master-responses.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import { drainInfo } from '../../../protocol/messages/operator-shapes.js';

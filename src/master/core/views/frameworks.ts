@@ -1,7 +1,11 @@
 /** Frameworks and offers in /state and /frameworks. */
 import { commandInfo } from '../../../protocol/messages/common.js';
 import type {
-  ExecutorFields, ExecutorJson, FrameworkFields, OfferFields, OfferJson,
+  ExecutorFields,
+  ExecutorJson,
+  FrameworkFields,
+  OfferFields,
+  OfferJson,
 } from '../../../protocol/master-responses.js';
 import { hasCapability } from '../../../protocol/messages/framework-capabilities.js';
 import { offerConstraints } from '../../../protocol/messages/framework.js';

@@ -5,13 +5,24 @@
 import { inverseOffer, offer } from '../../../protocol/messages/offer.js';
 import { agentInfo } from '../../../protocol/messages/framework.js';
 import {
-  getAgents, getExecutors, getFrameworks, getTasks, operatorAgent, type OperatorAgent, operatorExecutor,
-  operatorFramework, type OperatorFramework,
+  getAgents,
+  getExecutors,
+  getFrameworks,
+  getTasks,
+  operatorAgent,
+  type OperatorAgent,
+  operatorExecutor,
+  operatorFramework,
+  type OperatorFramework,
 } from '../../../protocol/messages/operator-shapes.js';
 import { task, type TaskMessage } from '../../../protocol/messages/task.js';
 import { printV1Json } from '../../../protocol/v1/json.js';
 import {
-  describeAgent, describeExecutor, describeFrameworkFully, describeInverseOffer, describeTask,
+  describeAgent,
+  describeExecutor,
+  describeFrameworkFully,
+  describeInverseOffer,
+  describeTask,
 } from './describe.js';
 import { offerMessage } from '../offers/offers.js';
 import type { Agent, Executor, Framework, MasterState, Task } from '../state.js';
@@ -124,7 +135,12 @@ export function viewAgentLists(state: MasterState, visibility: Visibility = null
   const infos = [...state.recoveredAgents.values()].map((info) => {
     return visibility === null ? info : { ...info, resources: visibleResources(visibility, info.resources ?? []) };
   });
-  const recovered = listOf('recoveredAgents', infos, (info) => info, (info) => printV1Json(agentInfo, info));
+  const recovered = listOf(
+    'recoveredAgents',
+    infos,
+    (info) => info,
+    (info) => printV1Json(agentInfo, info),
+  );
   return { schema: getAgents, lists: [agents, recovered] };
 }
 

@@ -46,9 +46,12 @@ function viewResources({ agents, counters, offers }: MasterState): OverviewField
 }
 
 /** Number of agents by state. Each agent is counted once; drained ones are inactive. */
-function viewAgentCounts(
-  { agents, draining, unreachableAgents, recoveredAgents }: MasterState,
-): OverviewFields['agents'] {
+function viewAgentCounts({
+  agents,
+  draining,
+  unreachableAgents,
+  recoveredAgents,
+}: MasterState): OverviewFields['agents'] {
   const counts = { active: 0, inactive: 0, draining: 0 };
   for (const { id, active } of agents.values()) {
     const isDraining = draining.get(id)?.info.state === 'DRAINING';

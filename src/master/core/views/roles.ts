@@ -6,10 +6,7 @@ import type { MasterState } from '../state.js';
 import { printViews, printWithLists } from './print.js';
 
 /** /roles in chunks. */
-export function* printRoles(
-  state: MasterState,
-  isVisible: (role: string) => boolean = () => true,
-): Generator<string> {
+export function* printRoles(state: MasterState, isVisible: (role: string) => boolean = () => true): Generator<string> {
   const names = knownRoles(state).filter(isVisible);
   const usageOf = yield* countUsage(state, names);
   const roles = printViews(names, (name) => viewRole(state, name, usageOf(name)));

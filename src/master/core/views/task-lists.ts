@@ -82,7 +82,11 @@ export function* printTaskList(
   search: TaskSearch,
   visibility: Visibility = null,
 ): Generator<string> {
-  const words = search.text?.toLowerCase().split(/\s+/).filter((word) => word !== '') ?? [];
+  const words =
+    search.text
+      ?.toLowerCase()
+      .split(/\s+/)
+      .filter((word) => word !== '') ?? [];
   const fits = (task: Task): boolean => {
     if (search.taskId !== undefined && task.id !== search.taskId) return false;
     if (search.taskName !== undefined && task.name !== search.taskName) return false;

@@ -332,7 +332,7 @@ function isTorn(rest: Buffer): boolean {
 /** The blocks in the bytes of a file, in order; null for corrupted bytes. A torn last block is ignored. */
 export function* blocksIn(file: Buffer): Generator<Block | null> {
   let expectedAt = 0;
-  for (let at = file.indexOf(MARK); at >= 0 && at + HEADER_BYTES <= file.length; ) {
+  for (let at = file.indexOf(MARK); at >= 0 && at + HEADER_BYTES <= file.length;) {
     const length = file.readUInt32LE(at + 8);
     const bytes = file.subarray(at, at + length);
     if (length >= HEADER_BYTES && bytes.length === length && crc32(bytes, 8) === bytes.readUInt32LE(4)) {

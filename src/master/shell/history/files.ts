@@ -102,7 +102,7 @@ async function writeAt(path: string, flags: 'w' | 'r+', at: number, pieces: read
   const bytes = Buffer.concat(pieces);
   const handle = await open(path, flags, 0o600);
   try {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
     }
     await flushData(handle);

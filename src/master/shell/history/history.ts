@@ -150,7 +150,10 @@ export class TaskHistory {
   }
 
   private async logFailure(work: Promise<void>): Promise<void> {
-    const failure = await work.then(() => '', (error: Error) => error.message);
+    const failure = await work.then(
+      () => '',
+      (error: Error) => error.message,
+    );
     const { log, directory } = this.options;
     if (failure !== '' && failure !== this.lastFailure) log('error', `history: ${failure}; retrying`, { directory });
     this.lastFailure = failure;

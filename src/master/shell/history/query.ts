@@ -52,8 +52,9 @@ export function overlaps({ sinceMs, untilMs }: Query, { firstStartMs, lastEndMs 
 export function filterOf(query: Query): (record: HistoryRecord) => boolean {
   const { sinceMs, untilMs, name, agent, states } = query;
   const hasOwner = memoized((owner: Owner) => ownerMatches(owner, query));
-  const hasAgent = memoized((place: Place) =>
-    agent === place.hostname || agent === addressOf(place) || isId(place.id ?? '', agent ?? ''));
+  const hasAgent = memoized(
+    (place: Place) => agent === place.hostname || agent === addressOf(place) || isId(place.id ?? '', agent ?? ''),
+  );
   return (record) => {
     const { endMs, owner } = record;
     // Only a task that ends at the very beginning has a part in the period.

@@ -96,7 +96,12 @@ const commons = new WeakMap<FrameworkInfo, Map<string, Common>>();
 
 /** A framework is one job, except that of the master's jobs, whose tasks have the names `JOB.INDEX`. */
 function commonOf(task: Task): Common {
-  const { framework: { id: frameworkId, info }, role, resources, user = info.user } = task;
+  const {
+    framework: { id: frameworkId, info },
+    role,
+    resources,
+    user = info.user,
+  } = task;
   const ownJob = info.name === JOBS_FRAMEWORK ? task.name.replace(/\.\d+$/, '') : '';
   let byJob = commons.get(info);
   if (byJob === undefined || byJob.size > MAX_JOBS) commons.set(info, (byJob = new Map<string, Common>()));

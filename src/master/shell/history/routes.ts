@@ -62,7 +62,9 @@ function parametersOf(exchange: Exchange, known: readonly string[]): Read {
 function queryOf(read: Read, { prices }: TaskHistory, mayView: Query['isVisible']): Query {
   const [since = 0, until = Infinity] = [read('since', SECONDS), read('until', SECONDS)];
   if (until <= since) rejectValue('until', until, 'it is not after since', 'give a later time');
-  const states = read('state', TEXT)?.split(',').map((state) => STATE.read(state, 'state'));
+  const states = read('state', TEXT)
+    ?.split(',')
+    .map((state) => STATE.read(state, 'state'));
   return {
     sinceMs: since * 1000,
     untilMs: until * 1000,
@@ -122,7 +124,10 @@ function isVisible({ authorizer }: Access, subject: string | null, owner: Owner)
   if (authorizer === null) return true;
   const { framework: name, principal, user, frameworkUser } = owner;
   const framework = { name, user: isJobsFramework({ name }) ? user : frameworkUser, principal };
-  const actions = [['VIEW_FRAMEWORK', framework.user], ['VIEW_TASK', user]] as const;
+  const actions = [
+    ['VIEW_FRAMEWORK', framework.user],
+    ['VIEW_TASK', user],
+  ] as const;
   return actions.every(([action, object]) => mayViewPart(authorizer, subject, action, framework, object));
 }
 

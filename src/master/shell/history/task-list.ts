@@ -76,7 +76,11 @@ export class TaskListReader implements Reader {
   }
 
   add(record: HistoryRecord): void {
-    const { query: { after, limit }, beyond, atMs } = this;
+    const {
+      query: { after, limit },
+      beyond,
+      atMs,
+    } = this;
     const endMs = Math.min(record.endMs, atMs);
     if (endMs > (after?.endMs ?? Infinity) || endMs < (beyond?.endMs ?? 0)) return;
     const { startMs } = record;
@@ -101,7 +105,10 @@ export class TaskListReader implements Reader {
 
   /** Keeps the page and one more task. */
   private cut(): void {
-    const { entries, query: { limit } } = this;
+    const {
+      entries,
+      query: { limit },
+    } = this;
     entries.sort(compare).splice(limit + 1);
     this.beyond = entries[limit] ?? null;
   }
@@ -126,7 +133,10 @@ export function viewRecord(record: HistoryRecord, query: Query): HistoryTaskJson
     ...(reason === '' ? {} : { reason }),
     ...(message === '' ? {} : { message }),
     resources: Object.fromEntries([...amounts].map(([kind, milli]) => [kind, rounded(milli / 1000)])),
-    ...usedOf([...amounts].map(([kind, milli]) => [kind, milli * ms] as const), query.prices),
+    ...usedOf(
+      [...amounts].map(([kind, milli]) => [kind, milli * ms] as const),
+      query.prices,
+    ),
     ...(record.tasks === 0 ? { continued: true } : {}),
   };
 }

@@ -86,7 +86,8 @@ export class UsageReader implements Reader {
       this.groupOf = ({ agent }) => ofAgent(agent);
     } else {
       const ofOwner = memoized((owner: Owner) =>
-        this.groupNamed(OWNER_NAMES[by](owner), by === 'framework' ? owner.frameworkId : undefined));
+        this.groupNamed(OWNER_NAMES[by](owner), by === 'framework' ? owner.frameworkId : undefined),
+      );
       this.groupOf = ({ owner }) => ofOwner(owner);
     }
   }

@@ -10,7 +10,10 @@ import { collectPieces } from '../../../platform/http/json-stream.js';
 import { gather, pause, SLICE_MS } from '../../../platform/http/time-slices.js';
 import { PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
 import {
-  OPERATOR_EVENTS, OPERATOR_RESPONSES, type OperatorForm, type OperatorResponseType,
+  OPERATOR_EVENTS,
+  OPERATOR_RESPONSES,
+  type OperatorForm,
+  type OperatorResponseType,
 } from '../../../protocol/messages/operator.js';
 import { fieldsToProtobuf, headOf, responseToProtobuf, startOf } from '../../../protocol/protobuf/operator.js';
 import { fromV1Json } from '../../../protocol/v1/json.js';
@@ -51,11 +54,7 @@ function* nestedField(field: number, described: object, lists: ViewMessage): Gen
 }
 
 /** Serializes messages as the fields 1, 2, … of another message. */
-async function nested(
-  messages: readonly ViewMessage[],
-  share: ResponseShare,
-  isWanted: () => boolean,
-): Promise<Parts> {
+async function nested(messages: readonly ViewMessage[], share: ResponseShare, isWanted: () => boolean): Promise<Parts> {
   const parts: Uint8Array[] = [];
   for (const [index, message] of messages.entries()) {
     const fields = await gather(share.keep(fieldsOf(message)), isWanted);

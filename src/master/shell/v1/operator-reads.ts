@@ -72,7 +72,7 @@ export function scheduleOf({ state, access }: ReadContext, principal: string | n
 
 /** The maintenance status of machines; empty if the principal is not authorized. */
 export function statusOf({ state, access }: ReadContext, principal: string | null): ClusterStatus {
-  return access.approves(principal, 'GET_MAINTENANCE_STATUS') 
+  return access.approves(principal, 'GET_MAINTENANCE_STATUS')
     ? views.viewClusterStatus(state)
     : { downMachines: [], drainingMachines: [] };
 }
@@ -151,7 +151,10 @@ export const OPERATOR_READS: Readonly<Partial<Record<OperatorRequest['type'], Re
     return [printResponseV1('GET_VERSION', { versionInfo })];
   },
   GET_METRICS({ metrics }) {
-    return within('GET_METRICS', views.printWithLists(() => '{}', { metrics: printMetrics(metrics()) }));
+    return within(
+      'GET_METRICS',
+      views.printWithLists(() => '{}', { metrics: printMetrics(metrics()) }),
+    );
   },
   GET_LOGGING_LEVEL: ({ level }) => [printResponseV1('GET_LOGGING_LEVEL', { level: level.current })],
   async LIST_FILES({ files }, _principal, request) {
@@ -168,9 +171,7 @@ export const OPERATOR_READS: Readonly<Partial<Record<OperatorRequest['type'], Re
     return [printResponseV1('GET_OPERATIONS', { operations })];
   },
   GET_ROLES: (context, principal) => within('GET_ROLES', printRoles(context, principal)),
-  GET_WEIGHTS: (context, principal) => [
-    printResponseV1('GET_WEIGHTS', { weightInfos: weightsOf(context, principal) }),
-  ],
+  GET_WEIGHTS: (context, principal) => [printResponseV1('GET_WEIGHTS', { weightInfos: weightsOf(context, principal) })],
   GET_MASTER({ state }) {
     const { masterInfo, startMs } = state.settings;
     const elected = state.electedMs === null ? {} : { electedTime: state.electedMs / 1000 };

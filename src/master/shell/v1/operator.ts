@@ -10,7 +10,12 @@ import { negotiate } from '../../../platform/http/negotiation.js';
 import type { AuditedRequest } from '../../../platform/http/request-audit.js';
 import type { RouteHandler } from '../../../platform/http/router.js';
 import {
-  type CallRules, JSON_TYPE, jsonCalls, NOT_ACCEPTABLE, PROTOBUF_TYPE, readCall,
+  type CallRules,
+  JSON_TYPE,
+  jsonCalls,
+  NOT_ACCEPTABLE,
+  PROTOBUF_TYPE,
+  readCall,
 } from '../../../platform/http/v1-call.js';
 import { FileRefusal } from '../../../platform/http/virtual-files.js';
 import { operatorCallFromV1, type OperatorRequest } from '../../../protocol/v1/operator-json.js';

@@ -40,12 +40,16 @@ export function createBacklog(): Backlog {
 /** The place behind all batches that have a higher priority, or the same and were not submitted later. */
 function placeOf({ waiting }: Backlog, { priority = 0, atMs }: TaskBatch): number {
   return insertionPoint(waiting, (other) =>
-    (other.priority === priority ? other.batch.atMs <= atMs : other.priority > priority));
+    other.priority === priority ? other.batch.atMs <= atMs : other.priority > priority,
+  );
 }
 
 /** Returns the place of the batch. */
 export function addToBacklog(backlog: Backlog, batch: TaskBatch, count = batch.count): number {
-  const { need: { cpus, mem, gpus }, priority = 0 } = batch;
+  const {
+    need: { cpus, mem, gpus },
+    priority = 0,
+  } = batch;
   const place = placeOf(backlog, batch);
   const last = backlog.waiting[place - 1];
   backlog.count += count;

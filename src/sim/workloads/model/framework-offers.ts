@@ -27,11 +27,18 @@ export function reviveIfNeeded(
   outlet: FrameworkOutlet,
 ): void {
   if (framework.offers.size > 0) respondToOffers(framework, [...framework.offers.values()], atMs, outlet);
-  const { backlog, isSuppressed, hasFilters, plan: { behavior }, stated } = framework;
+  const {
+    backlog,
+    isSuppressed,
+    hasFilters,
+    plan: { behavior },
+    stated,
+  } = framework;
   if (backlog.count === 0) return;
-  const isNews = behavior.statesDemand === true
-    ? isUnstated(stated, backlog, Math.min(place, backlog.waiting.length - 1), behavior)
-    : wasIdle && hasFilters;
+  const isNews =
+    behavior.statesDemand === true
+      ? isUnstated(stated, backlog, Math.min(place, backlog.waiting.length - 1), behavior)
+      : wasIdle && hasFilters;
   if (isSuppressed || isNews) revive(framework, outlet);
 }
 
@@ -97,7 +104,11 @@ function launchJob(framework: SimulatedFramework, first: OfferMessage, atMs: num
     launch(framework, offers, takeJob(backlog, job, offers), atMs, outlet);
     return;
   }
-  decline(framework, offers.map(({ id }) => id), outlet);
+  decline(
+    framework,
+    offers.map(({ id }) => id),
+    outlet,
+  );
   suppressIfIdle(framework, outlet);
 }
 

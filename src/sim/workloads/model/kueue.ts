@@ -5,7 +5,12 @@
  */
 import { inRacks } from './agent-groups.js';
 import {
-  type AgentGroup, DEFAULT_BEHAVIOR, type FrameworkPlan, type OfferBehavior, type TaskBatch, type Workload,
+  type AgentGroup,
+  DEFAULT_BEHAVIOR,
+  type FrameworkPlan,
+  type OfferBehavior,
+  type TaskBatch,
+  type Workload,
 } from './workload.js';
 
 /** Equal jobs of a queue, which are submitted one after the other. */
@@ -89,9 +94,11 @@ const TOPOLOGY: KueueTest = {
 
 function workloadOf({ name, about, cohorts, queues, series, agents, behavior, hasLimits }: KueueTest): Workload {
   const cohortRoles = Array.from({ length: cohorts }, (_, i) => `cohort-${i + 1}`);
-  const frameworks = cohortRoles.flatMap((cohort) => Array.from({ length: queues }, (_, i): FrameworkPlan => {
-    return { name: `${cohort}-queue-${i + 1}`, role: `${cohort}/queue-${i + 1}`, behavior };
-  }));
+  const frameworks = cohortRoles.flatMap((cohort) =>
+    Array.from({ length: queues }, (_, i): FrameworkPlan => {
+      return { name: `${cohort}-queue-${i + 1}`, role: `${cohort}/queue-${i + 1}`, behavior };
+    }),
+  );
   const limits = Object.fromEntries(cohortRoles.map((role) => [role, `cpus:${queues * QUEUE_CPUS}`]));
   const batches = (): Iterable<TaskBatch> => batchesOf(series, frameworks.length);
   return { name, about, agents, frameworks, ...(hasLimits === true ? { limits } : {}), batches };

@@ -104,12 +104,16 @@ const MAX_EXTRA_CELLS = 100;
 
 /** Additional cells belong to one or two free texts: to the first ones that leave ids and times in their columns. */
 function aligned(line: TraceLine): TraceLine {
-  const { head: { positions, width = 0 }, cells } = line;
+  const {
+    head: { positions, width = 0 },
+    cells,
+  } = line;
   const extra = cells.length - width;
   if (extra <= 0 || extra > MAX_EXTRA_CELLS) return line;
-  const isPlausible = (one: TraceLine): boolean => Object.entries(SHAPES).every(([column, shape]) => {
-    return shape.test(textIn(one, column)) || NO_VALUE.test(textIn(one, column));
-  });
+  const isPlausible = (one: TraceLine): boolean =>
+    Object.entries(SHAPES).every(([column, shape]) => {
+      return shape.test(textIn(one, column)) || NO_VALUE.test(textIn(one, column));
+    });
   const texts = FREE_TEXTS.flatMap((name) => positions[name] ?? []);
   for (const first of texts) {
     for (const second of texts.filter((at) => at >= first)) {

@@ -105,6 +105,9 @@ function partsOf(processors: number, size: number): { readonly count: number; re
   const tasks = Math.ceil(processors / size);
   const cpus = Math.floor(processors / tasks);
   const larger = processors - cpus * tasks;
-  const parts = [{ count: larger, cpus: cpus + 1 }, { count: tasks - larger, cpus }];
+  const parts = [
+    { count: larger, cpus: cpus + 1 },
+    { count: tasks - larger, cpus },
+  ];
   return parts.filter(({ count }) => count > 0);
 }

@@ -41,10 +41,38 @@ export interface SyntheticOptions {
   readonly meanLengthMs?: number;
 }
 
-const JOB_TASKS: Quantiles = [[0, 1], [0.85, 1], [0.9, 10], [0.95, 88], [0.99, 655], [1, 6000]];
-const CPUS: Quantiles = [[0, 1], [0.1, 3.2], [0.5, 11.3], [0.9, 16.4], [0.99, 32], [1, 96]];
-const MEM_GIB: Quantiles = [[0, 1], [0.1, 5.5], [0.5, 40.6], [0.9, 57], [0.99, 123], [1, 384]];
-const LENGTH_SECONDS: Quantiles = [[0, 10], [0.1, 80], [0.5, 540], [0.9, 6574], [0.99, 99_719], [1, 300_000]];
+const JOB_TASKS: Quantiles = [
+  [0, 1],
+  [0.85, 1],
+  [0.9, 10],
+  [0.95, 88],
+  [0.99, 655],
+  [1, 6000],
+];
+const CPUS: Quantiles = [
+  [0, 1],
+  [0.1, 3.2],
+  [0.5, 11.3],
+  [0.9, 16.4],
+  [0.99, 32],
+  [1, 96],
+];
+const MEM_GIB: Quantiles = [
+  [0, 1],
+  [0.1, 5.5],
+  [0.5, 40.6],
+  [0.9, 57],
+  [0.99, 123],
+  [1, 384],
+];
+const LENGTH_SECONDS: Quantiles = [
+  [0, 10],
+  [0.1, 80],
+  [0.5, 540],
+  [0.9, 6574],
+  [0.99, 99_719],
+  [1, 300_000],
+];
 const MEAN_LENGTH_MS = meanOf(LENGTH_SECONDS) * 1000;
 const WITHOUT_GPU = 0.13;
 const SEVERAL_GPUS = 0.01;

@@ -115,7 +115,11 @@ export function cellError(line: TraceLine, column: string, reason: string, hint?
 }
 
 /** Normalizes column names: spreadsheets have `Resource Request CPUs`, BigQuery `resource_request.cpus`. */
-const normalizeName = (name: string): string => name.trim().toLowerCase().replace(/[\s.-]+/g, '_');
+const normalizeName = (name: string): string =>
+  name
+    .trim()
+    .toLowerCase()
+    .replace(/[\s.-]+/g, '_');
 
 /** Whether these cells are column names, including all that are not optional. */
 export function hasColumnNames(

@@ -69,7 +69,10 @@ test('a command host exits when it has neither agent nor commands, not before', 
   const host = await waitFor('the host', () => connectHost(directory).catch(() => null));
   const { exit, directory: sandbox, states } = await runCommand(host, 'slow', 'sleep 0.5; echo done; exit 3');
   assert.deepEqual(exit, { type: 'EXITED', containerId: 'slow', status: 0 });
-  assert.deepEqual(states, [['TASK_RUNNING', undefined], ['TASK_FAILED', 'Command exited with status 3']]);
+  assert.deepEqual(states, [
+    ['TASK_RUNNING', undefined],
+    ['TASK_FAILED', 'Command exited with status 3'],
+  ]);
   assert.equal(readFileSync(join(sandbox, 'stdout'), 'utf8'), 'done\n');
   host.end();
   assert.equal(await over, 0);

@@ -16,7 +16,12 @@ test('commands have the variables of a login, which executor and task may change
     else process.env['LANG'] = LANG;
   });
   const container: HostedContainer = {
-    containerId: 'c', directory: '/sandbox', environment: { USER: 'other' }, user: USER, openFiles: null, entrances: [],
+    containerId: 'c',
+    directory: '/sandbox',
+    environment: { USER: 'other' },
+    user: USER,
+    openFiles: null,
+    entrances: [],
   };
   const variables = [{ name: 'LOGNAME', value: 'mine' }];
   const command = { value: 'env', environment: { variables } };

@@ -3,15 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import {
-  type Compression, decompressed, prepareDecompression,
+  type Compression,
+  decompressed,
+  prepareDecompression,
 } from '../../../../src/agent/executor/modules/decompress.js';
 
 const TEXT = Buffer.from(Array.from({ length: 60_000 }, (_, i) => `word${(i * 7919) % 1009} `).join(''));
 /** `echo hello zstd | zstd --check`, and 60,000 lines of `word`. (Node 20 cannot compress by zstd.) */
 const HELLO_ZSTD = Buffer.from('28b52ffd240b59000068656c6c6f207a7374640a6c57f951', 'hex');
 const WORDS_ZSTD = Buffer.from(
-  '28b52ffd04586c000028776f72640a0100f8ffc88b164c000008' +
-    '720100fcff3910024d0000080a0100dc131d080164928343',
+  '28b52ffd04586c000028776f72640a0100f8ffc88b164c000008' + '720100fcff3910024d0000080a0100dc131d080164928343',
   'hex',
 );
 
@@ -41,7 +42,11 @@ test('gzip and zstd are decompressed for any chunk size, also with several membe
 });
 
 test('truncated, corrupted or trailing data is an error', async () => {
-  for (const [kind, bytes] of [['gzip', gzipSync(TEXT)], ['zstd', HELLO_ZSTD], ['zstd', WORDS_ZSTD]] as const) {
+  for (const [kind, bytes] of [
+    ['gzip', gzipSync(TEXT)],
+    ['zstd', HELLO_ZSTD],
+    ['zstd', WORDS_ZSTD],
+  ] as const) {
     for (const length of [bytes.length - 1, bytes.length - 6, 12]) {
       await assert.rejects(read(kind, bytes.subarray(0, length)), /unexpected end of file/, `${kind} ${length}`);
     }

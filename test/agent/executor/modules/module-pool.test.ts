@@ -201,7 +201,13 @@ test('inputs are read from a matching local file, else in ranges from the framew
   const read = async (from: number, to: number, mtime: number): Promise<unknown> =>
     partOf(await start({ kind: 'read', from, to }, { inputs: [{ ...input, mtimeMs: mtime }] }).ended);
   framework.requests.length = 0;
-  for (const [from, to] of [[0, size], [5, 6], [300_000, 900_001], [999_000, 2_000_000], [10, 10]] as const) {
+  for (const [from, to] of [
+    [0, size],
+    [5, 6],
+    [300_000, 900_001],
+    [999_000, 2_000_000],
+    [10, 10],
+  ] as const) {
     const expected = { bytes: Math.max(0, Math.min(to, size) - from), sum: sum(from, Math.min(to, size)) };
     assert.deepEqual(await read(from, to, mtimeMs), expected);
     assert.deepEqual(framework.requests.splice(0), []);
@@ -246,7 +252,12 @@ test('compressed inputs are decompressed, local and remote; corrupted ones are e
     const inputs = inputsOf(remote.url, [path], 'gzip+');
     const elsewhere = inputs.map((input) => ({ ...input, mtimeMs: 0 }));
     for (const given of [inputs, elsewhere]) {
-      for (const [from, to] of [[0, WHOLE_FILE], [5, 9], [999_999, 2_000_000], [WHOLE_FILE, Infinity]] as const) {
+      for (const [from, to] of [
+        [0, WHOLE_FILE],
+        [5, 9],
+        [999_999, 2_000_000],
+        [WHOLE_FILE, Infinity],
+      ] as const) {
         const bytes = Buffer.from(text).subarray(from, Math.min(to, text.length));
         const expected = { bytes: bytes.length, sum: bytes.reduce((sum, byte) => sum + byte, 0) };
         assert.deepEqual(partOf(await start({ kind: 'read', from, to }, { inputs: given }).ended), expected);

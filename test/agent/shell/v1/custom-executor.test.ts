@@ -52,7 +52,9 @@ test('[C38] [C40] [C101] [D64] an HTTP executor gets its files and environment a
   const executor = { ...scripted('script', { environment }), shutdownGracePeriodMs: 90_000 };
   const sandbox = await finish(executor, 'task', IDLE_MS);
   const variables = new Map(
-    readFileSync(join(sandbox, 'variables'), 'utf8').trim().split('\n')
+    readFileSync(join(sandbox, 'variables'), 'utf8')
+      .trim()
+      .split('\n')
       .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
   );
   const expected: Record<string, string> = {
@@ -90,7 +92,10 @@ test('[C47] a message sent before an update arrives first; an executor exits on 
   scheduler.send({ type: 'SHUTDOWN', executorId: 'talks' as ExecutorId, agentId: agentId! });
   assert.equal((await scheduler.failureOf('talks')).status, 0);
   const events = readFileSync(join(sandbox, 'stdout'), 'utf8').trim().split('\n');
-  assert.deepEqual(events.filter((type) => type !== 'ACKNOWLEDGED'), ['SUBSCRIBED', 'LAUNCH', 'SHUTDOWN']);
+  assert.deepEqual(
+    events.filter((type) => type !== 'ACKNOWLEDGED'),
+    ['SUBSCRIBED', 'LAUNCH', 'SHUTDOWN'],
+  );
 });
 
 test('[C41] an executor runs as the user of its command', async (t) => {

@@ -70,7 +70,10 @@ test('[D48] [D55] [C47] [D49] [D56] updates are acknowledged at once, messages a
       (message.type === 'EXECUTOR_MESSAGE' && Buffer.from(message.data).toString() === 'up') ||
       (message.type === 'UPDATE' && message.status.taskId === 't2' && message.status.state === 'TASK_FINISHED'),
   );
-  assert.deepEqual(order.map(({ type }) => type), ['EXECUTOR_MESSAGE', 'UPDATE']);
+  assert.deepEqual(
+    order.map(({ type }) => type),
+    ['EXECUTOR_MESSAGE', 'UPDATE'],
+  );
 });
 
 test('the endpoint also exists below /slave(1)', async (t) => {

@@ -29,24 +29,27 @@ function open(codec: ExecutorCodec, heartbeatMs: number): Opened {
     },
     gone: (_id: number, reason: string) => void gone.push(reason),
   };
-  const exchange = exchangeOf({ method: 'POST' }, {
-    respond: () => assert.fail('it is a stream'),
-    stream: (status, headers) => {
-      assert.deepEqual([status, headers['content-type']], [200, codec.contentType]);
-      return {
-        bufferedBytes: 0,
-        write(chunk) {
-          records.push(...reader.read(chunk));
-          wake();
-          return true;
-        },
-        beginChunk: () => undefined,
-        onDrain: () => undefined,
-        end: () => void (opened.isEnded = true),
-        destroy: () => undefined,
-      };
+  const exchange = exchangeOf(
+    { method: 'POST' },
+    {
+      respond: () => assert.fail('it is a stream'),
+      stream: (status, headers) => {
+        assert.deepEqual([status, headers['content-type']], [200, codec.contentType]);
+        return {
+          bufferedBytes: 0,
+          write(chunk) {
+            records.push(...reader.read(chunk));
+            wake();
+            return true;
+          },
+          beginChunk: () => undefined,
+          onDrain: () => undefined,
+          end: () => void (opened.isEnded = true),
+          destroy: () => undefined,
+        };
+      },
     },
-  });
+  );
   openExecutorStream(exchange, codec, { driver, heartbeatMs });
   const changed = (): Promise<void> => new Promise((resolve) => (wake = resolve));
   const opened: Opened = { link: link!, records, gone, changed, isEnded: false };
@@ -56,14 +59,20 @@ function open(codec: ExecutorCodec, heartbeatMs: number): Opened {
 const [JSON_FORM, PROTOBUF_FORM] = EXECUTOR_CODECS as readonly [ExecutorCodec, ExecutorCodec];
 
 test('[D59] heartbeats are sent at every interval until the stream ends', async () => {
-  for (const [codec, heartbeat] of [[JSON_FORM, '{"type":"HEARTBEAT"}'], [PROTOBUF_FORM, '\b\t']] as const) {
+  for (const [codec, heartbeat] of [
+    [JSON_FORM, '{"type":"HEARTBEAT"}'],
+    [PROTOBUF_FORM, '\b\t'],
+  ] as const) {
     const stream = open(codec, 5);
     // The heartbeat timer does not keep the process alive; this one does.
     const alive = setInterval(() => undefined, 1000);
     while (stream.records.length < 2) await stream.changed();
     clearInterval(alive);
     stream.link.close('the test ends');
-    assert.deepEqual(stream.records.map((record) => Buffer.from(record).toString('latin1')), [heartbeat, heartbeat]);
+    assert.deepEqual(
+      stream.records.map((record) => Buffer.from(record).toString('latin1')),
+      [heartbeat, heartbeat],
+    );
     assert.equal(stream.isEnded, true);
     const count = stream.records.length;
     await new Promise((resolve) => setTimeout(resolve, 20));

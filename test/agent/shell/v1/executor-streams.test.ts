@@ -98,7 +98,10 @@ test('[D53] a task group arrives in one event', async (t) => {
   await known(agent, 'pod');
   const pod = await subscribed(t, 'pod');
   const { task_group: group } = (await pod.next('LAUNCH_GROUP')) as { task_group: { tasks: Json[] } };
-  assert.deepEqual(group.tasks.map((task) => task['task_id']), [{ value: 'g1' }, { value: 'g2' }]);
+  assert.deepEqual(
+    group.tasks.map((task) => task['task_id']),
+    [{ value: 'g1' }, { value: 'g2' }],
+  );
 });
 
 test('[D58] [C42] [C45] tasks killed before delivery never reach the executor, which is shut down', async (t) => {

@@ -57,7 +57,10 @@ test('[C110] health, flags, version and agent info', async (t) => {
   const { version_info: version } = await read<{ version_info: Json }>(t, 'GET_VERSION');
   assert.equal(version['version'], '1.11.0');
   const { metrics } = await read<{ metrics: Json[] }>(t, 'GET_METRICS', {});
-  assert.deepEqual(metrics.find(({ name }) => name === 'slave/registered'), { name: 'slave/registered', value: 1 });
+  assert.deepEqual(
+    metrics.find(({ name }) => name === 'slave/registered'),
+    { name: 'slave/registered', value: 1 },
+  );
   const { agent_info: info } = await read<{ agent_info: Json }>(t, 'GET_AGENT');
   assert.deepEqual([info['id'], info['hostname']], [{ value: agentId }, '127.0.0.1']);
   assert.deepEqual(await read(t, 'GET_OPERATIONS'), {});
@@ -84,7 +87,10 @@ test('[C114] metrics have the names of Mesos', async (t) => {
   names.push(...['cpus_total', 'load_1min', 'mem_total_bytes', 'mem_free_bytes'].map((name) => `system/${name}`));
   for (const name of names) assert.equal(typeof figures[name], 'number', name);
   const counted = ['tasks_staging', 'tasks_finished', 'frameworks_active', 'cpus_total'];
-  assert.deepEqual(counted.map((name) => figures[`slave/${name}`]), [1, 1, 1, 4]);
+  assert.deepEqual(
+    counted.map((name) => figures[`slave/${name}`]),
+    [1, 1, 1, 4],
+  );
 });
 
 test('[C110] the logging level is raised temporarily', async (t) => {
@@ -130,7 +136,10 @@ test('[C110] [D2] the same calls in protobuf', async () => {
   assert.deepEqual(await call({ type: 'GET_HEALTH', ...none }), { type: 'GET_HEALTH', body: { healthy: true } });
   const tasks = await call({ type: 'GET_TASKS', ...none });
   const { queuedTasks } = tasks.body as { queuedTasks: { taskId: string; executorId: string }[] };
-  assert.deepEqual(queuedTasks.map(({ taskId, executorId }) => [taskId, executorId]), [['t1', 'e1']]);
+  assert.deepEqual(
+    queuedTasks.map(({ taskId, executorId }) => [taskId, executorId]),
+    [['t1', 'e1']],
+  );
   const all = await call({ type: 'GET_CONTAINERS', body: {} });
   type Shown = { executorId: string; resourceStatistics: { timestamp: number } };
   const { containers } = all.body as { containers: Shown[] };

@@ -66,10 +66,14 @@ test('[C110] a command in the container of a task: output as records, and exit s
   const value = 'pwd; echo $OWN $MESOS_FRAMEWORK_ID; echo $MESOS_EXECUTOR_AUTHENTICATION_TOKEN; echo no >&2; exit 3';
   const containerId = nested();
   const command = { value, environment: { variables: [{ name: 'OWN', value: 'mine' }] } };
-  const answer = await call('LAUNCH_NESTED_CONTAINER_SESSION', { container_id: containerId, command }, {
-    accept: RECORDIO,
-    'message-accept': JSON_TYPE,
-  });
+  const answer = await call(
+    'LAUNCH_NESTED_CONTAINER_SESSION',
+    { container_id: containerId, command },
+    {
+      accept: RECORDIO,
+      'message-accept': JSON_TYPE,
+    },
+  );
   assert.equal(answer.headers.get('content-type'), RECORDIO);
   assert.equal(answer.headers.get('message-content-type'), JSON_TYPE);
   const output: Record<string, string> = { STDOUT: '', STDERR: '' };
@@ -92,7 +96,10 @@ test('[C110] the same with protobuf', async () => {
   const types = { accept: RECORDIO, 'message-accept': 'application/x-protobuf' };
   const records = await recordsOf(await call('LAUNCH_NESTED_CONTAINER_SESSION', body, types));
   // type: DATA, data { type: STDOUT, data: "hi" }
-  assert.deepEqual(records.map((record) => record.toString('hex')), ['080112060802' + '12026869']);
+  assert.deepEqual(
+    records.map((record) => record.toString('hex')),
+    ['080112060802' + '12026869'],
+  );
 });
 
 test('[C110] a command is killed when the client disconnects', async () => {
@@ -188,9 +195,13 @@ test('[C94] input may pause for any time', async (t) => {
 test('[C94] a command on a terminal sees its size, and changes of it', { skip: noTerminal }, async () => {
   const container = { type: 'MESOS', tty_info: { window_size: { rows: 30, columns: 100 } } };
   const run = (containerId: Json, value: string): Promise<Response> =>
-    call('LAUNCH_NESTED_CONTAINER_SESSION', { container_id: containerId, command: { value }, container }, {
-      accept: RECORDIO,
-    });
+    call(
+      'LAUNCH_NESTED_CONTAINER_SESSION',
+      { container_id: containerId, command: { value }, container },
+      {
+        accept: RECORDIO,
+      },
+    );
   assert.equal(outputIn(await recordsOf(await run(nested(), 'stty size'))), '30 100\r\n');
   const containerId = nested();
   const answer = await run(containerId, 'read line; stty size; tty > /dev/null && echo "it is $line"');

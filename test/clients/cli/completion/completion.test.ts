@@ -24,7 +24,13 @@ const RESPONSES: Readonly<Record<string, unknown>> = {
     ],
   },
   '/slaves': { slaves: [{ id: `${MASTER}-S0`, hostname: 'node1', resources: { cpus: 4 } }] },
-  '/roles': { roles: [{ name: 'ads', weight: 2 }, { name: 'a\nb', weight: 1 }, { name: '--all', weight: 1 }] },
+  '/roles': {
+    roles: [
+      { name: 'ads', weight: 2 },
+      { name: 'a\nb', weight: 1 },
+      { name: '--all', weight: 1 },
+    ],
+  },
 };
 
 /** A master; `isSilent`: it accepts requests and does not respond. */

@@ -100,7 +100,13 @@ test('the credential of a context is sent only to its master', async (t) => {
   assert.equal((await run('roles', '--master', other.address)).code, 0);
   assert.equal((await within({ METE_MASTER: other.address })('roles')).code, 0);
   assert.equal((await run('roles', '--principal', 'me', '--secret-file', secret)).code, 0);
-  assert.deepEqual([own.seen, other.seen], [[basic('ops:s3'), basic('me:s3')], [undefined, undefined]]);
+  assert.deepEqual(
+    [own.seen, other.seen],
+    [
+      [basic('ops:s3'), basic('me:s3')],
+      [undefined, undefined],
+    ],
+  );
   const missing = await run('context', 'set', 'prod', '--credential', '/no/such/file');
   assert.match(missing.err, /--credential "\/no\/such\/file"/);
 });
@@ -142,10 +148,12 @@ test('contexts that are set at the same time are all saved', async (t) => {
   const program = programArguments(new URL('../../../../src/bin/mete.ts', import.meta.url));
   const names = Array.from({ length: 6 }, (_, i) => `cluster${i}`);
   const execute = promisify(execFile);
-  await Promise.all(names.map((name) => {
-    const env = { ...process.env, XDG_CONFIG_HOME: directory };
-    return execute(process.execPath, [...program, 'context', 'set', name, '--master', 'a:1'], { env });
-  }));
+  await Promise.all(
+    names.map((name) => {
+      const env = { ...process.env, XDG_CONFIG_HOME: directory };
+      return execute(process.execPath, [...program, 'context', 'set', name, '--master', 'a:1'], { env });
+    }),
+  );
   const saved = JSON.parse((await run('context', 'list', '--json')).out) as { name: string }[];
   assert.deepEqual(saved.map(({ name }) => name).sort(), names);
 });

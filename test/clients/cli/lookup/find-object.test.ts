@@ -83,7 +83,10 @@ const CLUSTER: FakeCluster = {
     { id: 'db-77', name: 'postgres' },
   ],
   frameworks: [{ id: 'M-0001', name: 'marathon' }],
-  completed: [{ id: 'M-0000', name: 'marathon' }, { id: 'M-0002', name: 'pi' }],
+  completed: [
+    { id: 'M-0000', name: 'marathon' },
+    { id: 'M-0002', name: 'pi' },
+  ],
   agents: Array.from({ length: 12 }, (_, i) => ({ id: `M-S${i}`, hostname: `node${i}` })),
   roles: ['eng', 'eng/web', '*'],
 };
@@ -142,8 +145,12 @@ test('a task and a framework of the same name are not mistaken for each other', 
 });
 
 test('of several runs of a task the newest is found, running ones first', async () => {
-  const run = (id: string, endedAt: number, state = 'TASK_FAILED'): FakeTask =>
-    ({ id, name: 'nightly', state, endedAt });
+  const run = (id: string, endedAt: number, state = 'TASK_FAILED'): FakeTask => ({
+    id,
+    name: 'nightly',
+    state,
+    endedAt,
+  });
   const notes: string[] = [];
   const latest = async (...tasks: readonly FakeTask[]): Promise<string> =>
     (await findLatest(clientOf({ tasks }), ['task'], 'nightly', (runs, newest) => notes.push(`${runs}: ${newest}`))).id;
@@ -153,7 +160,10 @@ test('of several runs of a task the newest is found, running ones first', async 
   assert.equal(await latest(run('a', 10)), 'a');
   assert.equal(notes.length, 2);
   const parts = clientOf({ tasks: [run('x-1', 1), run('x-2', 2)] });
-  await assert.rejects(findLatest(parts, ['task'], 'x-', () => undefined), /ambiguous/);
+  await assert.rejects(
+    findLatest(parts, ['task'], 'x-', () => undefined),
+    /ambiguous/,
+  );
 });
 
 test('an ambiguous text is an error that lists the candidates', async () => {
@@ -177,8 +187,14 @@ test('an unknown text is an error with a hint', async () => {
 });
 
 test('FRAMEWORK/TASK selects among equal ids', async () => {
-  const tasks = [{ id: '0', framework: 'M-0001' }, { id: '0', framework: 'M-0002' }];
-  const frameworks = [{ id: 'M-0001', name: 'spark' }, { id: 'M-0002', name: 'pi' }];
+  const tasks = [
+    { id: '0', framework: 'M-0001' },
+    { id: '0', framework: 'M-0002' },
+  ];
+  const frameworks = [
+    { id: 'M-0001', name: 'spark' },
+    { id: 'M-0002', name: 'pi' },
+  ];
   const { hint } = await failure({ tasks, frameworks }, ['task'], '0');
   assert.match(hint, /select one:\n {2}task M-0001\/0 \(TASK_RUNNING\)\n {2}task M-0002\/0/);
   const { record } = await findObject(clientOf({ tasks, frameworks }), ['task'], 'pi/0');
@@ -188,8 +204,12 @@ test('FRAMEWORK/TASK selects among equal ids', async () => {
 
 test('candidates that have ended are listed with their age', async () => {
   const now = Date.now() / 1000;
-  const ended = (framework: string, age: number): FakeTask =>
-    ({ id: 'pi', framework, state: 'TASK_FAILED', endedAt: now - age });
+  const ended = (framework: string, age: number): FakeTask => ({
+    id: 'pi',
+    framework,
+    state: 'TASK_FAILED',
+    endedAt: now - age,
+  });
   const { hint } = await failure({ tasks: [ended('F-1', 30), ended('F-2', 7200)] }, ['task'], 'pi');
   assert.match(hint, /\n {2}task F-1\/pi \(TASK_FAILED 3\ds ago\)\n {2}task F-2\/pi \(TASK_FAILED 2h ago\)$/);
 });
@@ -210,7 +230,10 @@ test('a complete name is found among more matches than the master returns', asyn
 });
 
 test('control characters in names do not reach the terminal', async () => {
-  const agents = [{ id: 'S1', hostname: 'a\u001b[2J' }, { id: 'S2', hostname: 'b\nc' }];
+  const agents = [
+    { id: 'S1', hostname: 'a\u001b[2J' },
+    { id: 'S2', hostname: 'b\nc' },
+  ];
   const { message } = await failure({ agents }, ['agent'], 'S');
   assert.ok(!message.includes('\u001b') && message.includes('agent S2 (b c)'), message);
 });
@@ -224,7 +247,10 @@ test('the agents of a command are found with one list of all agents', async () =
     return answer(path);
   };
   const found = await findTargets(counting, ['agent'], names);
-  assert.deepEqual(found.map(({ name }) => name), names);
+  assert.deepEqual(
+    found.map(({ name }) => name),
+    names,
+  );
   assert.equal(lists.length, 1);
   await assert.rejects(findTargets(counting, ['agent'], ['host1', 'nobody']), /nobody.*no id or name matches/);
 });

@@ -32,14 +32,16 @@ async function startMaster(t: TestContext): Promise<Master> {
   });
   const server = createServer((request, response) => {
     let body = '';
-    request.on('data', (data) => (body += String(data))).on('end', () => {
-      const call = JSON.parse(body || '{}') as Call;
-      schedule = call.update_maintenance_schedule?.schedule ?? schedule;
-      if (call.update_quota !== undefined) quotas.push(call.update_quota.quota_configs);
-      const id = new URL(request.url!, 'http://master').searchParams.get('slave_id');
-      const slaves = id === null ? agents : agents.filter((agent) => agent.id === id);
-      response.end(JSON.stringify({ slaves, roles: [], get_maintenance_schedule: { schedule } }));
-    });
+    request
+      .on('data', (data) => (body += String(data)))
+      .on('end', () => {
+        const call = JSON.parse(body || '{}') as Call;
+        schedule = call.update_maintenance_schedule?.schedule ?? schedule;
+        if (call.update_quota !== undefined) quotas.push(call.update_quota.quota_configs);
+        const id = new URL(request.url!, 'http://master').searchParams.get('slave_id');
+        const slaves = id === null ? agents : agents.filter((agent) => agent.id === id);
+        response.end(JSON.stringify({ slaves, roles: [], get_maintenance_schedule: { schedule } }));
+      });
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   t.after(() => void server.close());
@@ -50,10 +52,12 @@ async function startMaster(t: TestContext): Promise<Master> {
       return out + err;
     },
     windows: () =>
-      schedule.windows.flatMap(({ machine_ids: ids, unavailability: { start, duration } }) => ids.map((id) => {
-        const length = duration === undefined ? 'ever' : `${duration.nanoseconds / 1e9}s`;
-        return `${id.hostname}: ${new Date(start.nanoseconds / 1e6).toISOString()} for ${length}`;
-      })),
+      schedule.windows.flatMap(({ machine_ids: ids, unavailability: { start, duration } }) =>
+        ids.map((id) => {
+          const length = duration === undefined ? 'ever' : `${duration.nanoseconds / 1e9}s`;
+          return `${id.hostname}: ${new Date(start.nanoseconds / 1e6).toISOString()} for ${length}`;
+        }),
+      ),
     quotas,
   };
 }
@@ -82,5 +86,8 @@ test('a quota names resources that exist', async (t) => {
   await run('quota', 'set', 'eng', '--limit', 'cpus:2;fpgas:1;mem:1G');
   await run('quota', 'set', 'eng', '--limit', 'tpus:2', '--force');
   const limits = [{ cpus: { value: 2 }, fpgas: { value: 1 }, mem: { value: 1024 } }, { tpus: { value: 2 } }];
-  assert.deepEqual(quotas, limits.map((set) => [{ role: 'eng', guarantees: {}, limits: set }]));
+  assert.deepEqual(
+    quotas,
+    limits.map((set) => [{ role: 'eng', guarantees: {}, limits: set }]),
+  );
 });

@@ -27,8 +27,10 @@ async function filesAt(
   return filesOfAgent({ hostname, port, pid: `slave(1)@127.0.0.1:${port}` } as AgentJson, null, reader);
 }
 
-const isError = (code: string, text: RegExp) => (error: unknown): boolean =>
-  error instanceof MeteError && error.code === code && text.test(error.message);
+const isError =
+  (code: string, text: RegExp) =>
+  (error: unknown): boolean =>
+    error instanceof MeteError && error.code === code && text.test(error.message);
 
 test('the IP address is used if the hostname cannot be reached', async (t) => {
   // Nothing listens on the other loopback address.
@@ -41,10 +43,11 @@ test('a token of the master comes before the password, and is renewed when it ha
   let valid = 'Bearer 1';
   const seen: (string | undefined)[] = [];
   const reader = agentReader(OPS, () => Promise.resolve({ token: String(++tokens) }));
-  const read = (): Promise<void> => reader((authorization) => {
-    seen.push(authorization);
-    return authorization === valid ? Promise.resolve() : Promise.reject(new StatusError(401, ''));
-  });
+  const read = (): Promise<void> =>
+    reader((authorization) => {
+      seen.push(authorization);
+      return authorization === valid ? Promise.resolve() : Promise.reject(new StatusError(401, ''));
+    });
   await read();
   await read();
   valid = 'Bearer 2';
@@ -74,13 +77,18 @@ test('the credential is sent only if the agent requires authentication', async (
 });
 
 test('missing files are null, other failures are errors', async (t) => {
-  const status = (code: number): RequestListener => (_request, response) => {
-    response.statusCode = code;
-    response.end('no');
-  };
+  const status =
+    (code: number): RequestListener =>
+    (_request, response) => {
+      response.statusCode = code;
+      response.end('no');
+    };
   const missing = await filesAt(t, status(404));
   assert.deepEqual([await missing.list('/x'), await missing.size('/x')], [null, null]);
-  await assert.rejects(missing.read('/x', { from: 0 }, () => undefined), isError('NOT_FOUND', /sandbox/));
+  await assert.rejects(
+    missing.read('/x', { from: 0 }, () => undefined),
+    isError('NOT_FOUND', /sandbox/),
+  );
   await assert.rejects((await filesAt(t, status(403))).list('/x'), isError('FORBIDDEN', /access_sandboxes/));
   await assert.rejects((await filesAt(t, status(500))).list('/x'), isError('UNAVAILABLE', /HTTP status 500/));
 });

@@ -89,9 +89,10 @@ test('[C94] an agent that goes away ends a session with an error that names it',
   const server = createServer((request, response) => {
     response.on('error', () => undefined);
     // The first request starts the command.
-    if (request.headers['content-type'] === 'application/json') response.writeHead(200).write('1', () => {
-      response.destroy();
-    });
+    if (request.headers['content-type'] === 'application/json')
+      response.writeHead(200).write('1', () => {
+        response.destroy();
+      });
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   t.after(() => {
@@ -110,13 +111,15 @@ test('[C94] a session fails if the agent refuses its input, but only if there is
       return;
     }
     let body = '';
-    request.on('data', (chunk: Buffer) => (body += chunk.toString())).on('end', () => {
-      response.writeHead(200);
-      if (body.includes('WAIT_NESTED_CONTAINER')) response.end('{}');
-      // The first command reads input, the second ends without any.
-      else if (body.includes('cat')) response.flushHeaders();
-      else response.end();
-    });
+    request
+      .on('data', (chunk: Buffer) => (body += chunk.toString()))
+      .on('end', () => {
+        response.writeHead(200);
+        if (body.includes('WAIT_NESTED_CONTAINER')) response.end('{}');
+        // The first command reads input, the second ends without any.
+        else if (body.includes('cat')) response.flushHeaders();
+        else response.end();
+      });
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   t.after(() => {

@@ -23,7 +23,10 @@ test('an instance whose agent has not returned to a new leader is found, and not
     };
     const request: MasterClient = (path) => Promise.resolve(responses[path.split('?')[0]!] ?? { tasks: [] });
     const tasks = await instanceRuns({ request, context: {} as CommandContext, maxIndices: 100 }, 'db', job);
-    assert.deepEqual(tasks.map(({ id }) => id), ['db.0.b', 'db.1.c']);
+    assert.deepEqual(
+      tasks.map(({ id }) => id),
+      ['db.0.b', 'db.1.c'],
+    );
   }
 });
 
@@ -71,5 +74,8 @@ test('the name of a detached module means its driver, not its latest task', asyn
     return Promise.resolve({ tasks, total: tasks.length });
   };
   const { tasks } = await findRuns({ request, context: {} as CommandContext, maxIndices: 100 }, 'api', null);
-  assert.deepEqual(tasks.map(({ id }) => id), ['F-driver']);
+  assert.deepEqual(
+    tasks.map(({ id }) => id),
+    ['F-driver'],
+  );
 });

@@ -16,8 +16,18 @@ const EXPLANATION = {
 };
 
 const SWEEP = {
-  name: 'sweep', state: 'RUNNING', message: '', count: 3, running: 1, waiting: 1, succeeded: 1, failed: 0, spec: {},
-  framework_id: 'M-0007', request_id: 'sweep', role: '*',
+  name: 'sweep',
+  state: 'RUNNING',
+  message: '',
+  count: 3,
+  running: 1,
+  waiting: 1,
+  succeeded: 1,
+  failed: 0,
+  spec: {},
+  framework_id: 'M-0007',
+  request_id: 'sweep',
+  role: '*',
   instances: [
     { index: 0, state: 'RUNNING', task_id: 'sweep.0.a', retry: null },
     { index: 1, state: 'BACKOFF', task_id: 'sweep.1.a', retry: Date.now() / 1000 + 3600 },

@@ -25,9 +25,15 @@ const LISTS = {
 };
 
 test('unreachable and awaited agents are listed after the others', () => {
-  assert.deepEqual(agentRows(LISTS).rows.map(([id, , state]) => [id, state]), [
-    ['M-S0', 'inactive'], ['M-S1', 'awaited'], ['M-S2', 'unreachable'], ['M-S3', 'unreachable'],
-  ]);
+  assert.deepEqual(
+    agentRows(LISTS).rows.map(([id, , state]) => [id, state]),
+    [
+      ['M-S0', 'inactive'],
+      ['M-S1', 'awaited'],
+      ['M-S2', 'unreachable'],
+      ['M-S3', 'unreachable'],
+    ],
+  );
   assert.deepEqual(agentRows({ slaves: [] }).rows, [], 'Apache Mesos has no such lists');
 });
 
@@ -44,7 +50,10 @@ test('a terminal shows the use of each resource', () => {
 
 test('the release of each agent is shown, on terminals while there are several', () => {
   const slaves = [AGENT, { ...AGENT, id: 'M-S4', release: '0.2.0' }];
-  assert.deepEqual(agentRows({ slaves }).rows.map((row) => row.at(-1)), ['', '0.2.0']);
+  assert.deepEqual(
+    agentRows({ slaves }).rows.map((row) => row.at(-1)),
+    ['', '0.2.0'],
+  );
   const { columns, rows } = agentTable({ slaves }, 80);
   assert.deepEqual([columns[3], ...rows.map((row) => row[3])], ['RELEASE', 'older', '0.2.0']);
   assert.ok(!agentTable({ slaves: slaves.slice(1) }, 80).columns.includes('RELEASE'));

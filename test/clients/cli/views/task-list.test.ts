@@ -59,7 +59,10 @@ test('the newest tasks of all lists come first: by start, or by end', async () =
   // This master ignores `state`, as those of earlier versions.
   const finished = await listTasks(request, { state: ['finished,TASK_LOST'] });
   assert.equal(paths.at(-1), '/tasks/completed?state=TASK_FINISHED%2CTASK_LOST&limit=1000');
-  assert.deepEqual(finished.tasks.map(({ id }) => id), ['a']);
+  assert.deepEqual(
+    finished.tasks.map(({ id }) => id),
+    ['a'],
+  );
   assert.match(hiddenText(total, tasks.length) ?? '', /^3 of 4 tasks shown; --all/);
   assert.equal(hiddenText(3, 3), null);
   assert.deepEqual(missingTexts({ total: 3 }, 3), []);

@@ -71,40 +71,57 @@ const SNAKEMAKE = client('Snakemake', VERSIONS.snakemake, {
   },
 });
 
-const NEXTFLOW = client('Nextflow', '24.10.0', {
-  async [EXAMPLE](place) {
-    const line = "nextflow -q run main.nf -process.executor slurm | grep . | sort | xargs";
-    assert.equal(await place.runExample('main.nf', line), '1 4 9');
+const NEXTFLOW = client(
+  'Nextflow',
+  '24.10.0',
+  {
+    async [EXAMPLE](place) {
+      const line = 'nextflow -q run main.nf -process.executor slurm | grep . | sort | xargs';
+      assert.equal(await place.runExample('main.nf', line), '1 4 9');
+    },
+    async [ENDS](place) {
+      const line = 'nextflow run ends.nf -process.executor slurm -with-trace trace.txt';
+      const { ended, states } = await place.runEnds(line, true);
+      // Its script exits at the signal that it has asked for before the time limit.
+      assert.deepEqual([ended.code, states], [0, 'COMPLETED FAILED FAILED CANCELLED'], lastLines(ended));
+      const trace = (await place.succeed('tail -n +2 trace.txt | cut -f 4-6 | sort')).replaceAll('\t', ' ').split('\n');
+      assert.deepEqual(trace, [
+        'job (cancel) FAILED 143',
+        'job (fail) FAILED 3',
+        'job (succeed) COMPLETED 0',
+        'job (timeout) FAILED 140',
+      ]);
+    },
   },
-  async [ENDS](place) {
-    const line = 'nextflow run ends.nf -process.executor slurm -with-trace trace.txt';
-    const { ended, states } = await place.runEnds(line, true);
-    // Its script exits at the signal that it has asked for before the time limit.
-    assert.deepEqual([ended.code, states], [0, 'COMPLETED FAILED FAILED CANCELLED'], lastLines(ended));
-    const trace = (await place.succeed('tail -n +2 trace.txt | cut -f 4-6 | sort')).replaceAll('\t', ' ').split('\n');
-    assert.deepEqual(trace, [
-      'job (cancel) FAILED 143', 'job (fail) FAILED 3', 'job (succeed) COMPLETED 0', 'job (timeout) FAILED 140',
-    ]);
-  },
-}, installNextflow);
+  installNextflow,
+);
 
 // At the signal before its time limit, a job without a checkpoint fails.
 const SUBMITIT = client('submitit', VERSIONS.submitit, {
   ...pythonExample('with_submitit.py', '[1, 4, 9]'),
   ...endsInPython('submitit', 'COMPLETED FAILED FAILED CANCELLED', {
-    succeed: 'COMPLETED', fail: 'FAILED', timeout: 'FAILED', cancel: 'CANCELLED',
+    succeed: 'COMPLETED',
+    fail: 'FAILED',
+    timeout: 'FAILED',
+    cancel: 'CANCELLED',
   }),
 });
 
-const PREEMPTED = client('submitit at preemption', VERSIONS.submitit, {
-  async 'checkpoints and resumes'(place) {
-    const result = place.succeed('python others.py preemption');
-    result.catch(() => undefined);
-    await waitFor('the job to count', () => existsSync(join(place.cwd, 'counting')));
-    await place.succeed('sbatch --wait --nice=-10 -c 4 -w 127.0.0.1 --wrap true');
-    assert.equal(await result, 'resumed 1');
+const PREEMPTED = client(
+  'submitit at preemption',
+  VERSIONS.submitit,
+  {
+    async 'checkpoints and resumes'(place) {
+      const result = place.succeed('python others.py preemption');
+      result.catch(() => undefined);
+      await waitFor('the job to count', () => existsSync(join(place.cwd, 'counting')));
+      await place.succeed('sbatch --wait --nice=-10 -c 4 -w 127.0.0.1 --wrap true');
+      assert.equal(await result, 'resumed 1');
+    },
   },
-}, installPython, ['--preemption', '--preemption-wait', '1secs']);
+  installPython,
+  ['--preemption', '--preemption-wait', '1secs'],
+);
 
 const DASK = client('dask-jobqueue', VERSIONS['dask-jobqueue'], {
   ...pythonExample('with_dask.py', '[1, 4, 9]'),
@@ -127,19 +144,24 @@ async function needParallel(): Promise<string> {
 const submitted = (job: string): string => `sbatch -QW -o out -e err ${job} || { cat err; exit 1; }; sort out`;
 const RANKS = '127.0.0.1 6\n127.0.0.1 6\n127.0.0.2 6\n127.0.0.2 6';
 
-const PARALLEL = client('torchrun and mpirun', 'of Debian', {
-  async 'torchrun on two nodes, as in the docs'(place) {
-    // With Python 3.11, Debian's torchrun fails on the default of these two options.
-    const prepare = "export PET_REDIRECTS=2 PET_TEE=2; sed -i 's/train.py/others.py torch/' train.sh";
-    const line = `${prepare}; ${submitted('train.sh')}`;
-    assert.equal(await place.runExample('train.sh', line), RANKS);
+const PARALLEL = client(
+  'torchrun and mpirun',
+  'of Debian',
+  {
+    async 'torchrun on two nodes, as in the docs'(place) {
+      // With Python 3.11, Debian's torchrun fails on the default of these two options.
+      const prepare = "export PET_REDIRECTS=2 PET_TEE=2; sed -i 's/train.py/others.py torch/' train.sh";
+      const line = `${prepare}; ${submitted('train.sh')}`;
+      assert.equal(await place.runExample('train.sh', line), RANKS);
+    },
+    async 'mpirun on two nodes'(place) {
+      const mpirun = 'mpirun --allow-run-as-root --bind-to none --mca btl self,tcp --mca btl_tcp_if_include lo';
+      const job = `${mpirun} --mca oob_tcp_if_include lo python3 others.py mpi`;
+      assert.equal(await place.succeed(submitted(`-N 2 --ntasks-per-node 2 --wrap '${job}'`)), RANKS);
+    },
   },
-  async 'mpirun on two nodes'(place) {
-    const mpirun = 'mpirun --allow-run-as-root --bind-to none --mca btl self,tcp --mca btl_tcp_if_include lo';
-    const job = `${mpirun} --mca oob_tcp_if_include lo python3 others.py mpi`;
-    assert.equal(await place.succeed(submitted(`-N 2 --ntasks-per-node 2 --wrap '${job}'`)), RANKS);
-  },
-}, needParallel);
+  needParallel,
+);
 
 const SLURM: Client = {
   name: 'Slurm as the oracle',
@@ -162,7 +184,14 @@ const SLURM: Client = {
 };
 
 export const SLURM_CLIENTS: readonly Client[] = [
-  SLURM, SNAKEMAKE, NEXTFLOW, SUBMITIT, PREEMPTED, DASK, PARSL, PARALLEL,
+  SLURM,
+  SNAKEMAKE,
+  NEXTFLOW,
+  SUBMITIT,
+  PREEMPTED,
+  DASK,
+  PARSL,
+  PARALLEL,
   client('PSI-J', VERSIONS['psij-python'], smallProgram('psij', 'COMPLETED FAILED')),
   client('executorlib', VERSIONS['executorlib[cluster]'], smallProgram('executorlib', '1025')),
   client('Toil', VERSIONS.toil, smallProgram('toil', 'in a job')),

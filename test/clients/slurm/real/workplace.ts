@@ -14,14 +14,24 @@ const PAGE = fileURLToPath(new URL('../../../../docs/run/slurm.md', import.meta.
 const LIMIT_MS = 400_000;
 
 export const VERSIONS = {
-  snakemake: '9.27.2', 'snakemake-executor-plugin-slurm': '2.8.0', submitit: '1.5.4', 'dask-jobqueue': '0.9.0',
-  parsl: '2026.10.26', 'psij-python': '0.9.11', 'executorlib[cluster]': '1.11.0', toil: '9.6.0',
+  snakemake: '9.27.2',
+  'snakemake-executor-plugin-slurm': '2.8.0',
+  submitit: '1.5.4',
+  'dask-jobqueue': '0.9.0',
+  parsl: '2026.10.26',
+  'psij-python': '0.9.11',
+  'executorlib[cluster]': '1.11.0',
+  toil: '9.6.0',
 } as const;
 
 /** No client looks for updates or reports its use. */
 const OFFLINE = {
-  NXF_OFFLINE: 'true', NXF_DISABLE_CHECK_LATEST: 'true', NXF_ANSI_LOG: 'false', PARSL_TRACKING: 'false',
-  TOIL_HISTORY: 'false', PIP_DISABLE_PIP_VERSION_CHECK: '1',
+  NXF_OFFLINE: 'true',
+  NXF_DISABLE_CHECK_LATEST: 'true',
+  NXF_ANSI_LOG: 'false',
+  PARSL_TRACKING: 'false',
+  TOIL_HISTORY: 'false',
+  PIP_DISABLE_PIP_VERSION_CHECK: '1',
 };
 
 let python: Promise<string> | undefined;
@@ -49,7 +59,10 @@ export async function installNextflow({ directory }: Context): Promise<string> {
 export class Workplace {
   readonly cwd: string;
 
-  private constructor(readonly cluster: SlurmCluster, private readonly programs: string) {
+  private constructor(
+    readonly cluster: SlurmCluster,
+    private readonly programs: string,
+  ) {
     this.cwd = mkdtempSync(join(cluster.ground.directory, 'work-'));
     cpSync(HERE, this.cwd, { recursive: true });
   }

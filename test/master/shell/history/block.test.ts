@@ -22,10 +22,13 @@ function read(bytes: Buffer): HistoryRecord[] {
 test('reads records as they were written, with any texts', () => {
   const text = fc.string({ unit: fc.constantFrom(...'a"\\\n\0\xffä語😀\ufeff'), maxLength: 20 });
   const any = fc.record({ id: text, name: text, message: text, job: text, isLost: fc.boolean(), tasks: fc.nat() });
-  fc.assert(fc.property(fc.array(any, { maxLength: 5 }), (all) => {
-    const records = all.map(({ id, job, ...more }) => record(id, { ...more, owner: owner(job) }));
-    assert.deepEqual(read(bytesOf(records)), records);
-  }), { seed: 1, numRuns: 50 });
+  fc.assert(
+    fc.property(fc.array(any, { maxLength: 5 }), (all) => {
+      const records = all.map(({ id, job, ...more }) => record(id, { ...more, owner: owner(job) }));
+      assert.deepEqual(read(bytesOf(records)), records);
+    }),
+    { seed: 1, numRuns: 50 },
+  );
 });
 
 test('half a surrogate pair does not shift the texts of other records', () => {
@@ -42,7 +45,10 @@ test('a block is full before its indices overflow', () => {
 
 test('a file that is cut or changed at any byte loses only that block', () => {
   const [a, b, c] = ['a', 'b', 'c'].map((id) => bytesOf([record(id)])) as [Buffer, Buffer, Buffer];
-  const ids = (...pieces: Buffer[]): string => read(Buffer.concat(pieces)).map(({ id }) => id).join('');
+  const ids = (...pieces: Buffer[]): string =>
+    read(Buffer.concat(pieces))
+      .map(({ id }) => id)
+      .join('');
   for (let at = 0; at < b.length; at++) {
     assert.equal(ids(a, b.subarray(0, at)), 'a');
     assert.equal(ids(a, b.subarray(0, at), Buffer.alloc(4096)), 'a');

@@ -22,7 +22,10 @@ export function owner(job: string, more: Partial<Owner> = {}): Owner {
 const USUAL = {
   owner: owner('job'),
   agent: { id: 'm-S0' as never, hostname: 'node1', port: 5051 },
-  amounts: new Map([['cpus', 1000], ['mem', 1_024_000]]),
+  amounts: new Map([
+    ['cpus', 1000],
+    ['mem', 1_024_000],
+  ]),
   state: 'TASK_FINISHED',
   reason: '',
   message: '',

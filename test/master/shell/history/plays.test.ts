@@ -119,10 +119,12 @@ class Play {
 
   private reregister(): void {
     const report = (isAcknowledged: boolean): ReportedTask[] =>
-      [...this.tasks].filter(([, task]) => task.isAcknowledged === isAcknowledged).map(([id, task]) => {
-        const end = task.endedMs === undefined ? {} : { endedMs: task.endedMs, state: 'TASK_FINISHED' as const };
-        return { ...running(this.info, this.first, id), launchedMs: task.launchedMs, ...end };
-      });
+      [...this.tasks]
+        .filter(([, task]) => task.isAcknowledged === isAcknowledged)
+        .map(([id, task]) => {
+          const end = task.endedMs === undefined ? {} : { endedMs: task.endedMs, state: 'TASK_FINISHED' as const };
+          return { ...running(this.info, this.first, id), launchedMs: task.launchedMs, ...end };
+        });
     const tasks = report(false);
     this.agent = reregisterAgent(this.world, this.first, { frameworks: [this.info], tasks });
     this.world.settle();
@@ -135,10 +137,17 @@ class Play {
 
   async check(): Promise<void> {
     const records: HistoryRecord[] = [];
-    await this.history.read(() => ({ wants: () => true, add: (one) => void records.push(copyOf(one)) }), () => true);
+    await this.history.read(
+      () => ({ wants: () => true, add: (one) => void records.push(copyOf(one)) }),
+      () => true,
+    );
     for (const [id, { launchedMs, endedMs = this.world.nowMs, lostMs }] of this.tasks) {
       const own = records.filter((one) => one.id === id);
-      assert.equal(own.reduce((sum, { tasks }) => sum + tasks, 0), 1, `${id} counts once`);
+      assert.equal(
+        own.reduce((sum, { tasks }) => sum + tasks, 0),
+        1,
+        `${id} counts once`,
+      );
       const ms = own.reduce((sum, { startMs, endMs }) => sum + endMs - startMs, 0);
       assert.ok([endedMs, Math.max(endedMs, lostMs)].includes(launchedMs + ms), `${id} has ${ms} ms`);
     }
@@ -153,18 +162,21 @@ test('every task and every second counts once, through crashes and partitions', 
   const step = fc.tuple(fc.constantFrom(...STEPS), fc.boolean(), fc.boolean());
   const numRuns = Number(process.env['METE_HISTORY_PLAYS'] ?? 25);
   const script = fc.array(step, { size: 'medium', maxLength: 40 });
-  await fc.assert(fc.asyncProperty(fc.boolean(), script, async (isPartitionAware, steps) => {
-    const play = new Play(isPartitionAware);
-    try {
-      for (const [name, isOdd, isChecked] of steps) {
-        await (name === 'acknowledge' ? play.acknowledge() : play[name](isOdd));
-        if (isChecked && isOdd) await play.check();
+  await fc.assert(
+    fc.asyncProperty(fc.boolean(), script, async (isPartitionAware, steps) => {
+      const play = new Play(isPartitionAware);
+      try {
+        for (const [name, isOdd, isChecked] of steps) {
+          await (name === 'acknowledge' ? play.acknowledge() : play[name](isOdd));
+          if (isChecked && isOdd) await play.check();
+        }
+        await play.check();
+      } finally {
+        await play.close();
       }
-      await play.check();
-    } finally {
-      await play.close();
-    }
-  }), { seed: 1, numRuns });
+    }),
+    { seed: 1, numRuns },
+  );
 });
 
 test('a command ends when its executor says so, on any clock; a kill by its health check is a failure', () => {
@@ -186,7 +198,10 @@ test('a command ends when its executor says so, on any clock; a kill by its heal
   const ofIndex = recordAfter(0, {}, true);
   assert.equal(ofIndex.endMs - ofIndex.startMs, 2000);
   const lengths = [0, -3_600_000, 3_600_000].map((skewMs) => recordAfter(skewMs, {}));
-  assert.deepEqual(lengths.map(({ startMs, endMs }) => endMs - startMs), [2000, 2000, 10_000]);
+  assert.deepEqual(
+    lengths.map(({ startMs, endMs }) => endMs - startMs),
+    [2000, 2000, 10_000],
+  );
   assert.equal(recordAfter(0, { state: 'TASK_KILLED', healthy: false }).state, 'TASK_FAILED');
   assert.equal(recordAfter(0, { state: 'TASK_KILLED' }).state, 'TASK_KILLED');
 });

@@ -8,7 +8,17 @@ import type { HistoryRecord } from '../../../../src/master/shell/history/record.
 import type { HistoryStore } from '../../../../src/master/shell/history/store.js';
 import { UsageReader } from '../../../../src/master/shell/history/usage.js';
 import {
-  BOUNDS, DAY, HOUR, idsOf, MONDAY, openStore, owner, record, recordsOf, temporaryDirectory, write,
+  BOUNDS,
+  DAY,
+  HOUR,
+  idsOf,
+  MONDAY,
+  openStore,
+  owner,
+  record,
+  recordsOf,
+  temporaryDirectory,
+  write,
 } from './fixtures.js';
 
 const namesIn = (directory: string): string[] => fs.readdirSync(directory).sort();
@@ -69,9 +79,10 @@ test('records wait while the disk fails, and are written once; what does not fit
   assert.deepEqual(await idsOf(store), ['a', 'b', 'c']);
   await store.flush();
   assert.equal(store.failure, null);
-  assert.deepEqual(log.map((line) => line.split(/[:,]/)[0]), [
-    'failed to write the history', 'dropping records of the history', 'writing the history again',
-  ]);
+  assert.deepEqual(
+    log.map((line) => line.split(/[:,]/)[0]),
+    ['failed to write the history', 'dropping records of the history', 'writing the history again'],
+  );
   const next = await openStore(directory);
   assert.deepEqual([await idsOf(next.store), causesOf(next.store)], [['a', 'b', 'c'], ['write_failed']]);
 });
@@ -120,7 +131,10 @@ test('leaves files of a later format and foreign files alone', async () => {
   await store.trim();
   assert.deepEqual([causesOf(store), log.length], [['unreadable'], 1]);
   await openStore(directory);
-  assert.deepEqual(namesIn(directory).filter((name) => later.includes(name)), later);
+  assert.deepEqual(
+    namesIn(directory).filter((name) => later.includes(name)),
+    later,
+  );
 });
 
 test('a crash while tasks become totals counts them once', async () => {
@@ -134,7 +148,10 @@ test('a crash while tasks become totals counts them once', async () => {
   fs.copyFileSync(firstIn(directory), `${firstIn(directory)}.new`);
   const { store } = await openStore(directory, later);
   const totals = (await recordsOf(store)).filter(({ tasks }) => tasks > 0);
-  assert.deepEqual(totals.map(({ id, tasks }) => [id, tasks]), [['', 2]]);
+  assert.deepEqual(
+    totals.map(({ id, tasks }) => [id, tasks]),
+    [['', 2]],
+  );
   assert.equal(namesIn(directory).length, 3);
 });
 
@@ -157,8 +174,9 @@ async function usageOf(records: readonly HistoryRecord[], sinceMs: number, until
   for (const one of records) reader.add(one);
   const { groups } = await reader.result();
   const used = groups.filter(({ tasks, hours }) => tasks > 0 || (hours['cpus'] ?? 0) > 0);
-  return Object.fromEntries(used.map(({ name, tasks, failed, hours }) =>
-    [name, [tasks, failed, Number((hours['cpus'] ?? 0).toPrecision(7))]]));
+  return Object.fromEntries(
+    used.map(({ name, tasks, failed, hours }) => [name, [tasks, failed, Number((hours['cpus'] ?? 0).toPrecision(7))]]),
+  );
 }
 
 test('the size stays bounded, and totals have the sums of their tasks for any whole hours', async () => {
@@ -182,7 +200,15 @@ test('the size stays bounded, and totals have the sums of their tasks for any wh
   }
   const kept = await recordsOf((await openStore(directory)).store);
   assert.ok(kept.filter(({ id }) => id !== '').length < all.length * 0.6);
-  for (const [from, to] of [[-9, 99], [-2, 0], [0, 1], [1, 2], [1, 4], [3, 8], [10, 11]] as const) {
+  for (const [from, to] of [
+    [-9, 99],
+    [-2, 0],
+    [0, 1],
+    [1, 2],
+    [1, 4],
+    [3, 8],
+    [10, 11],
+  ] as const) {
     const period = [MONDAY + from * HOUR, MONDAY + to * HOUR] as const;
     assert.deepEqual(await usageOf(kept, ...period), await usageOf(all, ...period), `${from} to ${to}`);
   }

@@ -139,7 +139,10 @@ test('[B94] an authenticated framework cannot subscribe with another principal, 
   const { body } = await ask(t, port, 'GET', '/state', [OPS]);
   const state = JSON.parse(body) as Record<string, { principal: string }[]>;
   const all = [...state['frameworks']!, ...state['completed_frameworks']!];
-  assert.deepEqual(all.map(({ principal }) => principal), ['ops']);
+  assert.deepEqual(
+    all.map(({ principal }) => principal),
+    ['ops'],
+  );
 });
 
 test('[B94] calls with another principal are rejected after the framework is found, before its stream', async (t) => {

@@ -144,11 +144,7 @@ export class TestAgent extends NativePeer {
     return (await new TestAgent().openReleased(t, port)).register('cpus:4;mem:4096');
   }
 
-  private async register(
-    text: string,
-    more: Partial<AgentInfo> = {},
-    alsoAble: readonly string[] = [],
-  ): Promise<this> {
+  private async register(text: string, more: Partial<AgentInfo> = {}, alsoAble: readonly string[] = []): Promise<this> {
     const resources = resourcesToMessages(parseResources(text));
     const agentInfo = { hostname: 'host1', port: 5051, resources, ...more };
     this.send({ type: 'REGISTER_AGENT', agentInfo, version: '1.11.0', capabilities: [...ABLE, ...alsoAble] });

@@ -7,7 +7,10 @@ import { ask, INFO, type Json, JSON_LINE, master, TestAgent, TestFramework } fro
 import { operate } from './operator-fixtures.js';
 
 const scalar = (name: string, value: number, more: Json = {}): Json => ({
-  name, type: 'SCALAR', scalar: { value }, ...more,
+  name,
+  type: 'SCALAR',
+  scalar: { value },
+  ...more,
 });
 const reserved = (role: string, principal?: string): Json => ({
   reservations: [{ type: 'DYNAMIC', role, ...(principal === undefined ? {} : { principal }) }],

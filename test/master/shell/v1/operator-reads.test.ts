@@ -14,7 +14,10 @@ test('[B122] [B123] [B124] [B125] [B138] health, flags, version, metrics and mas
   const { version_info: version } = await readOut<{ version_info: Json }>(t, port, 'GET_VERSION');
   assert.equal(version.version, '1.11.0');
   const { metrics } = await readOut<{ metrics: Json[] }>(t, port, 'GET_METRICS', { timeout: { nanoseconds: 1e9 } });
-  assert.deepEqual(metrics.find(({ name }) => name === 'master/elected'), { name: 'master/elected', value: 1 });
+  assert.deepEqual(
+    metrics.find(({ name }) => name === 'master/elected'),
+    { name: 'master/elected', value: 1 },
+  );
   const answer = await readOut<{ master_info: Json; start_time: number; elected_time: number }>(t, port, 'GET_MASTER');
   assert.equal(answer.master_info.id, masterId);
   assert.ok(answer.elected_time >= answer.start_time && answer.start_time > 1.6e9);
@@ -42,10 +45,10 @@ test('[B130] [B131] [B132] [B133] [B134] [B135] the state and its parts', async 
   assert.equal(Buffer.from(task.status_update_uuid as string, 'base64').length, 16);
   assert.equal((task.statuses as Json[])[0]!.state, 'TASK_RUNNING');
   const { executors } = await readOut<{ executors: Json[] }>(t, port, 'GET_EXECUTORS');
-  assert.deepEqual([(executors[0]!.executor_info as Json).executor_id, executors[0]!.agent_id], [
-    { value: 'e1' },
-    { value: agent.id },
-  ]);
+  assert.deepEqual(
+    [(executors[0]!.executor_info as Json).executor_id, executors[0]!.agent_id],
+    [{ value: 'e1' }, { value: agent.id }],
+  );
   const { frameworks } = await readOut<{ frameworks: Json[] }>(t, port, 'GET_FRAMEWORKS');
   const [shown] = frameworks as [Json];
   assert.deepEqual([shown.active, shown.connected, shown.recovered], [true, true, false]);

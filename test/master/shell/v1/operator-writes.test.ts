@@ -16,9 +16,17 @@ const GONE = 'Agent has been marked gone';
 test('[B137] weights are read and replaced', async (t) => {
   const { port } = await master(t);
   assert.deepEqual(await readOut(t, port, 'GET_WEIGHTS'), {});
-  const infos = [{ role: ' a ', weight: 2 }, { role: 'b', weight: '0.5' }];
+  const infos = [
+    { role: ' a ', weight: 2 },
+    { role: 'b', weight: '0.5' },
+  ];
   assert.deepEqual((await operate(t, port, 'UPDATE_WEIGHTS', { weight_infos: infos })).status, 200);
-  const after = { weight_infos: [{ weight: 2, role: 'a' }, { weight: 0.5, role: 'b' }] };
+  const after = {
+    weight_infos: [
+      { weight: 2, role: 'a' },
+      { weight: 0.5, role: 'b' },
+    ],
+  };
   assert.deepEqual(await readOut(t, port, 'GET_WEIGHTS'), after);
   const zero = await operate(t, port, 'UPDATE_WEIGHTS', { weight_infos: [{ role: 'a', weight: 0 }] });
   const failed = "Failed to validate update weights request JSON for role 'a'";
@@ -38,11 +46,14 @@ test('[B146] [B147] quotas, with the newer and the older calls', async (t) => {
   const guarantee = [{ name: 'mem', type: 'SCALAR', scalar: { value: 64 } }];
   const old = { quota_request: { role: 'ads', guarantee } };
   const conflict = await operate(t, port, 'SET_QUOTA', old);
-  assert.deepEqual([conflict.status, conflict.body], [
-    409,
-    "Quota guarantees overcommit the cluster (use 'force' to bypass this check): Total quota guarantees " +
-      "'cpus:4; mem:64' exceed cluster capacity '{}'",
-  ]);
+  assert.deepEqual(
+    [conflict.status, conflict.body],
+    [
+      409,
+      "Quota guarantees overcommit the cluster (use 'force' to bypass this check): Total quota guarantees " +
+        "'cpus:4; mem:64' exceed cluster capacity '{}'",
+    ],
+  );
   const forced = { quota_request: { role: 'ads', guarantee, force: true } };
   assert.equal((await operate(t, port, 'SET_QUOTA', forced)).status, 200);
   assert.equal((await operate(t, port, 'SET_QUOTA', forced)).status, 400, 'it already has one');

@@ -40,7 +40,10 @@ test('a framework subscribes and calls in protobuf, and gets protobuf records', 
 
 test('an invalid or incomplete Call is rejected with the texts of Mesos', async (t: TestContext) => {
   const { port } = await master(t);
-  for (const [path, name] of [['/api/v1/scheduler', 'scheduler'], ['/api/v1', 'master']] as const) {
+  for (const [path, name] of [
+    ['/api/v1/scheduler', 'scheduler'],
+    ['/api/v1', 'master'],
+  ] as const) {
     const cut = await post(`http://127.0.0.1:${port}${path}`, new Uint8Array([10, 5, 10]));
     assert.equal(cut.status, 400);
     assert.equal(await cut.text(), 'Failed to parse body into Call protobuf');

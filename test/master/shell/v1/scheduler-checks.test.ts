@@ -88,13 +88,29 @@ test('[D12] [D14] [B172] a call is parsed, then validated, then its framework is
     ['no framework', KILL, 'Framework cannot be found'],
     ['no framework for UNKNOWN', { ...F, type: 'UNKNOWN' }, 'Framework cannot be found'],
   ];
-  for (const type of ['ACCEPT', 'DECLINE', 'KILL', 'SHUTDOWN', 'ACKNOWLEDGE', 'RECONCILE', 'MESSAGE', 'REQUEST',
-    'ACCEPT_INVERSE_OFFERS', 'DECLINE_INVERSE_OFFERS', 'UPDATE_FRAMEWORK', 'ACKNOWLEDGE_OPERATION_STATUS',
-    'RECONCILE_OPERATIONS']) {
+  for (const type of [
+    'ACCEPT',
+    'DECLINE',
+    'KILL',
+    'SHUTDOWN',
+    'ACKNOWLEDGE',
+    'RECONCILE',
+    'MESSAGE',
+    'REQUEST',
+    'ACCEPT_INVERSE_OFFERS',
+    'DECLINE_INVERSE_OFFERS',
+    'UPDATE_FRAMEWORK',
+    'ACKNOWLEDGE_OPERATION_STATUS',
+    'RECONCILE_OPERATIONS',
+  ]) {
     cases.push([type, { ...F, type }, `${ABSENT_ID}'${type.toLowerCase()}' to be present`]);
   }
   cases.push(['SUBSCRIBE', { type: 'SUBSCRIBE' }, `${ABSENT_ID}'subscribe' to be present`]);
-  await check(t, port, cases.map(([name, call, text]) => [name, 400, text, [JSON_LINE], JSON.stringify(call)]));
+  await check(
+    t,
+    port,
+    cases.map(([name, call, text]) => [name, 400, text, [JSON_LINE], JSON.stringify(call)]),
+  );
 });
 
 test('[D3] SUBSCRIBE needs an Accept header that allows JSON or protobuf; other calls do not', async (t) => {
@@ -125,8 +141,13 @@ test('[D9] [D12] [D35] framework, connection and stream id are checked in this o
   const { port } = await master(t);
   const subscribe = JSON.stringify({ type: 'SUBSCRIBE', subscribe: { framework_info: { user: 'u', name: 'n' } } });
   await check(t, port, [
-    ['SUBSCRIBE with a stream id', 400, "Subscribe calls should not include the 'Mesos-Stream-Id' header",
-      [JSON_LINE, 'Mesos-Stream-Id: x'], subscribe],
+    [
+      'SUBSCRIBE with a stream id',
+      400,
+      "Subscribe calls should not include the 'Mesos-Stream-Id' header",
+      [JSON_LINE, 'Mesos-Stream-Id: x'],
+      subscribe,
+    ],
   ]);
   const framework = await TestFramework.start(t, port, { user: 'u', name: 'n', failover_timeout: 600 });
   const answers = async (status: number, text: string, streamId: string | null, call: Json = { type: 'REVIVE' }) => {
@@ -145,7 +166,7 @@ test('[D9] [D12] [D35] framework, connection and stream id are checked in this o
   await answers(202, '', streamId);
   framework.leave();
   // The master is notified a moment later.
-  for (let answer = 202; answer === 202; ) answer = (await framework.call({ type: 'REVIVE' })).status;
+  for (let answer = 202; answer === 202;) answer = (await framework.call({ type: 'REVIVE' })).status;
   await answers(403, 'Framework is not subscribed', 'nope');
   await answers(403, 'Framework is not subscribed', null);
 });

@@ -172,7 +172,13 @@ test('[D30] RECONCILE of all tasks and of some', async (t) => {
     const update = await framework.body<{ status: Json & { task_id: { value: string } } }>('UPDATE');
     states.set(update.status.task_id.value, update.status.state);
   }
-  assert.deepEqual([...states], [['x', 'TASK_LOST'], ['t1', 'TASK_STAGING']]);
+  assert.deepEqual(
+    [...states],
+    [
+      ['x', 'TASK_LOST'],
+      ['t1', 'TASK_STAGING'],
+    ],
+  );
 });
 
 test('[D31] [D42] operations with an id are rejected by id, and reconciled', async (t) => {
@@ -187,8 +193,7 @@ test('[D31] [D42] operations with an id are rejected by id, and reconciled', asy
   assert.deepEqual(refused.status, {
     operation_id: { value: 'op-1' },
     state: 'OPERATION_ERROR',
-    message:
-      `Operation requested feedback, but agent ${agent.id} does not have the required RESOURCE_PROVIDER capability`,
+    message: `Operation requested feedback, but agent ${agent.id} does not have the required RESOURCE_PROVIDER capability`,
   });
   const asked = [
     { operation_id: { value: 'op-1' }, agent_id: { value: agent.id }, resource_provider_id: { value: 'rp' } },
@@ -306,7 +311,10 @@ test('[D69] messages of several megabytes reach the agent', async (t) => {
 test('[D13] [D37] the format of offers depends on the capabilities of the framework', async (t) => {
   const { port } = await master(t);
   await TestAgent.join(t, port, 'cpus(eng):2;mem:64;ports:[1-2]', {
-    attributes: [{ name: 'rack', type: 'TEXT', text: 'r1' }, { name: 'level', type: 'SCALAR', scalar: 2 }],
+    attributes: [
+      { name: 'rack', type: 'TEXT', text: 'r1' },
+      { name: 'level', type: 'SCALAR', scalar: 2 },
+    ],
   });
   const printed = async (info: Json): Promise<string> => {
     const framework = await TestFramework.start(t, port, { ...INFO, ...info });

@@ -143,7 +143,7 @@ test('a framework that does not read is disconnected, with a log line', async (t
     agent.send(message);
     await new Promise((resolve) => setImmediate(resolve));
   }
-  for (let status = 202; status !== 403; ) status = (await framework.call({ type: 'REVIVE' })).status;
+  for (let status = 202; status !== 403;) status = (await framework.call({ type: 'REVIVE' })).status;
   assert.ok(isCut(), log.join('\n'));
   assert.ok(log.some((line) => line.startsWith('framework disconnected')));
 });

@@ -6,10 +6,15 @@ import { INFO, type Json, master, TestAgent, TestFramework } from './fixtures.js
 type Rows = readonly (readonly [more: Json, text: string])[];
 
 const scalar = (name: string, value: number, more: Json = {}): Json => ({
-  name, type: 'SCALAR', scalar: { value }, ...more,
+  name,
+  type: 'SCALAR',
+  scalar: { value },
+  ...more,
 });
 const ports = (begin: number, end: number): Json => ({
-  name: 'ports', type: 'RANGES', ranges: { range: [{ begin, end }] },
+  name: 'ports',
+  type: 'RANGES',
+  ranges: { range: [{ begin, end }] },
 });
 const RESERVED = { reservations: [{ type: 'DYNAMIC', role: 'ads', principal: 'p' }] };
 const VOLUME = scalar('disk', 64, {
@@ -29,10 +34,7 @@ const TASKS: Rows = [
   [{ task_id: { value: '..' } }, "'..' is disallowed"],
   [{ task_id: { value: 'a/b' } }, "'a/b' contains invalid characters"],
   [{ agent_id: { value: 'S' } }, 'Task uses invalid agent S while agent AGENT is expected'],
-  [
-    { kill_policy: { grace_period: { nanoseconds: -1e9 } } },
-    "Task's 'kill_policy.grace_period' must be non-negative",
-  ],
+  [{ kill_policy: { grace_period: { nanoseconds: -1e9 } } }, "Task's 'kill_policy.grace_period' must be non-negative"],
   [{ max_completion_time: { nanoseconds: -1e9 } }, "Task's `max_completion_time` must be non-negative"],
   [{ resources: [] }, 'Task uses no resources'],
   [
@@ -62,9 +64,7 @@ const TASKS: Rows = [
   ],
 ];
 
-const COMMANDS: Rows = [
-  [variables({ name: 'A' }), "Environment variable 'A' of type 'VALUE' must have a value set"],
-];
+const COMMANDS: Rows = [[variables({ name: 'A' }), "Environment variable 'A' of type 'VALUE' must have a value set"]];
 
 const CONTAINERS: Rows = [
   [{ type: 'DOCKER' }, "DockerInfo 'docker' is not set for DOCKER typed ContainerInfo"],
@@ -107,14 +107,8 @@ const EXECUTORS: Rows = [
   [{ command: undefined, type: undefined }, "'ExecutorInfo.command' must be set"],
   [{ command: undefined, type: 'DEFAULT' }, "'ExecutorInfo.type' must be 'CUSTOM'"],
   [{ executor_id: { value: 'a/b' } }, "'a/b' contains invalid characters"],
-  [
-    { framework_id: { value: 'F' } },
-    'ExecutorInfo has an invalid FrameworkID (Actual: F vs Expected: FRAMEWORK)',
-  ],
-  [
-    { shutdown_grace_period: { nanoseconds: -1e9 } },
-    "ExecutorInfo's 'shutdown_grace_period' must be non-negative",
-  ],
+  [{ framework_id: { value: 'F' } }, 'ExecutorInfo has an invalid FrameworkID (Actual: F vs Expected: FRAMEWORK)'],
+  [{ shutdown_grace_period: { nanoseconds: -1e9 } }, "ExecutorInfo's 'shutdown_grace_period' must be non-negative"],
   [{ resources: [VOLUME, VOLUME] }, "Executor uses duplicate persistence ID: Persistence ID 'v' is not unique"],
   [
     { resources: [scalar('cpus', 1), scalar('cpus', 1, { revocable: {} })] },

@@ -12,7 +12,10 @@ import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../../../daemon/settings/config.js';
 import { RUN_SETTINGS, type RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import {
-  asModule, builtInModules, bundleModule, type ModuleBundle,
+  asModule,
+  builtInModules,
+  bundleModule,
+  type ModuleBundle,
 } from '../../../../framework/modules/shell/bundle.js';
 import { gatherInputs } from '../../../../framework/modules/shell/inputs.js';
 import { readOptions } from '../../../../modules/check-module.js';
@@ -23,7 +26,14 @@ import type { CommandContext } from '../../context.js';
 import { generatedName } from '../../lookup/job-tasks.js';
 import { taskArguments, taskOfSettings } from '../command-flags.js';
 import {
-  connectJobs, type JobClient, type Refusal, specOf, startDetached, submitJob, tooLarge, userOfJob,
+  connectJobs,
+  type JobClient,
+  type Refusal,
+  specOf,
+  startDetached,
+  submitJob,
+  tooLarge,
+  userOfJob,
 } from '../managed/submit.js';
 import { END_OF_FLAGS } from '../module-flags.js';
 import type { ModuleRequest } from '../run-module.js';
@@ -99,7 +109,11 @@ function fieldsOf(given: DetachedRequest, { name, code, flags }: Packed, inputs:
     module: code?.name ?? request.module,
     args: [
       ...(leading.length === 0 ? [] : [...leading, END_OF_FLAGS]),
-      ...settings, `--user=${user}`, ...flags, ...inputs.map((path) => `--input=${path}`), ...rest,
+      ...settings,
+      `--user=${user}`,
+      ...flags,
+      ...inputs.map((path) => `--input=${path}`),
+      ...rest,
     ],
     resources: quantitiesToRecord(amountsFor(RESOURCES.read(driverResources, '--driver-resources'))),
     ...taskOfSettings(config),
@@ -129,7 +143,11 @@ async function submitModule(
   const hasCredential = (config.secretFile ?? config.credential ?? config.tlsCert ?? config.principal) !== undefined;
   if (hasCredential && !isAsked) return { refusal: 'your credential is never stored (docs/run/detached.md)' };
   const client = await connectJobs(config, context);
-  const own = fieldsOf(given, module, inputs.map(({ name }) => name));
+  const own = fieldsOf(
+    given,
+    module,
+    inputs.map(({ name }) => name),
+  );
   const whole = inputs.length < MAX_INPUTS ? specOf(own, [...code, ...inputs]) : null;
   if (!isAsked) {
     if (!(await hasOnlyNewAgents(client))) return { refusal: 'the master or an agent is an older release' };
@@ -141,7 +159,16 @@ async function submitModule(
     const named = { ...fieldsOf(given, module, []), givenName };
     return submitWithInputs({ fields: named, code, inputs, config, directory }, client, context);
   }
-  const spec = whole ?? specOf(fieldsOf(given, module, inputs.map(({ path }) => path)), code);
+  const spec =
+    whole ??
+    specOf(
+      fieldsOf(
+        given,
+        module,
+        inputs.map(({ path }) => path),
+      ),
+      code,
+    );
   if (spec === null) throw tooLarge(code);
   if (whole === null) context.err('mete: the inputs are too large or too many; agents need them at the same paths');
   return submitJob(spec, client, isDetached, context);

@@ -27,10 +27,26 @@ import { type JobPackage, PACKAGE_FILE, placeOf, servePackage } from './package.
 /** The settings of `mete run` and `mete execute` that the launch needs. */
 type Configuration = Pick<
   RunConfiguration,
-  | 'master' | 'zkSessionTimeoutMs' | 'role' | 'priority' | 'user' | 'principal' | 'secretFile' | 'credential'
-  | 'preemptible' | 'connectTimeoutMs' | 'transport'
-  | 'logLevel' | 'logFile' | 'logFormat' | 'tlsCa' | 'tlsCert' | 'tlsKey' | 'tlsVerify'
-> & Partial<Pick<RunConfiguration, 'advertiseIp' | 'port' | 'failoverTimeoutMs'>>;
+  | 'master'
+  | 'zkSessionTimeoutMs'
+  | 'role'
+  | 'priority'
+  | 'user'
+  | 'principal'
+  | 'secretFile'
+  | 'credential'
+  | 'preemptible'
+  | 'connectTimeoutMs'
+  | 'transport'
+  | 'logLevel'
+  | 'logFile'
+  | 'logFormat'
+  | 'tlsCa'
+  | 'tlsCert'
+  | 'tlsKey'
+  | 'tlsVerify'
+> &
+  Partial<Pick<RunConfiguration, 'advertiseIp' | 'port' | 'failoverTimeoutMs'>>;
 
 export interface DetachedJob extends Refusal {
   readonly command: 'run' | 'execute';
@@ -111,26 +127,27 @@ export async function detach(job: DetachedJob, context: CommandContext): Promise
   const onSignal = (): void => cancel.abort();
   process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
   try {
-    const launch = (): ReturnType<typeof launchDriver> => launchDriver({
-      masters,
-      sessionTimeoutMs: config.zkSessionTimeoutMs,
-      transport: config.transport,
-      ...(tls === null ? {} : { tls }),
-      ...(credential === null ? {} : { credential }),
-      frameworkInfo: frameworkInfoOf(job, user, config.principal ?? credential?.principal),
-      name: `driver of ${name}`,
-      template: {
-        ...defined({ role: config.role, priority: config.priority, preemptible: config.preemptible }),
-        meteArguments: ['driver'],
-        uris: [{ value: server.urlOf(`/${PACKAGE_FILE}`), outputFile: PACKAGE_FILE, extract: false }],
-        exactResources: resources,
-      },
-      connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
-      onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
-      onLog: log.log,
-      onWaiting: explainsWaiting(masters, credential, tls, context.err),
-      signal: cancel.signal,
-    });
+    const launch = (): ReturnType<typeof launchDriver> =>
+      launchDriver({
+        masters,
+        sessionTimeoutMs: config.zkSessionTimeoutMs,
+        transport: config.transport,
+        ...(tls === null ? {} : { tls }),
+        ...(credential === null ? {} : { credential }),
+        frameworkInfo: frameworkInfoOf(job, user, config.principal ?? credential?.principal),
+        name: `driver of ${name}`,
+        template: {
+          ...defined({ role: config.role, priority: config.priority, preemptible: config.preemptible }),
+          meteArguments: ['driver'],
+          uris: [{ value: server.urlOf(`/${PACKAGE_FILE}`), outputFile: PACKAGE_FILE, extract: false }],
+          exactResources: resources,
+        },
+        connectTimeoutMs: config.connectTimeoutMs ?? DEFAULT_CONNECT_MS,
+        onMaster: (leader) => (args = argumentsOf(job, user, mastersFor(masters, leader))),
+        onLog: log.log,
+        onWaiting: explainsWaiting(masters, credential, tls, context.err),
+        signal: cancel.signal,
+      });
     const id = await (config.connectTimeoutMs === undefined ? withReachableMaster(masters, cancel, launch) : launch());
     if (id === null) return ExitCode.CANCELLED;
     context.err(`mete: the job does not start again if its machine is lost: ${job.refusal}`);

@@ -16,7 +16,13 @@ import { type HttpResponse, sendRequest } from '../../../../platform/tls/fetch.j
 import { pinnedIdentity } from '../../../../platform/tls/pinned.js';
 import { END_OF_FLAGS } from '../module-flags.js';
 import {
-  INPUT_LIST_FILE, type InputList, type JobPackage, PACKAGE_FILE, type PackedFile, type SentCredential, urlAt,
+  INPUT_LIST_FILE,
+  type InputList,
+  type JobPackage,
+  PACKAGE_FILE,
+  type PackedFile,
+  type SentCredential,
+  urlAt,
 } from './package.js';
 
 const LIMITS = { maxBytes: Infinity, stallTimeoutMs: 60_000, signal: new AbortController().signal };
@@ -112,7 +118,9 @@ async function listedInputs(): Promise<string[]> {
   if (!existsSync(INPUT_LIST_FILE)) return [];
   const list = takeList(INPUT_LIST_FILE) as InputList;
   const paths = await receiveInputs(list);
-  await askClient(list.source, '/copied', NOTICE_TIMEOUT_MS).then((response) => response.text()).catch(() => '');
+  await askClient(list.source, '/copied', NOTICE_TIMEOUT_MS)
+    .then((response) => response.text())
+    .catch(() => '');
   return paths.map((path) => `--input=${path}`);
 }
 

@@ -10,7 +10,12 @@ import type { PrincipalSecret } from '../../../../daemon/settings/credentials.js
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import {
-  type FileServer, notServed, placeTowards, type SentFile, type ServerPlace, startFileServer,
+  type FileServer,
+  notServed,
+  placeTowards,
+  type SentFile,
+  type ServerPlace,
+  startFileServer,
 } from '../../../../framework/task/shell/file-server.js';
 import { respondFile } from '../../../../platform/http/files.js';
 import { respondJson, respondText } from '../../../../platform/http/responses.js';
@@ -90,7 +95,10 @@ export async function servePackage(options: PackageServerOptions): Promise<FileS
   const sendCredential = (exchange: Exchange): void => {
     if (isSent || !hasCredential) throw taken();
     isSent = true;
-    respondJson(exchange, certificate === null ? credential : { ...credential, certificate } satisfies SentCredential);
+    respondJson(
+      exchange,
+      certificate === null ? credential : ({ ...credential, certificate } satisfies SentCredential),
+    );
   };
   const sendPackage = (exchange: Exchange): void => {
     const args = options.args?.() ?? [];
@@ -110,8 +118,8 @@ export async function servePackage(options: PackageServerOptions): Promise<FileS
   return server;
 }
 
-export type ServerSettings = Pick<RunConfiguration, 'master' | 'transport'>
-  & Partial<Pick<RunConfiguration, 'advertiseIp' | 'port'>>;
+export type ServerSettings = Pick<RunConfiguration, 'master' | 'transport'> &
+  Partial<Pick<RunConfiguration, 'advertiseIp' | 'port'>>;
 
 /** Where agents reach this process. */
 export function placeOf(settings: ServerSettings, tls: TlsIdentity | null): Promise<ServerPlace> {

@@ -12,7 +12,14 @@ import type { MasterClient } from '../../master-client.js';
 import { operatorCall } from '../../operator-call.js';
 import { jobLine } from './describe.js';
 import {
-  changeJob, findJob, isSettled, type JobSummary, type JobView, nameOfJob, readJob, watchJob,
+  changeJob,
+  findJob,
+  isSettled,
+  type JobSummary,
+  type JobView,
+  nameOfJob,
+  readJob,
+  watchJob,
 } from './requests.js';
 import { followersFirst } from './stop-order.js';
 
@@ -207,8 +214,9 @@ export async function waitForJobs(
     const signal = deadline === null ? cancel.signal : AbortSignal.any([cancel.signal, deadline]);
     const request = clientOf(flags, context, '--master', signal);
     try {
-      const ended = await Promise.all(names.map(async (text) =>
-        watchJob(request, await nameOfJob(request, text), { until: isSettled, signal })));
+      const ended = await Promise.all(
+        names.map(async (text) => watchJob(request, await nameOfJob(request, text), { until: isSettled, signal })),
+      );
       for (const job of ended) context.out(jobLine(job));
       return ended.map(exitCodeOf).find((code) => code !== ExitCode.OK) ?? ExitCode.OK;
     } catch (error) {

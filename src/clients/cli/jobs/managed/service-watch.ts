@@ -89,10 +89,12 @@ export function createResolver(): (services: Services) => Promise<Addresses> {
     const instances = services.flatMap((service) => service.instances);
     const fresh = new Set(instances.filter(({ task_id: id }) => !tasks.has(id)).map(({ hostname }) => hostname));
     const addresses = new Map<string, string>();
-    await Promise.all([...new Set(instances.map(({ hostname }) => hostname))].map(async (host) => {
-      const address = (fresh.has(host) || !known.has(host) ? await addressOf(host) : undefined) ?? known.get(host);
-      if (address !== undefined) addresses.set(host, address);
-    }));
+    await Promise.all(
+      [...new Set(instances.map(({ hostname }) => hostname))].map(async (host) => {
+        const address = (fresh.has(host) || !known.has(host) ? await addressOf(host) : undefined) ?? known.get(host);
+        if (address !== undefined) addresses.set(host, address);
+      }),
+    );
     tasks = new Set(instances.map(({ task_id: id }) => id));
     known = addresses;
     return addresses;

@@ -40,13 +40,15 @@ function fileOf({ json, output, format, out, exec }: ServicesFlags): string | un
 }
 
 function tableOf(services: Services, terminal: TerminalSize): string {
-  const rows = services.flatMap((service) => portNamesOf(service).flatMap((port) => {
-    const found = service.instances.flatMap(({ index, hostname, ports }) => {
-      const number = ports[port];
-      return number === undefined ? [] : [[service.name, port, String(index), hostPort(hostname, number)]];
-    });
-    return found.length > 0 ? found : [[service.name, port, '', terminal.isTerminal ? 'no healthy instance' : '']];
-  }));
+  const rows = services.flatMap((service) =>
+    portNamesOf(service).flatMap((port) => {
+      const found = service.instances.flatMap(({ index, hostname, ports }) => {
+        const number = ports[port];
+        return number === undefined ? [] : [[service.name, port, String(index), hostPort(hostname, number)]];
+      });
+      return found.length > 0 ? found : [[service.name, port, '', terminal.isTerminal ? 'no healthy instance' : '']];
+    }),
+  );
   return printTable(['NAME', 'PORT', 'INDEX', 'ADDRESS'], rows, terminal);
 }
 

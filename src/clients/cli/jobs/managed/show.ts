@@ -41,12 +41,30 @@ function instancesText(job: JobSummary): string {
 function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
   if (!terminal.isTerminal) {
     const rows = jobs.map((job) => [
-      job.name, job.state, progressText(job), job.role, ageText(job.created), String(job.healthy),
-      job.last_run?.state ?? '', job.next_run === null ? '' : clockText(job.next_run), job.message,
-      String(job.priority ?? 0), typeof job.planned_start === 'number' ? clockText(job.planned_start) : '',
+      job.name,
+      job.state,
+      progressText(job),
+      job.role,
+      ageText(job.created),
+      String(job.healthy),
+      job.last_run?.state ?? '',
+      job.next_run === null ? '' : clockText(job.next_run),
+      job.message,
+      String(job.priority ?? 0),
+      typeof job.planned_start === 'number' ? clockText(job.planned_start) : '',
     ]);
     const head = [
-      'NAME', 'STATE', 'INSTANCES', 'ROLE', 'AGE', 'HEALTHY', 'LAST RUN', 'NEXT RUN', 'MESSAGE', 'PRIORITY', 'START',
+      'NAME',
+      'STATE',
+      'INSTANCES',
+      'ROLE',
+      'AGE',
+      'HEALTHY',
+      'LAST RUN',
+      'NEXT RUN',
+      'MESSAGE',
+      'PRIORITY',
+      'START',
     ];
     return printTable(head, rows, terminal);
   }
@@ -63,8 +81,18 @@ function jobTable(jobs: readonly JobSummary[], terminal: TerminalSize): string {
   ];
   const columns = all.filter(([, cell]) => jobs.some((job) => !['', '*'].includes(cell(job))));
   const rows = jobs.map((job) => columns.map(([, cell]) => cell(job)));
-  const table = printTable(columns.map(([title]) => title), rows, terminal);
-  return table + messageLines(jobs.map(({ name, message }) => [name, message]), terminal);
+  const table = printTable(
+    columns.map(([title]) => title),
+    rows,
+    terminal,
+  );
+  return (
+    table +
+    messageLines(
+      jobs.map(({ name, message }) => [name, message]),
+      terminal,
+    )
+  );
 }
 
 function messageLines(messages: readonly (readonly [of: string, text: string])[], terminal: TerminalSize): string {
@@ -146,22 +174,27 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
   const job = await readJob(request, await nameOfJob(request, text), flags.json === true ? 1_000_000 : SHOWN_INSTANCES);
   if (flags.json === true) return out(JSON.stringify(job, null, 2));
   const { name, instances, instances_total: total, next_run: next, runs, versions = [], volumes = [] } = job;
-  out(factLines([
-    ['Job', name],
-    ['Number', job.number ? String(job.number) : ''],
-    ['Display name', job.display_name ?? ''],
-    ['State', job.state],
-    ['Message', job.message],
-    ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job)],
-    ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],
-    ...specFacts(job.spec),
-    ['Role', job.role],
-    ['Principal', job.principal ?? ''],
-    ['Framework', job.framework_id ?? ''],
-    ['Version', String(job.version)],
-    ['Created', timeText(job.created)],
-    ['Changed', timeText(job.changed)],
-  ], terminal));
+  out(
+    factLines(
+      [
+        ['Job', name],
+        ['Number', job.number ? String(job.number) : ''],
+        ['Display name', job.display_name ?? ''],
+        ['State', job.state],
+        ['Message', job.message],
+        ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job)],
+        ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],
+        ...specFacts(job.spec),
+        ['Role', job.role],
+        ['Principal', job.principal ?? ''],
+        ['Framework', job.framework_id ?? ''],
+        ['Version', String(job.version)],
+        ['Created', timeText(job.created)],
+        ['Changed', timeText(job.changed)],
+      ],
+      terminal,
+    ),
+  );
   if (terminal.isTsv === true) return;
   if (runs.length > 0) out(`\n${runTable(runs, terminal)}`);
   if (versions.length > 1) out(`\n${versionTable(job, terminal)}`);

@@ -38,8 +38,18 @@ const START_MS: Partial<Record<JobSummary['state'], number>> = { WAITING: 1_500,
 
 export type ClientSettings = Pick<
   RunConfiguration,
-  | 'master' | 'connectTimeoutMs' | 'principal' | 'secretFile' | 'credential' | 'tlsCa' | 'tlsCert' | 'tlsKey'
-  | 'tlsVerify' | 'tlsCurves' | 'tlsRequirePurpose' | 'tlsSupportDowngrade'
+  | 'master'
+  | 'connectTimeoutMs'
+  | 'principal'
+  | 'secretFile'
+  | 'credential'
+  | 'tlsCa'
+  | 'tlsCert'
+  | 'tlsKey'
+  | 'tlsVerify'
+  | 'tlsCurves'
+  | 'tlsRequirePurpose'
+  | 'tlsSupportDowngrade'
 >;
 
 export interface JobClient {
@@ -75,8 +85,9 @@ export function specOf(fields: Fields, sent: readonly PackedFile[]): JobSpec | n
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
     if (error.field === 'job') return null;
-    const hint = error.hint.replace(/"ports": \["http"\]/, '--port http').replace(/`(\w+)`/g, (text, field: string) =>
-      flagOfField(field) ?? text);
+    const hint = error.hint
+      .replace(/"ports": \["http"\]/, '--port http')
+      .replace(/`(\w+)`/g, (text, field: string) => flagOfField(field) ?? text);
     throw invalid(flagOfField(error.field) ?? error.field, error.value, error.reason, hint);
   }
 }
@@ -214,7 +225,13 @@ export async function offerJob(
   { request }: JobClient,
 ): Promise<JobSummary | Refusal> {
   // A request that changes nothing comes first: after another one without a response, the master might have the job.
-  if (!(await request('/jobs').then(() => true, () => false))) return { refusal: 'the master does not take jobs' };
+  if (
+    !(await request('/jobs').then(
+      () => true,
+      () => false,
+    ))
+  )
+    return { refusal: 'the master does not take jobs' };
   try {
     const spec = specOf(fields, files);
     if (spec === null) return { refusal: 'its files exceed 256 KiB' };

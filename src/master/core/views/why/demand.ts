@@ -37,9 +37,13 @@ export function statedNeed(
     if (waiting === undefined) continue;
     first ??= { need: waiting.resources, impossible: null, named };
     const { wanted: _, ...request } = waiting;
-    const found = named === null
-      ? state.allocator.demand(framework.id, role).compare().unmet.find(({ index }) => isMeant(requests[index]!))
-      : state.allocator.queue.compare(role, request);
+    const found =
+      named === null
+        ? state.allocator
+            .demand(framework.id, role)
+            .compare()
+            .unmet.find(({ index }) => isMeant(requests[index]!))
+        : state.allocator.queue.compare(role, request);
     if (found === undefined || found === null) continue;
     return { need: found.request.resources, impossible: unmetText(found, state.agents.size), named };
   }

@@ -287,10 +287,14 @@ function reasonJson(obstacle: Obstacle, texts: TextContext): ReasonJson {
 /** Amounts with the usual resources first. */
 function amountsOf(quantities: Quantities): ResourceMap {
   const names = new Set(['cpus', 'mem', 'disk', ...quantities.keys()]);
-  return quantitiesToRecord(new Map([...names].flatMap((name) => {
-    const milli = quantities.get(name);
-    return milli === undefined ? [] : [[name, milli] as const];
-  })));
+  return quantitiesToRecord(
+    new Map(
+      [...names].flatMap((name) => {
+        const milli = quantities.get(name);
+        return milli === undefined ? [] : [[name, milli] as const];
+      }),
+    ),
+  );
 }
 
 function agentJson(near: NearAgent, hasNeed: boolean, nowMs: number): ExplanationJson['agents'][number] {

@@ -27,10 +27,7 @@ export interface WhyQuery {
 const MAX_LISTED = 10;
 
 /** The explanation as JSON, after empty chunks, at which the sender may pause. Throws MeteError. */
-export function* printWhy(
-  { framework, task, role }: WhyQuery,
-  context: WhyContext,
-): Generator<string> {
+export function* printWhy({ framework, task, role }: WhyQuery, context: WhyContext): Generator<string> {
   if (role !== null && framework === null && task === null) yield JSON.stringify(yield* explainRole(context, role));
   else if (role === null && task !== null) yield JSON.stringify(yield* explainTaskOf(context, task, framework));
   else if (role === null && framework !== null) {

@@ -57,7 +57,10 @@ function causesOf(context: Context, role: string, found: QueueExplanation): Reas
   if (held !== undefined) {
     const holder = holderText(context, held.by);
     const own = heldForOthers.filter(({ by }) => holderText(context, by) === holder);
-    const hosts = hostsText(state, own.map(({ agentId }) => agentId));
+    const hosts = hostsText(
+      state,
+      own.map(({ agentId }) => agentId),
+    );
     const others = heldForOthers.length - own.length;
     const rest = others === 0 ? '' : `, and those of ${counted(others, 'more agent')} for other work`;
     add('held', `the free resources of ${hosts} are held for ${holder}${rest}`);
