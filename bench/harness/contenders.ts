@@ -1,7 +1,7 @@
 /**
  * The contenders, and how each creates an allocator or a sorter. `-naive` is the same engine, but it sorts all clients
  * at every visit and visits every agent in every cycle: this separates the effect of the algorithm from that of the
- * language. `objects` is a third implementation with plain objects and strings, similar to Mesos (bench/naive). Other
+ * language. `objects` is a third implementation with plain objects and strings, similar to Mesos (bench/allocator/naive). Other
  * contenders are transports, registry backends and system programs.
  */
 import { spawnSync } from 'node:child_process';

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { outputOf } from '../command-tasks/peers/programs.js';
+import { outputOf } from '../agent/command-tasks/peers/programs.js';
 
 export interface Comparison<Sample> {
   /** `install` returns the version. */

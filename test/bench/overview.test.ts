@@ -1,7 +1,7 @@
 /** `mete bench` without arguments: what it selects, its table and its charts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import growth from '../../bench/growth/scenario.js';
+import growth from '../../bench/allocator/growth/scenario.js';
 import { describeMachine } from '../../bench/harness/machine.js';
 import { type BenchOptions, readOptions } from '../../bench/harness/options.js';
 import type { ContenderName, Problem } from '../../bench/harness/problem.js';
@@ -9,8 +9,8 @@ import type { BenchRecord, RunRecord } from '../../bench/harness/record.js';
 import { reportHtml } from '../../bench/harness/report-html.js';
 import { overviewText } from '../../bench/harness/report-overview.js';
 import { summarize } from '../../bench/harness/statistics.js';
-import overview from '../../bench/overview/scenario.js';
-import resources from '../../bench/resources/scenario.js';
+import overview from '../../bench/allocator/overview/scenario.js';
+import resources from '../../bench/allocator/resources/scenario.js';
 
 function optionsOf(...args: string[]): BenchOptions {
   const request = readOptions(args, [overview, growth, resources]);

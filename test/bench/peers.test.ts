@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readOptions } from '../../bench/harness/options.js';
-import { PythonCluster, timeProgram } from '../../bench/command-tasks/peers/programs.js';
+import { PythonCluster, timeProgram } from '../../bench/agent/command-tasks/peers/programs.js';
 import { PROBLEMS } from '../../bench/problems.js';
 
 test('--peers selects the problems that have peers', () => {

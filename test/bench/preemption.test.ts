@@ -1,9 +1,9 @@
 /** The comparison of preemption rules: its measures, on a small example. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fairLevel, measure } from '../../bench/preemption/measure.js';
-import { type Job, WEEK_MS } from '../../bench/preemption/philly-trace.js';
-import { parseRuns, printRuns, type Run } from '../../bench/preemption/runs.js';
+import { fairLevel, measure } from '../../bench/scheduling/preemption/measure.js';
+import { type Job, WEEK_MS } from '../../bench/scheduling/preemption/philly-trace.js';
+import { parseRuns, printRuns, type Run } from '../../bench/scheduling/preemption/runs.js';
 
 const HOUR_MS = 3_600_000;
 const at = (hours: number): number => WEEK_MS + hours * HOUR_MS;

@@ -2,7 +2,7 @@
  * Random plays of the job controller: users change jobs at any time while masters, agents, tasks and connections fail.
  * At the end the faults stop, and what runs must be what was asked for.
  */
-import { JobCluster } from '../../bench/submissions/job-cluster.js';
+import { JobCluster } from '../../bench/jobs/submissions/job-cluster.js';
 import type { EngineFactory } from '../../src/allocator/engine/engine.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { obstacleFor } from '../../src/jobs/core/after.js';

@@ -2,7 +2,7 @@
  * Random plays of the queue on a cluster that is too small: many users, shapes and priorities, with stops, changes of
  * priority, impossible jobs, and an array that never ends. queue-laws.ts judges them.
  */
-import { JobCluster } from '../../bench/submissions/job-cluster.js';
+import { JobCluster } from '../../bench/jobs/submissions/job-cluster.js';
 import { createRandom, type Random } from '../../src/base/random.js';
 import { viewJob } from '../../src/jobs/core/view.js';
 import { printWhy } from '../../src/master/core/views/why/index.js';

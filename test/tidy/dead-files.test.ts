@@ -50,7 +50,11 @@ test('all files of src, bench, scripts and test are used', () => {
   const entryPoints = files.map((file) => file.path).filter((path) => entryPattern.test(path));
   const tests = files.map((file) => file.path).filter((path) => path.endsWith('.test.ts'));
   const programs = ['bench/run.ts', 'test/vectors/run.ts', 'test/protocol/write-document.ts', 'test/e2e/large.ts'];
-  programs.push('bench/cluster/no-op.ts', 'bench/command-tasks/peers/measure.ts', 'bench/preemption/philly.ts');
+  programs.push(
+    'bench/master/cluster/no-op.ts',
+    'bench/agent/command-tasks/peers/measure.ts',
+    'bench/scheduling/preemption/philly.ts',
+  );
   programs.push('bench/against/run.ts');
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
@@ -60,8 +64,12 @@ test('all files of src, bench, scripts and test are used', () => {
   const manifest = projectFiles(/^package\.json$/)[0]?.text ?? '{}';
   const testsReach = checkReach(files, [...tests, ...programs, ...manifestEntries(manifest)], importEdges);
   const shipped = files.filter((file) => /^(src|bench)\//.test(file.path));
-  const benchEntryPoints = ['bench/run.ts', 'bench/cluster/no-op.ts', 'bench/command-tasks/peers/measure.ts'];
-  benchEntryPoints.push('bench/figures.ts', 'bench/preemption/philly.ts', 'bench/against/run.ts');
+  const benchEntryPoints = [
+    'bench/run.ts',
+    'bench/master/cluster/no-op.ts',
+    'bench/agent/command-tasks/peers/measure.ts',
+  ];
+  benchEntryPoints.push('bench/figures.ts', 'bench/scheduling/preemption/philly.ts', 'bench/against/run.ts');
   const shippedEntryPoints = [...entryPoints, 'src/index.ts', 'src/library/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));

@@ -3,7 +3,7 @@
  * Slurm is unpacked, and a work directory. It needs the namespaces of bench/harness/peers.ts. Without a work directory
  * it only unpacks Slurm, which needs the network.
  */
-import { installSlurm, startSlurm } from '../../../bench/slurm/real-slurm.js';
+import { installSlurm, startSlurm } from '../../../bench/jobs/slurm/real-slurm.js';
 import { FIRST_NUMBER, HOSTS, NODE, readCases, runCase } from './cases.js';
 
 const [installed = '', directory = ''] = process.argv.slice(2);

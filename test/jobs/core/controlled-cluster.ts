@@ -1,6 +1,6 @@
 /** A simulated cluster without faults of its own, for tests of the job controller. */
 import assert from 'node:assert/strict';
-import { type JobAnswer, JobCluster } from '../../../bench/submissions/job-cluster.js';
+import { type JobAnswer, JobCluster } from '../../../bench/jobs/submissions/job-cluster.js';
 import { checkJob } from '../../../src/jobs/core/check-job.js';
 import type { JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
 import { summarizeJob, viewJob, viewService } from '../../../src/jobs/core/view.js';

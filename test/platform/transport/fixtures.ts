@@ -5,7 +5,7 @@ import { connect as connectSocket, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { chooseTransport } from '../../../src/platform/transport/choose-transport.js';
-import { memoryTransport } from '../../../bench/transport/memory-transport.js';
+import { memoryTransport } from '../../../bench/network/transport/memory-transport.js';
 import {
   type ConnectOptions,
   linkUrl,

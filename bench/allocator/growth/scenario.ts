@@ -1,0 +1,43 @@
+/** Time and memory of the batch interface from 1,000 to 1,000,000 agents. */
+import { addAndRun, type ClusterSize, playRound, prepareCluster, reportRows } from '../../harness/batches.js';
+import { allocatorContenders } from '../../harness/contenders.js';
+import { type Case, ENGINES, ms, problem } from '../../harness/problem.js';
+
+function caseOf(name: string, agents: number, repeats: number): Case<ClusterSize> {
+  return { name, size: { agents, frameworks: agents / 100 }, repeats, contenders: ENGINES };
+}
+
+export default problem<ClusterSize>({
+  name: 'growth',
+  title: 'Growth: from 1,000 to 1,000,000 agents',
+  shape:
+    'Partly used agents are added in one batch, with one framework for every 100 agents. In each of three rounds, ' +
+    'all offers are declined for a year and a cycle makes new ones.',
+  parameters: { agents: 'agents of the cluster', frameworks: 'frameworks, all in role *' },
+  metrics: {
+    'add agents': ms('add all agents and run the triggered allocation'),
+    'first round': ms('decline all offers, which gives each agent its first filter, and run a cycle'),
+    'later rounds': ms('the same in the second and third round'),
+  },
+  scales: {
+    tiny: [{ name: 'large', size: { agents: 12, frameworks: 5 } }],
+    quick: [caseOf('small', 1000, 3), caseOf('large', 10_000, 3)],
+    default: [
+      caseOf('small', 1000, 15),
+      caseOf('large', 10_000, 7),
+      caseOf('huge', 100_000, 3),
+      caseOf('million', 1_000_000, 1),
+    ],
+  },
+  contenders: allocatorContenders((run, size, make) => {
+    const allocator = make();
+    const agents = prepareCluster(allocator, size);
+    let offers = run.once('add agents', () => addAndRun(allocator, agents));
+    for (const metric of ['first round', 'later rounds', 'later rounds']) {
+      offers = run.once(metric, () => playRound(allocator, offers));
+    }
+    reportRows(run, 'last round', offers);
+    run.reportCounters(allocator.counters());
+    allocator.close();
+  }),
+});

@@ -1,0 +1,75 @@
+/**
+ * The textbook rule, for comparison: when a role has been below its share for the waiting time, kill the youngest tasks
+ * of the largest role until they add up to what it lacks. Claims and waiting time are those of mete. The rule does not
+ * look at agents, and the freed resources go to the next allocation.
+ */
+import { groupBy } from '../../../src/base/group-by.js';
+import { isLive, sumOf } from '../../../src/master/core/preemption/candidates.js';
+import { demandByRole, openRequests, waitingClaimants } from '../../../src/master/core/preemption/checks.js';
+import { type Entitlement, shareClaim } from '../../../src/master/core/preemption/claims.js';
+import { Ledger } from '../../../src/master/core/preemption/ledger.js';
+import type { MasterState, Task } from '../../../src/master/core/state.js';
+import type { Simulation } from '../../../src/sim/workloads/simulation.js';
+import type { ToMaster } from '../../../src/sim/workloads/virtual-master.js';
+
+/** The first fair-share claim of each role that is below this part of its fair share. */
+function starvedRoles(state: MasterState, part: number): { ledger: Ledger; claims: Entitlement[] } {
+  const waiting = waitingClaimants(state);
+  const ledger = new Ledger(state, [], demandByRole(waiting));
+  const claims = waiting.flatMap((one) => {
+    return openRequests(one)
+      .flatMap((request) => shareClaim(ledger, one, request, part) ?? [])
+      .slice(0, 1);
+  });
+  return { ledger, claims };
+}
+
+export class Textbook {
+  private readonly killed = new Set<string>();
+  private sinceMs = new Map<string, number>();
+
+  constructor(
+    private readonly part: number,
+    private readonly waitMs: number,
+  ) {}
+
+  /** Gives killed tasks the reason for which their framework launches them again. */
+  readonly toMaster = (message: ToMaster): ToMaster => {
+    if (message.type !== 'STATUS_UPDATE') return message;
+    const { status } = message.update;
+    if (status.state !== 'TASK_KILLED' || !this.killed.has(status.taskId)) return message;
+    return { ...message, update: { ...message.update, status: { ...status, reason: 'REASON_CONTAINER_PREEMPTED' } } };
+  };
+
+  check({ master, world: { nowMs } }: Simulation): void {
+    const { ledger, claims } = starvedRoles(master.state, this.part);
+    this.sinceMs = new Map(claims.map(({ role }) => [role, this.sinceMs.get(role) ?? nowMs]));
+    for (const claim of claims) {
+      if (nowMs - this.sinceMs.get(claim.role)! < this.waitMs) continue;
+      this.sinceMs.delete(claim.role);
+      for (let lacking = claim.tasks * claim.request.resources.get('gpus')!; lacking > 0;) {
+        const tasks = this.youngestOfLargest(master.state, ledger, claim);
+        if (tasks === undefined) break;
+        for (const { id: taskId, framework, role, resources } of tasks) {
+          this.killed.add(taskId);
+          master.operate({ type: 'KILL_TASK', frameworkId: framework.id, taskId });
+          ledger.change(role, resources, -1);
+          lacking -= resources.get('gpus');
+        }
+      }
+    }
+  }
+
+  /** The tasks of one job. */
+  private youngestOfLargest({ frameworks }: MasterState, ledger: Ledger, claim: Entitlement): Task[] | undefined {
+    const shareOf = (role: string): number => ledger.shareOf(ledger.chainOf(role)[0]!);
+    const largest = [...frameworks.values()].sort((a, b) => shareOf(b.info.name) - shareOf(a.info.name));
+    for (const { tasks } of largest) {
+      const live = [...tasks.values()].filter((task) => isLive(task) && !this.killed.has(task.id));
+      const jobs = [...groupBy(live, ({ name }) => name).values()];
+      const youngest = jobs.findLast((job) => claim.allows(job[0]!.role, sumOf(job)));
+      if (youngest !== undefined) return youngest;
+    }
+    return undefined;
+  }
+}
