@@ -19,7 +19,7 @@ export type { FrameworkInfo, MasterInfo } from './protocol/messages/framework.js
 export type { InverseOfferMessage, OfferMessage, OperationMessage } from './protocol/messages/offer.js';
 export type { ExecutorInfo, TaskInfo, TaskState, TaskStatus } from './protocol/messages/task.js';
 export type { AgentId, ExecutorId, FrameworkId, OfferId, TaskId } from './protocol/schema/schema.js';
-export { connect } from './library/connect.js';
+export { connect } from './library/calls/connect.js';
 export type {
   CallOptions,
   Cluster,
@@ -28,11 +28,11 @@ export type {
   ExecResult,
   MapOptions,
   RemoteCall,
-} from './library/cluster-types.js';
-export type { RemoteContext } from './library/remote-function.js';
-export { FairGate } from './library/fair-gate.js';
-export type { FairGateOptions, GateResources, TenantOptions, TenantUse } from './library/fair-gate.js';
-export { startAgent, startMaster } from './library/services.js';
+} from './library/calls/cluster-types.js';
+export type { RemoteContext } from './library/calls/functions/remote-function.js';
+export { FairGate } from './library/gate/fair-gate.js';
+export type { FairGateOptions, GateResources, TenantOptions, TenantUse } from './library/gate/fair-gate.js';
+export { startAgent, startMaster } from './library/services/services.js';
 export type {
   AgentService,
   ClusterEvent,
@@ -43,5 +43,5 @@ export type {
   ServiceOptions,
   StartAgentOptions,
   StartMasterOptions,
-} from './library/service-types.js';
+} from './library/services/service-types.js';
 export * from './modules/module-api.js';

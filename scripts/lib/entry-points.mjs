@@ -2,5 +2,5 @@
 export const ENTRY_POINTS = {
   index: { name: 'mete', module: 'src/index' },
   allocator: { name: 'mete/allocator', module: 'src/library/allocator' },
-  testing: { name: 'mete/testing', module: 'src/library/testing' },
+  testing: { name: 'mete/testing', module: 'src/library/testing/testing' },
 };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connect } from '../../src/library/connect.js';
+import { connect } from '../../src/library/calls/connect.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { type Ground, NOVEL, openGround } from './ground.js';
 import { forEachSetup } from './setups.js';

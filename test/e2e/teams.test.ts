@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { connect } from '../../src/library/connect.js';
+import { connect } from '../../src/library/calls/connect.js';
 import type { HistoryTasksJson } from '../../src/protocol/history-responses.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';

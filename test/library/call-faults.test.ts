@@ -7,9 +7,9 @@ import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { readProcess } from '../../src/containers/processes/proc.js';
-import type { Cluster } from '../../src/library/cluster-types.js';
-import { connect } from '../../src/library/connect.js';
-import { startAgent, startMaster } from '../../src/library/services.js';
+import type { Cluster } from '../../src/library/calls/cluster-types.js';
+import { connect } from '../../src/library/calls/connect.js';
+import { startAgent, startMaster } from '../../src/library/services/services.js';
 
 type Module = Readonly<Record<string, (argument?: unknown) => unknown>>;
 

@@ -5,7 +5,7 @@ import { getEventListeners } from 'node:events';
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
-import type { Cluster, RemoteCall } from '../../src/library/cluster-types.js';
+import type { Cluster, RemoteCall } from '../../src/library/calls/cluster-types.js';
 import { fail, square, wait } from './functions.js';
 
 const echo = <T>(value: T): T => value;

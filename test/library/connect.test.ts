@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { connect } from '../../src/library/connect.js';
-import type { Cluster } from '../../src/library/cluster-types.js';
+import { connect } from '../../src/library/calls/connect.js';
+import type { Cluster } from '../../src/library/calls/cluster-types.js';
 import { callsSuite } from './calls-suite.js';
 import { double, fail, failsOnce, fill, pid, square, triple, wait } from './functions.js';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
 import fc from '../property.js';
-import { FairGate, type FairGateOptions, type GateResources } from '../../src/library/fair-gate.js';
+import { FairGate, type FairGateOptions, type GateResources } from '../../src/library/gate/fair-gate.js';
 
 /** A gate whose jobs run until the test ends them. */
 class Ground {

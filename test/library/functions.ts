@@ -1,6 +1,6 @@
 /** Functions that tests run on agents. */
 import { basename } from 'node:path';
-import type { RemoteContext } from '../../src/library/remote-function.js';
+import type { RemoteContext } from '../../src/library/calls/functions/remote-function.js';
 
 export function square(value: number): number {
   return value * value;

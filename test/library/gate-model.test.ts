@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from '../property.js';
-import { FairGate } from '../../src/library/fair-gate.js';
+import { FairGate } from '../../src/library/gate/fair-gate.js';
 
 const CPUS = 6;
 const ONE = { cpus: 1 };

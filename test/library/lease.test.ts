@@ -1,9 +1,9 @@
 /** The deadlines of a lease, on a clock that the test moves. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Call, type CallSpec } from '../../src/library/call.js';
-import { Lease } from '../../src/library/lease.js';
-import { Frame } from '../../src/library/lease-wire.js';
+import { Call, type CallSpec } from '../../src/library/calls/call.js';
+import { Lease } from '../../src/library/calls/leases/lease.js';
+import { Frame } from '../../src/library/calls/leases/lease-wire.js';
 import { createWorld } from '../../src/sim/cluster/world.js';
 
 /** What has become of a call without a timeout after some minutes in which its worker has sent only these frames. */

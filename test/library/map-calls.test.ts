@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { mapCalls } from '../../src/library/map-calls.js';
+import { mapCalls } from '../../src/library/calls/map-calls.js';
 
 const limits = { ordered: true, most: () => 5, signal: undefined };
 

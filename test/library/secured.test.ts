@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connect } from '../../src/library/connect.js';
-import { startAgent, startMaster } from '../../src/library/services.js';
+import { connect } from '../../src/library/calls/connect.js';
+import { startAgent, startMaster } from '../../src/library/services/services.js';
 import { selfSignedCertificate } from '../../src/platform/tls/certificates.js';
 import { square } from './functions.js';
 

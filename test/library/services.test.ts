@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { runModule } from '../../src/framework/modules/shell/run-module.js';
 import { MeteError } from '../../src/base/errors.js';
-import { startAgent, startMaster } from '../../src/library/services.js';
+import { startAgent, startMaster } from '../../src/library/services/services.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'mete-services-'));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Scheduler, SchedulerDriver } from '../../src/framework/driver/shell/scheduler-driver.js';
-import { type TestCluster, testCluster, type TestClusterOptions } from '../../src/library/testing.js';
+import { type TestCluster, testCluster, type TestClusterOptions } from '../../src/library/testing/testing.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';
 import type { TaskId } from '../../src/protocol/schema/schema.js';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiPage } from '../../scripts/lib/api-page.mjs';
 import * as library from '../../src/index.js';
-import * as testing from '../../src/library/testing.js';
+import * as testing from '../../src/library/testing/testing.js';
 
 const page = apiPage();
 const entryOf = (name: string): string => page.split(`\n### ${name}\n`)[1]?.split('\n##')[0] ?? '';

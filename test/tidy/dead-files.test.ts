@@ -70,7 +70,7 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/agent/command-tasks/peers/measure.ts',
   ];
   benchEntryPoints.push('bench/figures.ts', 'bench/scheduling/preemption/philly.ts', 'bench/against/run.ts');
-  const shippedEntryPoints = [...entryPoints, 'src/index.ts', 'src/library/testing.ts', ...benchEntryPoints];
+  const shippedEntryPoints = [...entryPoints, 'src/index.ts', 'src/library/testing/testing.ts', ...benchEntryPoints];
   const shippedReach = checkReach(shipped, shippedEntryPoints, importEdges);
   const helpers = testsReach.filter((violation) => /^(test|scripts)\//.test(violation.path));
   assertTidy([...shippedReach, ...helpers]);

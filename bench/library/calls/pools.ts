@@ -106,7 +106,7 @@ async function startMete(_directory: string, workDirectory: string): Promise<Poo
   const { address } = await startService('master', ...quiet, '--registry', 'memory');
   const resources = ['--resources', `cpus:${CPUS};mem:${1024 * CPUS}`, '--registration-backoff-factor', '20ms'];
   await startService('agent', ...quiet, '--master', address, '--work-dir', workDirectory, ...resources);
-  const { connect } = await import('../../../src/library/connect.js');
+  const { connect } = await import('../../../src/library/calls/connect.js');
   const [cluster, other] = [await connect(address), await connect(address)];
   const pool = poolOf((given) => cluster.run(work, given));
   // Bundles the function; each role below still needs a framework and an executor.

@@ -1,5 +1,5 @@
 /** Functions on a cluster, through `connect`. */
-import { connect } from '../../../src/library/connect.js';
+import { connect } from '../../../src/library/calls/connect.js';
 import { mb, ms, problem, us } from '../../harness/problem.js';
 import { comparePeers } from './peers.js';
 

@@ -1,5 +1,5 @@
 /** The cost of a job in a FairGate, while many others wait. */
-import { FairGate } from '../../../src/library/fair-gate.js';
+import { FairGate } from '../../../src/library/gate/fair-gate.js';
 import { problem, us } from '../../harness/problem.js';
 
 /** Jobs at a time, of one cpu each. */

@@ -1,7 +1,7 @@
 /** In a folder, and so a process, of its own: fake timers would stop the real clusters of the other tests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { testCluster } from '../../../src/library/testing.js';
+import { testCluster } from '../../../src/library/testing/testing.js';
 import { square } from '../functions.js';
 
 test('fake timers do not stop a test cluster', async (t) => {

@@ -1,4 +1,4 @@
-/** The masters of a test cluster in virtual time (src/library/testing.ts), in place of addresses. */
+/** The masters of a test cluster in virtual time (src/library/testing/testing.ts), in place of addresses. */
 import type { Runner } from '../../../platform/runner/runner.js';
 import type { SchedulerEffect, SchedulerInput } from '../core/events.js';
 import type { SchedulerState } from '../core/scheduler-state.js';

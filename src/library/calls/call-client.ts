@@ -1,0 +1,205 @@
+/** `run` and `map`: what a real cluster and a test cluster have in common. */
+import type { LogFunction } from '../../base/core.js';
+import { AsyncResource } from 'node:async_hooks';
+import { Interface } from 'node:readline';
+import { invalid, MeteError } from '../../base/errors.js';
+import type { Masters } from '../../framework/driver/shell/master-source.js';
+import { noMasterError } from '../../framework/task/shell/execute-errors.js';
+import { rejectionIn } from '../../platform/tls/tls-errors.js';
+import { Call, type CallCode, type CallSpec, type Shape } from './call.js';
+import { checkNames } from '../check-options.js';
+import type { CallOptions, Cluster, ConnectOptions, MapOptions, RemoteCall } from './cluster-types.js';
+import { interruptible, mapCalls } from './map-calls.js';
+import { onAbort } from '../on-abort.js';
+import { nameOfFunction, type RemoteFunction } from './functions/remote-function.js';
+import { RoleClient, type RoleHost } from './leases/role-client.js';
+import { closed, warnOnce } from './leases/role-framework.js';
+import { COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
+import { encodeValue } from './functions/values.js';
+
+export const CONNECT_MS = 10_000;
+/** The batches of a `map` while it has no lease, and how many more there may be for each lease. */
+const SPARE_BATCHES = 4;
+const HELD_BATCHES = 4;
+const MAX_BATCHED_ITEMS = 4000;
+const MAX_SHAPES = 1000;
+
+const RUN_OPTIONS = [...COMMON_OPTIONS, 'retries', 'backoff', 'onProgress'];
+const MAP_OPTIONS = [...RUN_OPTIONS, 'concurrency', 'ordered'];
+const SHAPE_OPTIONS: ReadonlySet<string> = new Set([...TASK_OPTIONS, 'cpus', 'memMb', 'environment']);
+
+export interface CallHost extends RoleHost {
+  /** Makes a function available to agents. */
+  codeOf(call: RemoteFunction): Promise<CallCode>;
+}
+
+function count(field: string, value: number, least: number): number {
+  if ((Number.isInteger(value) || value === Infinity) && value >= least) return value;
+  throw invalid(field, value, `it is not an integer from ${least} on`, `give ${field}, such as 2`);
+}
+
+export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
+  private readonly roles = new Map<string, Promise<RoleClient>>();
+  private readonly clients = new Set<RoleClient>();
+  /** By the options that they were made of: checking these takes longer than a call. */
+  private readonly shapes = new Map<string, Shape>();
+  private readonly closer = new AbortController();
+  private closing: Promise<void> | null = null;
+
+  constructor(
+    private readonly host: CallHost,
+    private readonly options: ConnectOptions,
+  ) {}
+
+  /**
+   * Resolves when the master has accepted the default role. Throws MeteError: UNAVAILABLE, FORBIDDEN,
+   * NOT_AUTHENTICATED.
+   */
+  async open(): Promise<void> {
+    await this.clientOf(this.options.role);
+  }
+
+  checkOpen(): void {
+    if (this.closing !== null) throw closed();
+  }
+
+  /** The framework of a role; tenants share no executors. */
+  private clientOf(role = '*'): Promise<RoleClient> {
+    this.checkOpen();
+    const opened = this.roles.get(role) ?? this.openRole(role);
+    this.roles.set(role, opened);
+    return opened;
+  }
+
+  private async openRole(role: string): Promise<RoleClient> {
+    const { connectTimeoutMs = CONNECT_MS, onLog = warnOnce() } = this.options;
+    const masters = this.host.connection.masters as Masters;
+    let cause: string | undefined;
+    let fail!: (error: MeteError) => void;
+    const failed = new Promise<never>((_done, reject) => (fail = reject));
+    const log: LogFunction = (level, text, fields) => {
+      onLog(level, text, fields);
+      if (level !== 'warn' || typeof fields?.['reason'] !== 'string') return;
+      cause = fields['reason'];
+      const rejection = rejectionIn(cause);
+      if (rejection !== null) fail(new MeteError('NOT_AUTHENTICATED', { field: 'option', value: 'tls', ...rejection }));
+    };
+    const client = new RoleClient(role, this.host, log);
+    this.clients.add(client);
+    const timer = setTimeout(() => fail(noMasterError({ masters, connectTimeoutMs }, cause)), connectTimeoutMs);
+    try {
+      await Promise.race([client.start(), failed]);
+      return client;
+    } catch (error) {
+      this.roles.delete(role);
+      this.clients.delete(client);
+      await client.close();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async run<A, R>(call: RemoteCall<A, R>, argument?: A, options: CallOptions = {}): Promise<Awaited<R>> {
+    checkNames(options, RUN_OPTIONS);
+    const { signal } = options;
+    signal?.throwIfAborted();
+    const bytes = encodeValue(argument, 'argument');
+    const [client, spec] = await this.prepare(call as RemoteFunction, options);
+    return this.start(client, spec, bytes, signal) as Promise<Awaited<R>>;
+  }
+
+  map<A, R>(
+    call: RemoteCall<A, R>,
+    items: Iterable<A> | AsyncIterable<A>,
+    options: MapOptions = {},
+  ): AsyncGenerator<Awaited<R>, void, undefined> {
+    // It drops its lines until it has an iterator, and the results may be read later.
+    if (items instanceof Interface) items[Symbol.asyncIterator]();
+    const copy = copyOfOptions(options);
+    return interruptible((left) => this.resultsOf(call, items, copy, left));
+  }
+
+  private async *resultsOf<A, R>(
+    call: RemoteCall<A, R>,
+    items: Iterable<A> | AsyncIterable<A>,
+    options: MapOptions,
+    left: AbortSignal,
+  ): AsyncGenerator<Awaited<R>, void, undefined> {
+    checkNames(options, MAP_OPTIONS);
+    const { concurrency = Infinity, ordered = true, signal } = options;
+    const limit = count('concurrency', concurrency, 1);
+    let prepared: [RoleClient, CallSpec] | undefined;
+    // It counts the cost of its own calls: the function may have been quick for others.
+    const ready = this.prepare(call as RemoteFunction, options).then(
+      ([client, spec]) => (prepared = [client, { ...spec, code: { ...spec.code, cost: 1 } }]),
+    );
+    // The sequence may fail before it awaits this.
+    ready.catch(() => undefined);
+    const runItem = async (item: A, stop: AbortSignal): Promise<Awaited<R>> => {
+      const bytes = encodeValue(item, 'argument');
+      const [client, spec] = prepared ?? (await ready);
+      return this.start(client, spec, bytes, stop) as Promise<Awaited<R>>;
+    };
+    // More than run now, so that the cluster can be filled, and fast calls need not wait for a slow one.
+    const most = (): number => {
+      if (prepared === undefined) return 1;
+      const [{ leaseCount }, { code }] = prepared;
+      const batches = SPARE_BATCHES + HELD_BATCHES * leaseCount;
+      return Math.min(limit, Math.max(batches, Math.min(batches / code.cost, MAX_BATCHED_ITEMS)));
+    };
+    yield* mapCalls(items, runItem, { ordered, signal, most, closed: this.closer.signal, left, ready });
+  }
+
+  private start(client: RoleClient, spec: CallSpec, argument: Uint8Array, signal?: AbortSignal): Promise<unknown> {
+    signal?.throwIfAborted();
+    let call!: Call;
+    const settled = new Promise((done, fail) => {
+      const ignoreSignal = signal && onAbort(signal, () => call.settle(false, signal.reason));
+      call = new Call(spec, argument, (isFulfilled, value) => {
+        ignoreSignal?.();
+        (isFulfilled ? done : fail)(value);
+      });
+    });
+    client.add(call);
+    return this.host.wait(settled, call);
+  }
+
+  private shapeOf(options: CallOptions): Shape {
+    const given = Object.fromEntries(Object.entries(options).filter(([name]) => SHAPE_OPTIONS.has(name)));
+    const text = JSON.stringify(given);
+    const known = this.shapes.get(text);
+    if (known !== undefined) return known;
+    const key = JSON.stringify(templateOf(given, this.options.role));
+    // A copy: the caller may change its options.
+    const shape = { key, template: JSON.parse(key) as Shape['template'] };
+    if (this.shapes.size === MAX_SHAPES) this.shapes.clear();
+    this.shapes.set(text, shape);
+    return shape;
+  }
+
+  /** Checks the options, and makes the function available to agents. */
+  private async prepare(call: RemoteFunction, options: CallOptions): Promise<[RoleClient, CallSpec]> {
+    this.checkOpen();
+    const { timeout, backoff } = options;
+    const onProgress = options.onProgress && AsyncResource.bind(options.onProgress);
+    const onOutput = options.onOutput && AsyncResource.bind(options.onOutput);
+    const shape = this.shapeOf(options);
+    const timeoutMs = durationMsOf('timeout', timeout);
+    const backoffMs = durationMsOf('backoff', backoff);
+    const retries = count('retries', options.retries ?? 0, 0);
+    if (typeof call !== 'function') {
+      throw invalid('function', String(call), 'it is not a function', 'pass a function, not its result');
+    }
+    const code = await this.host.codeOf(call);
+    const name = nameOfFunction(call);
+    const spec = { name, function: call, code, shape, timeoutMs, retries, backoffMs, onProgress, onOutput };
+    return [await this.clientOf(shape.template.role), spec];
+  }
+
+  close(): Promise<void> {
+    this.closing ??= Promise.all([...this.clients].map((client) => client.close())).then(() => undefined);
+    this.closer.abort(closed());
+    return this.closing;
+  }
+}

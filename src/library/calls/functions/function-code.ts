@@ -1,0 +1,98 @@
+/**
+ * The code of a function that runs on agents. A function that a module exports is bundled with that module and its
+ * imports, as jobs are. Any other function is sent as text.
+ */
+import { findSourceMap } from 'node:module';
+import { dirname, join, sep } from 'node:path';
+import { invalid, MeteError } from '../../../base/errors.js';
+import { packageFolder } from '../../../base/package-folder.js';
+import { placeStatement } from '../../../framework/modules/shell/bundle-plugins.js';
+import { bundleText, type ModuleBundle } from '../../../framework/modules/shell/bundle.js';
+import { changedFile, type Export, exportOf } from './function-export.js';
+import { type AnyFunction, fileOf, type Place, placeOf } from './function-place.js';
+import { type Expression, expressionOf, usesThis } from './function-text.js';
+import type { SentCode } from '../leases/lease-wire.js';
+import { nameOfFunction } from './remote-function.js';
+
+export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack'>, Pick<SentCode, 'packages'> {
+  /** False: it is sent as text. */
+  readonly isExport: boolean;
+}
+
+/** How a function gets to agents. Throws MeteError INVALID_ARGUMENT if it cannot. */
+export async function sourceOf(code: AnyFunction, place = placeOf(code)): Promise<Export | Expression> {
+  const own = place === null ? null : fileOf(place.url);
+  const search = async (isWanted: (file: string) => boolean): Promise<Export | null> => {
+    const found = await exportOf(code, isWanted);
+    // A method would lose its object.
+    return found !== null && found.keys.length > 1 && (await usesThis(code)) ? null : found;
+  };
+  const direct = await search((file) => file === own);
+  if (direct?.mayVary === false) return direct;
+  const source = await expressionOf(code, nameOfFunction(code), place?.hiding ?? []);
+  if (!(source instanceof MeteError)) return source;
+  if (direct !== null) return direct;
+  // A helper, such as memoize or bind, may have made the function for another module.
+  const library = ['src', 'dist'].map((name) => join(packageFolder(), name, sep));
+  const isOfProgram = (file: string): boolean =>
+    file !== own && !file.includes(`${sep}node_modules${sep}`) && !library.some((start) => file.startsWith(start));
+  const wrapped = await search(isOfProgram);
+  if (wrapped === null) throw source;
+  return wrapped;
+}
+
+/** `name`: that of the function in this process. */
+function moduleOfExport({ file, keys, isRequired, mayVary }: Export, name: string): string {
+  const path = JSON.stringify(file);
+  const member = keys.map((key) => `[${JSON.stringify(key)}]`).join('');
+  const load = isRequired ? `const exported = require(${path});` : `import * as exported from ${path};`;
+  const module = `${load} export default exported${member};`;
+  if (!mayVary || name === '') return module;
+  // The bundler adds a number to a name that is taken.
+  const stem = JSON.stringify(name.replace(/\d+$/, ''));
+  const reason = JSON.stringify(`the export is ${name} in the program, but another function on the agent`);
+  const other = `exported${member}?.name?.replace(/\\d+$/, '')`;
+  return `${module} if ((${other} || ${stem}) !== ${stem}) throw new Error(${reason});`;
+}
+
+function moduleOfText({ before, text, after, helpers }: Expression, place: Place | null, file: string): string {
+  // As an argument, an anonymous function does not get the name of the export.
+  const prefix = `export default Object(${before}`;
+  const start = /__(dir|file)name|import\.meta/.test(text) ? placeStatement(file) + prefix : prefix;
+  return `${start}${padding(place, start.length)}${text}${after});\n${helpers}\n${sourceMapOf(place)}`;
+}
+
+/** Finds and bundles the code of a function, without the packages `external`. Throws MeteError INVALID_ARGUMENT. */
+export async function codeOf(code: AnyFunction, external: readonly string[]): Promise<FunctionCode> {
+  const name = nameOfFunction(code);
+  const place = placeOf(code);
+  const source = await sourceOf(code, place);
+  const isExport = 'keys' in source;
+  const file = (isExport ? source.file : fileOf(place?.url ?? '')) ?? join(process.cwd(), '<function>');
+  const input = isExport
+    ? { contents: moduleOfExport(source, code.name) }
+    : { contents: moduleOfText(source, place, file), sourcefile: file };
+  const packages = { external: ['mete', ...external], folders: new Map<string, string>() };
+  const { sources, ...bundle } = await bundleText(name, { ...input, resolveDir: dirname(file) }, packages);
+  const changed = changedFile(sources.filter((path) => isExport || path !== file));
+  if (changed !== null) {
+    throw invalid('function', name, `${changed} has changed since this process loaded it`, 'restart the program');
+  }
+  if (packages.folders.has('mete')) packages.folders.set('mete', packageFolder());
+  return { ...bundle, isExport, packages: Object.fromEntries(packages.folders) };
+}
+
+/** The function keeps its line and column, so that errors name them. `used`: columns before it in the first line. */
+function padding(place: Place | null, used: number): string {
+  if (place === null) return '';
+  const { line, column } = place;
+  return line === 0 ? ' '.repeat(Math.max(0, column - used)) : '\n'.repeat(line) + ' '.repeat(column);
+}
+
+/** The source map of the compiled module leads to its source. */
+function sourceMapOf(place: Place | null): string {
+  const map = place === null ? undefined : findSourceMap(place.url);
+  if (map === undefined) return '';
+  const json = Buffer.from(JSON.stringify(map.payload)).toString('base64');
+  return `//# sourceMappingURL=data:application/json;base64,${json}`;
+}

@@ -1,0 +1,153 @@
+/** The connections of leases, and the server at which their workers get their code and connect. */
+import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { modulePath } from '../../../base/package-folder.js';
+import { bundleText } from '../../../framework/modules/shell/bundle.js';
+import {
+  type FileServer,
+  notServed,
+  type ServerPlace,
+  startFileServer,
+} from '../../../framework/task/shell/file-server.js';
+import type { ModuleCode, ModuleTask } from '../../../modules/module-task.js';
+import { pinOptions } from '../../../platform/tls/pinned.js';
+import { pack } from '../../../protocol/codec/pack.js';
+import type { Call } from '../call.js';
+import { REAL_CLOCK } from '../clock.js';
+import type { Lease, LeaseLink } from './lease.js';
+import { Frame, frameReader, type SentCode, type SentFrame, writeFrames } from './lease-wire.js';
+import type { LeasePiece } from './lease-worker.js';
+import { decodeValue, encodeValue } from '../functions/values.js';
+
+/** Shorter leases have no TASK_RUNNING, which saves four messages. */
+const RUNNING_AFTER_MS = 100;
+/** After the end of its task, a connection that is silent for this time is closed. */
+const DRAIN_MS = 1000;
+
+class SocketLink implements LeaseLink {
+  private socket: Socket | null = null;
+  private isClosed = false;
+  /** The SHA-256 of the functions that the thread had loaded when it connected. */
+  private loaded: ReadonlySet<string> = new Set();
+  private readonly numbers = new Map<string, number>();
+  private cancelDrain = (): void => undefined;
+
+  constructor(
+    private readonly lease: Lease,
+    readonly data: Uint8Array,
+    private readonly forget: () => void,
+  ) {}
+
+  accept(socket: Socket): void {
+    this.forget();
+    this.socket = socket;
+    const read = frameReader((type, number, body) => {
+      if (type === Frame.HELLO) this.loaded = new Set(decodeValue(body) as string[]);
+      if (!this.isClosed) this.lease.received(type, number, body);
+    });
+    socket.on('data', (chunk: Buffer) => {
+      try {
+        read(chunk);
+      } catch {
+        this.close(); // the function has written to the socket, or there is no memory for a frame
+      }
+    });
+    for (const event of ['error', 'end', 'close']) socket.on(event, () => this.close());
+  }
+
+  send(batch: readonly Call[]): boolean {
+    const frames: SentFrame[] = [];
+    let needsLoad = false;
+    for (const {
+      spec: { code },
+      argument,
+    } of batch) {
+      const number = this.numbers.get(code.sha256) ?? this.numbers.size;
+      if (number === this.numbers.size) {
+        const { sha256, packages } = code;
+        const sent: SentCode = { sha256, packages, bytes: this.loaded.has(sha256) ? null : code.code };
+        needsLoad ||= sent.bytes !== null;
+        this.numbers.set(sha256, number);
+        frames.push([Frame.CODE, number, encodeValue(sent, 'code')]);
+      }
+      frames.push([Frame.CALL, number, argument]);
+    }
+    frames.push([Frame.RUN, needsLoad || batch.length > 1 || batch[0]!.spec.timeoutMs > 0 ? 1 : 0]);
+    writeFrames(this.socket!, frames);
+    return needsLoad;
+  }
+
+  updated(_status: unknown, hasEnded: boolean): void {
+    if (hasEnded) this.drain();
+  }
+
+  private drain(): void {
+    const { socket } = this;
+    if (socket === null) return this.close();
+    const { bytesRead } = socket;
+    this.cancelDrain = REAL_CLOCK.after(DRAIN_MS, () => (socket.bytesRead > bytesRead ? this.drain() : this.close()));
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.cancelDrain();
+    this.forget();
+    this.socket?.destroy();
+    this.lease.closed();
+  }
+}
+
+type Worker = Awaited<ReturnType<typeof bundleText>>;
+let worker: Promise<Worker> | undefined;
+
+function bundleWorker(): Promise<Worker> {
+  const path = modulePath('library/calls/leases/lease-worker');
+  const source = { contents: `export { default } from ${JSON.stringify(path)};`, resolveDir: process.cwd() };
+  return (worker ??= bundleText('lease', source, { external: [], folders: new Map() }));
+}
+
+export class LeaseServer {
+  files: FileServer | undefined;
+  private job: ModuleCode | undefined;
+  private code: Uint8Array | undefined;
+  /** The links whose workers have not connected, by their path, which is a secret. */
+  private readonly expected = new Map<string, SocketLink>();
+
+  async start(place: ServerPlace): Promise<void> {
+    const onUpgrade = (path: string): ((socket: Socket) => void) | undefined => {
+      const link = this.expected.get(path);
+      return link && ((socket) => link.accept(socket));
+    };
+    this.files = await startFileServer({ ...place, onUpgrade }, [
+      {
+        method: 'GET',
+        path: '/worker',
+        handle: (exchange) => {
+          if (this.code === undefined) throw notServed('code', 'worker');
+          exchange.respond(200, { 'content-type': 'text/javascript; charset=utf-8' }, this.code);
+        },
+      },
+    ]);
+  }
+
+  /** Needed before the first lease. A program that only runs commands does not start the bundler. */
+  async prepare(): Promise<void> {
+    const { sha256, code } = await bundleWorker();
+    this.code = code;
+    this.job = { name: 'lease', sha256, bytes: code.length, url: this.files!.secretUrlOf('/worker') };
+  }
+
+  open(lease: Lease, memoryMb: number): void {
+    const job = this.job!;
+    const path = `/leases/${randomBytes(16).toString('hex')}`;
+    const piece: LeasePiece = { url: new URL(path, job.url).href, ca: pinOptions(job.url).ca };
+    const limits = { memoryMb, timeoutMs: 0 };
+    // The result of a lease is small, so it is never uploaded.
+    const resultUrl = piece.url;
+    const task = { job, options: {}, piece, inputs: [], limits, resultUrl, runningAfterMs: RUNNING_AFTER_MS };
+    const link = new SocketLink(lease, pack(task satisfies ModuleTask), () => this.expected.delete(path));
+    this.expected.set(path, link);
+    lease.attach(link);
+  }
+}

@@ -1,0 +1,84 @@
+/** Finds or starts the cluster of a client. */
+import { invalid, MeteError } from '../../base/errors.js';
+import { DEFAULT_MASTER } from '../../base/mesos-defaults.js';
+import { MASTERS } from '../../daemon/settings/cluster-types.js';
+import { loadConfig } from '../../daemon/settings/config.js';
+import { TLS_SETTINGS, tlsFilesOf } from '../../daemon/settings/tls-settings.js';
+import { Tls, type TlsFiles } from '../../platform/tls/tls.js';
+import { checkNames } from '../check-options.js';
+import { ClusterClient, type ClusterPlace } from './cluster.js';
+import type { Cluster, ConnectOptions } from './cluster-types.js';
+import { openAgent, openMaster } from '../services/open-services.js';
+
+const OPTIONS = [
+  'local',
+  'role',
+  'tls',
+  'credential',
+  'connectTimeoutMs',
+  'advertisedHost',
+  'port',
+  'external',
+  'onLog',
+];
+const PACKAGE_NAME = /^(@[\w.-]+\/)?\w[\w.-]*$/;
+
+/** A master and an agent in this process. */
+async function startLocal(): Promise<ClusterPlace> {
+  const master = await openMaster({ port: 0 });
+  try {
+    const agent = await openAgent({ master: master.url });
+    const release = async (): Promise<void> => {
+      await agent.close();
+      await master.close();
+    };
+    return { masters: [master.address], release };
+  } catch (error) {
+    await master.close();
+    throw error;
+  }
+}
+
+/** Its errors name the option instead of flags. */
+function tlsOfOption(files: TlsFiles): Tls {
+  try {
+    return new Tls(files);
+  } catch (error) {
+    if (!(error instanceof MeteError)) throw error;
+    const named = (text: string): string => text.replaceAll('--tls-', 'tls.');
+    const { code, field, value, reason, hint, cause } = error;
+    throw new MeteError(code, { field: named(field), value, reason: named(reason), hint: named(hint), cause });
+  }
+}
+
+/** The certificates of the variables METE_TLS_*; null without them. */
+function tlsOfVariables(): Tls | null {
+  const files = tlsFilesOf(loadConfig(TLS_SETTINGS, {}, process.env, undefined), {});
+  return files && new Tls(files);
+}
+
+function placeOf(master: string | undefined, { tls: files, credential }: ConnectOptions): ClusterPlace {
+  // The variables describe the default cluster. Another one may have other certificates, or none.
+  const tls = files ? tlsOfOption(files) : master === undefined ? tlsOfVariables() : null;
+  const variable = process.env['METE_MASTER'] || undefined;
+  const isGiven = master !== undefined || variable === undefined;
+  return {
+    masters: MASTERS.read(master ?? variable ?? DEFAULT_MASTER, isGiven ? 'master' : 'METE_MASTER'),
+    ...(tls && { tls }),
+    ...(credential && { credential }),
+    release: () => Promise.resolve(),
+  };
+}
+
+export async function openCluster(master: string | undefined, options: ConnectOptions): Promise<Cluster> {
+  checkNames(options, OPTIONS);
+  const { external = [] } = options;
+  if (!Array.isArray(external) || !external.every((name) => typeof name === 'string' && PACKAGE_NAME.test(name))) {
+    throw invalid('external', external, 'it is not a list of package names', "write ['sharp']");
+  }
+  if (options.local === true && master !== undefined) {
+    throw invalid('master', master, 'it is given together with { local: true }', 'leave one of them out');
+  }
+  const place = options.local === true ? await startLocal() : placeOf(master, options);
+  return new ClusterClient(place, options).open();
+}
