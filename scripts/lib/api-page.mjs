@@ -10,8 +10,8 @@ import { ROOT } from './process.mjs';
 
 /** A declaration belongs to the first section that matches its file. */
 const SECTIONS = [
-  { title: 'Calls', page: 'node/connect.md', files: /library\/(connect|cluster-types|remote-function)|tls\// },
-  { title: 'Fair gate', page: 'node/fair-gate.md', files: /library\/fair-gate/ },
+  { title: 'Calls', page: 'node/connect.md', files: /library\/calls\/|tls\// },
+  { title: 'Fair gate', page: 'node/fair-gate.md', files: /library\/gate\// },
   { title: 'Masters and agents', page: 'node/in-process.md', files: /library\/service|base\/core/ },
   { title: 'Testing', page: 'node/testing.md', files: /library\/test/, from: 'mete/testing' },
   { title: 'Frameworks', page: 'mesos/frameworks.md', files: /src\/(framework|protocol)\// },

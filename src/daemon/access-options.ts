@@ -1,13 +1,13 @@
 /** Access options of masters and agents: loads credentials, keys and ACLs from the configured files. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { createAuthorizer } from '../master/authorizer/authorizer.js';
+import { createAuthorizer } from '../authorizer/authorizer.js';
 import { FailureLimit } from '../base/failure-limit.js';
 import { RequestLimit } from '../base/request-limit.js';
 import type { AgentConfiguration } from './settings/agent-settings.js';
-import { readCredential, readCredentials, readKey } from './settings/credentials.js';
+import { readCredential, readCredentials, readKey } from '../platform/settings/credentials.js';
 import type { MasterConfiguration } from './settings/master-settings.js';
-import { rejectValue } from './settings/setting.js';
+import { rejectValue } from '../platform/settings/setting.js';
 import type { AccessOptions, Realm } from '../platform/http/access.js';
 import { createKnownHosts, type IsKnownHost } from '../platform/http/known-hosts.js';
 import { warnIfOpen } from '../platform/tls/identity-files.js';

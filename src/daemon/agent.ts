@@ -13,7 +13,7 @@ import type { CgroupsOptions } from '../containers/cgroups/cgroups.js';
 import { printHostPort } from './settings/cluster-types.js';
 import { type MasterWatch, watchAddress, watchElection } from '../platform/ha/master-watch.js';
 import { accountIn, canSwitchUser, findUser } from '../containers/launch/users.js';
-import { rejectValue } from './settings/setting.js';
+import { rejectValue } from '../platform/settings/setting.js';
 import { TASK_UIDS } from './settings/task-users.js';
 import { agentExposure, loopbackWarning } from './settings/warnings.js';
 import { domainOf } from '../protocol/messages/common.js';

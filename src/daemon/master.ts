@@ -10,7 +10,7 @@ import { preemptionOf } from './settings/preemption-settings.js';
 import { loopbackWarning, masterExposure } from './settings/warnings.js';
 import type { ChosenEngine } from '../allocator/native/create-engine.js';
 import { openElection, type OpenElection } from '../platform/ha/open-election.js';
-import { type MasterOptions, startMaster } from '../master/shell/start-master.js';
+import { type MasterOptions, startMaster } from './start-master.js';
 import { openAuditLog } from '../platform/telemetry/audit-log.js';
 import type { Logger } from '../platform/telemetry/logger.js';
 import { tlsOfServer } from './settings/tls-settings.js';

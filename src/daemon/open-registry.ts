@@ -5,7 +5,7 @@ import type { RegistryBackend } from '../base/registry-backend.js';
 import type { MasterConfiguration } from './settings/master-settings.js';
 import type { OpenElection } from '../platform/ha/open-election.js';
 import { registryOfElection } from '../platform/ha/open-registry.js';
-import type { MasterOptions } from '../master/shell/start-master.js';
+import type { MasterOptions } from './start-master.js';
 import { createMemoryBackend } from '../platform/storage/memory-backend.js';
 import { openRegistrar } from '../platform/storage/registrar.js';
 import type { Logger } from '../platform/telemetry/logger.js';

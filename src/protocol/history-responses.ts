@@ -1,7 +1,8 @@
 /** Responses of `/history/tasks` and `/history/usage` (docs/run/history.md). Times are in seconds since 1970. */
 import type { TaskState } from './messages/task.js';
 
-export type Grouping = 'role' | 'user' | 'job' | 'framework' | 'agent';
+export const GROUPINGS = ['role', 'user', 'job', 'framework', 'agent'] as const;
+export type Grouping = (typeof GROUPINGS)[number];
 
 /** Amounts multiplied by hours, by resource; `mem` and `disk` in GB-hours. */
 export type HoursJson = Readonly<Record<string, number>>;

@@ -25,3 +25,8 @@ export function validateId(id: string): string | null {
   }
   return null;
 }
+
+/** A uuid has 16 bytes. (Mesos also checks the version; here uuids are only compared.) */
+export function validateUuid(uuid: Uint8Array): string | null {
+  return uuid.length === 16 ? null : 'Not a valid UUID';
+}

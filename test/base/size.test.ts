@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MIB, parseSize } from '../../src/base/size.js';
 import { RUN_SETTINGS } from '../../src/daemon/settings/run-settings.js';
-import { publicName } from '../../src/daemon/settings/setting.js';
-import { MEMORY, megabytes } from '../../src/daemon/settings/value-types.js';
+import { publicName } from '../../src/platform/settings/setting.js';
+import { MEMORY, megabytes } from '../../src/platform/settings/value-types.js';
 import { AMOUNTS } from '../../src/daemon/settings/cluster-types.js';
 import { parseResources } from '../../src/resources/parse-text.js';
 

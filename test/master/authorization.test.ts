@@ -1,7 +1,7 @@
 /** Authentication and authorization of frameworks and agents. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readAcls } from '../../src/master/authorizer/acls.js';
+import { readAcls } from '../../src/authorizer/acls.js';
 import type { Purpose } from '../../src/base/peer-certificate.js';
 import type { Resource } from '../../src/protocol/messages/common.js';
 import type { OperationMessage } from '../../src/protocol/messages/offer.js';

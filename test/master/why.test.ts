@@ -1,8 +1,8 @@
 /** /why: the sentence and reasons for frameworks, tasks and roles, and what a principal may see. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readAcls } from '../../src/master/authorizer/acls.js';
-import { createAuthorizer } from '../../src/master/authorizer/authorizer.js';
+import { readAcls } from '../../src/authorizer/acls.js';
+import { createAuthorizer } from '../../src/authorizer/authorizer.js';
 import type { FrameworkInfo } from '../../src/protocol/messages/framework.js';
 import { printWhy, type Visibility, visibilityOf } from '../../src/master/core/views/index.js';
 import { snapshotMaster } from '../../src/sim/replay/replay-cores.js';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { startCluster, type TestCluster } from '../agent/shell/cluster.js';
-import type { MasterOptions } from '../../src/master/shell/start-master.js';
+import type { MasterOptions } from '../../src/daemon/start-master.js';
 import { FakeElection, leaderAt } from '../platform/ha/fake-election.js';
 import { command, crash, type Heard, launch, type Offer, startScheduler, type Status } from './mesos-framework.js';
 

@@ -1,5 +1,5 @@
 /** Checks the imports of src, bench, scripts and native against the table in layers.ts. */
-import { OTHER_FOLDERS, NATIVE_FOLDERS, moduleOf, type SourceModule } from './layers.js';
+import { OTHER_FOLDERS, NATIVE_FOLDERS, layerIndex, moduleOf, topFolder, type SourceModule } from './layers.js';
 import { importsOf, resolveImport, type Violation, type Import, type TextFile } from './sources.js';
 
 /** Forbidden imports of TypeScript and script files; ignores paths outside src, bench and scripts. */
@@ -15,7 +15,7 @@ export function checkLayers(files: readonly TextFile[]): Violation[] {
 
 function srcReason(path: string, named: Import): string | null {
   const own = moduleOf(path);
-  if (own === null) return 'is in no module of the table in test/tidy/layers.ts';
+  if (own === null || layerIndex(topFolder(own)) < 0) return 'is in no module of the table in test/tidy/layers.ts';
   const target = resolveImport(path, named.specifier);
   return target === null ? packageReason(path, own, named.specifier) : moduleReason(own, target, named);
 }
@@ -45,13 +45,24 @@ function moduleReason(own: SourceModule, target: string, named: Import): string 
     if (!own.typesOnlyFrom.includes(other.path)) return `${own.path} may not import ${other.path}`;
     return named.typeOnly ? null : `${own.path} may import types only from ${other.path}`;
   }
-  if (other.layer === own.layer) return `${own.path} and ${other.path} are modules of one layer (${own.layer})`;
-  if (other.layer > own.layer) {
-    return `${own.path} (layer ${own.layer}) may not import ${other.path}, which is above it (layer ${other.layer})`;
-  }
+  const upwards = upwardReason(own, other);
+  if (upwards !== null) return upwards;
+  if (own.pure && !other.pure && !named.typeOnly) return `${own.path} is pure and may not import ${other.path}`;
   const only = other.importedOnlyBy;
   if (only !== undefined && !only.includes(own.path)) return `${other.path} may be imported only by ${only.join(', ')}`;
   return null;
+}
+
+/** Why an import does not go downwards: by layer between top-level folders, by rank within one. */
+function upwardReason(own: SourceModule, other: SourceModule): string | null {
+  const from = topFolder(own);
+  const to = topFolder(other);
+  if (from === to) {
+    return other.rank < own.rank ? null : `${own.path} may not import ${other.path}, whose rank is not lower`;
+  }
+
+  if (layerIndex(to) === layerIndex(from)) return `${from} and ${to} are folders of one layer`;
+  return layerIndex(to) < layerIndex(from) ? null : `${from} may not import ${to}, which is above it`;
 }
 
 function folderReason(path: string, named: Import): string | null {

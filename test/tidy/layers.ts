@@ -1,14 +1,41 @@
 /**
- * The table of modules: their layer, whether they are pure, and which npm packages they may use. A file imports only
- * from lower layers or its own module; modules of one layer do not import each other.
+ * What a file of src may import. The top-level folders are the layers: imports go to lower layers only. Within a
+ * folder, the table of modules separates cores from shells, and says who may use which npm package.
  */
+
+/** The top-level folders of src, from the bottom. Those of one layer do not import each other. */
+export const LAYERS: readonly (readonly string[])[] = [
+  ['base'],
+  ['protocol'],
+  ['resources', 'modules', 'authorizer'],
+  ['allocator'],
+  ['platform'],
+  ['containers'],
+  ['master', 'agent', 'framework'],
+  ['jobs'],
+  ['sim'],
+  ['daemon'],
+  ['clients', 'library'],
+  ['bin', 'index.ts'],
+];
+
+export function topFolder(module: SourceModule): string {
+  return module.path.split('/')[0] ?? '';
+}
+
+/** The index of a top-level folder in `LAYERS`; -1 if it is in none. */
+export function layerIndex(folder: string): number {
+  return LAYERS.findIndex((folders) => folders.includes(folder));
+}
+
 export interface SourceModule {
   /** A folder (or file) below src/; the longest match counts. */
   readonly path: string;
   /** Further folders of the module. */
   readonly also?: readonly string[];
-  readonly layer: number;
-  /** No node:* modules, clocks, randomness, timers, console or promises: the same input gives the same output. */
+  /** Within its top-level folder, a module imports only from modules of a lower rank. */
+  readonly rank: number;
+  /** No node:* modules, clocks, randomness, timers, console or promises: the same input gives the same output. It imports only pure modules. */
   readonly pure: boolean;
   /** npm packages with a prefix of the file names, or the folder, that may import them ('' = all). */
   readonly packages: Readonly<Record<string, string>>;
@@ -22,95 +49,101 @@ export interface SourceModule {
   readonly valuesFrom?: readonly string[];
 }
 
-function moduleAt(
+function pure(
   path: string,
-  layer: number,
+  rank: number,
   packages: Record<string, string> = {},
   more: Partial<SourceModule> = {},
 ): SourceModule {
-  return { path, layer, pure: layer <= 4, packages, ...more };
+  return { path, rank, pure: true, packages, ...more };
 }
 
-const IMPURE = { pure: false };
+function impure(...given: Parameters<typeof pure>): SourceModule {
+  return { ...pure(...given), pure: false };
+}
 
 export const MODULES: readonly SourceModule[] = [
-  moduleAt('base', 0),
+  pure('base', 0),
   // Only types: the interface of registry backends, which is asynchronous.
-  moduleAt('base/registry-backend.ts', 0, {}, IMPURE),
+  impure('base/registry-backend.ts', 0),
   // Names of files as bytes.
-  moduleAt('base/file-names.ts', 0, {}, IMPURE),
-  moduleAt('base/replace-file.ts', 0, {}, IMPURE),
+  impure('base/file-names.ts', 0),
+  impure('base/replace-file.ts', 0),
   // Uses node:zlib.
-  moduleAt('base/crc32.ts', 0, {}, IMPURE),
-  moduleAt('base/package-folder.ts', 1, {}, IMPURE),
-  moduleAt('base/own-user.ts', 1, {}, IMPURE),
-  // Above pure modules, so that only shells use it.
-  moduleAt('base/long-timer.ts', 4, {}, { ...IMPURE, also: ['base/wait.ts'] }),
-  moduleAt('platform/system', 1, {}, IMPURE),
-  moduleAt('protocol', 1, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
-  moduleAt('master/authorizer', 1),
-  moduleAt('sim/report', 1),
-  moduleAt('containers/archive', 1, { zstddec: 'zstd' }, IMPURE),
-  moduleAt('master/authorizer/viewing.ts', 2),
-  moduleAt('resources', 2),
-  moduleAt('modules', 2),
-  moduleAt('clients/columns', 2),
-  moduleAt('platform/tls', 2, {}, IMPURE),
-  moduleAt('allocator', 3, { re2js: 'offer-constraints' }),
-  moduleAt('containers/images', 3, {}, IMPURE),
-  moduleAt('master/core', 4),
-  moduleAt('agent/core', 4),
-  moduleAt('framework/driver/core', 4, {}, { also: ['framework/task/core', 'framework/modules/core'] }),
-  moduleAt('sim/workloads/model', 4, { 'hdr-histogram-js': 'duration-histogram' }),
-  moduleAt(
+  impure('base/crc32.ts', 0),
+  impure('base/package-folder.ts', 1),
+  impure('base/own-user.ts', 1),
+  impure('base/long-timer.ts', 1, {}, { also: ['base/wait.ts'] }),
+
+  pure('protocol', 0, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
+  pure('resources', 0),
+  pure('modules', 0),
+  pure('authorizer', 0),
+
+  pure('allocator', 0, { re2js: 'offer-constraints' }),
+  impure(
     'allocator/native',
-    4,
+    1,
     {},
-    {
-      pure: false,
-      importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'bin'],
-    },
+    { importedOnlyBy: ['allocator/native/create-engine.ts', 'platform/storage', 'bin'] },
   ),
-  moduleAt('containers', 4, { yaml: 'yaml-text' }, IMPURE),
-  moduleAt('jobs/core', 5, {}, { pure: true }),
-  moduleAt('allocator/native/create-engine.ts', 5),
-  moduleAt('platform/runner', 5, { msgpackr: 'journal' }),
-  moduleAt('platform/transport', 5, { ws: '', 'uWebSockets.js': '' }),
-  moduleAt('platform/http', 5),
-  moduleAt('platform/ha', 5, { 'node-zookeeper-client': '', etcd3: '' }),
-  moduleAt('platform/storage', 5, { lmdb: '' }),
-  moduleAt('platform/telemetry', 5, { pino: '' }),
+  impure('allocator/native/create-engine.ts', 2),
+
+  impure('platform/system', 0),
+  impure('platform/tls', 1),
+  impure('platform/runner', 2, { msgpackr: 'journal' }),
+  impure('platform/transport', 2, { ws: '', 'uWebSockets.js': '' }),
+  impure('platform/http', 2),
+  impure('platform/ha', 2, { 'node-zookeeper-client': '', etcd3: '' }),
+  impure('platform/storage', 2, { lmdb: '' }),
+  impure('platform/telemetry', 2, { pino: '' }),
+  impure('platform/settings', 2),
+
+  impure('containers/archive', 0, { zstddec: 'zstd' }),
+  impure('containers/images', 1),
+  impure('containers', 2, { yaml: 'yaml-text' }),
+
+  pure('master/core', 0),
+  impure('master/shell', 1),
+
+  pure('agent/core', 0),
   // Between agent and command host.
-  moduleAt('agent/executor/protocol', 5),
-  moduleAt('daemon/settings', 5),
-  // The job controllers run in the master's process.
-  moduleAt('master/shell', 6, {}, { also: ['jobs/shell'] }),
-  moduleAt('jobs/files', 6, { yaml: 'job-syntax' }),
-  moduleAt('agent/shell', 6),
-  moduleAt('agent/executor', 6, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
-  moduleAt(
+  impure('agent/executor/protocol', 1),
+  impure('agent/shell', 2),
+  impure('agent/executor', 2, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
+
+  pure('framework/driver/core', 0, {}, { also: ['framework/task/core', 'framework/modules/core'] }),
+  impure(
     'framework/driver/shell',
-    6,
+    1,
     { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' },
-    {
-      also: ['framework/task/shell', 'framework/modules/shell'],
-    },
+    { also: ['framework/task/shell', 'framework/modules/shell'] },
   ),
-  moduleAt('sim', 6),
-  moduleAt('sim/load', 6),
-  moduleAt('daemon', 7),
-  moduleAt(
+
+  pure('jobs/core', 0),
+  impure('jobs/shell', 1),
+  impure('jobs/files', 1, { yaml: 'job-syntax' }),
+
+  pure('sim/report', 0),
+  pure('sim/workloads/model', 1, { 'hdr-histogram-js': 'duration-histogram' }),
+  impure('sim', 2),
+  impure('sim/load', 2),
+
+  impure('daemon/settings', 0),
+  impure('daemon', 1),
+
+  pure('clients/columns', 0),
+  impure(
     'clients/cli',
-    8,
+    1,
     { commander: '', 'cli-table3': 'table', 'string-width': 'table', 'log-update': 'live' },
-    {
-      also: ['clients/slurm'],
-    },
+    { also: ['clients/slurm'] },
   ),
-  moduleAt('clients/ui', 8, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
-  moduleAt('library', 8, { esbuild: 'function-' }),
-  moduleAt('bin', 9, {}, { otherFolders: ['bench/'] }),
-  moduleAt('index.ts', 9),
+  impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
+  impure('library', 0, { esbuild: 'function-' }),
+
+  impure('bin', 0, {}, { otherFolders: ['bench/'] }),
+  impure('index.ts', 0),
 ];
 
 /** Folders beside src/ with the parts of the project and packages that they may import. Tests may import anything. */

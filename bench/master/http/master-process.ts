@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { createEngineFactory } from '../../../src/allocator/native/create-engine.js';
-import { startMaster } from '../../../src/master/shell/start-master.js';
+import { startMaster } from '../../../src/daemon/start-master.js';
 import { chooseTransport } from '../../../src/platform/transport/choose-transport.js';
 import { cpuMs } from '../../network/transport/echo-server.js';
 

@@ -7,9 +7,9 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isObject } from '../../base/fields.js';
 import { replaceFile } from '../../base/replace-file.js';
-import { type Acls, readAcls } from '../../master/authorizer/acls.js';
-import { ACTIONS } from '../../master/authorizer/actions.js';
-import { type Authorizer, bothApprove, createAuthorizer } from '../../master/authorizer/authorizer.js';
+import { type Acls, readAcls } from '../../authorizer/acls.js';
+import { ACTIONS } from '../../authorizer/actions.js';
+import { type Authorizer, bothApprove, createAuthorizer } from '../../authorizer/authorizer.js';
 import type { LogFunction } from '../../base/core.js';
 import { readIfPresent } from '../../platform/system/files.js';
 

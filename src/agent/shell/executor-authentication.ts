@@ -2,7 +2,7 @@
  * Authentication of executors. The agent gives each executor a token with its framework, executor and container ids,
  * and only accepts the token of its current container. Texts are those of Mesos' agent.
  */
-import type { Subject } from '../../master/authorizer/authorizer.js';
+import type { Subject } from '../../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { LinkHandlers } from '../../base/link.js';
 import { readToken, signToken } from '../../platform/http/json-web-token.js';

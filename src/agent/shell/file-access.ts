@@ -3,8 +3,8 @@
  * its executor. The sandbox of a forgotten executor has no particular user.
  */
 import { posix } from 'node:path';
-import type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
-import { mayViewPart } from '../../master/authorizer/viewing.js';
+import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
+import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Exchange } from '../../base/exchange.js';
 import type { FileEndpoint } from '../../platform/http/file-routes.js';
 import { respondText } from '../../platform/http/responses.js';

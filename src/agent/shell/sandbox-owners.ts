@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeParents } from '../../containers/sandbox/sandbox.js';
-import type { ViewedFramework } from '../../master/authorizer/viewing.js';
+import type { ViewedFramework } from '../../authorizer/viewing.js';
 import { namesIn } from '../../platform/system/files.js';
 import type { LaunchExecutor } from '../core/events.js';
 import type { AgentState } from '../core/state.js';

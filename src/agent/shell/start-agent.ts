@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import type { LogFunction } from '../../base/core.js';
 import { invalid, stackText } from '../../base/errors.js';
 import { atMost } from '../../base/wait.js';
-import { textOrFile } from '../../daemon/settings/value-types.js';
+import { textOrFile } from '../../platform/settings/value-types.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { Resources } from '../../resources/resources.js';
 import { createRealClock } from '../../platform/runner/clock.js';

@@ -3,7 +3,7 @@
  * response, when the command can take more, has the position after the data, so that a client can repeat a request.
  * `last=true`: no data follows.
  */
-import { mayViewPart } from '../../master/authorizer/viewing.js';
+import { mayViewPart } from '../../authorizer/viewing.js';
 import { REFUSED, type Access } from '../../platform/http/access.js';
 import { readBody } from '../../platform/http/body.js';
 import { respondJson, respondText } from '../../platform/http/responses.js';

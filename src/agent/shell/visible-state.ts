@@ -2,8 +2,8 @@
  * Filters the state of an agent by authorization, so that views need no checks: frameworks, executors, tasks and
  * containers by the users they run as. Facts: `ObjectApprovers` in the handlers of Mesos' agent.
  */
-import type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
-import { mayViewFramework, mayViewPart, type ViewAction } from '../../master/authorizer/viewing.js';
+import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
+import { mayViewFramework, mayViewPart, type ViewAction } from '../../authorizer/viewing.js';
 import type { AgentState, Executor, Framework, Task } from '../core/state.js';
 
 export function userOf({ info, framework }: Executor): string {

@@ -5,7 +5,7 @@ import { CLIENT_ACCESS } from '../../daemon/settings/access-settings.js';
 import type { MasterLocator } from '../../base/ensemble-url.js';
 import { MASTERS } from '../../daemon/settings/cluster-types.js';
 import { loadConfig } from '../../daemon/settings/config.js';
-import { credentialOfClient, type PrincipalSecret } from '../../daemon/settings/credentials.js';
+import { credentialOfClient, type PrincipalSecret } from '../../platform/settings/credentials.js';
 import { TLS_SETTINGS, tlsOfClient } from '../../daemon/settings/tls-settings.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import type { SavedContext } from './contexts/saved-contexts.js';

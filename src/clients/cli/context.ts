@@ -2,7 +2,7 @@
 import { type Command, CommanderError } from 'commander';
 import { MeteError } from '../../base/errors.js';
 import type { Host } from '../../daemon/host.js';
-import type { PrincipalSecret } from '../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../platform/settings/credentials.js';
 import type { Certificate } from '../../platform/tls/certificates.js';
 import type { FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import { hintForCommand } from './other-words.js';

@@ -1,7 +1,7 @@
 /** HTTP client of masters for the commands that show the state of a cluster. */
 import { MeteError } from '../../base/errors.js';
 import { UI_HEADER } from '../../base/exchange.js';
-import { basicAuthorization, type PrincipalSecret } from '../../daemon/settings/credentials.js';
+import { basicAuthorization, type PrincipalSecret } from '../../platform/settings/credentials.js';
 import { findMaster } from '../../platform/ha/master-watch.js';
 import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
 import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';

@@ -1,6 +1,6 @@
 /** Times in flags: `2026-03-01 22:00` (local time), `2026-03-01T22:00Z`, or a duration from now or before now. */
 import { parseDuration } from '../../base/duration.js';
-import { rejectValue } from '../../daemon/settings/setting.js';
+import { rejectValue } from '../../platform/settings/setting.js';
 
 /** Whether the month of a date has this day; `Date.parse` takes February 30 for March 2. */
 function hasDay(text: string): boolean {

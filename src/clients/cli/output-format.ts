@@ -3,8 +3,8 @@
  * tab-separated lines.
  */
 import type { Command } from 'commander';
-import { oneOf } from '../../daemon/settings/value-types.js';
-import { rejectValue } from '../../daemon/settings/setting.js';
+import { oneOf } from '../../platform/settings/value-types.js';
+import { rejectValue } from '../../platform/settings/setting.js';
 import type { CommandContext } from './context.js';
 
 export const OUTPUT_FORMATS = ['json', 'table', 'tsv'] as const;

@@ -1,7 +1,7 @@
 /** Command line flags for a table of settings, and the resulting configuration. */
 import type { Command } from 'commander';
 import { type Config, flagDeclarations, loadConfig, type Settings } from '../../daemon/settings/config.js';
-import { type ValueType, readValue, type Warn } from '../../daemon/settings/setting.js';
+import { type ValueType, readValue, type Warn } from '../../platform/settings/setting.js';
 import type { CommandContext } from './context.js';
 
 /** Inserted before the `--` of `mete run -- COMMAND`. */

@@ -5,7 +5,8 @@
  */
 import Table from 'cli-table3';
 import stringWidth from 'string-width';
-import { printableCell, withoutFormula } from '../columns/spreadsheet.js';
+import { printableCell } from '../../base/printable.js';
+import { withoutFormula } from '../columns/spreadsheet.js';
 
 /** Whether the output is a terminal, and its width. */
 export interface TerminalSize {

@@ -1,7 +1,7 @@
 /** The flags for trace files, of `mete sim trace` and `mete load trace`. */
 import type { Command } from 'commander';
-import { integer, number, oneOf } from '../../daemon/settings/value-types.js';
-import type { ValueType } from '../../daemon/settings/setting.js';
+import { integer, number, oneOf } from '../../platform/settings/value-types.js';
+import type { ValueType } from '../../platform/settings/setting.js';
 import { TRACE_FORMATS, type TraceFormatName } from '../../sim/workloads/model/trace-formats.js';
 import type { DecimalSign } from '../../sim/workloads/model/trace-number.js';
 import type { CommandContext } from './context.js';

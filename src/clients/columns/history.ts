@@ -1,7 +1,6 @@
 /** The columns of the history, which of them `mete history` and the web UI show, and the notes below them. */
 import type {
   GapJson,
-  Grouping,
   HistoryTaskJson,
   HistoryUsageJson,
   PeriodJson,
@@ -10,7 +9,8 @@ import type {
 } from '../../protocol/history-responses.js';
 import type { SharedColumn } from './column.js';
 
-export const GROUPINGS = ['role', 'user', 'job', 'framework', 'agent'] as const satisfies readonly Grouping[];
+// For the web UI, which takes only types from the protocol.
+export { GROUPINGS } from '../../protocol/history-responses.js';
 
 /** Two decimals; four for what would look like nothing, and none for thousands. */
 export function decimalText(value: number): string {

@@ -1,9 +1,5 @@
 /** Cells and lines for spreadsheets. Cells contain texts of users, which must stay text there. */
-
-/** Replaces control characters: cursor movement, colors, line ends. */
-export function printableCell(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, ' ');
-}
+import { printableCell } from '../../base/printable.js';
 
 /** Spreadsheets run a cell as a formula if it begins like one; an apostrophe makes it text. Numbers stay. */
 export function withoutFormula(cell: string): string {

@@ -1,5 +1,5 @@
 /** The formats of squeue and sinfo: `--format '%.9P %j'` and `--Format partition:.9,name`, and their `--sort`. */
-import { printableCell } from '../columns/spreadsheet.js';
+import { printableCell } from '../../base/printable.js';
 import { refused } from './errors.js';
 import type { Options } from './options.js';
 import { naturalKey, readSize } from './values.js';

@@ -1,7 +1,7 @@
 /** sacct: lists jobs of the history, each with a row for its script. Steps of srun are not recorded. */
 import { ownUser } from '../../base/own-user.js';
+import { printableCell } from '../../base/printable.js';
 import { submitterOf } from '../../protocol/job-records.js';
-import { printableCell } from '../columns/spreadsheet.js';
 import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused } from './errors.js';

@@ -1,8 +1,8 @@
 /** scontrol: shows jobs, nodes, partitions and settings, converts lists of hosts, and holds or requeues jobs. */
 import { groupBy } from '../../base/group-by.js';
 import { MAX_INDICES } from '../../base/index-set.js';
+import { printableCell } from '../../base/printable.js';
 import type { CommandContext } from '../cli/context.js';
-import { printableCell } from '../columns/spreadsheet.js';
 import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
 import { refused, SlurmError, UNKNOWN_JOB } from './errors.js';

@@ -3,18 +3,8 @@
  * known whatever the file has now. A hidden file beside the log keeps it.
  */
 import { closeSync, readSync, writeSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { parseRotation, rotationNotes } from '../../platform/system/rotation-notes.js';
 import { openNotes } from './sandbox.js';
-
-/** The path of the hidden file of a log. */
-export function rotationNotes(log: string): string {
-  return join(dirname(log), `.${basename(log)}-rotated`);
-}
-
-/** The number in a hidden file; 0 if it has none. */
-export function parseRotation(text: string): number {
-  return Number(/^\d{1,15}(?=\n)/.exec(text)?.[0] ?? 0);
-}
 
 const MAX_BYTES = 16;
 

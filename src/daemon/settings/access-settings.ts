@@ -1,8 +1,8 @@
 /** Settings for authentication and authorization: of masters, agents and their clients. */
-import { aclsToJson, readAcls, type Acls } from '../../master/authorizer/acls.js';
+import { aclsToJson, readAcls, type Acls } from '../../authorizer/acls.js';
 import { RATE_LIMITS } from './rate-types.js';
-import { duration, FILE, FLAG, json, jsonOrFile, LIST, PATH, TEXT } from './value-types.js';
-import { type ValueType, optional, setting } from './setting.js';
+import { duration, FILE, FLAG, json, jsonOrFile, LIST, PATH, TEXT } from '../../platform/settings/value-types.js';
+import { type ValueType, optional, setting } from '../../platform/settings/setting.js';
 
 const SECOND = 1_000;
 const POSITIVE_TIME = duration({ min: 1 });

@@ -15,8 +15,8 @@ import { CONTAINER_SETTINGS } from './container-settings.js';
 import { IMAGE_SETTINGS } from './image-settings.js';
 import { ISOLATION, NUMBERS } from './isolators.js';
 import { TASK_UIDS, TASK_USERS } from './task-users.js';
-import { duration, FLAG, integer, json, number, oneOf, PATH, TEXT } from './value-types.js';
-import { optional, rejectValue, setting } from './setting.js';
+import { duration, FLAG, integer, json, number, oneOf, PATH, TEXT } from '../../platform/settings/value-types.js';
+import { optional, rejectValue, setting } from '../../platform/settings/setting.js';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;

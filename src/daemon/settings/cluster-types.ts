@@ -16,10 +16,10 @@ import {
   printEnsembleUrl,
   printServer,
 } from '../../base/ensemble-url.js';
-import { integer, json, TEXT, textOrFile } from './value-types.js';
+import { integer, json, TEXT, textOrFile } from '../../platform/settings/value-types.js';
 import { parseSizedAmount } from '../../base/size.js';
-import { type ValueType, rejectValue } from './setting.js';
-import { parseJson } from './text-file.js';
+import { type ValueType, rejectValue } from '../../platform/settings/setting.js';
+import { parseJson } from '../../platform/settings/text-file.js';
 
 function isJson(text: string): boolean {
   return /^\s*\[\s*[{\]]/.test(text);

@@ -1,6 +1,6 @@
 /** Settings shared by all long-running processes. */
-import { duration, FLAG, integer, oneOf, PATH, PORT, TEXT } from './value-types.js';
-import { optional, type Setting, setting } from './setting.js';
+import { duration, FLAG, integer, oneOf, PATH, PORT, TEXT } from '../../platform/settings/value-types.js';
+import { optional, type Setting, setting } from '../../platform/settings/setting.js';
 import { TLS_SETTINGS } from './tls-settings.js';
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;

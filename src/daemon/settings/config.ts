@@ -16,10 +16,10 @@ import {
   spellings,
   variableOf,
   type Warn,
-} from './setting.js';
-import { readJsonFile } from './text-file.js';
+} from '../../platform/settings/setting.js';
+import { readJsonFile } from '../../platform/settings/text-file.js';
 
-export { type Config, flagOf, type Settings } from './setting.js';
+export { type Config, flagOf, type Settings } from '../../platform/settings/setting.js';
 
 function readFile(path: string): Fields {
   const content = readJsonFile(path, 'configuration file', 'give a readable JSON file');

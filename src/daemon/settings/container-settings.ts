@@ -1,8 +1,8 @@
 /** The settings of containerizers: how an agent runs containers with images. */
 import { DEFAULT_CAPABILITIES } from '../../containers/oci/capabilities.js';
 import { CAPABILITIES, type Capability } from '../../protocol/messages/linux.js';
-import { bytes, duration, FLAG, integer, LIST, PATH, TEXT } from './value-types.js';
-import { optional, rejectValue, setting, type ValueType } from './setting.js';
+import { bytes, duration, FLAG, integer, LIST, PATH, TEXT } from '../../platform/settings/value-types.js';
+import { optional, rejectValue, setting, type ValueType } from '../../platform/settings/setting.js';
 
 const MINUTE = 60_000;
 

@@ -4,8 +4,8 @@ import { MASTERS, PRIORITY, RESOURCES } from './cluster-types.js';
 import { ELECTION_SETTINGS, LOG_SETTINGS, TRANSPORT_SETTINGS } from './common-settings.js';
 import type { Config } from './config.js';
 import { PORT_MAPPINGS } from './port-mappings.js';
-import { duration, FLAG, LIST, TEXT } from './value-types.js';
-import { optional, setting } from './setting.js';
+import { duration, FLAG, LIST, TEXT } from '../../platform/settings/value-types.js';
+import { optional, setting } from '../../platform/settings/setting.js';
 import { parseResources } from '../../resources/parse-text.js';
 
 export const EXECUTE_SETTINGS = {

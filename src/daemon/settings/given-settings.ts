@@ -1,6 +1,13 @@
 /** Settings that a program gives: values with their types, or text as on the command line. */
 import { closestName } from '../../base/closest-name.js';
-import { type Config, readValue, rejectValue, type Setting, type Settings, spellings } from './setting.js';
+import {
+  type Config,
+  readValue,
+  rejectValue,
+  type Setting,
+  type Settings,
+  spellings,
+} from '../../platform/settings/setting.js';
 
 /** What a program may give for a setting of type T; structured values also as JSON. */
 export type GivenValue<T> = T extends undefined

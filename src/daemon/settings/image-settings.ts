@@ -1,6 +1,6 @@
 /** The settings of the image store, of `mete agent` and `mete image`. */
-import { optional, rejectValue, setting, type ValueType } from './setting.js';
-import { json, jsonOrFile, LIST, PATH, TEXT, textOrFile } from './value-types.js';
+import { optional, rejectValue, setting, type ValueType } from '../../platform/settings/setting.js';
+import { json, jsonOrFile, LIST, PATH, TEXT, textOrFile } from '../../platform/settings/value-types.js';
 
 /** JSON, or the path of a file with it, also as `file://PATH`. The value is the text. */
 const SECRET_JSON: ValueType<string> = {

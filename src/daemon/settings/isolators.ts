@@ -1,7 +1,7 @@
 /** Isolators of containers, by their names in Mesos. */
 import { numbersIn } from '../../containers/cgroups/cpuset.js';
-import { type ValueType, rejectValue } from './setting.js';
-import { LIST } from './value-types.js';
+import { type ValueType, rejectValue } from '../../platform/settings/setting.js';
+import { LIST } from '../../platform/settings/value-types.js';
 
 const ISOLATORS: readonly string[] = [
   'posix/cpu',

@@ -5,8 +5,8 @@ import { ELECTION_SETTINGS, ENGINE_SETTINGS, TRANSPORT_SETTINGS } from './common
 import type { Config } from './config.js';
 import { MASTER_FLAGS } from './master-flags.js';
 import { MASTER_SETTINGS } from './master-settings.js';
-import { duration, FLAG, integer, megabytes, number, oneOf, PATH, TEXT } from './value-types.js';
-import { type ValueType, optional, rejectValue, setting } from './setting.js';
+import { duration, FLAG, integer, megabytes, number, oneOf, PATH, TEXT } from '../../platform/settings/value-types.js';
+import { type ValueType, optional, rejectValue, setting } from '../../platform/settings/setting.js';
 import { parseAgentGroups } from '../../sim/workloads/model/agent-groups.js';
 import { type Arrivals, ARRIVALS } from '../../sim/workloads/model/arrivals.js';
 

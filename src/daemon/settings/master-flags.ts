@@ -1,6 +1,6 @@
 /** Flags passed on to a master that another command starts: `--master-flag role-sorter=hdrf`. */
 import { MASTER_SETTINGS } from './master-settings.js';
-import { flagOf, type ValueType, publicName, rejectValue, spellings } from './setting.js';
+import { flagOf, type ValueType, publicName, rejectValue, spellings } from '../../platform/settings/setting.js';
 
 /** Set by the command that starts the master. It has flags of its own for some of them. */
 const RESERVED: ReadonlySet<string> = new Set<keyof typeof MASTER_SETTINGS>([

@@ -15,11 +15,21 @@ import {
 } from './common-settings.js';
 import { DOMAIN, ENSEMBLE, QUANTITY_SETS, WEIGHTS } from './cluster-types.js';
 import { PREEMPTION_SETTINGS } from './preemption-settings.js';
-import { PRICES } from './prices.js';
-import { bytes, duration, FLAG, integer, LIST, number, oneOf, PATH, TEXT } from './value-types.js';
+import { PRICES } from '../../platform/settings/prices.js';
+import {
+  bytes,
+  duration,
+  FLAG,
+  integer,
+  LIST,
+  number,
+  oneOf,
+  PATH,
+  TEXT,
+} from '../../platform/settings/value-types.js';
 import { REGISTRY_SETTINGS } from './registry-settings.js';
 import { RATE, SHARE } from './rate-types.js';
-import { optional, setting } from './setting.js';
+import { optional, setting } from '../../platform/settings/setting.js';
 import { FRAMEWORK_SORTERS, MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS, ROLE_SORTERS } from '../../allocator/state.js';
 import { MAX_FIRST_OFFERS } from '../../allocator/filters/windows.js';
 import { quantitiesFromRecord } from '../../resources/quantities.js';

@@ -1,6 +1,6 @@
 /** Published ports, as `docker run --publish` takes them. */
-import { rejectValue, type ValueType } from './setting.js';
-import { LIST } from './value-types.js';
+import { rejectValue, type ValueType } from '../../platform/settings/setting.js';
+import { LIST } from '../../platform/settings/value-types.js';
 
 export interface PublishedPort {
   readonly hostPort: number;

@@ -1,8 +1,8 @@
 /** Settings of preemption (docs/run/preemption.md), for `mete master` and for simulations. */
 import { PREEMPTION_DEFAULTS, type PreemptionSettings } from '../../master/core/preemption/settings.js';
 import type { Config } from './config.js';
-import { optional, setting } from './setting.js';
-import { duration, FLAG, LIST, number } from './value-types.js';
+import { optional, setting } from '../../platform/settings/setting.js';
+import { duration, FLAG, LIST, number } from '../../platform/settings/value-types.js';
 
 export const PREEMPTION_SETTINGS = {
   preemption: setting(FLAG, false, 'kill tasks to make room for a higher priority, or for a role below its guarantee'),

@@ -1,7 +1,7 @@
 /** Value types for rates: of lost agents, and of the requests of principals. */
 import type { RateLimit, RateLimits } from '../../base/request-limit.js';
-import { duration, json, number, TEXT } from './value-types.js';
-import { type ValueType, rejectValue } from './setting.js';
+import { duration, json, number, TEXT } from '../../platform/settings/value-types.js';
+import { type ValueType, rejectValue } from '../../platform/settings/setting.js';
 
 /** A share: `50%`, or as a number from 0 to 1. */
 export const SHARE: ValueType<number> = {

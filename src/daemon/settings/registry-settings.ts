@@ -1,6 +1,6 @@
 /** Registry settings of a master. */
-import { duration, oneOf } from './value-types.js';
-import { optional, setting } from './setting.js';
+import { duration, oneOf } from '../../platform/settings/value-types.js';
+import { optional, setting } from '../../platform/settings/setting.js';
 
 const SECOND = 1_000;
 

@@ -3,8 +3,8 @@ import { CLIENT_ACCESS } from './access-settings.js';
 import { MASTERS, PRIORITY } from './cluster-types.js';
 import { ELECTION_SETTINGS, LOG_SETTINGS, TRANSPORT_SETTINGS } from './common-settings.js';
 import type { Config } from './config.js';
-import { duration, FLAG, integer, MEMORY, number, PORT, TEXT } from './value-types.js';
-import { optional, setting } from './setting.js';
+import { duration, FLAG, integer, MEMORY, number, PORT, TEXT } from '../../platform/settings/value-types.js';
+import { optional, setting } from '../../platform/settings/setting.js';
 
 const SECOND = 1_000;
 

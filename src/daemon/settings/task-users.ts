@@ -1,5 +1,5 @@
 /** The value of `--task-users`: a range of uids, of which each principal or role gets one. */
-import { type ValueType, rejectValue } from './setting.js';
+import { type ValueType, rejectValue } from '../../platform/settings/setting.js';
 
 export interface TaskUserRange {
   readonly by: 'principal' | 'role';

@@ -4,8 +4,8 @@ import type { MasterLocator } from '../../base/ensemble-url.js';
 import type { Certificate } from '../../platform/tls/certificates.js';
 import { Tls, TLS_VERIFY, type TlsFiles, type TlsIdentity, withCertificate } from '../../platform/tls/tls.js';
 import type { Config } from './config.js';
-import { optional, rejectValue, setting, type Warn } from './setting.js';
-import { FILE, FLAG, oneOf, TEXT } from './value-types.js';
+import { optional, rejectValue, setting, type Warn } from '../../platform/settings/setting.js';
+import { FILE, FLAG, oneOf, TEXT } from '../../platform/settings/value-types.js';
 
 export const TLS_SETTINGS = {
   tlsCert: optional(FILE, 'certificate of this process in PEM; servers with one use TLS for all connections'),

@@ -3,8 +3,8 @@ import { ALLOWED_HOSTS } from './access-settings.js';
 import { RESOURCES } from './cluster-types.js';
 import { ENGINE_SETTINGS, INSECURE, LOG_SETTINGS, TRANSPORT_SETTINGS } from './common-settings.js';
 import type { Config } from './config.js';
-import { integer, PATH, PORT, TEXT } from './value-types.js';
-import { optional, setting } from './setting.js';
+import { integer, PATH, PORT, TEXT } from '../../platform/settings/value-types.js';
+import { optional, setting } from '../../platform/settings/setting.js';
 
 export const UP_SETTINGS = {
   agents: setting(integer({ min: 1, max: 1_000 }), 2, 'number of agents'),

@@ -1,13 +1,8 @@
 /** Warnings at startup about valid but probably unintended settings. */
-import { hostPort } from '../../base/host-port.js';
+import { hostPort, isLoopback } from '../../base/host-port.js';
 import type { AgentConfiguration } from './agent-settings.js';
 import type { MasterConfiguration } from './master-settings.js';
 import { TASK_UIDS } from './task-users.js';
-
-/** Whether an address is a loopback address. */
-export function isLoopback(ip: string): boolean {
-  return /^127\./.test(ip) || ip === '::1' || ip === 'localhost' || /^::ffff:127\./i.test(ip);
-}
 
 const LOOPBACK = {
   master: 'Master bound to loopback interface! Cannot communicate with remote schedulers or agents.',

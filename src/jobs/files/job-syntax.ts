@@ -14,8 +14,8 @@ import {
 } from 'yaml';
 import { MeteError } from '../../base/errors.js';
 import { isObject } from '../../base/fields.js';
+import { printableCell } from '../../base/printable.js';
 import { MIB } from '../../base/size.js';
-import { printableCell } from '../../clients/columns/spreadsheet.js';
 import type { Node as Shape } from '../../protocol/schema/shape.js';
 
 /** The YAML parser needs seconds and hundreds of MB beyond this. */

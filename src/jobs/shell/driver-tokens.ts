@@ -4,7 +4,7 @@
  * is an instance of a job that may start instances.
  */
 import { createHmac, randomBytes } from 'node:crypto';
-import type { Claims } from '../../master/authorizer/authorizer.js';
+import type { Claims } from '../../authorizer/authorizer.js';
 import { readToken, signToken } from '../../platform/http/json-web-token.js';
 import { deriveKey } from '../../platform/http/sessions.js';
 import { DRIVER_TOKEN_VARIABLE } from '../../protocol/job-identity.js';

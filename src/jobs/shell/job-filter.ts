@@ -2,7 +2,7 @@
 import { closestName } from '../../base/closest-name.js';
 import { invalid } from '../../base/errors.js';
 import { insertionPoint } from '../../base/insertion-point.js';
-import { integer, number } from '../../daemon/settings/value-types.js';
+import { integer, number } from '../../platform/settings/value-types.js';
 import { submitterOf } from '../../protocol/job-records.js';
 
 /** What filters and permissions need to know of a job. Times are in seconds since 1970. */

@@ -2,7 +2,7 @@
  * Whether a job may run, by the same settings and ACLs as a framework with its principal, user and role. Submissions
  * are checked with it, and so are stored jobs before they start an instance.
  */
-import { type Action, TASK_USER } from '../../master/authorizer/actions.js';
+import { type Action, TASK_USER } from '../../authorizer/actions.js';
 import { priorityRefusal } from '../../master/core/authorization.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';

@@ -5,7 +5,7 @@
 import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { countOf } from '../core/policies.js';
 import { previousOf } from '../core/versions.js';
-import { mayViewPart } from '../../master/authorizer/viewing.js';
+import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
 import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';

@@ -1,6 +1,6 @@
 /** The client of a cluster: functions and commands of a program run on agents. */
 import { defined } from '../../base/defined.js';
-import type { PrincipalSecret } from '../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../platform/settings/credentials.js';
 import { createMasterSource, type Masters } from '../../framework/driver/shell/master-source.js';
 import { placeTowards } from '../../framework/task/shell/file-server.js';
 import type { Tls } from '../../platform/tls/tls.js';

@@ -2,9 +2,9 @@
  * The permissions that calls of frameworks, agents and operators require, and Mesos' texts for missing permissions.
  * Without ACLs each check is one comparison. Facts: `ActionObject` and its uses in Mesos' master.
  */
-import { type Acls, aclsToJson } from '../authorizer/acls.js';
-import type { Action } from '../authorizer/actions.js';
-import type { Subject } from '../authorizer/authorizer.js';
+import { type Acls, aclsToJson } from '../../authorizer/acls.js';
+import type { Action } from '../../authorizer/actions.js';
+import type { Subject } from '../../authorizer/authorizer.js';
 import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
 import { hasImage } from '../../protocol/container-images.js';
 import { JOBS_REMOTE } from '../../protocol/job-identity.js';

@@ -3,7 +3,7 @@
  * ranges.
  */
 import type { AllocatorOptions } from '../../allocator/state.js';
-import type { Acls } from '../authorizer/acls.js';
+import type { Acls } from '../../authorizer/acls.js';
 import { invalid } from '../../base/errors.js';
 import { MAX_PING_TIMEOUTS, PING_TIMEOUT_MS } from '../../base/mesos-defaults.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';

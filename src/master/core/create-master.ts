@@ -1,7 +1,7 @@
 /** The initial state of a master: empty at its start, and filled from the registry after its election. */
 import { checkWeight } from '../../allocator/checks/checks.js';
 import { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
-import { createAuthorizer } from '../authorizer/authorizer.js';
+import { createAuthorizer } from '../../authorizer/authorizer.js';
 import { noMaintenance } from '../../protocol/messages/maintenance.js';
 import { emptyRegistry, type Registry } from '../../protocol/stored/registry.js';
 import { AllocatorBatches } from './allocator-batches.js';

@@ -7,7 +7,7 @@
  */
 import type { HierarchicalAllocator } from '../../allocator/hierarchical-allocator.js';
 import type { OfferRows, PlannedOffer } from '../../allocator/model.js';
-import type { Authorizer } from '../authorizer/authorizer.js';
+import type { Authorizer } from '../../authorizer/authorizer.js';
 import type { LinkId } from '../../base/core.js';
 import type { DeviceReport } from '../../protocol/messages/agent.js';
 import type { UnavailabilityMessage } from '../../protocol/messages/common.js';

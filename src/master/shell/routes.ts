@@ -16,6 +16,7 @@ import type { TransportLimits } from '../../platform/transport/transport.js';
 import type { MasterState } from '../core/state.js';
 import * as views from '../core/views/index.js';
 import {
+  type Access,
   type AccessOptions,
   createAccess,
   authorizeRequest,
@@ -27,9 +28,7 @@ import type { MasterDriver } from './drive-master.js';
 import type { TaskHistory } from './history/history.js';
 import { historyRoutes } from './history/routes.js';
 import { createOperatorRequests } from './operator-requests.js';
-import type { JobControllers } from '../../jobs/shell/job-controllers.js';
 import type { RecentUse } from './recent-use.js';
-import { jobRoutes } from '../../jobs/shell/routes.js';
 import { readRoutes } from './routes-read.js';
 import { writeRoutes } from './routes-write.js';
 import { STANDALONE, canServeWebUi, type LeadershipStatus } from './leadership-status.js';
@@ -46,8 +45,8 @@ export interface RouteOptions {
   readonly metrics: ProcessMetrics;
   /** Samples of the last hour, for /history. */
   readonly recentUse: Pick<RecentUse, 'view'>;
-  /** Null or absent: the master runs no jobs. */
-  readonly jobs?: JobControllers | null;
+  /** The routes of jobs, which are a layer above the master. */
+  readonly jobRoutes: (access: Access) => readonly Route[];
   /** Absent: the master keeps no history. */
   readonly history?: TaskHistory | undefined;
   /** The leadership status; absent: a master without an election. */
@@ -104,7 +103,7 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
   const pages: Route[] = [
     ...sessionRoutes(access),
     agentTokenRoute(state, driver.agentKeys, access, nowMs),
-    ...jobRoutes({ state, access, leadershipStatus, jobs: options.jobs ?? null }),
+    ...options.jobRoutes(access),
     ...webRoutes(options.webuiDir, (exchange) => canServeWebUi(exchange, leadershipStatus())),
   ];
   const endpoints: Route[] = [

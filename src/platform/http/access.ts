@@ -4,8 +4,8 @@
  * Bearer token. In other realms valid credentials are optional. An authorizer decides about each action; without one
  * all are allowed. Headers and texts are those of Mesos (libprocess).
  */
-import type { Action } from '../../master/authorizer/actions.js';
-import type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
+import type { Action } from '../../authorizer/actions.js';
+import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
 import type { Exchange, ExchangeRequest } from '../../base/exchange.js';
 import { FailureLimit, tooManyFailures } from '../../base/failure-limit.js';
 import { purposeRefusal } from '../../base/peer-certificate.js';
@@ -19,8 +19,8 @@ import { PasswordChecks } from './password-checks.js';
 import { RequestAudit } from './request-audit.js';
 import { isOfUi, WebSessions } from './sessions.js';
 
-export type { Action } from '../../master/authorizer/actions.js';
-export type { Authorizer, Subject } from '../../master/authorizer/authorizer.js';
+export type { Action } from '../../authorizer/actions.js';
+export type { Authorizer, Subject } from '../../authorizer/authorizer.js';
 
 /** Endpoints with common authentication: `scheduler` of the master, `executor` of the agent, the others of both. */
 export type Realm = 'readonly' | 'readwrite' | 'scheduler' | 'executor';

@@ -3,7 +3,7 @@
  * log has no other identity for readers: after a rotation its file may be longer than before.
  */
 import type { FileHandle } from 'node:fs/promises';
-import { parseRotation, rotationNotes } from '../../containers/sandbox/rotated-bytes.js';
+import { parseRotation, rotationNotes } from '../system/rotation-notes.js';
 import { FileRefusal, type VirtualFiles } from './virtual-files.js';
 
 const MAX_BYTES = 1 << 20;

@@ -1,5 +1,5 @@
 /** Records sign-ins and requests over HTTP in the audit log. The status of a response determines the result. */
-import type { Subject } from '../../master/authorizer/authorizer.js';
+import type { Subject } from '../../authorizer/authorizer.js';
 import { type Audit, type AuditDetails, type AuditResult, NO_AUDIT } from '../../base/audit.js';
 import type { Exchange, ExchangeRequest } from '../../base/exchange.js';
 

@@ -3,7 +3,7 @@
  * Others are passed on with the name in their certificate, or as unauthenticated, and the inner handlers decide whether
  * to accept them. After that each frame costs one comparison.
  */
-import type { Subject } from '../../master/authorizer/authorizer.js';
+import type { Subject } from '../../authorizer/authorizer.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import { type FailureLimit, hostOf, tooManyFailures } from '../../base/failure-limit.js';
 import { MeteError } from '../../base/errors.js';

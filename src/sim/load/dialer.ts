@@ -5,7 +5,7 @@
  */
 import { MeteError } from '../../base/errors.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
-import type { PrincipalSecret } from '../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../platform/settings/credentials.js';
 import { connectWith } from '../../platform/transport/credentialed-transport.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { connectWithTls } from '../../platform/transport/transport.js';

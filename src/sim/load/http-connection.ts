@@ -4,7 +4,7 @@
  */
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { request as requestWithTls } from 'node:https';
-import { basicAuthorization } from '../../daemon/settings/credentials.js';
+import { basicAuthorization } from '../../platform/settings/credentials.js';
 import { createRecordReader } from '../../platform/http/record-io.js';
 import type { SchedulerCall, SchedulerEvent } from '../../protocol/messages/messages.js';
 import { callToProtobuf, eventFromProtobuf } from '../../protocol/protobuf/calls.js';

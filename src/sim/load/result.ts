@@ -1,6 +1,6 @@
 /** The stored result of a load test: everything needed to show, draw and compare it later. */
-import { rejectValue } from '../../daemon/settings/setting.js';
-import { readJsonFile } from '../../daemon/settings/text-file.js';
+import { rejectValue } from '../../platform/settings/setting.js';
+import { readJsonFile } from '../../platform/settings/text-file.js';
 import type { Row } from './figures.js';
 import type { PackedLatencies } from './histograms.js';
 import type { LostWork } from './lost-work.js';

@@ -1,5 +1,5 @@
 /** State shared by everything that one worker simulates. */
-import type { PrincipalSecret } from '../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../platform/settings/credentials.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import type { TimerWheel } from './timer-wheel.js';
 import type { Dialer } from './dialer.js';

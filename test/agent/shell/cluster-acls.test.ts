@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { ClusterAcls } from '../../../src/agent/shell/cluster-acls.js';
-import { readAcls } from '../../../src/master/authorizer/acls.js';
-import { type Authorizer, createAuthorizer } from '../../../src/master/authorizer/authorizer.js';
+import { readAcls } from '../../../src/authorizer/acls.js';
+import { type Authorizer, createAuthorizer } from '../../../src/authorizer/authorizer.js';
 
 const NOBODY = { principals: { type: 'ANY' }, users: { values: ['nobody'] } };
 const onlyNobody = JSON.stringify({ run_tasks: [NOBODY], permissive: false });

@@ -6,7 +6,7 @@ import type { AgentOptions } from '../../../src/agent/shell/agent-options.js';
 import { startAgent, type RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import type { Link } from '../../../src/base/link.js';
 import { TypeScriptEngine } from '../../../src/allocator/engine/typescript-engine.js';
-import { type MasterOptions, startMaster, type RunningMaster } from '../../../src/master/shell/start-master.js';
+import { type MasterOptions, startMaster, type RunningMaster } from '../../../src/daemon/start-master.js';
 import { decodeFrame, encodeFrame } from '../../../src/protocol/codec/codec.js';
 import type { Message, MessageOf, SchedulerCall } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, ExecutorId, FrameworkId, TaskId } from '../../../src/protocol/schema/schema.js';

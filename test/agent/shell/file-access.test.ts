@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mayReadPath } from '../../../src/agent/shell/file-access.js';
-import { readAcls } from '../../../src/master/authorizer/acls.js';
-import { createAuthorizer } from '../../../src/master/authorizer/authorizer.js';
+import { readAcls } from '../../../src/authorizer/acls.js';
+import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
 import { FRAMEWORK, frameworkInfo, Harness, task } from '../core/harness.js';
 
 test('alternative spellings of a path do not bypass the rules', () => {

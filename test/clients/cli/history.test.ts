@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import fc from '../../property.js';
-import { readAcls } from '../../../src/master/authorizer/acls.js';
+import { readAcls } from '../../../src/authorizer/acls.js';
 import { readPeriod } from '../../../src/clients/cli/history/period.js';
 import { csvLine } from '../../../src/clients/columns/spreadsheet.js';
-import { PRICES } from '../../../src/daemon/settings/prices.js';
+import { PRICES } from '../../../src/platform/settings/prices.js';
 import type { HistoryRecord } from '../../../src/master/shell/history/record.js';
-import type { MasterOptions } from '../../../src/master/shell/start-master.js';
+import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import type { HistoryTasksJson, HistoryUsageJson } from '../../../src/protocol/history-responses.js';
 import {
   BOUNDS,

@@ -5,7 +5,7 @@ import { after, before, describe, test, type TestContext } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { ensureDist } from '../../../scripts/lib/dist.mjs';
 import { ROOT } from '../../../scripts/lib/process.mjs';
-import type { MasterOptions } from '../../../src/master/shell/start-master.js';
+import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import { FakeElection, leaderAt } from '../../platform/ha/fake-election.js';
 import { master, type TestMaster } from '../../master/shell/v1/fixtures.js';
 import { NO_BROWSER, openBrowser, visit, type Visitor } from './browser.js';

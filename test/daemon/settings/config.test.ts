@@ -4,9 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
+import { isLoopback } from '../../../src/base/host-port.js';
 import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
 import { configTexts, flagDeclarations, kebabArguments, loadConfig } from '../../../src/daemon/settings/config.js';
-import { duration, FLAG, integer, oneOf, TEXT } from '../../../src/daemon/settings/value-types.js';
+import { duration, FLAG, integer, oneOf, TEXT } from '../../../src/platform/settings/value-types.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { EXECUTE_SETTINGS } from '../../../src/daemon/settings/execute-settings.js';
 import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
@@ -18,9 +19,9 @@ import {
   type Settings,
   spellings,
   variableOf,
-} from '../../../src/daemon/settings/setting.js';
+} from '../../../src/platform/settings/setting.js';
 import { UP_SETTINGS } from '../../../src/daemon/settings/up-settings.js';
-import { agentExposure, isLoopback, loopbackWarning, masterExposure } from '../../../src/daemon/settings/warnings.js';
+import { agentExposure, loopbackWarning, masterExposure } from '../../../src/daemon/settings/warnings.js';
 import { hostnameOf } from '../../../src/daemon/hostname.js';
 import { externalAddress } from '../../../src/platform/transport/external-address.js';
 import { configurationPage } from './page.js';

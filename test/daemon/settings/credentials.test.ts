@@ -10,7 +10,7 @@ import {
   readCredential,
   readCredentials,
   readSecret,
-} from '../../../src/daemon/settings/credentials.js';
+} from '../../../src/platform/settings/credentials.js';
 import { quickHash } from '../../builders.js';
 
 /** Writes a file that only its owner can read. */

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readAcls } from '../../../src/master/authorizer/acls.js';
+import { readAcls } from '../../../src/authorizer/acls.js';
 import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
 import { loadConfig } from '../../../src/daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';

@@ -4,7 +4,7 @@ import { EXECUTE_SETTINGS } from '../../../src/daemon/settings/execute-settings.
 import { LOAD_SETTINGS, SIMULATED_LOAD_SETTINGS } from '../../../src/daemon/settings/load-settings.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { RUN_SETTINGS } from '../../../src/daemon/settings/run-settings.js';
-import { flagOf, publicName, type Setting, type Settings, variableOf } from '../../../src/daemon/settings/setting.js';
+import { flagOf, publicName, type Setting, type Settings, variableOf } from '../../../src/platform/settings/setting.js';
 import { UP_SETTINGS } from '../../../src/daemon/settings/up-settings.js';
 
 const TABLES: readonly (readonly [command: string, settings: Settings])[] = [

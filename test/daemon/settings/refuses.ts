@@ -1,7 +1,7 @@
 /** Assertions for value types. */
 import assert from 'node:assert/strict';
 import { MeteError } from '../../../src/base/errors.js';
-import type { ValueType } from '../../../src/daemon/settings/setting.js';
+import type { ValueType } from '../../../src/platform/settings/setting.js';
 
 /** Asserts that a value is rejected with the flag, a reason and a hint. */
 export function refuses<T>(kind: ValueType<T>, value: unknown, reason: RegExp, hint = /./): void {

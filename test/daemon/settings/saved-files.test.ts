@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { AGENT_SETTINGS } from '../../../src/daemon/settings/agent-settings.js';
 import { loadConfig } from '../../../src/daemon/settings/config.js';
-import { readCredential, readCredentials, readSecret } from '../../../src/daemon/settings/credentials.js';
+import { readCredential, readCredentials, readSecret } from '../../../src/platform/settings/credentials.js';
 import { MASTER_SETTINGS } from '../../../src/daemon/settings/master-settings.js';
 import { parseWhitelist, watchWhitelist } from '../../../src/master/shell/whitelist.js';
 import { SAVED_FORMS, WINDOWS_1252 } from '../../base/saved-forms.js';

@@ -18,7 +18,7 @@ import {
   PATH,
   PORT,
   TEXT,
-} from '../../../src/daemon/settings/value-types.js';
+} from '../../../src/platform/settings/value-types.js';
 import { printDuration } from '../../../src/base/duration.js';
 import { reads, refuses } from './refuses.js';
 

@@ -1,7 +1,7 @@
 /** The job controller on a simulated cluster: health checks, the pace of updates, rollbacks and drains. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { viewDrain } from '../../../src/master/shell/drain-view.js';
+import { viewDrain } from '../../../src/jobs/shell/drain-view.js';
 import type { JobSpec } from '../../../src/protocol/messages/job.js';
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { ControlledCluster } from './controlled-cluster.js';

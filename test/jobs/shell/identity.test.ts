@@ -1,9 +1,9 @@
 /** The identity of jobs with passwords and permissive ACLs; test/e2e/teams.test.ts has the documented setup. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { readAcls } from '../../../src/master/authorizer/acls.js';
-import { createAuthorizer } from '../../../src/master/authorizer/authorizer.js';
-import type { MasterOptions } from '../../../src/master/shell/start-master.js';
+import { readAcls } from '../../../src/authorizer/acls.js';
+import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
+import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import type { Realm } from '../../../src/platform/http/access.js';
 import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
 import { DRIVER_TOKEN_VARIABLE } from '../../../src/protocol/job-identity.js';

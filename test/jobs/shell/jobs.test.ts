@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import type { Realm } from '../../../src/platform/http/access.js';
-import type { MasterOptions } from '../../../src/master/shell/start-master.js';
+import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import type { JobRecordsJson } from '../../../src/protocol/job-records.js';
 import type { AppliedJob, JobView } from '../../../src/protocol/job-responses.js';
 import { master, TestAgent } from '../../master/shell/v1/fixtures.js';

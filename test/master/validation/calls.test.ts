@@ -1,14 +1,11 @@
 /** Validation of scheduler and executor calls: required fields. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { validateExecutorStatus } from '../../../src/agent/core/validate-status.js';
 import { refusalOf } from '../../../src/master/core/validation/refusal.js';
 import type { FrameworkId, ExecutorId } from '../../../src/protocol/schema/schema.js';
 import type { TaskStatus } from '../../../src/protocol/messages/task.js';
-import {
-  validateExecutorStatus,
-  validateSchedulerMessage,
-  validateUpdateTarget,
-} from '../../../src/master/core/validation/index.js';
+import { validateSchedulerMessage, validateUpdateTarget } from '../../../src/master/core/validation/index.js';
 import { callFromV1 } from '../../../src/protocol/v1/calls.js';
 import { AGENT, expectTexts, FRAMEWORK, frameworkInfo, taskId } from './fixtures.js';
 

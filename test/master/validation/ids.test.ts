@@ -1,8 +1,7 @@
 /** Validation of ids and uuids. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { validateUuid } from '../../../src/master/core/validation/ids.js';
-import { validateId } from '../../../src/protocol/valid-id.js';
+import { validateId, validateUuid } from '../../../src/protocol/valid-id.js';
 import fc from '../../property.js';
 import { expectTexts } from './fixtures.js';
 

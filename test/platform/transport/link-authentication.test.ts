@@ -1,7 +1,7 @@
 /** Authentication of connections over real sockets: valid and invalid secrets, tokens, impostors. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import type { Subject } from '../../../src/master/authorizer/authorizer.js';
+import type { Subject } from '../../../src/authorizer/authorizer.js';
 import type { Link, LinkHandlers } from '../../../src/base/link.js';
 import { MeteError } from '../../../src/base/errors.js';
 import { FailureLimit } from '../../../src/base/failure-limit.js';

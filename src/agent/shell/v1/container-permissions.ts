@@ -3,7 +3,7 @@
  * need those of a task with its user and role, so that what is forbidden to tasks is forbidden here, too. An executor
  * may only use containers below its own, as its own user or one of its tasks.
  */
-import { ACTIONS, INSTEAD } from '../../../master/authorizer/actions.js';
+import { ACTIONS, INSTEAD } from '../../../authorizer/actions.js';
 import { ownerOf } from '../../../containers/container-names.js';
 import { canSwitchUser, currentUser } from '../../../containers/launch/users.js';
 import type { Access, Action, Subject } from '../../../platform/http/access.js';

@@ -8,9 +8,9 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { MeteError } from '../../../base/errors.js';
 import { PURPOSES, type Purpose } from '../../../base/peer-certificate.js';
-import { rejectValue } from '../../../daemon/settings/setting.js';
-import { readJsonFile, readTextFile } from '../../../daemon/settings/text-file.js';
-import { integer, oneOf } from '../../../daemon/settings/value-types.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
+import { readJsonFile, readTextFile } from '../../../platform/settings/text-file.js';
+import { integer, oneOf } from '../../../platform/settings/value-types.js';
 import {
   type Certificate,
   createAuthority,

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
-import { readCredentials, readSecret } from '../../../daemon/settings/credentials.js';
-import { rejectValue } from '../../../daemon/settings/setting.js';
+import { readCredentials, readSecret } from '../../../platform/settings/credentials.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
 import {
   hashPassword,
   isPasswordOf,

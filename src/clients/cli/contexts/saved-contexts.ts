@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { isObject } from '../../../base/fields.js';
 import { replaceFile } from '../../../base/replace-file.js';
-import { rejectValue } from '../../../daemon/settings/setting.js';
-import { readJsonFile } from '../../../daemon/settings/text-file.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
+import { readJsonFile } from '../../../platform/settings/text-file.js';
 import { lockFile } from '../../../platform/storage/file-lock.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;

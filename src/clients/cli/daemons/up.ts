@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { detectedResources, readMachine } from '../../../agent/shell/resources.js';
-import { flagOf } from '../../../daemon/settings/setting.js';
+import { flagOf } from '../../../platform/settings/setting.js';
 import { TLS_SETTINGS, withoutTls } from '../../../daemon/settings/tls-settings.js';
 import { UP_SETTINGS, type UpConfiguration } from '../../../daemon/settings/up-settings.js';
 import { clusterExposure } from '../../../daemon/settings/warnings.js';

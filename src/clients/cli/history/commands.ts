@@ -1,8 +1,8 @@
 /** `mete history`: what ran, how it ended, and who used what. */
 import type { Command } from 'commander';
 import { GROUPINGS } from '../../columns/history.js';
-import { type Prices, PRICES } from '../../../daemon/settings/prices.js';
-import { integer, oneOf, TEXT } from '../../../daemon/settings/value-types.js';
+import { type Prices, PRICES } from '../../../platform/settings/prices.js';
+import { integer, oneOf, TEXT } from '../../../platform/settings/value-types.js';
 import type { Grouping } from '../../../protocol/history-responses.js';
 import { clientOf, type ShowFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';

@@ -1,6 +1,6 @@
 /** `--since` and `--until` of `mete history`: dates, durations, and the names of days and months, in local time. */
 import { parseDuration } from '../../../base/duration.js';
-import { rejectValue } from '../../../daemon/settings/setting.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
 import { parseTime } from '../moment.js';
 import { clockText } from '../object-text.js';
 

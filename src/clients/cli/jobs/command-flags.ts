@@ -11,7 +11,7 @@ import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
 import type { Fields } from '../../../base/fields.js';
 import { flagOf } from '../../../daemon/settings/config.js';
-import { duration as durationType } from '../../../daemon/settings/value-types.js';
+import { duration as durationType } from '../../../platform/settings/value-types.js';
 import { shapeFault, taskFault } from '../../../framework/task/core/check-task.js';
 import { jobSpec } from '../../../protocol/messages/job.js';
 import { TASK_FIELDS, type TaskSpec, taskSpec } from '../../../protocol/messages/task-spec.js';

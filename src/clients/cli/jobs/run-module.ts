@@ -3,7 +3,7 @@ import { counted } from '../../../base/counted.js';
 import { defined } from '../../../base/defined.js';
 import { printDuration } from '../../../base/duration.js';
 import { MIB } from '../../../base/size.js';
-import { credentialOfClient } from '../../../daemon/settings/credentials.js';
+import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../daemon/settings/run-settings.js';
 import type { ModuleOutcome, ModuleStats } from '../../../framework/modules/shell/module-outcome.js';

@@ -1,7 +1,7 @@
 /** Runs a command as the only task of a framework, prints its output and returns its exit status. */
 import { createReadStream } from 'node:fs';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
-import { credentialOfClient } from '../../../daemon/settings/credentials.js';
+import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
 import { exitCodeIn } from '../../../containers/launch/wait-status.js';

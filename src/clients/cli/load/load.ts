@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageVersion } from '../../../base/package-folder.js';
-import { credentialOfClient, type PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import { credentialOfClient, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { LoadConfiguration, TestConfiguration } from '../../../daemon/settings/load-settings.js';
 import { tlsFilesOf, warnIfUnverified } from '../../../daemon/settings/tls-settings.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';

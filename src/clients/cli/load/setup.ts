@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { printDuration } from '../../../base/duration.js';
 import type { Config } from '../../../daemon/settings/config.js';
 import { PLAYED_SETTINGS, SCENARIO_SETTINGS } from '../../../daemon/settings/load-settings.js';
-import { flagOf, publicName, rejectValue } from '../../../daemon/settings/setting.js';
+import { flagOf, publicName, rejectValue } from '../../../platform/settings/setting.js';
 import {
   countTasks,
   findScenario,

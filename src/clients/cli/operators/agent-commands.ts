@@ -1,6 +1,6 @@
 /** The verbs of `mete agent`: without one, it runs an agent. */
 import type { Command } from 'commander';
-import { duration } from '../../../daemon/settings/value-types.js';
+import { duration } from '../../../platform/settings/value-types.js';
 import { type ChangeFlags, JSON_CHANGES } from '../changes.js';
 import { type ClientFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';

@@ -1,7 +1,7 @@
 /** `mete quota`, `mete weight`, `mete maintenance`, `mete reserve` and `mete volume`. */
 import type { Command } from 'commander';
 import { AMOUNTS } from '../../../daemon/settings/cluster-types.js';
-import { duration, number } from '../../../daemon/settings/value-types.js';
+import { duration, number } from '../../../platform/settings/value-types.js';
 import { type ChangeFlags, JSON_CHANGES } from '../changes.js';
 import { type ShowFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';

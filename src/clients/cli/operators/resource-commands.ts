@@ -1,6 +1,6 @@
 /** `mete reserve` and `mete volume`. */
 import type { Command } from 'commander';
-import { megabytes } from '../../../daemon/settings/value-types.js';
+import { megabytes } from '../../../platform/settings/value-types.js';
 import { type ChangeFlags, JSON_CHANGES } from '../changes.js';
 import { type ShowFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';

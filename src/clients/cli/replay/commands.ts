@@ -1,7 +1,7 @@
 /** `mete replay`: replays the journal of a master, to step through it, compare it or explain offers. */
 import type { Command } from 'commander';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
-import { integer, PORT } from '../../../daemon/settings/value-types.js';
+import { integer, PORT } from '../../../platform/settings/value-types.js';
 import type { ReplayFlags } from './replay.js';
 import { withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';

@@ -2,8 +2,8 @@
 import type { EngineFactory } from '../../../allocator/engine/engine.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { packageVersion } from '../../../base/package-folder.js';
-import { duration } from '../../../daemon/settings/value-types.js';
-import { readTextFile } from '../../../daemon/settings/text-file.js';
+import { duration } from '../../../platform/settings/value-types.js';
+import { readTextFile } from '../../../platform/settings/text-file.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
 import type { MasterEvent } from '../../../master/core/events.js';
 import { NOT_A_JOURNAL, openJournal, type TornTail } from '../../../platform/runner/journal-reader.js';

@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import type { Fields } from '../../../base/fields.js';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
-import { duration, integer } from '../../../daemon/settings/value-types.js';
+import { duration, integer } from '../../../platform/settings/value-types.js';
 import { withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import type { SeedFlags } from './simulate.js';

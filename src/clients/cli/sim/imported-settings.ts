@@ -2,7 +2,7 @@
 import type { AllocatorOptions } from '../../../allocator/state.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { MASTER_SETTINGS } from '../../../daemon/settings/master-settings.js';
-import { publicName } from '../../../daemon/settings/setting.js';
+import { publicName } from '../../../platform/settings/setting.js';
 import { allocatorOptions } from '../../../daemon/allocator-options.js';
 
 /** Settings that affect offers. */

@@ -2,7 +2,7 @@
 import { PLAN_ORDERS, type PlanOrder } from '../../../allocator/planner/search/plan-model.js';
 import { printDuration } from '../../../base/duration.js';
 import { invalid } from '../../../base/errors.js';
-import { flagOf } from '../../../daemon/settings/setting.js';
+import { flagOf } from '../../../platform/settings/setting.js';
 import { valueText } from '../../../sim/report/units.js';
 import {
   combined,

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { flagDeclarations, loadConfig } from '../../../daemon/settings/config.js';
 import { PREEMPTION_SETTINGS, preemptionOf } from '../../../daemon/settings/preemption-settings.js';
-import { flagOf, rejectValue } from '../../../daemon/settings/setting.js';
+import { flagOf, rejectValue } from '../../../platform/settings/setting.js';
 import type { PreemptionSettings } from '../../../master/core/preemption/settings.js';
 
 export function withPreemptionFlags(command: Command, about: string): Command {

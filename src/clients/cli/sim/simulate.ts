@@ -1,7 +1,7 @@
 /** `mete sim faults` and `mete sim scenario`. */
 import { writeFileSync } from 'node:fs';
 import type { Fields } from '../../../base/fields.js';
-import { readTextFile } from '../../../daemon/settings/text-file.js';
+import { readTextFile } from '../../../platform/settings/text-file.js';
 import type { Play } from '../../../sim/faults/play.js';
 import { engineOfFlags } from '../engine-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';

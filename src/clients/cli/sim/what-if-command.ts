@@ -1,7 +1,7 @@
 /** `mete sim what-if`: simulates changes of a running cluster. */
 import { type Command, Option } from 'commander';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
-import { duration, integer } from '../../../daemon/settings/value-types.js';
+import { duration, integer } from '../../../platform/settings/value-types.js';
 import { withAccessFlags } from '../client-flags.js';
 import { collect, flagReader, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';

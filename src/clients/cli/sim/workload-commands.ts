@@ -4,7 +4,7 @@ import { MIN_HALF_LIFE_MS, MAX_HALF_LIFE_MS } from '../../../allocator/state.js'
 import type { Fields } from '../../../base/fields.js';
 import { ENGINE_SETTINGS } from '../../../daemon/settings/common-settings.js';
 import { SIMULATED_LOAD_SETTINGS, TRAIT_SETTINGS } from '../../../daemon/settings/load-settings.js';
-import { duration, integer, number, TEXT } from '../../../daemon/settings/value-types.js';
+import { duration, integer, number, TEXT } from '../../../platform/settings/value-types.js';
 import { collect, configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { type AddFlag, flagsOf, withTraceFiles } from '../trace-flags.js';

@@ -1,7 +1,7 @@
 /** Reads files of an agent, at its hostname or else its IP address. */
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
-import type { PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { AgentReader } from '../../../framework/task/shell/agent-reader.js';
 import type { LogSource } from '../../../platform/http/log-reader.js';
 import { readRemoteFile, readRemoteLog, StatusError, type TakeData } from '../../../platform/http/read-remote-file.js';

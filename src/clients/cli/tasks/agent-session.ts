@@ -9,7 +9,7 @@ import { text as readText } from 'node:stream/consumers';
 import { type ErrorCode, MeteError } from '../../../base/errors.js';
 import { PROGRAM_HEADER } from '../../../base/exchange.js';
 import { hostPort } from '../../../base/host-port.js';
-import { basicAuthorization } from '../../../daemon/settings/credentials.js';
+import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';

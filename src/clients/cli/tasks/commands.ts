@@ -1,6 +1,6 @@
 /** `mete status`, `why`, `logs`, `exec`, `files` and `kill`: work with a task, framework or agent. */
 import type { Command } from 'commander';
-import { duration, integer } from '../../../daemon/settings/value-types.js';
+import { duration, integer } from '../../../platform/settings/value-types.js';
 import { JSON_CHANGES } from '../changes.js';
 import { type ShowFlags, withClientFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';

@@ -1,8 +1,8 @@
 /** `mete tasks` with filters, times and reasons of failures. */
 import type { Command } from 'commander';
 import { TASK_COLUMNS, TASK_LISTS, type TaskColumn } from '../../columns/tasks.js';
-import { rejectValue } from '../../../daemon/settings/setting.js';
-import { integer } from '../../../daemon/settings/value-types.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
+import { integer } from '../../../platform/settings/value-types.js';
 import { isTerminal, TASK_STATES } from '../../../protocol/messages/task.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';

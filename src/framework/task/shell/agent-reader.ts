@@ -2,7 +2,7 @@
  * Authenticates the reads of a client with a password at an agent. Agents of `mete certs` know no passwords, so the
  * client gets a token from the master, as the web UI does. An agent that rejects the token gets the password.
  */
-import { basicAuthorization, type PrincipalSecret } from '../../../daemon/settings/credentials.js';
+import { basicAuthorization, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import { StatusError } from '../../../platform/http/read-remote-file.js';
 
 /** Runs a read with the value of its Authorization header; repeats it with other values after 401. */

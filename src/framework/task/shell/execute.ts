@@ -4,7 +4,7 @@ import { MeteError } from '../../../base/errors.js';
 import { UI_HEADER } from '../../../base/exchange.js';
 import { ownUser } from '../../../base/own-user.js';
 import { INPUT_VARIABLE } from '../../../containers/launch/command-variables.js';
-import { basicAuthorization } from '../../../daemon/settings/credentials.js';
+import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { sendRequest } from '../../../platform/tls/fetch.js';
 import { hostPort } from '../../../platform/transport/transport.js';
 import { commandFramework } from '../../../protocol/messages/command-framework.js';

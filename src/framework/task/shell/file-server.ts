@@ -4,7 +4,7 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { MeteError } from '../../../base/errors.js';
-import { basicAuthorization } from '../../../daemon/settings/credentials.js';
+import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { respondFile } from '../../../platform/http/files.js';
 import { respondText } from '../../../platform/http/responses.js';
 import { createRouter, type Route } from '../../../platform/http/router.js';

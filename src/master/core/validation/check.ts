@@ -1,7 +1,6 @@
 /** Validates checks, health checks and check results. */
 import type { CommandInfo } from '../../../protocol/messages/common.js';
 import type { CheckInfo, HealthCheck } from '../../../protocol/messages/container.js';
-import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { validateCommand } from './command.js';
 import type { Refusal } from './refusal.js';
 
@@ -71,19 +70,4 @@ function validateTimes(times: Times): Refusal {
   if ((times.intervalSeconds ?? 0) < 0) return "Expecting 'interval_seconds' to be non-negative";
   if ((times.timeoutSeconds ?? 0) < 0) return "Expecting 'timeout_seconds' to be non-negative";
   return null;
-}
-
-/** A check result must have the field named by its type. */
-export function validateCheckStatus(status: NonNullable<TaskStatus['checkStatus']>): Refusal {
-  if (status.type === undefined) return "CheckStatusInfo must specify 'type'";
-  switch (status.type) {
-    case 'UNKNOWN':
-      return "'UNKNOWN' is not a valid check's status type";
-    case 'COMMAND':
-      return status.command === undefined ? "Expecting 'command' to be set for COMMAND check's status" : null;
-    case 'HTTP':
-      return status.http === undefined ? "Expecting 'http' to be set for HTTP check's status" : null;
-    case 'TCP':
-      return status.tcp === undefined ? "Expecting 'tcp' to be set for TCP check's status" : null;
-  }
 }

@@ -1,6 +1,5 @@
 /** Validation of input from frameworks, agents and operators, with Mesos' error texts. */
 export { validateRegisterAgent, validateReregisterAgent } from './agents.js';
-export { validateExecutorStatus } from './executor-calls.js';
 export {
   frameworkRoles,
   keepImmutable,

@@ -4,7 +4,7 @@
  */
 import type { SchedulerCall } from '../../../protocol/messages/messages.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
-import { validateUuid } from './ids.js';
+import { validateUuid } from '../../../protocol/valid-id.js';
 import type { Refusal } from './refusal.js';
 
 /** Validates a call; `principal` is the authenticated principal, if any. */

@@ -3,8 +3,8 @@
  * means that everything is visible, so that views have no extra cost without ACLs. Facts: `ObjectApprovers` in Mesos'
  * read-only handlers and its subscribers.
  */
-import type { Authorizer, Subject } from '../../authorizer/authorizer.js';
-import { mayViewFramework, mayViewPart, type ViewedFramework } from '../../authorizer/viewing.js';
+import type { Authorizer, Subject } from '../../../authorizer/authorizer.js';
+import { mayViewFramework, mayViewPart, type ViewedFramework } from '../../../authorizer/viewing.js';
 import type { Resource } from '../../../protocol/messages/common.js';
 import type { OperationMessage } from '../../../protocol/messages/offer.js';
 import type { OperatorEvent } from '../../../protocol/messages/operator.js';

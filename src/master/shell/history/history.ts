@@ -3,7 +3,7 @@
  * whatever reads the files, one thing at a time.
  */
 import { MeteError } from '../../../base/errors.js';
-import type { Prices } from '../../../daemon/settings/prices.js';
+import type { Prices } from '../../../platform/settings/prices.js';
 import type { MasterState, Task } from '../../core/state.js';
 import { indicesOf } from '../../core/tasks/ranges.js';
 import type { Times } from './block.js';

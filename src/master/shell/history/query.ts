@@ -1,6 +1,6 @@
 /** What all queries of the history share: the period, filters, authorization, and hours with their cost. */
 import { hostPort } from '../../../base/host-port.js';
-import type { Prices } from '../../../daemon/settings/prices.js';
+import type { Prices } from '../../../platform/settings/prices.js';
 import type { UsedJson } from '../../../protocol/history-responses.js';
 import type { Times } from './block.js';
 import { type HistoryRecord, memoized, type Owner, type Place } from './record.js';

@@ -1,18 +1,17 @@
 /** `GET /history/tasks` and `GET /history/usage` (docs/run/history.md). */
 import { closestName } from '../../../base/closest-name.js';
 import type { Exchange } from '../../../base/exchange.js';
-import { GROUPINGS } from '../../../clients/columns/history.js';
-import { PRICES } from '../../../daemon/settings/prices.js';
-import { rejectValue, type ValueType } from '../../../daemon/settings/setting.js';
-import { integer, number, oneOf, TEXT } from '../../../daemon/settings/value-types.js';
+import { PRICES } from '../../../platform/settings/prices.js';
+import { rejectValue, type ValueType } from '../../../platform/settings/setting.js';
+import { integer, number, oneOf, TEXT } from '../../../platform/settings/value-types.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../../platform/http/access.js';
 import { respondPieces } from '../../../platform/http/json-stream.js';
 import { respondText } from '../../../platform/http/responses.js';
 import type { Route } from '../../../platform/http/router.js';
-import type { PeriodJson } from '../../../protocol/history-responses.js';
+import { GROUPINGS, type PeriodJson } from '../../../protocol/history-responses.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
 import { isJobsFramework } from '../../../protocol/job-identity.js';
-import { mayViewPart } from '../../authorizer/viewing.js';
+import { mayViewPart } from '../../../authorizer/viewing.js';
 import { printViews, printWithLists } from '../../core/views/print.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import type { Coverage, TaskHistory } from './history.js';

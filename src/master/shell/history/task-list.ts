@@ -2,7 +2,7 @@
  * The tasks of a period, a page at a time. All pages have the order of the moment of the first: a task that ends
  * between two requests keeps its place, so none is listed twice.
  */
-import { rejectValue } from '../../../daemon/settings/setting.js';
+import { rejectValue } from '../../../platform/settings/setting.js';
 import type { HistoryTaskJson } from '../../../protocol/history-responses.js';
 import { hasReleasedResources } from '../../core/usage.js';
 import type { Times } from './block.js';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { MeteError } from '../../../../src/base/errors.js';
 import { type AgentFiles, filesOfAgent } from '../../../../src/clients/cli/tasks/agent-files.js';
-import type { PrincipalSecret } from '../../../../src/daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../../../src/platform/settings/credentials.js';
 import { agentReader } from '../../../../src/framework/task/shell/agent-reader.js';
 import { StatusError } from '../../../../src/platform/http/read-remote-file.js';
 import type { AgentJson } from '../../../../src/protocol/master-responses.js';

@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { readAcls } from '../../../../src/master/authorizer/acls.js';
+import { readAcls } from '../../../../src/authorizer/acls.js';
 import { FailureLimit } from '../../../../src/base/failure-limit.js';
 import type { Realm } from '../../../../src/platform/http/access.js';
-import type { MasterOptions } from '../../../../src/master/shell/start-master.js';
+import type { MasterOptions } from '../../../../src/daemon/start-master.js';
 import { FakeElection, leaderAt } from '../../../platform/ha/fake-election.js';
 import { ask, INFO, type Json, JSON_LINE, master, PATH, TestAgent, TestFramework } from './fixtures.js';
 import { RawConnection, request } from './raw-http.js';

@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test';
 import { WebSocket } from 'ws';
 import { TypeScriptEngine } from '../../../../src/allocator/engine/typescript-engine.js';
 import type { Link } from '../../../../src/base/link.js';
-import { type MasterOptions, startMaster } from '../../../../src/master/shell/start-master.js';
+import { type MasterOptions, startMaster } from '../../../../src/daemon/start-master.js';
 import { decodeFrame, encodeFrame } from '../../../../src/protocol/codec/codec.js';
 import type { Message, MessageOf, MessageType } from '../../../../src/protocol/messages/messages.js';
 import type { AgentInfo } from '../../../../src/protocol/messages/framework.js';

@@ -9,7 +9,7 @@ import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
 import { ownUser } from '../../../../base/own-user.js';
 import { configTexts, flagOf, type Settings } from '../../../../daemon/settings/config.js';
 import { RESOURCES } from '../../../../daemon/settings/cluster-types.js';
-import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
+import { credentialOfClient } from '../../../../platform/settings/credentials.js';
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { isLoopback } from '../../../../framework/driver/shell/addresses.js';

@@ -6,7 +6,7 @@ import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { MeteError } from '../../../../base/errors.js';
-import { basicAuthorization } from '../../../../daemon/settings/credentials.js';
+import { basicAuthorization } from '../../../../platform/settings/credentials.js';
 import { download } from '../../../../containers/sandbox/download.js';
 import { DRIVER_FAILOVER_SECONDS } from '../../../../framework/driver/core/calls.js';
 import { builtInModules } from '../../../../framework/modules/shell/bundle.js';

@@ -6,7 +6,7 @@
 import { MeteError } from '../../../../base/errors.js';
 import type { Exchange } from '../../../../base/exchange.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
-import type { PrincipalSecret } from '../../../../daemon/settings/credentials.js';
+import type { PrincipalSecret } from '../../../../platform/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';
 import {

@@ -2,7 +2,7 @@
  * The commands for jobs that the master looks after: services, and commands that run many times (docs/run/services.md).
  */
 import type { Command } from 'commander';
-import { duration, integer, oneOf } from '../../../../daemon/settings/value-types.js';
+import { duration, integer, oneOf } from '../../../../platform/settings/value-types.js';
 import { SIGNAL_TARGETS } from '../../../../protocol/messages/task-signals.js';
 import { JSON_CHANGES } from '../../changes.js';
 import { withClientFlags } from '../../client-flags.js';

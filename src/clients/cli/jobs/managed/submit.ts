@@ -4,7 +4,7 @@ import type { Fields } from '../../../../base/fields.js';
 import { DEFAULT_MASTER } from '../../../../base/mesos-defaults.js';
 import { ownUser } from '../../../../base/own-user.js';
 import { hasEnded } from '../../../columns/jobs.js';
-import { credentialOfClient } from '../../../../daemon/settings/credentials.js';
+import { credentialOfClient } from '../../../../platform/settings/credentials.js';
 import type { RunConfiguration } from '../../../../daemon/settings/run-settings.js';
 import { tlsOfClient } from '../../../../daemon/settings/tls-settings.js';
 import { parseMasters } from '../../../../framework/driver/shell/master-source.js';

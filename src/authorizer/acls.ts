@@ -3,9 +3,9 @@
  * objects; `permissive` is the default when no rule matches. Unknown names are rejected: a misspelled rule would forbid
  * nothing.
  */
-import { closestName } from '../../base/closest-name.js';
-import { invalid } from '../../base/errors.js';
-import { type Fields, isObject } from '../../base/fields.js';
+import { closestName } from '../base/closest-name.js';
+import { invalid } from '../base/errors.js';
+import { type Fields, isObject } from '../base/fields.js';
 import { ACTIONS, AUTHORIZABLE_PATHS, type ListName, type ObjectKind, RANGE } from './actions.js';
 
 /** The principals or objects that a rule matches: any, none, or a list of names. */

@@ -1,11 +1,11 @@
 /** A master process: its identity, and its responses before any client connects. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { chooseEngine } from '../../../src/allocator/native/create-engine.js';
-import { type MasterOptions, type RunningMaster, startMaster } from '../../../src/master/shell/start-master.js';
-import { ipNumber } from '../../../src/protocol/stored/master-znode.js';
-import type { Transport } from '../../../src/platform/transport/transport.js';
-import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
+import { chooseEngine } from '../../src/allocator/native/create-engine.js';
+import { type MasterOptions, type RunningMaster, startMaster } from '../../src/daemon/start-master.js';
+import { ipNumber } from '../../src/protocol/stored/master-znode.js';
+import type { Transport } from '../../src/platform/transport/transport.js';
+import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 
 const running: RunningMaster[] = [];
 after(async () => {

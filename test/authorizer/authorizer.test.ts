@@ -1,11 +1,11 @@
 /** The authorizer, checked against Mesos' two matrices, for every action and every kind of invalid ACLs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from '../../property.js';
-import { type Entity, readAcls, type Rule } from '../../../src/master/authorizer/acls.js';
-import { type Action, ACTIONS, INSTEAD } from '../../../src/master/authorizer/actions.js';
-import { createAuthorizer } from '../../../src/master/authorizer/authorizer.js';
-import { MeteError } from '../../../src/base/errors.js';
+import fc from '../property.js';
+import { type Entity, readAcls, type Rule } from '../../src/authorizer/acls.js';
+import { type Action, ACTIONS, INSTEAD } from '../../src/authorizer/actions.js';
+import { createAuthorizer } from '../../src/authorizer/authorizer.js';
+import { MeteError } from '../../src/base/errors.js';
 
 const ALL = Object.keys(ACTIONS) as Action[];
 const ANYTHING = { type: 'ANY' } as const;

@@ -1,25 +1,25 @@
 /** Runs a master: core, transport, registry, election and HTTP routes. All decisions are made in the core. */
 import { randomUUID } from 'node:crypto';
 import { hostname as machineName } from 'node:os';
-import type { LogFunction } from '../../base/core.js';
-import { isLoopback } from '../../daemon/settings/warnings.js';
-import type { EngineFactory } from '../../allocator/engine/engine.js';
-import type { AllocatorOptions } from '../../allocator/state.js';
-import type { RateLimits } from '../../base/request-limit.js';
-import { refusedConnection } from '../../base/audit.js';
-import { type MeteError, stackText } from '../../base/errors.js';
-import type { ExchangeHandler } from '../../base/exchange.js';
-import type { Link, LinkHandlers } from '../../base/link.js';
-import { JobArchive } from '../../jobs/shell/archive.js';
-import { domainOf } from '../../protocol/messages/common.js';
-import type { MasterInfo } from '../../protocol/messages/framework.js';
-import type { OperatorEvent } from '../../protocol/messages/operator.js';
-import { type Clock, createRealClock } from '../../platform/runner/clock.js';
-import { createMemoryRegistrar } from '../../platform/storage/memory-registrar.js';
-import { createLoggingLevel, raisedLog } from '../../platform/telemetry/logging-level.js';
-import { sleepBlocking, watchProcess } from '../../platform/telemetry/process-metrics.js';
-import { FULL_WARNING } from '../../platform/transport/connections.js';
-import { createLinkAdmission } from '../../platform/transport/link-admission.js';
+import type { LogFunction } from '../base/core.js';
+import type { EngineFactory } from '../allocator/engine/engine.js';
+import type { AllocatorOptions } from '../allocator/state.js';
+import { isLoopback } from '../base/host-port.js';
+import type { RateLimits } from '../base/request-limit.js';
+import { refusedConnection } from '../base/audit.js';
+import { type MeteError, stackText } from '../base/errors.js';
+import type { ExchangeHandler } from '../base/exchange.js';
+import type { Link, LinkHandlers } from '../base/link.js';
+import { JobArchive } from '../jobs/shell/archive.js';
+import { domainOf } from '../protocol/messages/common.js';
+import type { MasterInfo } from '../protocol/messages/framework.js';
+import type { OperatorEvent } from '../protocol/messages/operator.js';
+import { type Clock, createRealClock } from '../platform/runner/clock.js';
+import { createMemoryRegistrar } from '../platform/storage/memory-registrar.js';
+import { createLoggingLevel, raisedLog } from '../platform/telemetry/logging-level.js';
+import { sleepBlocking, watchProcess } from '../platform/telemetry/process-metrics.js';
+import { FULL_WARNING } from '../platform/transport/connections.js';
+import { createLinkAdmission } from '../platform/transport/link-admission.js';
 import {
   hostPort,
   limitsWith,
@@ -27,29 +27,31 @@ import {
   type Listener,
   type Transport,
   type TransportLimits,
-} from '../../platform/transport/transport.js';
-import type { MasterConfig } from '../core/config.js';
-import { MASTER_CAPABILITIES } from '../core/recovery.js';
-import { createMaster } from '../core/create-master.js';
-import type { MasterState } from '../core/state.js';
-import type { TlsIdentity } from '../../platform/tls/tls.js';
-import type { AccessOptions } from '../../platform/http/access.js';
-import type { Election } from '../../platform/ha/election.js';
-import { createStandaloneElection } from '../../platform/ha/standalone-election.js';
-import { ipNumber } from '../../protocol/stored/master-znode.js';
-import { externalAddress } from '../../platform/transport/external-address.js';
-import { driveMaster, type MasterDriver, type MasterRegistrar } from './drive-master.js';
-import { DriverTokens } from '../../jobs/shell/driver-tokens.js';
-import { createJobControllers, type JobControllersOptions } from '../../jobs/shell/job-controllers.js';
-import { JobPolicy, type Trust } from '../../jobs/shell/policy.js';
-import { createWebhooks } from '../../jobs/shell/webhooks.js';
-import { type HistorySettings, TaskHistory } from './history/history.js';
-import { MESOS_VERSION } from '../../protocol/mesos-version.js';
-import { Leadership } from './leadership.js';
-import { MessageLimit } from './message-limit.js';
-import { watchRecentUse } from './recent-use.js';
-import { createRoutes } from './routes.js';
-import { watchWhitelist } from './whitelist.js';
+} from '../platform/transport/transport.js';
+import type { MasterConfig } from '../master/core/config.js';
+import { MASTER_CAPABILITIES } from '../master/core/recovery.js';
+import { createMaster } from '../master/core/create-master.js';
+import type { MasterState } from '../master/core/state.js';
+import type { TlsIdentity } from '../platform/tls/tls.js';
+import type { AccessOptions } from '../platform/http/access.js';
+import type { Election } from '../platform/ha/election.js';
+import { createStandaloneElection } from '../platform/ha/standalone-election.js';
+import { ipNumber } from '../protocol/stored/master-znode.js';
+import { externalAddress } from '../platform/transport/external-address.js';
+import { driveMaster, type MasterDriver, type MasterRegistrar } from '../master/shell/drive-master.js';
+import { DriverTokens } from '../jobs/shell/driver-tokens.js';
+import { createJobControllers, type JobControllersOptions } from '../jobs/shell/job-controllers.js';
+import { JobPolicy, type Trust } from '../jobs/shell/policy.js';
+import { jobRoutes } from '../jobs/shell/routes.js';
+import { createWebhooks } from '../jobs/shell/webhooks.js';
+import { type HistorySettings, TaskHistory } from '../master/shell/history/history.js';
+import { MESOS_VERSION } from '../protocol/mesos-version.js';
+import { Leadership } from '../master/shell/leadership.js';
+import type { LeadershipStatus } from '../master/shell/leadership-status.js';
+import { MessageLimit } from '../master/shell/message-limit.js';
+import { watchRecentUse } from '../master/shell/recent-use.js';
+import { createRoutes } from '../master/shell/routes.js';
+import { watchWhitelist } from '../master/shell/whitelist.js';
 
 export interface MasterOptions {
   /** Address to listen on; port 0 picks a free port. */
@@ -340,8 +342,14 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
     for (const part of [metrics, recentUse, level]) part.stop();
     state.allocator.close();
   };
-  const served = { state, driver, jobs, history, metrics, recentUse, version, log, level, onFault, nowMs };
-  handlers.routes = createRoutes({ ...served, ...routeOptions(options), leadershipStatus: () => leadership.status() });
+  const leadershipStatus = (): LeadershipStatus => leadership.status();
+  const served = { state, driver, history, metrics, recentUse, version, log, level, onFault, nowMs };
+  handlers.routes = createRoutes({
+    ...served,
+    ...routeOptions(options),
+    leadershipStatus,
+    jobRoutes: (access) => jobRoutes({ state, access, leadershipStatus, jobs }),
+  });
   log('info', 'master listening', { address: masterInfo.pid, id: masterInfo.id, engine: state.allocator.engineName });
   const failed = leadership.begin().then(
     () => null,

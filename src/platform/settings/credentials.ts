@@ -6,8 +6,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { rejectValue, type Warn } from './setting.js';
-import { warnIfOpen } from '../../platform/tls/identity-files.js';
-import { type Credentials, type KnownSecret, readHash } from '../../platform/tls/password-hash.js';
+import { warnIfOpen } from '../tls/identity-files.js';
+import { type Credentials, type KnownSecret, readHash } from '../tls/password-hash.js';
 import { faultyLine, readTextFile } from './text-file.js';
 
 export interface PrincipalSecret {

@@ -5,8 +5,8 @@
  * - `mete-task` in a rule stands for the principal's own work that runs as root, or as the user that replaces root.
  * - The framework of jobs has several users. A principal sees its own jobs; for others, each job counts as a framework.
  */
-import { isJobsFramework, usersInLabels } from '../../protocol/job-identity.js';
-import type { FrameworkInfo } from '../../protocol/messages/framework.js';
+import { isJobsFramework, usersInLabels } from '../protocol/job-identity.js';
+import type { FrameworkInfo } from '../protocol/messages/framework.js';
 import { TASK_USER } from './actions.js';
 import type { Authorizer, Subject } from './authorizer.js';
 
