@@ -1,5 +1,5 @@
 # The native engine and the launcher, three ways:
-#   through cmake-js (npm run compile)       the Node addon mete_engine.node, the program mete_launcher (Linux)
+#   through cmake-js (npm run build)       the Node addon mete_engine.node, the program mete_launcher (Linux)
 #   -DMETE_NATIVE_TESTS=ON                 the C++ tests, without Node
 #   -DMETE_FUZZ=ON (clang only)            one libFuzzer program per file of native/fuzz
 # together with -DMETE_SANITIZE=address,undefined and -DMETE_WERROR=ON where wanted.

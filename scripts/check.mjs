@@ -1,12 +1,14 @@
 /**
- * `npm run check`: static checks: types, lint, structure, generated documents and C++ warnings. The steps run in
- * parallel, one per processor, and continue after a failure. The output of a step is printed only if it fails.
- * `--without-tidy` leaves out the tests of the structure, which are part of `npm run test:long`.
+ * `npm run check [-- NAME…]`: static checks: lint, layout, types, structure, generated documents and C++ warnings.
+ * Names select some of them; `npm run lint` and `npm run typecheck` do that. The checks run in parallel, one per
+ * processor, and continue after a failure. The output of a check is printed only if it fails.
  */
 import { availableParallelism } from 'node:os';
 import { ensureModules } from './lib/modules.mjs';
-import { compileWithoutWarnings, ensureAddon } from './lib/native.mjs';
+import { compileWithoutWarnings } from './lib/native.mjs';
 import { captureLater, say } from './lib/process.mjs';
+
+/** @typedef {{ code: number, text: string }} Outcome */
 
 const node = (/** @type {string[]} */ ...args) => captureLater(process.execPath, args);
 
@@ -16,35 +18,48 @@ async function tidy() {
   return { code, text: text.slice(Math.max(0, text.indexOf('failing tests:'))) };
 }
 
-/**
- * Sorted by duration, longest first. @type {{ name: string, step: () => Promise<{ code: number, text: string }> }[]}
- */
-const STEPS = [
-  { name: 'lint', step: () => node('node_modules/eslint/bin/eslint.js', '--max-warnings=0', '.') },
-  { name: 'C++ warnings', step: compileWithoutWarnings },
-  { name: 'tidy', step: tidy },
-  { name: 'types', step: () => node('node_modules/typescript/bin/tsc', '--noEmit') },
-  { name: 'types of the web UI', step: () => node('node_modules/typescript/bin/tsc', '-p', 'tsconfig.ui.json') },
-  { name: 'protocol', step: () => node('scripts/protocol.mjs', '--check') },
-  { name: 'configuration', step: () => node('scripts/configuration.mjs', '--check') },
-  { name: 'api', step: () => node('scripts/api.mjs', '--check') },
-  { name: 'features', step: () => node('scripts/features.mjs', '--check') },
-];
+/** Checks the types of the source. The web UI has its own configuration, because it runs in a browser. */
+async function types() {
+  const tsc = (/** @type {string} */ project) => node('node_modules/typescript/bin/tsc', '--project', project);
+  const forNode = await tsc('tsconfig.json');
+  const forBrowser = await tsc('tsconfig.ui.json');
+  return { code: forNode.code || forBrowser.code, text: forNode.text + forBrowser.text };
+}
+
+/** Sorted by duration, longest first. @type {Readonly<Record<string, () => Promise<Outcome>>>} */
+const CHECKS = {
+  lint: () => node('--max-old-space-size=6144', 'node_modules/eslint/bin/eslint.js', '--max-warnings=0', '.'),
+  format: () => node('scripts/format.mjs', '--check'),
+  types,
+  'c++': compileWithoutWarnings,
+  tidy,
+  protocol: () => node('scripts/protocol.mjs', '--check'),
+  configuration: () => node('scripts/configuration.mjs', '--check'),
+  api: () => node('scripts/api.mjs', '--check'),
+  features: () => node('scripts/features.mjs', '--check'),
+};
+
+const names = process.argv.slice(2);
+const unknown = names.find((name) => !Object.hasOwn(CHECKS, name));
+if (unknown !== undefined) {
+  say(`unknown check ${unknown}; the checks are: ${Object.keys(CHECKS).join(', ')}`);
+  process.exit(64);
+}
 
 await ensureModules();
-ensureAddon();
-const waiting = STEPS.filter(({ name }) => name !== 'tidy' || !process.argv.includes('--without-tidy'));
+const waiting = Object.entries(CHECKS).filter(([name]) => names.length === 0 || names.includes(name));
 let failed = 0;
 
 async function work() {
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+    const [name, check] = next;
     const start = performance.now();
-    const { code, text } = await next.step();
-    if (code !== 0) {
-      failed += 1;
-      process.stdout.write(text);
-    }
-    say(`${code === 0 ? 'ok    ' : 'FAILED'} ${next.name} (${((performance.now() - start) / 1000).toFixed(1)} s)`);
+    const { code, text } = await check();
+
+    if (code !== 0) failed += 1;
+    const shown = code === 0 ? text.match(/^.*SKIPPED.*\n/gm)?.join('') : text;
+    process.stdout.write(shown ?? '');
+    say(`${code === 0 ? 'ok    ' : 'FAILED'} ${name} (${((performance.now() - start) / 1000).toFixed(1)} s)`);
   }
 }
 

@@ -73,8 +73,7 @@ function plan() {
 /** @param {Plan} release */
 function writeVersion({ version, repository, changelog }) {
   writeFileSync(join(ROOT, 'CHANGELOG.md'), changelog);
-  const source = `"repository": { "type": "git", "url": "${repository}" }`;
-  replaceIn('package.json', /"version": .*,(\n {2}"repository": .*,)?/, `"version": "${version}",\n  ${source},`);
+  writeJson('package.json', { ...readJson('package.json'), version, repository: { type: 'git', url: repository } });
   const lock = readJson('package-lock.json');
   lock.version = lock.packages[''].version = version;
   writeJson('package-lock.json', lock);

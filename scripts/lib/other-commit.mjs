@@ -38,7 +38,7 @@ export async function builtCommit(name) {
   if (modulesMissing(packages, readJson('node_modules/.package-lock.json')?.packages) === null) {
     symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
   }
-  check(await run(process.execPath, ['scripts/compile.mjs'], { cwd: folder }));
+  check(await run(...npmCommand(['run', '--silent', 'compile']), { cwd: folder }));
   writeFileSync(stamp, commit);
   return folder;
 }

@@ -59,7 +59,7 @@ export function chooseEngine(
     field: 'engine',
     value: choice,
     reason: `it could not be loaded (${loaded.reasons.join('; ')})`,
-    hint: "build it with 'npm run compile', or use 'typescript'",
+    hint: "build it with 'npm run build', or use 'typescript'",
   });
 }
 

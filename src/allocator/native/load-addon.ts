@@ -103,7 +103,7 @@ function tryLoad(root: string, path: string, version: string): NativeAddon | str
     return `does not load: ${message.split('\n')[0]}`;
   }
   if (addon?.version !== version) return `is of version ${addon?.version ?? 'unknown'}, not ${version}`;
-  if (addon.operations !== OPERATIONS) return 'was built from other sources; rebuild it with npm run compile';
+  if (addon.operations !== OPERATIONS) return 'was built from other sources; rebuild it with npm run build';
   return addon as NativeAddon;
 }
 

@@ -70,7 +70,7 @@ function onTerminal(command: Command, { rows, columns }: WindowSize): Command {
       field: 'tty',
       value: `${columns}x${rows}`,
       reason: 'this agent cannot open terminals: its native launcher is not built',
-      hint: 'build it with npm run compile, or run the command without a terminal',
+      hint: 'build it with npm run build, or run the command without a terminal',
     });
   }
   const { program, argv } = programOf(command);

@@ -162,7 +162,7 @@ export class LauncherConnection {
       field: 'launcher',
       value: program,
       reason: `it uses protocol version ${protocol}, but mete requires version ${PROTOCOL}`,
-      hint: 'rebuild it with npm run compile',
+      hint: 'rebuild it with npm run build',
     });
   }
 

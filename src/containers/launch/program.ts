@@ -29,7 +29,7 @@ function failure(program: string, reason: string, cause?: unknown): MeteError {
     field: 'launcher',
     value: program,
     reason,
-    hint: 'rebuild it with npm run compile; mete works without it',
+    hint: 'rebuild it with npm run build; mete works without it',
     cause,
   });
 }

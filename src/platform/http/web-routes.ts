@@ -93,7 +93,7 @@ export function webRoutes(folder: string | undefined, guard: (exchange: Exchange
       handle(exchange) {
         if (!guard(exchange)) return;
         if (page !== null) return respondWebFile(exchange, page, 'no-cache');
-        respondText(exchange, 404, 'There is no web UI: run npm run compile, or check --webui-dir.\n');
+        respondText(exchange, 404, 'There is no web UI: run npm run build, or check --webui-dir.\n');
       },
     },
     {

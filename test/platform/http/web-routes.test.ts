@@ -49,7 +49,7 @@ test('returns instructions if the web UI is not built', async (t) => {
   );
   const page = await fetch(url);
   assert.equal(page.status, 404);
-  assert.match(await page.text(), /npm run compile/);
+  assert.match(await page.text(), /npm run build/);
 });
 
 test('serves a web UI with directories below static/, or without static/', async (t) => {

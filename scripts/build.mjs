@@ -1,5 +1,5 @@
 /**
- * `npm run compile [-- dist|addon] [--required]`: builds unconditionally. Exits with 1 if TypeScript has syntax errors
+ * `npm run build [-- dist|addon] [--required]`: builds unconditionally. Exits with 1 if TypeScript has syntax errors
  * or, with --required, if the native engine cannot be built.
  */
 import { buildDist } from './lib/dist.mjs';

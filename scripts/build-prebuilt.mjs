@@ -1,4 +1,4 @@
-/** `npm run prebuild`: builds the addon and the launcher for this platform into prebuilds/, for the package. */
+/** `npm run build:prebuilt`: builds the addon and the launcher for this platform into prebuilds/, for the package. */
 import { copyFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureModules } from './lib/modules.mjs';
