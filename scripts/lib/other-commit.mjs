@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { modulesMissing } from './modules.mjs';
-import { capture, ROOT, run, say } from './process.mjs';
+import { capture, npmCommand, ROOT, run, say } from './process.mjs';
 import { readJson } from './stamp.mjs';
 
 const EXIT_USAGE = 64;
