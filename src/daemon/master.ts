@@ -93,7 +93,6 @@ export interface MasterPlace {
   /** Called once nothing can be sent any more, because the master lost its leadership or the registry failed. */
   readonly exit: (reason: string, code: number) => void;
   readonly onEvent?: MasterOptions['onEvent'];
-  readonly ownsProcess?: MasterOptions['ownsProcess'];
 }
 
 /** Starts a master. `ended` of the result resolves if its core fails; the process should exit then. */
@@ -110,7 +109,7 @@ async function startIn(
   opened: Opened,
   config: MasterConfiguration,
   engine: ChosenEngine,
-  { logger, environment, exit, onEvent, ownsProcess }: MasterPlace,
+  { logger, environment, exit, onEvent }: MasterPlace,
 ): Promise<Daemon> {
   const warning = loopbackWarning('master', config.ip);
   if (warning !== null) logger.log('warn', warning);
@@ -151,7 +150,6 @@ async function startIn(
     ...(config.whitelist === undefined ? {} : { whitelist: config.whitelist }),
     log,
     onEvent,
-    ownsProcess,
     onExit: (reason, code) => {
       log('error', reason);
       exit(reason, code);

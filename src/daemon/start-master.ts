@@ -17,7 +17,7 @@ import type { OperatorEvent } from '../protocol/messages/operator.js';
 import { type Clock, createRealClock } from '../platform/runner/clock.js';
 import { createMemoryRegistrar } from '../platform/storage/memory-registrar.js';
 import { createLoggingLevel, raisedLog } from '../platform/telemetry/logging-level.js';
-import { sleepBlocking, watchProcess } from '../platform/telemetry/process-metrics.js';
+import { watchProcess } from '../platform/telemetry/process-metrics.js';
 import { FULL_WARNING } from '../platform/transport/connections.js';
 import { createLinkAdmission } from '../platform/transport/link-admission.js';
 import {
@@ -104,8 +104,6 @@ export interface MasterOptions {
   readonly maxSubscribers?: number;
   /** Receives the events of the operator API. */
   readonly onEvent?: ((event: OperatorEvent) => void) | undefined;
-  /** The process serves nothing else, so a busy master may block it between turns. */
-  readonly ownsProcess?: boolean | undefined;
   /** Absent: the system clock. */
   readonly clock?: Clock;
   /** The core threw an error, which is a bug; the process should exit. */
@@ -303,7 +301,6 @@ async function start(options: MasterOptions, opened: { listener?: Listener }): P
       onExit: leave,
       mayAct,
       onTurn: () => history?.take(),
-      sleep: options.ownsProcess === true ? (ms) => process.nextTick(sleepBlocking, ms) : undefined,
       readToken: tokens.read,
       ...connectionRulesOf(options),
     }),

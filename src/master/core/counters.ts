@@ -79,9 +79,6 @@ export interface Counters {
   readonly ended: Record<TaskState, number>;
   /** Terminated tasks by state, source and reason; the key is built in `countReason`. */
   readonly byReason: Map<number, number>;
-  /** Ended tasks by their run time; see LONG_TASK_MS. */
-  longTasks: number;
-  shortTasks: number;
   /** Operations of frameworks, applied and rejected, by type. */
   readonly operationsFinished: Record<OperationType, number>;
   readonly operationsRefused: Record<OperationType, number>;
@@ -121,8 +118,6 @@ export function createCounters(): Counters {
     plain: zeros(COUNTER_NAMES),
     ended: zeros(keys(TASK_STATES)),
     byReason: new Map(),
-    longTasks: 0,
-    shortTasks: 0,
     operationsFinished: zeros(OPERATION_TYPES),
     operationsRefused: zeros(OPERATION_TYPES),
     total: emptySums(),

@@ -68,8 +68,6 @@ export interface Framework {
   readonly offers: Set<Offer>;
   /** Time of the latest offer; null before the first one of this master. */
   lastOfferMs: number | null;
-  /** Number of long tasks that have ended since its latest short one. */
-  longTasksInRow: number;
   readonly inverseOffers: Set<InverseOffer>;
   /** Operations with an id whose terminal status is not acknowledged. */
   readonly operations: Map<OperationId, FeedbackOperation>;

@@ -140,11 +140,6 @@ export class CoreLinks<M extends Message> {
     if (this.messageLinks.delete(id)) push({ type: 'LinkClosed', at: now(), link: id, reason });
   }
 
-  /** Whether a connection is open and is not a message connection. */
-  takesFrames(id: LinkId): boolean {
-    return this.links.has(id);
-  }
-
   /** Sends messages in one frame; does nothing if the connection is closed. */
   send(id: LinkId, messages: readonly WithColumns<Message>[]): void {
     const link = this.links.get(id);

@@ -61,8 +61,6 @@ export interface RunnerOptions<State, Event, Effect, M> {
   readonly onDrain?: () => void;
   /** Called after each turn; events that it pushes belong to the next one. */
   readonly onTurn?: () => void;
-  /** While true, a timer that wakes the runner waits for the sockets, and so shares a turn with their messages. */
-  readonly readsFirst?: () => boolean;
   /**
    * The core, or `perform`, threw an error: a bug. The runner has stopped and flushed its journal; no effect of the
    * turn was performed. The process should exit. Without this hook the error is thrown.
@@ -303,9 +301,7 @@ class CoreRunner<State, Event extends Typed, Effect extends Typed, M> implements
     this.cancelWake = this.options.clock.wakeAt(atMs, () => {
       this.wakeMs = Infinity;
       this.cancelWake = null;
-      if (this.scheduled || this.stopped) return;
-      if (this.options.readsFirst?.() === true) this.schedule();
-      else this.turn();
+      if (!this.scheduled && !this.stopped) this.turn();
     });
   }
 

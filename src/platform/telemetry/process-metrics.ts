@@ -18,24 +18,6 @@ const LATEST_MS = 900;
 
 const NANOSECONDS = 1e6;
 
-/** Total time in `sleepBlocking`. Node counts it as work. */
-let sleptMs = 0;
-
-const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
-
-/** Sleeps without serving sockets or timers. The time counts as idle in the utilization of the event loop. */
-export function sleepBlocking(ms: number): void {
-  const startMs = performance.now();
-  Atomics.wait(NEVER_NOTIFIED, 0, 0, ms);
-  sleptMs += performance.now() - startMs;
-}
-
-/** Working time and total time of the event loop so far. */
-function loopTimes(): { readonly activeMs: number; readonly allMs: number } {
-  const { active, idle } = performance.eventLoopUtilization();
-  return { activeMs: active - sleptMs, allMs: active + idle };
-}
-
 /** Metrics of the machine, with Mesos' names. */
 export function systemFigures(): Record<string, number> {
   const [one = 0, five = 0, fifteen = 0] = loadavg();
@@ -60,14 +42,14 @@ export function watchProcess(nowMs: () => number = () => performance.now()): Pro
   let latestMs = 0;
   /** The maximum of those that were read in this window. `delay` takes its samples at other moments. */
   let longestMs = 0;
-  let loop = loopTimes();
+  let loop = performance.eventLoopUtilization();
   /** Resets the samples after a minute, when metrics are read. */
   const renew = (): void => {
     if (nowMs() - sinceMs < WINDOW_MS) return;
     sinceMs = nowMs();
     longestMs = 0;
     delay.reset();
-    loop = loopTimes();
+    loop = performance.eventLoopUtilization();
   };
   const late = ({ count }: IntervalHistogram, nanoseconds: number): number =>
     count === 0 ? 0 : Math.max(0, nanoseconds / NANOSECONDS - RESOLUTION_MS);
@@ -84,8 +66,7 @@ export function watchProcess(nowMs: () => number = () => performance.now()): Pro
     read() {
       const memory = process.memoryUsage();
       const cpu = process.cpuUsage();
-      const { activeMs, allMs } = loopTimes();
-      const busy = (activeMs - loop.activeMs) / (allMs - loop.allMs);
+      const busy = performance.eventLoopUtilization(loop).utilization;
       const figures = {
         ...systemFigures(),
         'process/uptime_secs': process.uptime(),

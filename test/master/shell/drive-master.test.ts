@@ -6,10 +6,9 @@ import { createEngineFactory } from '../../../src/allocator/native/create-engine
 import type { MasterConfig } from '../../../src/master/core/config.js';
 import { createMaster } from '../../../src/master/core/create-master.js';
 import { driveMaster, type MasterDriver } from '../../../src/master/shell/drive-master.js';
-import { PERIOD_MS, WINDOW_MS } from '../../../src/master/shell/pacer.js';
 import { decodeFrame, encodeFrame } from '../../../src/protocol/codec/codec.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';
-import type { AgentId, FrameworkId } from '../../../src/protocol/schema/schema.js';
+import type { AgentId, FrameworkId, TaskId } from '../../../src/protocol/schema/schema.js';
 import { applyToRegistry, emptyRegistry } from '../../../src/protocol/stored/registry.js';
 import { type Clock, createRealClock } from '../../../src/platform/runner/clock.js';
 import { createHandClock } from '../../platform/runner/fixtures.js';
@@ -22,7 +21,7 @@ function agentInfo(i: number) {
 }
 
 /** A new leader that has recovered the agents from its registry. */
-function startLeader(clock: Clock = createRealClock(), sleep?: (ms: number) => void) {
+function startLeader(clock: Clock = createRealClock()) {
   const config: MasterConfig = {
     masterInfo: { id: 'm', ip: 0x0100007f, port: 5050, hostname: 'm' },
     startMs: clock.nowMs(),
@@ -33,7 +32,7 @@ function startLeader(clock: Clock = createRealClock(), sleep?: (ms: number) => v
   const failed = (error: unknown): never => assert.fail(String(error));
   const version = '1.0.0';
   const handlers = { log: () => undefined, onDefect: failed, onExit: failed, mayAct: () => true };
-  const driver = driveMaster({ state, config, clock, version, sleep, ...handlers });
+  const driver = driveMaster({ state, config, clock, version, ...handlers });
   const registry = emptyRegistry();
   for (let i = 0; i < AGENTS; i++) applyToRegistry(registry, { type: 'ADMIT_AGENT', agentInfo: agentInfo(i) });
   driver.recover({ registry, store: () => assert.fail('nothing has changed') });
@@ -104,23 +103,43 @@ test('a new subscriber gets no events of changes that are in its initial state',
   assert.deepEqual(events, []);
 });
 
-test('a master sleeps between turns only while it is busy', () => {
+test('a busy master forwards each status update in the turn in which it arrives', (t) => {
   const clock = createHandClock();
-  const sleeps: number[] = [];
-  const { state, driver } = startLeader(clock, (ms) => void sleeps.push(ms));
-  const send = connect(driver, () => undefined);
-  const turnAfter = (ms: number): void => {
-    clock.advance(ms);
-    send({ type: 'PONG' });
+  const { driver } = startLeader(clock);
+  t.after(() => driver.stop());
+  clock.settle();
+
+  const frameworkId = 'F' as FrameworkId;
+  const frameworkInfo = { id: frameworkId, user: 'nobody', name: 'f', failoverTimeoutSeconds: 60 };
+  const finished: string[] = [];
+  const framework = connect(driver, (message) => {
+    if (message.type === 'UPDATE' && message.status.state === 'TASK_FINISHED') finished.push(message.status.taskId);
+  });
+  framework({ type: 'SUBSCRIBE', frameworkInfo, frameworkId });
+
+  const agentId = agentInfo(0).id;
+  const resources = [{ name: 'cpus', type: 'SCALAR' as const, scalar: 0.001 }];
+  const taskIds = Array.from({ length: 1000 }, (_, i) => `t${i}` as TaskId);
+  const tasks = taskIds.map((taskId) => ({
+    name: 't',
+    taskId,
+    frameworkId,
+    agentId,
+    state: 'TASK_RUNNING' as const,
+    resources,
+  }));
+  const agent = connect(driver, () => undefined);
+  agent({ type: 'REREGISTER_AGENT', agentInfo: agentInfo(0), version: '1.0.0', frameworks: [frameworkInfo], tasks });
+  clock.settle();
+  clock.advance(1000);
+
+  // Tasks that have run for a second end at 2,000 a second. The clock stands still while the master handles each.
+  for (const taskId of taskIds) {
+    clock.advance(0.5);
+    const uuid = new Uint8Array(16);
+    const status = { taskId, agentId, state: 'TASK_FINISHED' as const, uuid };
+    agent({ type: 'STATUS_UPDATE', update: { frameworkId, agentId, status, uuid, timestamp: clock.nowMs() / 1000 } });
     clock.settle();
-  };
-  for (const ms of [0, 1, 1]) turnAfter(ms);
-  state.counters.longTasks += 1000;
-  turnAfter(WINDOW_MS);
-  assert.deepEqual(sleeps, []);
-  turnAfter(3);
-  assert.deepEqual(sleeps, [PERIOD_MS - 3]);
-  for (const ms of [WINDOW_MS, 1, 1]) turnAfter(ms);
-  assert.equal(sleeps.length, 1);
-  driver.stop();
+    assert.equal(finished.at(-1), taskId);
+  }
 });

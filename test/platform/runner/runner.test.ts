@@ -27,7 +27,6 @@ interface BenchOptions {
   overloadedAt?: number;
   weightOf?: (event: ToyEvent) => number;
   onDrain?: () => void;
-  readsFirst?: () => boolean;
   onDefect?: (error: unknown, event: ToyEvent | null) => void;
   log?: string[];
 }
@@ -296,26 +295,4 @@ test('the time of the runner never goes back', () => {
   assert.equal(runner.now(), 100);
   ms = 50;
   assert.equal(runner.now(), 100);
-});
-
-test('with readsFirst, a timer shares its turn with the messages that are read after it was due', () => {
-  for (const [readsFirst, order] of [
-    [false, 'due message'],
-    [true, 'message due'],
-  ] as const) {
-    const { clock, runner, state } = start({ readsFirst: () => readsFirst });
-    const atMs = clock.nowMs() + 10;
-    runner.push(received(runner.now(), [{ type: 'SetTimer', timer: 'due', atMs }]));
-    clock.settle();
-    // The sockets are read between the wake-ups and the deferred calls.
-    const defer = clock.defer.bind(clock);
-    const deferred: (() => void)[] = [];
-    clock.defer = (callback) => void deferred.push(callback);
-    clock.advance(10);
-    runner.push(received(runner.now(), []));
-    deferred.forEach(defer);
-    clock.settle();
-    const seen = state.seen.slice(1).map((name) => (name === 'MessageReceived' ? 'message' : 'due'));
-    assert.equal(seen.join(' '), order);
-  }
 });

@@ -27,7 +27,6 @@ async function runMaster(flags: Fields, context: CommandContext): Promise<number
   const daemon = await startMasterProcess(config, engineOf(config.engine, context), {
     logger,
     environment: context.environment,
-    ownsProcess: true,
     // At once: a master that lost its leadership must not send anything.
     exit: (_reason, code) => process.exit(code),
   });

@@ -89,7 +89,6 @@ export function newFramework(
     executors: new Set(),
     offers: new Set(),
     lastOfferMs: null,
-    longTasksInRow: 0,
     inverseOffers: new Set(),
     operations: new Map(),
     counters: createFrameworkCounters(),

@@ -21,9 +21,6 @@ import { toResources } from '../validation/resources.js';
 /** Maximum number of statuses per task; the oldest is dropped. */
 const MAX_STATUSES = 64;
 
-/** A task that runs for this time is long: the master may delay the messages of such tasks a little. */
-const LONG_TASK_MS = 500;
-
 export { hasReleasedResources };
 
 /** The description of a launched or reported task. */
@@ -207,10 +204,6 @@ export function countUpdates(
   if (agent !== null) addSums(state.counters.used, task.resources, -count);
   state.batches.release(framework.id, task.agentId, task.role, task.resources, count);
   reoffer(state);
-  const isLong = state.nowMs - task.startedMs >= LONG_TASK_MS;
-  framework.longTasksInRow = isLong ? framework.longTasksInRow + count : 0;
-  if (isLong) state.counters.longTasks += count;
-  else state.counters.shortTasks += count;
   countTerminated(state, framework, next, count);
   // If the agent is ahead, the reason is not known yet.
   if (status.state !== next || status.reason === undefined) return;
