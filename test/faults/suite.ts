@@ -9,7 +9,7 @@ import { allFaults, type Fault } from './faults.js';
 import { NO_NETWORK } from './network.js';
 import { type Play, startPlay } from './play.js';
 
-const SEED = Number(process.env['METE_FAULT_SEED'] ?? Date.now() % 1_000_000);
+const SEED = Number(process.env['METE_FAULT_SEED'] ?? 1);
 /** Runs only faults with this text in their name. */
 const ONLY = process.env['METE_FAULT_ONLY'] ?? '';
 const ROUNDS = Number(process.env['METE_FAULT_ROUNDS'] ?? 1);

@@ -37,10 +37,10 @@ const TIMEOUT_MS = 20_000;
 /** Returns random integers in [0, bound). */
 export type RandomInteger = (bound: number) => number;
 
-/** Random integers by seed, which is printed; `METE_FUZZ_SEED` sets it. */
+/** Random integers from a fixed seed, which is printed. `METE_SEED` chooses another one. */
 export function randomIntegers(t: TestContext): RandomInteger {
-  const seed = Number(process.env['METE_FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
-  t.diagnostic(`METE_FUZZ_SEED=${seed}`);
+  const seed = Number(process.env['METE_SEED'] ?? 1);
+  t.diagnostic(`METE_SEED=${seed}`);
   let turn = 0;
   return (bound) => mix32(mix32(seed) ^ turn++) % bound;
 }
