@@ -10,13 +10,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ensureDist } from '../../scripts/lib/dist.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
+import { TIMEOUT_MS, waitFor } from '../wait.js';
+
+export { TIMEOUT_MS, waitFor };
 
 export const PROGRAM = join(ROOT, 'dist', 'bin', 'mete.js');
 export const NOVEL = join(ROOT, 'data', 'anna-karenina.txt');
-
-/** The timeout of all waits; generous, since the machine may be busy. */
-export const TIMEOUT_MS = 180_000;
-const LOOK_MS = 20;
 
 export interface Ended {
   readonly code: number | null;
@@ -64,22 +63,6 @@ export interface Ground {
   nothingButLives(pids: readonly number[]): Promise<void>;
   /** Stops all processes and removes the directory. Fails if other processes are left. */
   close(): Promise<void>;
-}
-
-/** Polls until `look` returns a true value. Fails after the timeout with `what` and the result of `seen`. */
-export async function waitFor<T>(
-  what: string,
-  look: () => T | Promise<T>,
-  seen: () => unknown = () => '',
-  timeoutMs: number = TIMEOUT_MS,
-): Promise<NonNullable<Exclude<T, false>>> {
-  const endMs = performance.now() + timeoutMs;
-  for (;;) {
-    const found = await look();
-    if (found) return found as NonNullable<Exclude<T, false>>;
-    if (performance.now() > endMs) assert.fail(`waited ${timeoutMs} ms for ${what}; ${JSON.stringify(await seen())}`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
 }
 
 function environmentOf(directory: string, more: Readonly<Record<string, string>>): Record<string, string> {

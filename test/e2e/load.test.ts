@@ -7,6 +7,7 @@ import { parseEnsembleUrl } from '../../src/base/ensemble-url.js';
 import { ZooKeeperSession } from '../../src/platform/ha/zookeeper-session.js';
 import type { LoadResult } from '../../src/sim/load/result.js';
 import { NO_ZOOKEEPER, startZooKeeper } from '../platform/ha/zookeeper-servers.js';
+import { until } from '../wait.js';
 import { type Ground, openGround, waitFor } from './ground.js';
 
 let ground: Ground;
@@ -111,7 +112,7 @@ test(
 
 test('an interrupted test reports its measurements and stops all its processes', async () => {
   const running = ground.start(['load', '--agents', '10', '--rate', '100', '--duration', '1mins']);
-  while (!/steady/.test(running.output.stderr)) await new Promise((resolve) => setTimeout(resolve, 50));
+  await until(() => /steady/.test(running.output.stderr));
   running.child.kill('SIGINT');
   const { code, stdout, stderr } = await running.ended;
   assert.equal(code, 130, stderr);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import type { ModuleOutcome } from '../../src/framework/modules/shell/module-outcome.js';
 import { runModule } from '../../src/framework/modules/shell/run-module.js';
+import { until } from '../wait.js';
 import { type InProcessCluster, startInProcessCluster } from './in-process-cluster.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'mete-results-'));
@@ -46,7 +47,7 @@ test('an error in the piece of a job fails it, and names the source file and lin
   try {
     const reasons = reasonsOf(await runModule({ module: job, masters: [cluster.address] }));
     assert.match(reasons, /^TypeError: Cannot read properties of undefined[^]*\n {4}at \S*piece \(.*piece\.mjs:2\)$/);
-    while (!cluster.calls.includes('TEARDOWN')) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(() => cluster.calls.includes('TEARDOWN'));
   } finally {
     await cluster.close();
   }

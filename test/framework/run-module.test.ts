@@ -12,6 +12,7 @@ import { runModule, type RunModuleOptions } from '../../src/framework/modules/sh
 import type { PiResult } from '../../src/modules/pi.js';
 import { programArguments } from '../base/child-program.js';
 import { whyNoUws } from '../platform/transport/uws-here.js';
+import { until } from '../wait.js';
 import { type ClusterOptions, startInProcessCluster } from './in-process-cluster.js';
 
 const NOVEL = fileURLToPath(new URL('../../data/anna-karenina.txt', import.meta.url));
@@ -25,7 +26,7 @@ async function onCluster(
   const pocket = await startInProcessCluster(cluster);
   try {
     const outcome = await runModule({ masters: [pocket.address], ...options });
-    while (!pocket.calls.includes('TEARDOWN')) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(() => pocket.calls.includes('TEARDOWN'));
     return { outcome, calls: pocket.calls, tasks: pocket.tasks.length, agents: pocket.agents.size };
   } finally {
     await pocket.close();

@@ -10,6 +10,7 @@ import { LIMITS } from '../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../src/protocol/messages/task.js';
 import { wsTransport } from '../../src/platform/transport/ws-transport.js';
 import { refuses } from '../resources/refuses.js';
+import { until } from '../wait.js';
 import { scripted } from './scripted-master.js';
 import { offerMessage, taskStatus } from '../builders.js';
 
@@ -17,7 +18,7 @@ const FRAMEWORK = { user: 'nobody', name: 'own' };
 const OFFER = offerMessage('O1');
 
 async function tornDown(calls: readonly SchedulerCall[]): Promise<void> {
-  while (!calls.some(({ type }) => type === 'TEARDOWN')) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => calls.some(({ type }) => type === 'TEARDOWN'));
 }
 
 test('callbacks come in order, statuses are acknowledged after them, stop tears down', async () => {
@@ -80,7 +81,7 @@ test('[D68] statuses are acknowledged after the callback, or explicitly by the f
     const options = { masters: [master.address], frameworkInfo: FRAMEWORK, implicitAcknowledgements: implicit };
     const driver = new SchedulerDriver(scheduler, options);
     const end = driver.run();
-    while (heard === 0 || count() === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(() => heard > 0 && count() > 0);
     driver.stop();
     await end;
     const found = master.calls.find(({ type }) => type === 'ACKNOWLEDGE');
@@ -135,7 +136,7 @@ test('callbacks may be async: statuses are acknowledged after them, a rejection 
   const store = async (_driver: SchedulerDriver, { taskId }: TaskStatus): Promise<void> => {
     await new Promise((resolve) => setTimeout(resolve, 20));
     if (taskId === 't1') return assert.deepEqual(acknowledged(), []);
-    while (acknowledged().length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(() => acknowledged().length > 0);
     throw new Error('the database is away');
   };
   const statusUpdate = store as NonNullable<Scheduler['statusUpdate']>;

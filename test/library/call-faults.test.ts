@@ -10,6 +10,7 @@ import { readProcess } from '../../src/containers/processes/proc.js';
 import type { Cluster } from '../../src/library/calls/cluster-types.js';
 import { connect } from '../../src/library/calls/connect.js';
 import { startAgent, startMaster } from '../../src/library/services/services.js';
+import { until } from '../wait.js';
 
 type Module = Readonly<Record<string, (argument?: unknown) => unknown>>;
 
@@ -37,10 +38,6 @@ async function load(files: Readonly<Record<string, string>>): Promise<Module> {
     writeFileSync(join(directory, name), text);
   }
   return (await import(pathToFileURL(join(directory, Object.keys(files)[0]!)).href)) as Module;
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await delay(20);
 }
 
 test('a flood runs each call once, and a call that blocks its thread does not hold back its batch', async () => {

@@ -8,6 +8,7 @@ import { runExecutor } from '../../../src/agent/executor/run-executor.js';
 import type { ExecutorEvent, MessageOf } from '../../../src/protocol/messages/messages.js';
 import type { AgentId, ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskState, TaskStatus } from '../../../src/protocol/messages/task.js';
+import { until } from '../../wait.js';
 import { type FakeAgent, startFakeAgent } from './fake-agent.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-pods-'));
@@ -67,7 +68,7 @@ function statesOf(agent: FakeAgent, taskId: string): TaskState[] {
 }
 
 async function filled(path: string): Promise<void> {
-  while (!existsSync(path) || statSync(path).size === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => existsSync(path) && statSync(path).size > 0);
 }
 
 const SLEEP = 'exec sleep 1000';

@@ -15,6 +15,7 @@ import type { AgentId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskState } from '../../../src/protocol/messages/task.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 import { programArguments } from '../../base/child-program.js';
+import { until } from '../../wait.js';
 import { type FakeAgent, startFakeAgent } from './fake-agent.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-executor-'));
@@ -57,9 +58,7 @@ function group(...tasks: TaskInfo[]): MessageOf<'LAUNCH_GROUP'> {
 }
 
 async function printed(path: string): Promise<string> {
-  while (!existsSync(path) || !readFileSync(path, 'utf8').includes('\n')) {
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+  await until(() => existsSync(path) && readFileSync(path, 'utf8').includes('\n'));
   return readFileSync(path, 'utf8');
 }
 
@@ -109,7 +108,7 @@ test('[C28] [C55] an executor resends unacknowledged updates after each reconnec
     { type: 'ACKNOWLEDGED', taskId: running.taskId, uuid: failed.uuid! },
     { type: 'ACKNOWLEDGED', taskId: running.taskId, uuid: other.uuid! },
   );
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  // The connection closes after these messages.
   agent.hangUp();
   const third = await agent.subscribed(3);
   assert.deepEqual(
@@ -173,10 +172,13 @@ test('an executor with checkpointing waits for its agent and reconnects', async 
   await agent.status('task', 'TASK_RUNNING');
   await agent.close();
   writeFileSync(join(directory, 'tasks/task/go'), '');
-  while (isAlive(pid)) await new Promise((resolve) => setTimeout(resolve, 20));
-  await new Promise((resolve) => setTimeout(resolve, 200)); // the launcher reports the exit to the executor
+  await until(() => !isAlive(pid));
   const again = await startFakeAgent(agent.port);
-  const { unacknowledgedUpdates } = await again.subscribed(1);
+  again.acknowledges = false;
+  // The executor may learn of the exit before or after it subscribes. Either way it keeps the update for the next time.
+  await until(() => JSON.stringify(again.received).includes('TASK_FINISHED'));
+  again.hangUp();
+  const { unacknowledgedUpdates } = await again.subscribed(2);
   assert.equal(unacknowledgedUpdates!.at(-1)!.status.state, 'TASK_FINISHED');
   again.send({ type: 'EXECUTOR_SHUTDOWN' });
   assert.equal(await code, 0);

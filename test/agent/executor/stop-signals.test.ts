@@ -6,10 +6,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { readProcess } from '../../../src/containers/processes/proc.js';
 import type { AgentId, ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js';
 import { programArguments } from '../../base/child-program.js';
+import { until } from '../../wait.js';
 import { startFakeAgent } from './fake-agent.js';
 
 function start(program: URL, env: NodeJS.ProcessEnv = {}): ChildProcess {
@@ -37,7 +37,7 @@ test('an executor that gets SIGTERM ends its tasks and exits, also if they ignor
   const task = { name: 'hangs', ...ids, command: { value }, killPolicy: { gracePeriodMs: 86_400_000 } };
   agent.send({ type: 'LAUNCH_GROUP', taskGroup: { tasks: [task] } });
   const path = join(directory, 'tasks/hangs/pid');
-  while (!existsSync(path) || readFileSync(path, 'latin1') === '') await sleep(10);
+  await until(() => existsSync(path) && readFileSync(path, 'latin1') !== '');
   const pid = Number(readFileSync(path, 'latin1'));
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);

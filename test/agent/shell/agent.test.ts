@@ -8,6 +8,7 @@ import { readProcess } from '../../../src/containers/processes/proc.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
+import { until } from '../../wait.js';
 import { CODE, jobTask, partOf, startFramework, type TestFramework } from '../executor/jobs.js';
 import { defaultExecutorOf, executorOf, startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 
@@ -68,10 +69,6 @@ function command(taskId: string, value: string, more: Partial<TaskInfo> = {}): P
 function isAlive(pid: number): boolean {
   const entry = readProcess(pid);
   return entry !== null && entry.state !== 'Z';
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10));
 }
 
 test('[C35] a command task runs in a sandbox with its environment and reports its exit', async () => {

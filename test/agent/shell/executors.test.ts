@@ -16,6 +16,7 @@ import { SecretFiles } from '../../../src/containers/sandbox/secret-files.js';
 import { createSecretResolver } from '../../../src/containers/sandbox/secrets.js';
 import type { ContainerInfo } from '../../../src/protocol/messages/container.js';
 import type { ContainerId, ExecutorId, FrameworkId } from '../../../src/protocol/schema/schema.js';
+import { until } from '../../wait.js';
 import { executorInfo, Harness, only, task } from '../core/harness.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-executors-'));
@@ -130,7 +131,7 @@ test('an executor that opens its output again appends to it', async () => {
 test('all executors are killed in parallel; their usage is reported until then', async () => {
   const { executors, events } = stage();
   for (const name of ['a', 'b', 'c']) executors.launch(launch(name, "trap '' TERM; while :; do sleep 0.01; done"));
-  while (events.length < 3) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => events.length >= 3);
   assert.ok(executors.usage().processes >= 3 && executors.usage().memoryBytes > 0);
   await executors.destroyAll();
   assert.deepEqual([executors.count, executors.usage().processes], [0, 0]);
@@ -200,7 +201,7 @@ test('the limits of an executor shrink some time after tasks have ended, once fo
     for (const effect of only(agent.take(), 'ResizeExecutor')) resize(effect);
   }
   assert.deepEqual(found, []);
-  while (found.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => found.length > 0);
   assert.deepEqual(found, [{ cpus: 1, memoryBytes: 0 }]);
 });
 
@@ -219,6 +220,6 @@ test('an executor without cpus of its own keeps its limits if all its tasks end 
   const effects = only(agent.take(), 'ResizeExecutor');
   assert.equal(effects.length, 2, 'the first task of the one executor, and that of the other');
   for (const effect of effects) resize(effect);
-  while (resized.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => resized.length > 0);
   assert.deepEqual(resized, [agent.executor('own').containerId]);
 });

@@ -13,6 +13,7 @@ import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
 import { canSwitchUser } from '../../../src/containers/launch/users.js';
 import { signToken } from '../../../src/platform/http/json-web-token.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
+import { until } from '../../wait.js';
 import { startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 import type { Json } from './v1/fixtures.js';
 
@@ -109,7 +110,7 @@ test('an executor token has the same limits on an agent of a cluster without ACL
     const free = await open.addAgent({ access });
     const alone = { container_id: { value: 'x' }, command: command('id') };
     const launch = (): Promise<number> => statusOf(tokenOf(own), 'LAUNCH_CONTAINER', alone, free);
-    while ((await launch()) === 503) await new Promise((resolve) => setTimeout(resolve, 10));
+    await until(async () => (await launch()) !== 503);
     assert.equal(await launch(), 403);
     assert.equal(await statusOf(tokenOf(own), 'GET_STATE', {}, free), 403);
     assert.equal(await statusOf(basic('ops'), 'GET_STATE', {}, free), 200);
@@ -209,7 +210,7 @@ test('a standalone container without a user runs as the default user of tasks', 
 });
 
 async function registered({ workDir }: RunningAgent): Promise<void> {
-  while (!existsSync(join(workDir, 'meta/acls.json'))) await new Promise((resolve) => setTimeout(resolve, 10));
+  await until(() => existsSync(join(workDir, 'meta/acls.json')));
 }
 
 test('an agent keeps the ACLs of the cluster while the master is away, and after a restart', async () => {

@@ -8,6 +8,7 @@ import type { RunningAgent } from '../../../src/agent/shell/start-agent.js';
 import { environmentOf, listProcesses, readProcess } from '../../../src/containers/processes/proc.js';
 import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import { parseResources } from '../../../src/resources/parse-text.js';
+import { waitFor } from '../../wait.js';
 import { defaultExecutorOf, startCluster, type TestCluster, type TestScheduler } from './cluster.js';
 
 let cluster: TestCluster;
@@ -55,14 +56,6 @@ async function figure(agent: RunningAgent, name: string): Promise<number | undef
   return figures[`slave/${name}`];
 }
 
-async function until(what: string, is: () => Promise<boolean> | boolean): Promise<void> {
-  const endMs = Date.now() + 20_000;
-  while (!(await is())) {
-    assert.ok(Date.now() < endMs, `waited too long for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
-
 function executorsIn(sandbox: string): number[] {
   return listProcesses().flatMap(({ pid, session }) => {
     const environment = pid === session ? environmentOf(pid) : new Map<string, string>();
@@ -95,7 +88,7 @@ async function startWork(
   await scheduler.running('t');
   const { directory } = (await stateOf(agent)).frameworks[0]!.executors[0]!;
   const sandbox = join(directory, 'tasks', 't');
-  await until('the command', () => existsSync(join(sandbox, 'started')));
+  await waitFor('the command', () => existsSync(join(sandbox, 'started')));
   const [pid] = executorsIn(directory);
   assert.ok(pid !== undefined);
   const restart: Work['restart'] = (more = {}) => cluster.addAgent({ ...options, ...more });
@@ -111,9 +104,9 @@ test('[C62] a restarted agent recovers its executors: same id, same process, the
   const again = await restart();
   assert.equal(again.address, agent.address, 'executors reconnect to its former address');
   assert.equal((await stateOf(again)).id, id);
-  await until('the agent to be registered', async () => (await figure(again, 'registered')) === 1);
+  await waitFor('the agent to be registered', async () => (await figure(again, 'registered')) === 1);
   assert.deepEqual([await figure(again, 'executors_running'), await figure(again, 'tasks_running')], [1, 1]);
-  await until('more output', () => statSync(join(sandbox, 'stdout')).size > written);
+  await waitFor('more output', () => statSync(join(sandbox, 'stdout')).size > written);
   writeFileSync(join(sandbox, 'stop'), '');
   const { state, message } = await scheduler.ended('t');
   assert.deepEqual([state, message], ['TASK_FINISHED', 'Command exited with status 0']);
@@ -122,7 +115,7 @@ test('[C62] a restarted agent recovers its executors: same id, same process, the
     scheduler.statuses.map((status) => status.state),
     ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED'],
   );
-  await until('the executor to end', ended(pid));
+  await waitFor('the executor to end', ended(pid));
 });
 
 /** Paths and contents of the agents' files in a runtime directory. */
@@ -140,17 +133,17 @@ test('[C5] the runtime directory records processes; without it they are found by
   rmSync(runtimeDir, { recursive: true });
   await agent.close('leave');
   const again = await restart();
-  await until('it to be written again', () => notesIn(runtimeDir).length > 0);
+  await waitFor('it to be written again', () => notesIn(runtimeDir).length > 0);
   assert.deepEqual(notesIn(runtimeDir), there);
   // A truncated file is ignored.
   writeFileSync(join(runtimeDir, readdirSync(runtimeDir)[0]!, container), '1');
   await again.close('leave');
   const third = await restart();
-  await until('the executor', async () => (await figure(third, 'executors_running')) === 1);
+  await waitFor('the executor', async () => (await figure(third, 'executors_running')) === 1);
   writeFileSync(join(sandbox, 'stop'), '');
   assert.equal((await scheduler.ended('t')).state, 'TASK_FINISHED');
   assert.equal(started(sandbox).length, 1);
-  await until('nothing to be left', () => readdirSync(runtimeDir).length === 0);
+  await waitFor('nothing to be left', () => readdirSync(runtimeDir).length === 0);
 });
 
 test('[C5] orphaned executors are killed if the agent has lost its runtime directory and checkpoint', async () => {
@@ -161,7 +154,7 @@ test('[C5] orphaned executors are killed if the agent has lost its runtime direc
   rmSync(join(agent.workDir, 'meta', 'agent.mdb'));
   const again = await restart();
   assert.deepEqual([ended(pid)(), executorsIn(directory)], [true, []]);
-  await until('the agent to be registered', async () => (await figure(again, 'registered')) === 1);
+  await waitFor('the agent to be registered', async () => (await figure(again, 'registered')) === 1);
   await again.close('leave');
   assert.deepEqual((await stateOf(await restart())).frameworks, [], 'the records are not recovered later');
 });
@@ -179,7 +172,7 @@ test('[C64] [C65] corrupted task records are an error, except after a power fail
   const again = await restart({ bootId: 'another' });
   assert.equal((await stateOf(again)).id, id);
   assert.equal((await scheduler.ended('t')).state, 'TASK_FAILED');
-  await until('the executor to end', ended(pid));
+  await waitFor('the executor to end', ended(pid));
   await again.close('leave');
   await (await restart({ bootId: 'another' })).close('leave');
 });
@@ -188,7 +181,7 @@ test('[C54] updates sent while the agent is down are delivered after its restart
   const { agent, scheduler, sandbox, restart } = await startWork('away');
   await agent.close('leave');
   writeFileSync(join(sandbox, 'stop'), '');
-  await until('the command to end', () => !readdirSync('/proc').includes(started(sandbox)[0]!));
+  await waitFor('the command to end', () => !readdirSync('/proc').includes(started(sandbox)[0]!));
   await restart();
   assert.equal((await scheduler.ended('t')).state, 'TASK_FINISHED');
 });
@@ -197,14 +190,14 @@ test('[C62] tasks fail if their executor exits while the agent is down', async (
   const { agent, scheduler, pid, restart } = await startWork('killed');
   await agent.close('leave');
   process.kill(pid, 'SIGKILL');
-  await until('the executor to end', ended(pid));
+  await waitFor('the executor to end', ended(pid));
   const again = await restart();
   const { state, reason, message, source } = await scheduler.ended('t');
   assert.deepEqual(
     [state, reason, message, source],
     ['TASK_FAILED', 'REASON_EXECUTOR_TERMINATED', 'Executor terminated', 'SOURCE_AGENT'],
   );
-  await until('the framework to be gone', async () => (await stateOf(again)).frameworks.length === 0);
+  await waitFor('the framework to be gone', async () => (await stateOf(again)).frameworks.length === 0);
 });
 
 test('[C30] an executor that misses the reregistration timeout is killed, and its tasks are gone', async () => {
@@ -219,7 +212,7 @@ test('[C30] an executor that misses the reregistration timeout is killed, and it
   const { state, reason, message } = await scheduler.ended('t');
   const text = 'Executor did not reregister within 250ms';
   assert.deepEqual([state, reason, message], ['TASK_GONE', 'REASON_EXECUTOR_REREGISTRATION_TIMEOUT', text]);
-  await until('the executor to end', ended(pid));
+  await waitFor('the executor to end', ended(pid));
 });
 
 test('[C65] after a reboot executors are not recovered; the agent keeps its id', async () => {
@@ -231,7 +224,7 @@ test('[C65] after a reboot executors are not recovered; the agent keeps its id',
   const { state, reason, message } = await scheduler.ended('t');
   const text = 'Abnormal executor termination: unknown container';
   assert.deepEqual([state, reason, message], ['TASK_FAILED', 'REASON_EXECUTOR_TERMINATED', text]);
-  await until('the executor to end', ended(pid));
+  await waitFor('the executor to end', ended(pid));
 });
 
 test('[C62] executors of frameworks without checkpointing exit with their agent', async () => {
@@ -258,6 +251,6 @@ test('with --recover=none the executors are killed and the agent registers as a 
   await agent.close('leave');
   const again = await restart({ recover: 'none' });
   assert.equal(ended(pid)(), true);
-  await until('the agent to be registered', async () => (await figure(again, 'registered')) === 1);
+  await waitFor('the agent to be registered', async () => (await figure(again, 'registered')) === 1);
   assert.notEqual((await stateOf(again)).id, id);
 });

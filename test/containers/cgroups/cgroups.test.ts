@@ -9,6 +9,7 @@ import { findController } from '../../../src/containers/cgroups/cgroup-mounts.js
 import { type Cgroups, openCgroups } from '../../../src/containers/cgroups/cgroups.js';
 import { type Container, startContainer } from '../../../src/containers/container.js';
 import { findUser, type User } from '../../../src/containers/launch/users.js';
+import { until } from '../../wait.js';
 import { NO_CGROUPS } from './no-cgroups.js';
 
 const MIB = 2 ** 20;
@@ -147,7 +148,7 @@ describe('containers in cgroups', { skip: NO_CGROUPS, timeout: 60_000 }, () => {
 
   test('cgroups of a former run are found again, orphaned ones are removed', async () => {
     const [kept, lost] = await Promise.all(['kept', 'lost'].map((name) => start(name, 'echo up; sleep 1000', limits)));
-    while (stdoutOf('kept') === '' || stdoutOf('lost') === '') await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(() => stdoutOf('kept') !== '' && stdoutOf('lost') !== '');
     await cgroups.sweep(new Set(['kept']));
     assert.equal(await lost!.ended, 9);
     assert.equal(cgroups.find('lost'), null);

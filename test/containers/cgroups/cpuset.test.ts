@@ -9,6 +9,7 @@ import { type Cgroups, openCgroups } from '../../../src/containers/cgroups/cgrou
 import { startContainer } from '../../../src/containers/container.js';
 import { confine, containsList, type Cpuset, numbersIn } from '../../../src/containers/cgroups/cpuset.js';
 import { readMountInfo } from '../../../src/containers/processes/mounts.js';
+import { until } from '../../wait.js';
 import { NO_CGROUPS } from './no-cgroups.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'mete-cpuset-'));
@@ -72,7 +73,7 @@ test('[C78] containers run on the CPUs of the agent, and follow a change of its 
     group,
   });
   const output = (): string => readFileSync(join(sandbox, 'stdout'), 'utf8');
-  while (output() === '') await new Promise((resolve) => setTimeout(resolve, 20));
+  await until(() => output() !== '');
   const cgroups = open();
   writeFileSync(join(sandbox, 'go'), '');
   assert.equal(await started.ended, 0);

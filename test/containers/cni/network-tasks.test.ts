@@ -11,6 +11,7 @@ import type { TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo } from '../../../src/protocol/messages/task.js';
 import type { AgentJson } from '../../../src/protocol/master-responses.js';
 import { startCluster } from '../../agent/shell/cluster.js';
+import { until } from '../../wait.js';
 import { busyboxLayer, SKIP, storeOf } from '../oci/busybox.js';
 import { openContainers } from '../oci/containers.js';
 import { isInside, missing, run, runInside } from './own-namespace.js';
@@ -85,6 +86,6 @@ if (!isInside) {
     scheduler.send({ type: 'KILL', taskId: 'web' as TaskId });
     await scheduler.ended('web');
     const networks = join(workDir, 'networks');
-    while (existsSync(networks) && readdirSync(networks).length > 0) await new Promise((done) => setTimeout(done, 20));
+    await until(() => !existsSync(networks) || readdirSync(networks).length === 0);
   });
 }

@@ -19,6 +19,7 @@ import type { ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js'
 import type { ExecutorInfo, TaskInfo } from '../../../src/protocol/messages/task.js';
 import type { AgentJson } from '../../../src/protocol/master-responses.js';
 import { EXECUTOR, startCluster, type TestCluster, type TestScheduler } from '../../agent/shell/cluster.js';
+import { until } from '../../wait.js';
 import { startRegistry } from '../images/mock-registry.js';
 import { type DockerDaemon, IMAGE, missing, startDocker } from './docker-daemon.js';
 
@@ -184,7 +185,7 @@ test('[C72] a container survives a crash of the agent together with its command 
   const value = 'echo one; while [ ! -e $MESOS_SANDBOX/go ]; do sleep 0.1; done; echo two; exit 5';
   await scheduler.launch([task('tough', { value })]);
   await scheduler.running('tough');
-  while (sandboxFile('tough', 'stdout') === '') await new Promise((resolve) => setTimeout(resolve, 20));
+  await until(() => sandboxFile('tough', 'stdout') !== '');
   await rotateLogs(sandboxOf('tough'), { maxBytes: 1, files: 1 });
   await agent.close('leave');
   killCommandHosts();
@@ -216,7 +217,7 @@ test('[C72] a container that ends while no agent runs reports its end, and is re
     const { state, message } = await scheduler.ended(taskId);
     assert.equal(state, 'TASK_FINISHED', message);
     assert.equal(sandboxFile(taskId, 'stdout'), 'over\n');
-    while ((await containerNames()).includes(`/${name}`)) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(async () => !(await containerNames()).includes(`/${name}`));
   }
 });
 

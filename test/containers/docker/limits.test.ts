@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ContainerLimits, type Limits } from '../../../src/containers/docker/limits.js';
+import { until } from '../../wait.js';
 import { startEngine } from './mock-engine.js';
 
 const MIB = 2 ** 20;
@@ -45,7 +46,7 @@ test('changes during a call are merged into the next one, even if the call fails
   });
   const limits = new ContainerLimits(engine, 'box', limitsOf(1, 32));
   const changed = limits.change(limitsOf(2, 32));
-  while (shares.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => shares.length > 0);
   for (const cpus of [3, 4, 5]) await limits.change(limitsOf(cpus, 32));
   respond();
   await changed;

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import { until } from '../../wait.js';
 import { tarOf, type TarItem } from '../archive/make-tar.js';
 import { lacks, makeImage, NEEDS_ROOT, sha256, temporaryFolder, writeLayout } from './fixtures.js';
 import { startRegistry } from './mock-registry.js';
@@ -182,7 +182,7 @@ test('[C89] unpacks layers again that a power failure may have damaged', SKIP, a
   const name = `${registry.host}/a:1`;
   const store = await openStore(t, { root });
   const [newest, oldest] = (await prepare(store, name)).layers.map((layer) => join(layer, '..'));
-  while (existsSync(join(newest!, 'unsynced')) || existsSync(join(oldest!, 'unsynced'))) await pause(10);
+  await until(() => !existsSync(join(newest!, 'unsynced')) && !existsSync(join(oldest!, 'unsynced')));
   writeFileSync(join(newest!, 'unsynced'), 'another boot');
   writeFileSync(join(newest!, 'fs/a'), 'damaged');
   const restarted = await openStore(t, { root });

@@ -15,6 +15,7 @@ import { Tag, Type, writeFrame } from '../../../src/containers/launch/frame.js';
 import type { Launch, LaunchedProcess } from '../../../src/containers/launch/launcher.js';
 import { NativeLauncher } from '../../../src/containers/launch/native-launcher.js';
 import { findLauncher, startLauncher } from '../../../src/containers/launch/program.js';
+import { until } from '../../wait.js';
 import { atEnd, launcherCases, lifeOf, outputOf, Place, temporaryDirectory, untilPrinted } from './launcher-cases.js';
 
 const program = findLauncher() ?? '';
@@ -253,7 +254,7 @@ suite('a native launcher', built, () => {
     await once(socket, 'data');
     assert.equal(existsSync(socketPath), true);
     socket.destroy();
-    while (existsSync(socketPath)) await sleep(20);
+    await until(() => !existsSync(socketPath));
   });
 
   test('recreates its directory if that is removed', async () => {
@@ -261,7 +262,7 @@ suite('a native launcher', built, () => {
     const first = await open(directory, { idleMs: 1000 });
     const started = await first.start(place.launch(['sleep', '100']));
     rmSync(directory, { recursive: true });
-    while (!existsSync(join(directory, 'launcher.socket'))) await sleep(20);
+    await until(() => existsSync(join(directory, 'launcher.socket')));
     first.close();
     const second = await open(directory);
     assert.deepEqual(
@@ -347,7 +348,7 @@ suite('a native launcher', built, () => {
       await assert.rejects(launcher.start({ ...launch, pidFile: join(launch.directory, 'pid') }), /daemon.*ESRCH/);
       const left = join(launch.directory, 'left');
       const isRunning = existsSync(left) ? lifeOf(Number(readFileSync(left, 'utf8'))) : () => false;
-      while (isRunning()) await sleep(10);
+      await until(() => !isRunning());
     }
     assert.deepEqual(launcher.processes(), []);
   });

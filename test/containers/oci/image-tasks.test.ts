@@ -19,6 +19,7 @@ import {
   type TestScheduler,
 } from '../../agent/shell/cluster.js';
 import { meteIn } from '../../clients/cli/run-mete.js';
+import { until } from '../../wait.js';
 import { NO_CGROUPS } from '../cgroups/no-cgroups.js';
 import { busyboxLayer, SKIP as skip, storeOf } from './busybox.js';
 import { openContainers } from './containers.js';
@@ -135,7 +136,7 @@ test('a killed container gets SIGTERM, also if its first process does not handle
   await scheduler.launch([task('stubborn', { value: stubborn }, { killPolicy: { gracePeriodMs: 100 } })]);
   for (const taskId of ['polite', 'plain', 'stubborn'] as TaskId[]) {
     await scheduler.running(taskId);
-    while (!outputOf(taskId).includes('ready')) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(() => outputOf(taskId).includes('ready'));
     scheduler.send({ type: 'KILL', taskId });
     assert.equal((await scheduler.ended(taskId)).state, 'TASK_KILLED');
   }
@@ -222,7 +223,7 @@ test('[C87] tasks of a group have secret volumes, with and without an image', { 
     readFileSync(join(sandboxOf('secrets'), 'tasks', taskId, 'stdout'), 'utf8');
   assert.deepEqual([outputIn('in-image'), outputIn('in-sandbox')], ['s3cret\n1234\n', 's3cret\n']);
   const link = join(sandboxOf('secrets'), 'tasks/in-sandbox/config/token');
-  while (existsSync(link)) await new Promise((resolve) => setTimeout(resolve, 20));
+  await until(() => !existsSync(link));
 });
 
 test('[C87] tasks of a group share directories in the sandbox of their executor', { skip }, async () => {

@@ -6,6 +6,7 @@ import type { Candidacy } from '../../../src/platform/ha/election.js';
 import type { MasterInfo } from '../../../src/protocol/messages/framework.js';
 import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
 import { FakeElection, leaderAt } from '../../platform/ha/fake-election.js';
+import { until } from '../../wait.js';
 import { ask, master, NativePeer } from './v1/fixtures.js';
 
 interface End {
@@ -58,7 +59,7 @@ test('[E12] a detected leader takes over when its session is confirmed', async (
   election.announce(election.candidate);
   assert.equal(opened, 0);
   election.isCertain = true;
-  while (opened === 0) await new Promise((resolve) => setTimeout(resolve, 10));
+  await until(() => opened > 0);
 });
 
 test('[E11] a leader exits when its candidacy is lost, another master leads, or there is no leader', async (t) => {

@@ -8,6 +8,7 @@ import { EtcdElection } from '../../../src/platform/ha/etcd-election.js';
 import { createEtcdRegistry } from '../../../src/platform/ha/etcd-registry.js';
 import { watchPrefix } from '../../../src/platform/ha/etcd-watch.js';
 import { openRegistrar } from '../../../src/platform/storage/registrar.js';
+import { until } from '../../wait.js';
 import { type EtcdServer, NO_ETCD, startEtcd } from './etcd-server.js';
 import { type LossyProxy, startLossyProxy } from './lossy-proxy.js';
 import { electionAt, listen, masterInfo } from './masters.js';
@@ -19,10 +20,6 @@ function clientAt(port: number, credentials = ''): Etcd3 {
 }
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await pause(20);
-}
 
 /** Runs a test with a server, a proxy in front of it, and clients of both; closes all. */
 async function withProxy(

@@ -7,6 +7,7 @@ import { parseEnsembleUrl } from '../../../src/base/ensemble-url.js';
 import { createZooKeeperRegistry } from '../../../src/platform/ha/zookeeper-registry.js';
 import { zookeeperError } from '../../../src/platform/ha/zookeeper-errors.js';
 import { ZooKeeperSession } from '../../../src/platform/ha/zookeeper-session.js';
+import { until } from '../../wait.js';
 import { NO_ZOOKEEPER, startZooKeeper } from './zookeeper-servers.js';
 
 test(
@@ -37,7 +38,7 @@ test(
       await assert.rejects(session.transact(both), { code: 'LIMIT_EXCEEDED' });
       const registry = createZooKeeperRegistry(session, { path: '/mete' });
       const write = registry.commit(0, [['key', Uint8Array.of(1)]]);
-      while (registry.retryError() === null) await new Promise((resolve) => setTimeout(resolve, 10));
+      await until(() => registry.retryError() !== null);
       assert.match(registry.retryError()!.message, /QUOTAEXCEEDED/);
       assert.deepEqual(await session.children('/mete/registry'), []);
       await session.write(limits, quota(10), -1);

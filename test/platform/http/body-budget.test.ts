@@ -6,6 +6,7 @@ import { respondError, respondText } from '../../../src/platform/http/responses.
 import { readBody } from '../../../src/platform/http/body.js';
 import { BodyBudget } from '../../../src/platform/http/body-budget.js';
 import { RawConnection } from '../../master/shell/v1/raw-http.js';
+import { until } from '../../wait.js';
 import { serving } from './fixtures.js';
 
 test('rejects the largest body once and frees its memory', () => {
@@ -69,7 +70,7 @@ test('rejects the largest of many unfinished bodies with 503, serves complete on
     connection.write(`POST / HTTP/1.1\r\nHost: x\r\nContent-Length: ${MAX_BYTES}\r\n\r\n`);
     connection.write(Buffer.alloc(90_000 + index));
   }
-  while (budget.bytes < 270_003) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => budget.bytes >= 270_003);
   const served = await post(url, 50_000);
   assert.deepEqual([served.status, await served.text()], [200, '50000']);
   const { status, headers, body } = await slow[2]!.answer();
@@ -83,7 +84,7 @@ test('rejects the largest of many unfinished bodies with 503, serves complete on
   slow[0]!.socket.destroy();
   slow[1]!.write(Buffer.alloc(MAX_BYTES - 90_001));
   assert.equal((await slow[1]!.answer()).body, String(MAX_BYTES));
-  while (budget.bytes > 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => budget.bytes === 0);
 });
 
 test('reads a body of thousands of chunks', async (t) => {

@@ -8,6 +8,7 @@ import type { ViewMessage } from '../../../src/master/core/views/index.js';
 import { getTasks } from '../../../src/protocol/messages/operator-shapes.js';
 import { Inbox } from '../../master/shell/v1/fixtures.js';
 import { leaveAll, RawConnection, request } from '../../master/shell/v1/raw-http.js';
+import { until } from '../../wait.js';
 import { serving } from './fixtures.js';
 
 const MIB = 2 ** 20;
@@ -80,7 +81,7 @@ test('rejects further large protobuf responses with 503 while others are pending
     /^OVERLOADED: response "1 pending": pending large responses exceed the memory limit/,
   );
   idle.socket.destroy();
-  while (budget.bytes > 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => budget.bytes === 0);
   const served = await fetch(url);
   assert.equal((await served.arrayBuffer()).byteLength, Number(served.headers.get('content-length')));
 });

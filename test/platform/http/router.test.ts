@@ -6,6 +6,7 @@ import { MeteError } from '../../../src/base/errors.js';
 import { respondJson, respondText } from '../../../src/platform/http/responses.js';
 import { readBody, readJson } from '../../../src/platform/http/body.js';
 import { createRouter, type RouteHandler } from '../../../src/platform/http/router.js';
+import { until } from '../../wait.js';
 import { serving } from './fixtures.js';
 
 const echo =
@@ -149,6 +150,6 @@ test('reads bodies; rejects long, invalid and incomplete ones', async (t) => {
   const cut = request(`${url}/cut`, { method: 'POST', headers: { 'content-length': 10 } });
   cut.on('error', () => undefined);
   cut.write('abc');
-  while (errors.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => errors.length > 0);
   assert.deepEqual(errors, ['PEER_GONE']);
 });

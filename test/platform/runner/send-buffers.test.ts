@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { CoreLinks } from '../../../src/platform/runner/core-links.js';
 import { decodeFrame } from '../../../src/protocol/codec/codec.js';
 import type { Message } from '../../../src/protocol/messages/messages.js';
-import { eventually, HOST, REAL, Recorder } from '../transport/fixtures.js';
+import { until } from '../../wait.js';
+import { HOST, REAL, Recorder } from '../transport/fixtures.js';
 
 const MIB = 2 ** 20;
 
@@ -38,7 +39,7 @@ for (const transport of REAL) {
       t.after(() => listener.close());
       const reader = new Recorder();
       await transport.connect({ url: `ws://${HOST}:${listener.port}/link`, handlers: reader });
-      await eventually(() => opened.length === 1);
+      await until(() => opened.length === 1);
       links.send(opened[0]!, messages(20));
       if (outcome === 'the connection closes') {
         assert.match(await reader.end(), /too slow/);
@@ -50,7 +51,7 @@ for (const transport of REAL) {
         firsts,
         Array.from({ length: 20 }, (_, i) => i),
       );
-      await eventually(() => links.waitingBytesOf(opened[0]!) === 0);
+      await until(() => links.waitingBytesOf(opened[0]!) === 0);
     });
   }
 }

@@ -9,6 +9,7 @@ import { readRegistry, REGISTRY_FORM, RegistryForm } from '../../../src/protocol
 import type { AgentId } from '../../../src/protocol/schema/schema.js';
 import { createMemoryBackend, emptyStore, type MemoryStore } from '../../../src/platform/storage/memory-backend.js';
 import { openRegistrar, type Registrar } from '../../../src/platform/storage/registrar.js';
+import { until } from '../../wait.js';
 import { masterInfo } from './conformance.js';
 
 const id = (name: string): AgentId => name as AgentId;
@@ -61,11 +62,6 @@ async function openSlow(slow: Slow, times = {}): Promise<Opened> {
   await until(() => slow.commits.length === 1);
   slow.commits[0]!.finish();
   return opening;
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  for (let i = 0; i < 2_000 && !condition(); i++) await new Promise((resolve) => setTimeout(resolve, 1));
-  assert.ok(condition());
 }
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { createAuthority, issueCertificate, revocationList } from '../../../src/platform/tls/certificates.js';
 import { explainTls } from '../../../src/platform/tls/tls-errors.js';
 import { Tls, watchExpiry } from '../../../src/platform/tls/tls.js';
+import { until } from '../../wait.js';
 import { testAuthority } from './certs.js';
 
 const HOSTS = ['10.77.0.1', '::1', 'fe80::1:2', 'm1.example.org', '*.example.com'];
@@ -115,7 +116,7 @@ test('[B95] a revocation list stays in use if its file is cut off, and its remov
   const listsAfter = async (text: string): Promise<number> => {
     writeFileSync(ca, text);
     warnings.length = 0;
-    while (tls.material.ca.length > 0 && warnings.length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
+    await until(() => tls.material.ca.length === 0 || warnings.length > 0);
     return tls.material.crl.length;
   };
   assert.equal(await listsAfter(readFileSync(ca, 'utf8').slice(0, -100)), 1);

@@ -5,7 +5,8 @@ import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { Exchange, ExchangeStream } from '../../../src/base/exchange.js';
 import type { Listener, TransportLimits, Transport } from '../../../src/platform/transport/transport.js';
-import { eventually, HOST, rawSocket, REAL, restOf, untilRequestsTimeOut } from './fixtures.js';
+import { until } from '../../wait.js';
+import { HOST, rawSocket, REAL, restOf, untilRequestsTimeOut } from './fixtures.js';
 
 async function serving(
   t: TestContext,
@@ -25,7 +26,7 @@ async function talk(socket: Socket, text: string, holds: (answer: string) => boo
   const on = (chunk: Buffer): void => void (answer += chunk.toString('latin1'));
   socket.on('data', on);
   socket.write(text);
-  await eventually(() => holds(answer) || socket.closed);
+  await until(() => holds(answer) || socket.closed);
   socket.off('data', on);
   return answer;
 }
@@ -127,7 +128,7 @@ for (const transport of REAL) {
     };
     const late = ask(waiting, '/paused');
     for (let i = 0; i < 30; i++) assert.match(await ask(idle, `/${i}`), / 200 OK/);
-    await eventually(() => paused !== null);
+    await until(() => paused !== null);
     await untilRequestsTimeOut(t, listener);
     paused!.resumeBody();
     assert.match(await late, / 200 OK/);
@@ -194,7 +195,7 @@ for (const transport of REAL) {
       go();
     });
     const response = await get(url);
-    await eventually(() => waits > 0);
+    await until(() => waits > 0);
     let bytes = 0;
     for await (const piece of response) bytes += (piece as Buffer).length;
     assert.equal(bytes, total * chunk.length);
@@ -218,7 +219,7 @@ for (const transport of REAL) {
     const response = await get(url);
     response.on('error', () => undefined);
     response.pause();
-    await eventually(() => {
+    await until(() => {
       for (let i = 0; i < 10; i++) stream!.write(Buffer.alloc(100_000));
       most = Math.max(most, stream!.bufferedBytes);
       return isAborted;
@@ -269,7 +270,7 @@ for (const transport of REAL) {
       });
     });
     const answer = fetch(url, { method: 'POST', body: Buffer.alloc(total, 1) });
-    await eventually(() => isHeld);
+    await until(() => isHeld);
     for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
     assert.ok(bytes < 3_000_000, String(bytes));
     resume();
@@ -321,7 +322,7 @@ for (const transport of REAL) {
       socket.write(`POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nabc`);
       await restOf(socket);
     }
-    await eventually(() => aborted === 2);
+    await until(() => aborted === 2);
   });
 
   test(`${name}: a slow body gets 408`, async (t) => {
@@ -342,7 +343,7 @@ for (const transport of REAL) {
     t.after(() => clearInterval(timer));
     const answer = (await restOf(socket)).toString();
     assert.match(answer, /^HTTP\/1\.1 408 [^]*\r\n\r\ntimeout while reading the request body: \d+ bytes received$/);
-    await eventually(() => aborted === 1);
+    await until(() => aborted === 1);
     assert.equal(await (await fetch(url, { method: 'POST', body: Buffer.alloc(1000) })).text(), '1000');
   });
 
@@ -355,13 +356,13 @@ for (const transport of REAL) {
     });
     const socket = await rawSocket(t, listener.port);
     socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
-    await eventually(() => exchanges.length === 1);
+    await until(() => exchanges.length === 1);
     socket.destroy();
-    await eventually(() => aborted === 1);
+    await until(() => aborted === 1);
     exchanges[0]!.respond(200, {}, 'late');
     exchanges[0]!.stream(200, {}).write(Buffer.from('later'));
     const answer = fetch(url);
-    await eventually(() => exchanges.length === 2);
+    await until(() => exchanges.length === 2);
     exchanges[1]!.respond(200, {}, 'once');
     exchanges[1]!.respond(500, {}, 'twice');
     assert.equal(await (await answer).text(), 'once');
@@ -394,7 +395,7 @@ for (const transport of REAL) {
     const answer = fetch(url);
     const endless = await new Promise<IncomingMessage>((resolve) => {
       httpRequest(`${url}/endless`, resolve).end();
-      void eventually(() => exchanges.length === 2).then(() => {
+      void until(() => exchanges.length === 2).then(() => {
         exchanges
           .find(({ request }) => request.path === '/endless')!
           .stream(200, {})

@@ -138,11 +138,6 @@ export async function untilRequestsTimeOut(t: TestContext, { port }: Listener): 
   if (!answer.startsWith('HTTP/1.1 408 ')) throw new Error(answer);
 }
 
-/** Polls until a condition holds. */
-export async function eventually(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));
-}
-
 /** A WebSocket frame of a client. */
 export function rawFrame(opcode: number, payload: Uint8Array, { fin = true, mask = true } = {}): Buffer {
   const { length } = payload;

@@ -6,10 +6,10 @@ import { MeteError } from '../../../src/base/errors.js';
 import type { Exchange } from '../../../src/base/exchange.js';
 import type { Link, SendResult } from '../../../src/base/link.js';
 import { type Listener, linkUrl, type Transport } from '../../../src/platform/transport/transport.js';
+import { until } from '../../wait.js';
 import {
   closeReason,
   connected,
-  eventually,
   HOST,
   linkPorts,
   listening,
@@ -209,7 +209,7 @@ for (const transport of REAL) {
     const { listener, accepted } = await listening(t, transport);
     await onEachPort(t, listener, async (port, index) => {
       const socket = await rawLink(t, port);
-      await eventually(() => accepted[index] !== undefined);
+      await until(() => accepted[index] !== undefined);
       const recorder = accepted[index]!;
       const link = recorder.link!;
       const frame = Buffer.alloc(100_000, 7);
@@ -227,7 +227,7 @@ for (const transport of REAL) {
       await recorder.until(({ drainedCount }) => drainedCount === 1);
       assert.equal(link.bufferedBytes, 0);
       assert.equal(link.send(TINY), 'sent');
-      await eventually(() => got === (sent + 10) * (frame.length + 10) + 3);
+      await until(() => got === (sent + 10) * (frame.length + 10) + 3);
       assert.deepEqual(recorder.reasons, []);
     });
   });
@@ -238,7 +238,7 @@ for (const transport of REAL) {
     const { listener, accepted } = await listening(t, transport, { limits });
     await onEachPort(t, listener, async (port, index) => {
       await rawLink(t, port);
-      await eventually(() => accepted[index] !== undefined);
+      await until(() => accepted[index] !== undefined);
       const recorder = accepted[index]!;
       const link = recorder.link!;
       let most = 0;
@@ -271,7 +271,7 @@ for (const transport of REAL) {
       const before = recorder.frames.length;
       link.send(TINY);
       await recorder.until(({ frames }) => frames.length > before);
-      await eventually(() => count === 200_000 * (index + 1));
+      await until(() => count === 200_000 * (index + 1));
     });
   });
 
@@ -283,7 +283,7 @@ for (const transport of REAL) {
       const socket = await rawLink(t, port);
       for (let i = 0; i < 20; i++) socket.write(flood);
       socket.write(rawFrame(2, TINY));
-      await eventually(() => accepted[index] !== undefined);
+      await until(() => accepted[index] !== undefined);
       const recorder = accepted[index]!;
       await recorder.until(({ frames }) => frames.length === 1);
       const { link } = recorder;
@@ -309,7 +309,7 @@ for (const transport of REAL) {
         if (i % 2 === 0) socket.write(upgradeRequest().slice(0, 40));
         sockets.push(socket);
       }
-      await eventually(() => sockets.filter(({ closed }) => !closed).length <= limits.maxUnauthenticated);
+      await until(() => sockets.filter(({ closed }) => !closed).length <= limits.maxUnauthenticated);
       if (index === 0) {
         const answer = await fetch(`http://${HOST}:${port}/`);
         assert.equal(await answer.text(), 'ok');

@@ -5,7 +5,8 @@ import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { Exchange } from '../../../src/base/exchange.js';
 import type { Listener, TransportLimits, Transport } from '../../../src/platform/transport/transport.js';
-import { eventually, HOST, rawSocket, REAL, restOf, untilRequestsTimeOut } from './fixtures.js';
+import { until } from '../../wait.js';
+import { HOST, rawSocket, REAL, restOf, untilRequestsTimeOut } from './fixtures.js';
 
 /** Far more than the socket buffers of the system. */
 const REQUESTS = 10_000;
@@ -45,7 +46,7 @@ async function gated(t: TestContext, transport: Transport, limits: Partial<Trans
 async function answersOn(socket: Socket, last: string): Promise<string[]> {
   let text = '';
   socket.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')));
-  await eventually(() => socket.closed || text.endsWith(`<${last}>`));
+  await until(() => socket.closed || text.endsWith(`<${last}>`));
   return [...text.matchAll(/<(.*?)>/g)].map(([, path]) => path!);
 }
 
@@ -67,7 +68,7 @@ for (const transport of REAL) {
     const socket = await servedSocket(t, listener);
     const answers = answersOn(socket, paths.at(-1)!);
     for (let i = 0; i < REQUESTS; i += 100) socket.write(Buffer.concat(flood.slice(i, i + 100)));
-    await eventually(() => handled.length > 0);
+    await until(() => handled.length > 0);
     // Each of these makes the server resume reading.
     for (let i = 0; i < 100; i++) await (await fetch(`http://${HOST}:${listener.port}/now`)).text();
     assert.equal(handled.length, 16);
@@ -84,7 +85,7 @@ for (const transport of REAL) {
     const start = Array.from({ length: 20 }, (_, id) => requestOf(id)).join('');
     const last = requestOf(20);
     for (const socket of [intact, broken]) socket.write(start + last.slice(0, 30));
-    await eventually(() => handled.length === 32);
+    await until(() => handled.length === 32);
     await untilRequestsTimeOut(t, listener);
     const [heard, cut] = [answersOn(intact, '/20'), restOf(broken)];
     intact.write(last.slice(30));
@@ -115,9 +116,9 @@ for (const transport of REAL) {
       socket.write(`POST / HTTP/1.1\r\nHost: x\r\nContent-Length: ${size}\r\n\r\n`);
       socket.write(Buffer.alloc(size));
     }
-    await eventually(() => bodies.length === 16);
+    await until(() => bodies.length === 16);
     for (let i = 0; i < 10; i++) exchanges[i]!.respond(200, {}, '');
-    await eventually(() => bodies.length === 26);
+    await until(() => bodies.length === 26);
     socket.destroy();
     for (const exchange of exchanges) exchange.respond(200, {}, '');
     await listener.close();

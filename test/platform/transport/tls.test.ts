@@ -19,8 +19,9 @@ import {
   type Transport,
   withTls,
 } from '../../../src/platform/transport/transport.js';
+import { until } from '../../wait.js';
 import { TestAuthority, testAuthority } from '../tls/certs.js';
-import { connected, eventually, HOST, listening, rawSocket, REAL, restOf } from './fixtures.js';
+import { connected, HOST, listening, rawSocket, REAL, restOf } from './fixtures.js';
 
 const DAY_MS = 24 * 3600 * 1000;
 
@@ -57,7 +58,7 @@ async function refused(
     assert.match(error.message, atClient);
     return true;
   });
-  await eventually(() => refusals.length > 0);
+  await until(() => refusals.length > 0);
   assert.match(refusals[0]!, atServer);
 }
 
@@ -82,7 +83,7 @@ for (const transport of REAL) {
     const { accepted, url } = await server(t, transport, authority.tls('master', 'mutual'));
     const { link } = await connected(client, url);
     link.send(Buffer.from('secret'));
-    await eventually(() => accepted[0]?.frames.length === 1);
+    await until(() => accepted[0]?.frames.length === 1);
     assert.equal(Buffer.from(accepted[0]!.frames[0]!).toString(), 'secret');
     assert.equal(accepted[0]!.link!.certificate?.name, 'agent-7');
     // It resumes the TLS session.
@@ -113,7 +114,7 @@ for (const transport of REAL) {
       const where = ['-connect', `${HOST}:${listener.port}`];
       const client = spawn('openssl', ['s_client', ...where, ...trust], { stdio: 'ignore' });
       await once(client, 'exit');
-      await eventually(() => refusals.length > 0);
+      await until(() => refusals.length > 0);
       assert.match(refusals[0]!, reason);
     };
     const rejects = 'client rejects the certificate of --tls-cert: it';
@@ -203,7 +204,7 @@ for (const transport of REAL) {
     const authority = testAuthority(t);
     const { listener, refusals } = await server(t, transport, authority.tls('master'));
     await assert.rejects(getText(listener.port, OLD_TLS), /version|protocol/i);
-    await eventually(() => refusals.length > 0);
+    await until(() => refusals.length > 0);
     assert.match(refusals[0]!, /client does not support TLS 1\.2 or later/);
   });
 
@@ -242,13 +243,13 @@ for (const transport of REAL) {
     const first = await served();
     authority.issue('master');
     const { serialNumber } = new X509Certificate(readFileSync(tls.files.cert!));
-    while ((await served()) === first) await new Promise((resolve) => setTimeout(resolve, 50));
+    await until(async () => (await served()) !== first);
     assert.equal(await served(), serialNumber);
     before.send(Buffer.from('still here'));
-    await eventually(() => accepted[0]!.frames.length === 1);
+    await until(() => accepted[0]!.frames.length === 1);
     const { link } = await connected(client, url);
     link.send(Buffer.from('new'));
-    await eventually(() => accepted.some(({ frames }) => Buffer.from(frames[0] ?? []).toString() === 'new'));
+    await until(() => accepted.some(({ frames }) => Buffer.from(frames[0] ?? []).toString() === 'new'));
   });
 
   test(`[B95] ${name}: connections that do not complete the handshake are closed`, async (t) => {

@@ -13,7 +13,8 @@ import { LinkTimeouts } from '../../../src/platform/transport/link-timeouts.js';
 import { DEFAULT_LIMITS, hostPort, linkUrl } from '../../../src/platform/transport/transport.js';
 import { addressText } from '../../../src/platform/transport/uws-text.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
-import { connected, eventually, HOST, linkPorts, listening, parseFrames, rawLink, REAL, Recorder } from './fixtures.js';
+import { until } from '../../wait.js';
+import { connected, HOST, linkPorts, listening, parseFrames, rawLink, REAL, Recorder } from './fixtures.js';
 
 test('auto selects uws if it loads, otherwise ws with the reasons; uws alone fails with them', async () => {
   const nowhere = () => Promise.resolve({ reasons: ['no binary for Node 99'] });
@@ -81,12 +82,12 @@ for (const transport of REAL) {
     const { listener, accepted } = await listening(t, transport);
     for (const [index, port] of (await linkPorts(t, listener)).entries()) {
       const socket = await rawLink(t, port);
-      await eventually(() => accepted[index] !== undefined);
+      await until(() => accepted[index] !== undefined);
       const pieces: Buffer[] = [];
       socket.on('data', (piece: Buffer) => pieces.push(piece));
       socket.resume();
       for (let i = 0; i < 200; i++) accepted[index]!.link!.send(Buffer.alloc(20, i));
-      await eventually(() => Buffer.concat(pieces).length === 200 * 22);
+      await until(() => Buffer.concat(pieces).length === 200 * 22);
       assert.equal(pieces.length, 1);
       assert.equal(parseFrames(pieces[0]!).length, 200);
       socket.destroy();
@@ -107,7 +108,7 @@ for (const transport of REAL) {
     const { link } = await connected(transport, linkUrl(HOST, port));
     pieces.length = 0;
     for (let i = 0; i < 200; i++) link.send(Buffer.alloc(20, i));
-    await eventually(() => Buffer.concat(pieces).length === 200 * 26);
+    await until(() => Buffer.concat(pieces).length === 200 * 26);
     assert.equal(pieces.length, 1);
   });
 

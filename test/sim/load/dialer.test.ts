@@ -7,6 +7,7 @@ import type { Link } from '../../../src/base/link.js';
 import { createDialer } from '../../../src/sim/load/dialer.js';
 import { wsTransport } from '../../../src/platform/transport/ws-transport.js';
 import { testAuthority } from '../../platform/tls/certs.js';
+import { until } from '../../wait.js';
 
 const HANDLERS = { frame: () => undefined, closed: () => undefined };
 const listen = (port: number, onLink: (link: Link) => typeof HANDLERS) =>
@@ -20,12 +21,17 @@ test('connections use several source addresses, and wait for an unavailable mast
   await first.close();
   const onFault = (error: unknown): void => assert.fail(String(error));
   const sources = ['127.0.0.2', '127.0.0.3'];
-  const master = (): string => `127.0.0.1:${port}`;
+  let attempts = 0;
+  const master = (): string => {
+    attempts++;
+    return `127.0.0.1:${port}`;
+  };
   const dialer = createDialer({ master, sources, credential: null, onFault, setRefusal: onFault });
   const opened = Promise.all(
     Array.from({ length: 6 }, () => new Promise<Link>((resolve) => dialer.dial(HANDLERS, resolve))),
   );
-  await new Promise((resolve) => setTimeout(resolve, 100)); // nothing listens yet
+  // Nothing listens yet. A second attempt shows that the first has failed.
+  await until(() => attempts >= 2);
   const from = new Set<string>();
   const listener = await listen(port, (link) => {
     from.add(link.remote.split(':')[0]!);

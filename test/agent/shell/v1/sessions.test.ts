@@ -13,6 +13,7 @@ import { attachInput } from '../../../../src/agent/shell/v1/attach-input.js';
 import type { TaskId } from '../../../../src/protocol/schema/schema.js';
 import { wsTransport } from '../../../../src/platform/transport/ws-transport.js';
 import { untilRequestsTimeOut } from '../../../platform/transport/fixtures.js';
+import { until } from '../../../wait.js';
 import { startCluster, type TestCluster } from '../cluster.js';
 import type { Json } from './fixtures.js';
 
@@ -111,7 +112,7 @@ test('[C110] a command is killed when the client disconnects', async () => {
   const pid = Number(Buffer.from(data.data, 'base64').toString());
   assert.notEqual(readProcess(pid), null);
   leave.abort();
-  while (readProcess(pid) !== null) await new Promise((resolve) => setTimeout(resolve, 10));
+  await until(() => readProcess(pid) === null);
 });
 
 test('[C110] processes that a command leaves behind end with it', async () => {
@@ -142,10 +143,6 @@ function inputOf(containerId: Json, address = agent.address): OpenInput {
     duplex: 'half',
   }).then((response) => response.status);
   return { send, end: () => controller.close(), status };
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 10));
 }
 
 const typed = (text: string): Json => ({

@@ -34,9 +34,11 @@ const RESPONSES: Readonly<Record<string, unknown>> = {
 };
 
 /** A master; `isSilent`: it accepts requests and does not respond. */
+/** The tests stop the clock: the completion's timeout of a second passes only when a silent master has the request. */
 async function master(t: TestContext, isSilent = false): Promise<Record<string, string>> {
   const server = createServer((request, response) => {
-    if (!isSilent) response.end(JSON.stringify(RESPONSES[request.url!.replace(/\?.*/, '')]));
+    if (isSilent) t.mock.timers.tick(1000);
+    else response.end(JSON.stringify(RESPONSES[request.url!.replace(/\?.*/, '')]));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => {
@@ -87,12 +89,11 @@ test('completes ids and names from the cluster, as text', async (t) => {
   assert.deepEqual(await complete('bash', 'mete tasks --framework mar'), ['marathon']);
 });
 
-test('is silent and fast if the master does not respond', async (t) => {
+test('is silent, and ends after a second, if the master does not respond', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const environment = await master(t, true);
-  const startMs = performance.now();
   const { code, out, err } = await meteIn({ environment }, '__complete', 'bash', 'mete kill ');
   assert.deepEqual([code, out, err], [0, '', '']);
-  assert.ok(performance.now() - startMs < 5_000);
 });
 
 test('reads quotes, and quotes words for bash', () => {

@@ -26,11 +26,11 @@ test('a watched table survives a restart of the master', async (t) => {
 
 test('Ctrl-C ends a watch at once, even if no master or election server responds', async (t) => {
   const sockets: Socket[] = [];
-  let signalMs = 0;
+  // No timeout passes, so only Ctrl-C can end the requests.
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const server = createTcpServer((socket) => {
     sockets.push(socket.on('error', () => undefined));
     // Ctrl-C
-    signalMs = performance.now();
     process.emit('SIGINT');
   });
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
@@ -42,7 +42,5 @@ test('Ctrl-C ends a watch at once, even if no master or election server responds
   for (const master of [address, `zk://${address}/mete`, `etcd://${address}/mete`]) {
     const { code, out, err } = await meteIn({}, 'agents', '--watch', '--master', master);
     assert.deepEqual([code, out, err], [0, '', '']);
-    // Requests time out after 10 s.
-    assert.ok(performance.now() - signalMs < 8000, master);
   }
 });
