@@ -1,6 +1,6 @@
 /**
  * `npm test`: shows within minutes whether a checkout works: every part of the product, both engines, real processes.
- * `npm run test:all` (`--all`) also runs the files of lib/long-tests.mjs, `npm run test:long` (`--long`) only these.
+ * `--servers` and `--long` run the other suites of lib/test-suites.mjs instead, `--all` runs all three.
  *
  * Arguments without a dash select test files by a part of their path; options are passed to Node's test runner
  * (`npm test -- allocator --test-name-pattern=A27`). A test process times out after ten minutes. Most files of a folder
@@ -10,12 +10,12 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ensureDist } from './lib/dist.mjs';
-import { isLong } from './lib/long-tests.mjs';
 import { ensureModules } from './lib/modules.mjs';
 import { ensureAddon } from './lib/native.mjs';
 import { ROOT, run, say, withholdExtraCertificates } from './lib/process.mjs';
 import { filesBelow } from './lib/stamp.mjs';
 import { compiledTest, translateTests } from './lib/test-files.mjs';
+import { suiteOf } from './lib/test-suites.mjs';
 
 const WITH_VALUE = [
   '--test-name-pattern',
@@ -52,12 +52,11 @@ const options = [];
 /** @type {string[]} */
 const words = [];
 const args = process.argv.slice(2);
-/** The suites to run: files that are long, or not. */
-let suites = [false];
+let suites = ['quick'];
 for (let i = 0; i < args.length; i++) {
   const arg = args[i] ?? '';
-  if (arg === '--all') suites = [false, true];
-  else if (arg === '--long') suites = [true];
+  if (arg === '--all') suites = ['quick', 'servers', 'long'];
+  else if (arg === '--servers' || arg === '--long') suites = [arg.slice(2)];
   else if (!arg.startsWith('-')) words.push(arg.replace(/^\.\//, ''));
   else if (WITH_VALUE.includes(arg) && i + 1 < args.length) options.push(`${arg}=${args[++i]}`);
   else options.push(arg);
@@ -70,7 +69,7 @@ withholdExtraCertificates();
 
 const all = filesBelow('test').filter((path) => path.endsWith('.test.ts'));
 const files = all.filter((path) => {
-  return words.length === 0 ? suites.includes(isLong(path)) : words.some((word) => path.includes(word));
+  return words.length === 0 ? suites.includes(suiteOf(path)) : words.some((word) => path.includes(word));
 });
 if (files.length === 0) {
   say(`no test file matches ${words.join(' or ')} (${all.length} files in test/)`);

@@ -1,17 +1,47 @@
 /**
- * Test files that take long: `npm test` leaves them out, `npm run test:long` and `npm run test:all` run them. They
- * repeat with random input, great numbers, real elections or a second client what shorter tests show once.
+ * Each test file is in one of three suites. `npm test` runs the quick one, which has every file that is not listed here.
+ * The lists have beginnings of paths below test/.
  */
+
+/** @typedef {'quick' | 'servers' | 'long'} Suite */
+
+/**
+ * `npm run test:servers`: what matters most among the tests with real servers: ZooKeeper, etcd, Docker, runc, a browser,
+ * and clusters that are secured, restarted and upgraded. CI runs it for each change.
+ */
+export const SERVERS = [
+  'agent/shell/isolation',
+  'agent/shell/recovery',
+  'agent/shell/restart',
+  'clients/slurm/cases',
+  'clients/ui/jobs',
+  'clients/ui/pages',
+  'compat/credentials',
+  'compat/names',
+  'compat/rolling-upgrade',
+  'compat/secured-release',
+  'containers/docker/docker-',
+  'containers/oci/image-tasks',
+  'e2e/agent-restart',
+  'e2e/commands',
+  'e2e/detached',
+  'e2e/failover',
+  'e2e/ranges',
+  'e2e/services',
+  'e2e/teams',
+  'e2e/tls',
+  'platform/ha/',
+  'platform/storage/backends',
+];
+
+/** `npm run test:long`: it repeats with random input, great numbers or a second client what other tests show once. */
 export const LONG = [
   'agent/core/random-plays',
   'agent/executor/modules/heap-probe',
   'agent/executor/modules/memory-limits',
   'agent/shell/command-hosts',
   'agent/shell/fault-points',
-  'agent/shell/isolation',
   'agent/shell/large-tasks',
-  'agent/shell/recovery',
-  'agent/shell/restart',
   'agent/shell/uri-passwords',
   'agent/shell/v1/executor-streams',
   'allocator/engine/twins',
@@ -27,32 +57,19 @@ export const LONG = [
   'bench/',
   'clients/cli/forecasts',
   'clients/cli/simulation',
-  'clients/slurm/cases',
   'clients/ui/actions',
   'clients/ui/certs-cluster',
   'clients/ui/container-',
   'clients/ui/history',
-  'clients/ui/jobs',
   'clients/ui/masters',
-  'clients/ui/pages',
   'clients/ui/tls',
-  'compat/credentials',
-  'compat/names',
-  'compat/rolling-upgrade',
-  'compat/secured-release',
   'containers/cni/',
-  'containers/docker/docker-',
   'containers/images/programs',
-  'containers/oci/image-tasks',
   'containers/sandbox/fetcher',
-  'e2e/agent-restart',
   'e2e/authentication',
   'e2e/bad-jobs',
   'e2e/batch-jobs',
-  'e2e/commands',
-  'e2e/detached',
   'e2e/documented-passwords',
-  'e2e/failover',
   'e2e/faults',
   'e2e/history',
   'e2e/images',
@@ -62,16 +79,12 @@ export const LONG = [
   'e2e/operator-commands',
   'e2e/past-output',
   'e2e/program',
-  'e2e/ranges',
   'e2e/rate-limits',
   'e2e/registry-images',
   'e2e/returning-executor',
   'e2e/secrets',
-  'e2e/services',
   'e2e/strict-agents',
   'e2e/task-groups',
-  'e2e/teams',
-  'e2e/tls',
   'e2e/unauthenticated',
   'e2e/what-if',
   'e2e/word-count-inputs',
@@ -89,8 +102,6 @@ export const LONG = [
   'master/shell/v1/many-frameworks',
   'mesos-clients/',
   'modules/wordcount',
-  'platform/ha/',
-  'platform/storage/backends',
   'platform/storage/lmdb-damage',
   'platform/storage/process-lock',
   'platform/transport/exchanges',
@@ -120,7 +131,9 @@ export const LONG = [
   'vectors/',
 ];
 
-/** @param {string} path of a test file, as `test/e2e/load.test.ts` @returns {boolean} */
-export function isLong(path) {
-  return LONG.some((part) => path.startsWith(`test/${part}`));
+/** @param {string} path of a test file, as `test/e2e/load.test.ts` @returns {Suite} */
+export function suiteOf(path) {
+  const isIn = (/** @type {readonly string[]} */ list) => list.some((part) => path.startsWith(`test/${part}`));
+  if (isIn(SERVERS)) return 'servers';
+  return isIn(LONG) ? 'long' : 'quick';
 }

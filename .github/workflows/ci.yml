@@ -1,0 +1,38 @@
+# Runs .ci/run for each change, and .ci/run --full once a week and on request.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      # The stages install Debian 12's packages, as root.
+      image: node:20-bookworm
+      # Tests create namespaces, cgroups and containers. --init collects the processes that they orphan.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Tests of compatibility build the released versions from the history.
+          fetch-depth: 0
+      - name: Let git read the checkout, which another user owns
+        run: git config --global --add safe.directory '*'
+      - if: github.event_name == 'push' || github.event_name == 'pull_request'
+        run: .ci/run
+      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: .ci/run --full
