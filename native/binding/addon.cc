@@ -9,6 +9,7 @@
 
 #include <string>
 
+#include "binding/directory_acl.h"
 #include "binding/engine_binding.h"
 #include "binding/file_lock.h"
 #include "core/mix32.h"
@@ -36,6 +37,7 @@ Napi::Object start(Napi::Env env, Napi::Object exports) {
   exports.Set("operations", Napi::Number::New(env, mete::Op::END));
   exports.Set("createEngine", plain(env, "createEngine", mete::createEngine));
   exports.Set("lockFile", plain(env, "lockFile", mete::lockFile));
+  exports.Set("admitUsers", plain(env, "admitUsers", mete::admitUsers));
   exports.Set("mix32", Napi::Function::New(env, mix32, "mix32"));
   return exports;
 }

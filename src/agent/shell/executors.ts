@@ -2,7 +2,7 @@
  * Runs the executors of an agent as processes: launches, kills and reports them. The exit of an executor is reported
  * after its last messages were processed, so that its final updates count.
  */
-import { dirname, isAbsolute } from 'node:path';
+import { isAbsolute } from 'node:path';
 import { MeteError } from '../../base/errors.js';
 import { sleep } from '../../base/wait.js';
 import { adoptContainer } from '../../containers/processes/adopt.js';
@@ -16,7 +16,8 @@ import { loginVariables } from '../../containers/launch/login-variables.js';
 import { childSoftLimit } from '../../containers/launch/open-files.js';
 import { LaunchTurns } from '../../containers/launch/launch-turns.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
-import { makeParents, markEnd } from '../../containers/sandbox/sandbox.js';
+import { guardRun } from '../../containers/sandbox/guards.js';
+import { markEnd } from '../../containers/sandbox/sandbox.js';
 import { obstacleTo } from '../../containers/launch/start-failure.js';
 import { withRlimits } from '../../containers/launch/rlimits.js';
 import { type User, userToRunAs } from '../../containers/launch/users.js';
@@ -158,7 +159,7 @@ async function start(
   const command = commandOf(executorInfo.command ?? {});
   const user = userToRunAs(effect.user ?? undefined, options.switchUser);
   const own = ownProgram(command, workDir, user);
-  makeParents(workDir.path, dirname(directory));
+  guardRun(workDir.path, directory, user);
   const { command: info = {}, resources = [] } = executorInfo;
   const { secrets } = options;
   const resolveSecret = secrets.resolverOf(effect.frameworkInfo);

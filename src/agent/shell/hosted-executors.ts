@@ -3,7 +3,6 @@
  * run in the command host (command-hosts.ts).
  */
 import { chmodSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { withFields } from '../../base/with-fields.js';
 import type { Link, LinkHandlers } from '../../base/link.js';
 import type { HostedContainer, HostedProcess } from '../executor/protocol/messages.js';
@@ -12,7 +11,8 @@ import type { Container } from '../../containers/container.js';
 import { type Containerizer, containerizerFor, type ContainerSetup, setupOf } from '../../containers/containerizer.js';
 import { CONTAINER_VARIABLE, type Marks } from '../../containers/processes/members.js';
 import { linkVolumes, openVolumes } from '../../containers/sandbox/persistent-volumes.js';
-import { createSandbox, makeParents } from '../../containers/sandbox/sandbox.js';
+import { guardGroup, guardRun } from '../../containers/sandbox/guards.js';
+import { createSandbox } from '../../containers/sandbox/sandbox.js';
 import { canSwitchUser, type User, userToRunAs } from '../../containers/launch/users.js';
 import type { ContainerId } from '../../protocol/schema/schema.js';
 import { devicesOfTask } from '../core/device-state.js';
@@ -115,8 +115,8 @@ export class HostedExecutors {
     try {
       const containerizer = containerizerFor(containerizers, container);
       const user = userOf(effect, switchUser);
-      makeParents(workDir.path, dirname(directory));
       const isDefault = executorInfo.type === 'DEFAULT';
+      guardRun(workDir.path, directory, user);
       createSandbox(directory, isDefault ? null : user);
       // Its tasks have sandboxes below it. None of them may replace those of others, so it belongs to the agent.
       if (isDefault) chmodSync(directory, 0o755);
@@ -212,8 +212,12 @@ export class HostedExecutors {
       const devices = held && devicesOfTask(state.devices, held);
       const own = { secretFiles, devices, group: nestedGroup, signal: exitSignal };
       const setup = await containerizer.prepare({ ...request, ...own });
-      if (setup === null) linkVolumes(openVolumes(workDir.path, resources, directory), directory);
-      return setup;
+      if (setup !== null) return setup;
+
+      // Unlike a container, a plain process reaches its sandbox by the path on the machine.
+      guardGroup(parentDirectory);
+      linkVolumes(openVolumes(workDir.path, resources, directory), directory);
+      return null;
     } catch (error) {
       secrets.removeFiles(nestedId);
       throw error;

@@ -67,7 +67,7 @@ async function namesIn(directory: string): Promise<string[]> {
 }
 
 /** All sandboxes of a work directory, including those of former agent ids. */
-async function findSandboxes(root: string): Promise<string[]> {
+export async function findSandboxes(root: string): Promise<string[]> {
   let found = (await namesIn(root)).map((name) => join(root, name));
   for (const level of LEVELS) {
     const next: string[] = [];

@@ -33,6 +33,7 @@ import { openAccess } from './operator-access.js';
 import { createRoutes } from './routes.js';
 import { defaultRuntimeDir, prepareRuntimeDir } from './runtime-dir.js';
 import { openAgentCgroups } from './isolation.js';
+import { guardFormerDirectories } from './former-guards.js';
 import { createSandboxGc, type SandboxGc } from './sandbox-gc.js';
 import { openSecrets } from './task-secrets.js';
 import { openTaskUsers } from './task-users.js';
@@ -192,6 +193,7 @@ async function startIn({ workDir, lock, former, cgroups, hosts }: Held, options:
   void lock.lost.then((error) => exit(endWithoutStore(state, error)));
   const nowMs = (): number => clock.nowMs();
   const gc = startGc(options, workDir, state, log);
+  void guardFormerDirectories(workDir.path, log);
   const devices = { devices: state.devices, holdDevices: driver.holdDevices };
   const standalone = new StandaloneContainers({ workDir: workDir.path, containerizers, cgroups, secrets, ...devices });
   const where = { workDir: workDir.path, logFile, gc, containerizers, standalone, pruneImages: options.pruneImages };

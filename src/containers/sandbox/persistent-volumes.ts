@@ -6,7 +6,7 @@ import { chownSync, mkdirSync, statSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource } from '../../protocol/messages/common.js';
-import { makeParents } from './sandbox.js';
+import { guardShared } from './guards.js';
 import { linkInSandbox } from './sandbox-links.js';
 
 export interface PersistentVolume {
@@ -55,11 +55,16 @@ export function openVolumes(
     const { containerPath, mode = 'RW' } = resource.disk?.volume ?? {};
     if (place === null || containerPath === undefined) return [];
     const { disk, path } = place;
-    if (path !== disk) makeParents(disk, dirname(path));
-    mkdirSync(path, { recursive: true, mode: 0o750 });
     const { uid, gid } = statSync(sandbox);
+    // The parent of a MOUNT disk is the operator's.
+    if (path !== disk) guardShared(disk, dirname(path), { uid, gid });
+    mkdirSync(path, { recursive: true, mode: 0o750 });
     const { uid: owner } = statSync(path);
-    if (owner !== uid && (!isShared || owner === process.getuid?.())) chownSync(path, uid, gid);
+    if (owner !== uid && (!isShared || owner === process.getuid?.())) {
+      chownSync(path, uid, gid);
+      // The former owner is no longer admitted.
+      if (path !== disk) guardShared(disk, dirname(path));
+    }
     return [{ path, containerPath, mode }];
   });
 }

@@ -1,6 +1,7 @@
 /**
- * Creates sandboxes. A sandbox is the working directory of a container, `…/runs/<containerId>`, accessible to its owner
- * and group only. It has the files `stdout` and `stderr`, and the link `latest` beside it points to the newest run.
+ * Creates sandboxes. A sandbox is the working directory of a container, `…/runs/<containerId>`, which its user owns;
+ * guards.ts keeps other users out. It has the files `stdout` and `stderr`, and the link `latest` beside it points to the
+ * newest run.
  */
 import {
   chmodSync,
@@ -27,7 +28,7 @@ const SANDBOX_MODE = 0o750;
 const WAY_MODE = 0o755;
 const OTHERS_ENTER = 0o001;
 
-function unusable(directory: string, cause: unknown): MeteError {
+export function unusable(directory: string, cause: unknown): MeteError {
   return new MeteError('NOT_AVAILABLE', {
     field: 'sandbox',
     value: directory,
@@ -66,6 +67,8 @@ function makeTraversable(path: string): void {
 export function makeParents(root: string, directory: string): void {
   const names = relative(root, directory).split(sep);
   const make = (): void => {
+    // The last one is always checked: its absence tells that the garbage collection has removed directories.
+    traversable.delete(directory);
     let path = root;
     for (const name of names) makeTraversable((path += sep + name));
   };

@@ -2,7 +2,7 @@
  * Standalone containers: operators launch them on an agent, without a framework. They end with the agent. Their
  * sandboxes are in `containers` of the work directory, as in Mesos, until they are removed.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { MIB } from '../../../base/size.js';
@@ -15,6 +15,7 @@ import type { Cgroups } from '../../../containers/cgroups/cgroups.js';
 import { signalAll } from '../../../containers/processes/members.js';
 import { loginVariables } from '../../../containers/launch/login-variables.js';
 import { childSoftLimit } from '../../../containers/launch/open-files.js';
+import { guardShared } from '../../../containers/sandbox/guards.js';
 import type { SecretFiles } from '../../../containers/sandbox/secret-files.js';
 import { hasImage } from '../../../protocol/container-images.js';
 import type { ResolveSecret } from '../../../containers/sandbox/secrets.js';
@@ -104,7 +105,7 @@ export class StandaloneContainers {
     const user = userToRunAs(command.user, canSwitchUser());
     const own = { PATH: DEFAULT_PATH, MESOS_SANDBOX: directory, MESOS_DIRECTORY: directory };
     const options = { containerId: id, command: commandOf(command), directory, user, openFiles: childSoftLimit() };
-    mkdirSync(join(workDir, 'containers'), { recursive: true, mode: 0o755 });
+    guardShared(workDir, join(workDir, 'containers'), user);
     const createFiles = (): ReadonlyMap<string, string> => files.create(options, container, resolveSecret);
     const isPlain = !hasImage(container);
     const usual = isPlain ? loginVariables(user) : {};
