@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 /** Entry point of the `mete` program. */
-import { once } from 'node:events';
 import { rawArguments } from '../clients/cli/raw-arguments.js';
 import { ExitCode } from '../clients/cli/report-error.js';
 import { openInput } from '../clients/cli/standard-input.js';
@@ -19,8 +18,11 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(ExitCode.OUTPUT_LOST);
 });
 
+/** Waits for the last byte: both streams may be one pipe, in which a partial write of one would split a line. */
 async function drained(): Promise<void> {
-  for (const stream of [process.stdout, process.stderr]) if (stream.writableNeedDrain) await once(stream, 'drain');
+  for (const stream of [process.stdout, process.stderr]) {
+    if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve));
+  }
 }
 
 // Masters and agents keep running if their log cannot be written, as on a full disk.

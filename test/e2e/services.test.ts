@@ -111,6 +111,25 @@ forEachSetup((setup) => {
     assert.equal(await succeeds('logs', '-f', await piped('--detach')), 'a\tb\tc');
   });
 
+  test('the output of instances has whole lines: long ones, and last ones without a line end', async () => {
+    const script = 'for n in 300 200000 300; do printf "%0${n}d\\n" 0 | tr 0 $METE_INDEX; done; printf end$METE_INDEX';
+    const expected = ['0', '1', '2']
+      .flatMap((index) => [index.repeat(300), index.repeat(200_000), index.repeat(300), `end${index}`])
+      .sort();
+
+    const output = await succeeds('run', '--name', 'lines', '--cpus', '0.1', '--count', '3', '--', 'sh', '-c', script);
+    assert.deepEqual(output.split('\n').sort(), expected);
+
+    const logs = (await succeeds('logs', '-f', 'lines')).split('\n');
+    assert.deepEqual(logs.filter((line) => line !== '' && !line.startsWith('==> ')).sort(), expected);
+  });
+
+  test('the output of a retry begins a new line', async () => {
+    const mark = join(ground.directory, 'has-failed');
+    const script = `test -e ${mark} && printf second && exit; touch ${mark}; printf first; exit 1`;
+    assert.equal(await succeeds('run', '--cpus', '0.1', '--retries', '1', '--', 'sh', '-c', script), 'first\nsecond');
+  });
+
   test('a detached job that waits can be inspected and killed', async () => {
     const id = await succeeds('run', '--detach', '--name', 'huge', '--cpus', '1000', '--', 'true');
     assert.match(await succeeds('status', id), /^State +WAITING$/m);

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startTimer } from '../../base/long-timer.js';
 import { openChildPipes } from '../../containers/launch/named-pipes.js';
 import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
+import { LineMerger, type LineSource } from '../../platform/system/line-merger.js';
 import { STEP_VARIABLE } from '../../protocol/messages/task-signals.js';
 import type { CommandContext } from '../cli/context.js';
 import { callerEnvironment } from '../cli/jobs/caller-environment.js';
@@ -56,8 +57,6 @@ for kind in c d f l n s t v; do echo "ulimit -S -$kind $(ulimit -S -$kind) 2> /d
 /** Makes the input an unnamed pipe. To open a named one as /dev/stdin blocks once its writer has closed it. */
 const RELAY_INPUT = SHELL.length > 1 ? `exec < <(trap '' HUP INT USR1 USR2 ALRM; cat <&0 2> /dev/null &)\n` : '';
 
-const LINE_END = 10;
-const MAX_LINE_BYTES = 64 * 1024;
 /** How long output is read after the end of a task whose own children keep it open. */
 const LINGER_MS = 1_000;
 
@@ -149,16 +148,14 @@ function outputOf(step: Step, task: Task, pattern: string, files: Map<string, nu
   }
 }
 
-/** Passes on whole lines, so that those of different tasks do not mix; a label begins a line. Null ends the stream. */
-function byLines(write: Write, label: string): (data: Uint8Array | null) => void {
-  let rest = Buffer.alloc(0);
-  return (data) => {
-    const all = Buffer.concat([rest, data ?? Buffer.alloc(0)]);
-    const end = data === null || all.length > MAX_LINE_BYTES ? all.length : all.lastIndexOf(LINE_END) + 1;
-    rest = all.subarray(end);
-    if (end === 0) return;
-    const lines = all.toString('latin1', 0, end).replace(/(?<=^|\n)(?!$)/g, label);
-    write(Buffer.from(label === '' || lines.endsWith('\n') ? lines : `${lines}\n`, 'latin1'));
+/** Passes on the output of a task as it arrives. */
+function unbuffered(write: Write, { drained }: CommandContext): LineSource {
+  return {
+    write: async (data) => {
+      write(data);
+      await drained?.();
+    },
+    end: () => Promise.resolve(),
   };
 }
 
@@ -215,9 +212,33 @@ function readersOf(options: Options, tasks: number): string {
   return options.get('input') ?? (options.has('pty') || tasks === 1 || isEmpty ? '0' : 'all');
 }
 
+interface LocalTask {
+  readonly words: readonly string[];
+  readonly env: Environment;
+  readonly out: LineSource;
+  readonly err: LineSource;
+}
+
+/** Passes on a pipe until it closes, or has had LINGER_MS after `exited`. A slow reader does not use up that time. */
+async function passOn(pipe: Readable, source: LineSource, exited: Promise<unknown>): Promise<void> {
+  let hasExited = false;
+  pipe.on('data', (data: Buffer) => {
+    const written = source.write(data);
+    if (hasExited) return;
+    pipe.pause();
+    void written.then(() => pipe.resume());
+  });
+  const closed = once(pipe, 'close');
+
+  await exited;
+  hasExited = true;
+  pipe.resume();
+  await Promise.race([closed, sleep(LINGER_MS, undefined, { ref: false })]);
+}
+
 /** Runs a task as one of `children`, and sends it the signals that it has missed. Returns its exit status. */
 async function runHere(
-  { words: [program = '', ...args], env, out, err }: { words: string[]; env: Environment; out: Write; err: Write },
+  { words: [program = '', ...args], env, out, err }: LocalTask,
   input: PassThrough | 'inherit' | 'ignore',
   children: ChildProcess[],
   signals: ReadonlySet<NodeJS.Signals>,
@@ -230,9 +251,8 @@ async function runHere(
   for (const missed of signals) child.kill(missed);
   // A task that closes its input must not hold up that of the others.
   if (typeof input !== 'string') input.pipe(stdin).on('error', () => input.destroy());
-  const closed = Promise.all([stdout.on('data', out), stderr.on('data', err)].map((stream) => once(stream, 'close')));
-  const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
-  await Promise.race([closed, sleep(LINGER_MS, undefined, { ref: false })]);
+  const exited = once(child, 'exit') as Promise<[number | null, NodeJS.Signals]>;
+  const [[code, signal]] = await Promise.all([exited, passOn(stdout, out, exited), passOn(stderr, err, exited)]);
   for (const stream of [stdin, stdout, stderr]) stream.destroy();
   return code ?? SIGNAL_BASE + constants.signals[signal];
 }
@@ -268,6 +288,7 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     startTimer(() => signalAll('SIGKILL'), (seconds + KILL_WAIT_SECONDS) * 1000).unref();
   };
   const patterns = [options.get('output'), options.get('error') ?? options.get('output')];
+  const merger = new LineMerger({ drained: context.drained, warn: (text) => context.err(`srun: warning: ${text}`) });
   const outputs = tasks.map((task) =>
     patterns.map((file, i) => {
       // A number selects the task whose output is passed on.
@@ -275,7 +296,7 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
       const write = isPassed ? [context.write, context.writeErr][i]! : outputOf(step, task, file, files);
       const label = options.has('label') ? `${String(task.rank).padStart(String(tasks.length - 1).length)}: ` : '';
       const isDirect = label === '' && (tasks.length === 1 || options.has('unbuffered') || options.has('pty'));
-      return isDirect ? (data: Uint8Array | null) => void (data && write(data)) : byLines(write, label);
+      return isDirect ? unbuffered(write, context) : merger.open(write, label);
     }),
   );
   const waitSeconds = options.get('wait') === '0' ? undefined : countOf(options, 'wait');
@@ -283,7 +304,7 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
   const copies = copiesOf(step, tasks, input);
   let [ended, failed] = [0, 0];
   const runTask = async (task: Task): Promise<number> => {
-    const [out, err] = outputs[task.rank] as [ReturnType<typeof byLines>, ReturnType<typeof byLines>];
+    const [out, err] = outputs[task.rank] as [LineSource, LineSource];
     const lists = [task.part.gpus[task.local], task.part.size.gpus];
     const [gpus, ofStep = ''] = lists.map((positions) => positions?.map((position) => position + 1).join(','));
     const env = { ...exported, ...variablesOf(step, tasks, task) };
@@ -301,15 +322,17 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     } else {
       const tty = hasInput && options.has('pty') && process.stdin.isTTY;
       const flags = { interactive: hasInput, tty, env: Object.entries(env).map((pair) => pair.join('=')) };
+      let written = Promise.resolve();
       const to =
-        (write: Write) =>
-        (data: string | Uint8Array): void =>
-          write(Buffer.from(data));
-      const streams = { ...context, write: to(out), writeErr: to(err) };
+        (source: LineSource) =>
+        (data: string | Uint8Array): void => {
+          written = source.write(Buffer.from(data));
+        };
+      const streams = { ...context, write: to(out), writeErr: to(err), drained: () => written };
       status = await runInContainer(container, [...words, ...command], flags, streams, copy);
     }
     copy?.destroy();
-    for (const stream of [out, err]) stream(null);
+    for (const source of [out, err]) await source.end();
     if (++ended === 1 && waitSeconds !== undefined) endAfter(waitSeconds);
     if (status === 0) return 0;
     context.err(`srun: error: ${hosts[task.part.node]}: task ${task.rank}: Exited with exit code ${status}`);

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../base/errors.js';
 import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
 import { hasEnded, latestTasks } from '../../columns/jobs.js';
+import type { LineSource } from '../../../platform/system/line-merger.js';
 import type { JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -11,6 +12,7 @@ import { readJob } from '../jobs/managed/requests.js';
 import { tasksOfJob } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
 import type { AgentAccess } from './agent-files.js';
+import { mergedOutput, successiveOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
 import { openSandbox } from './sandbox.js';
 import { instanceRuns } from './task-runs.js';
@@ -34,9 +36,8 @@ export interface FollowedJob {
   readonly streams: readonly Output['name'][];
   /** Where the output of tasks that exist already begins. */
   readonly start?: Pick<Output, 'tail' | 'sinceMs'>;
-  readonly write: (task: TaskJson, stream: Output['name'], bytes: Uint8Array) => void;
-  /** Called after the last output of a task. */
-  readonly onEnd?: (task: TaskJson) => void;
+  /** Where a stream of a task goes. It is ended after its last output. */
+  readonly open: (task: TaskJson, stream: Output['name']) => LineSource;
   readonly onJob?: (job: JobView) => void;
   readonly signal?: AbortSignal;
 }
@@ -45,8 +46,13 @@ interface Followed {
   task: TaskJson;
   readonly start: FollowedJob['start'];
   readers: (() => Promise<boolean>)[] | null;
+  readonly sources: LineSource[];
   failures: number;
   isDone: boolean;
+}
+
+async function endOutput({ sources }: Followed): Promise<void> {
+  for (const source of sources.splice(0)) await source.end();
 }
 
 class JobFollower {
@@ -76,34 +82,42 @@ class JobFollower {
     const wanted = new Set(latest.map(({ id }) => id));
     for (const task of new Set([...latest, ...found])) {
       const known = this.tasks.get(task.id);
-      const fresh = { task, start: this.isFirst ? start : undefined, readers: null, failures: 0 };
+      const fresh = { task, start: this.isFirst ? start : undefined, readers: null, sources: [], failures: 0 };
       if (known === undefined) this.tasks.set(task.id, { ...fresh, isDone: !wanted.has(task.id) });
       else known.task = task;
     }
     this.isFirst = false;
     const open = [...this.tasks.values()].filter(({ isDone }) => !isDone);
-    for (let at = 0; at < open.length; at += TASKS_AT_ONCE) {
-      await Promise.all(open.slice(at, at + TASKS_AT_ONCE).map((one) => this.readTask(one, hasEnded(job))));
+    // The runs of a single instance are printed as they are, so they must not be read at the same time.
+    const atOnce = job.count === 1 ? 1 : TASKS_AT_ONCE;
+    for (let at = 0; at < open.length; at += atOnce) {
+      await Promise.all(open.slice(at, at + atOnce).map((one) => this.readTask(one, hasEnded(job))));
     }
     return open.every(({ isDone }) => isDone);
   }
 
-  private async readersOf({ task, start }: Followed): Promise<(() => Promise<boolean>)[]> {
-    const { request, access, streams, write } = this.options;
+  /** Prints the unfinished lines of all tasks. */
+  async end(): Promise<void> {
+    for (const followed of this.tasks.values()) await endOutput(followed);
+  }
+
+  private async readersOf({ task, start, sources }: Followed): Promise<(() => Promise<boolean>)[]> {
+    const { request, access, streams, open } = this.options;
     const sandbox = await openSandbox(request, access, task);
-    return streams.map((name) =>
-      outputReader({
+    return streams.map((name) => {
+      const source = open(task, name);
+      sources.push(source);
+      return outputReader({
         sandbox,
         name,
         tail: start?.tail,
         sinceMs: start?.sinceMs,
         write: (bytes) => {
           this.hasNews = true;
-          write(task, name, bytes);
-          return this.context.drained?.();
+          return source.write(bytes);
         },
-      }),
-    );
+      });
+    });
   }
 
   private async readTask(followed: Followed, isJobOver: boolean): Promise<void> {
@@ -122,19 +136,33 @@ class JobFollower {
       this.isComplete &&= task.state !== 'TASK_FINISHED';
       followed.isDone = true;
     }
-    if (followed.isDone) this.options.onEnd?.(task);
+    if (followed.isDone) await endOutput(followed);
   }
+}
+
+/** Prints the streams of a job's tasks to the same streams of the command. */
+export function printedOutput({ count }: JobView, context: CommandContext): FollowedJob['open'] {
+  const open = count === 1 ? successiveOutput(context) : mergedOutput(context);
+  return (_task, stream) => open(stream === 'stdout' ? context.write : context.writeErr);
 }
 
 /** Returns the exit code of the job. It retries while no master responds: a standby may take over. */
 export async function followJob(options: FollowedJob, context: CommandContext): Promise<number> {
+  const follower = new JobFollower(options, context);
+  try {
+    return await poll(follower, options);
+  } finally {
+    await follower.end();
+  }
+}
+
+async function poll(follower: JobFollower, options: FollowedJob): Promise<number> {
   const {
     request,
     job: { name },
     onJob,
     signal,
   } = options;
-  const follower = new JobFollower(options, context);
   let pauseMs = MIN_PAUSE_MS;
   let failures = 0;
   for (;;) {

@@ -12,7 +12,9 @@ import { printableCell } from '../table.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
+import type { LineSource } from '../../../platform/system/line-merger.js';
 import { type FollowedJob, followJob, MAX_INSTANCES } from './job-output.js';
+import { mergedOutput, successiveOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
 import { noSandbox, openSandbox, type Sandbox } from './sandbox.js';
 import { findRuns, type Lookup } from './task-runs.js';
@@ -99,8 +101,18 @@ export async function printLogs(texts: readonly string[], flags: LogFlags, conte
       last = text;
       context.write(bytes);
     };
-  const print = ([text, record]: NamedTask): Promise<number> =>
-    printTask(text, record, { request, flags, write: writeOf(text) }, context);
+  const isMerged = hasMany && flags.follow === true;
+  const openOutput = isMerged ? mergedOutput(context) : successiveOutput(context);
+  /** One function for each name, which the runs of an instance share. */
+  const writes = new Map<string, (bytes: Uint8Array) => void>();
+  const sourceOf = (text: string): LineSource => {
+    if (!writes.has(text)) writes.set(text, writeOf(text));
+    return openOutput(writes.get(text)!);
+  };
+  const print = ([text, record]: NamedTask): Promise<number> => {
+    const source = sourceOf(text);
+    return printTask(text, record, { request, flags, write: source.write }, context).finally(source.end);
+  };
   if (flags.follow !== true) {
     let code: number = ExitCode.OK;
     for (const task of tasks) {
@@ -113,9 +125,9 @@ export async function printLogs(texts: readonly string[], flags: LogFlags, conte
     }
     return code;
   }
-  const write: FollowedJob['write'] = ({ name }, _stream, bytes) => writeOf(name)(bytes);
+  const open: FollowedJob['open'] = ({ name }) => sourceOf(name);
   const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;
-  const common = { request, access: accessOf(flags, context), streams, start: startOf(flags), write };
+  const common = { request, access: accessOf(flags, context), streams, start: startOf(flags), open };
   const followed = jobs.map((job) => followJob({ ...common, job, since: job.created }, context));
   const codes = await Promise.all([...tasks.map(print), ...followed]);
   const code = codes.find((one) => one !== ExitCode.OK) ?? ExitCode.OK;
@@ -128,7 +140,7 @@ export async function printLogs(texts: readonly string[], flags: LogFlags, conte
 interface Printed {
   readonly request: MasterClient;
   readonly flags: LogFlags;
-  readonly write: (bytes: Uint8Array) => void;
+  readonly write: LineSource['write'];
 }
 
 async function printTask(
@@ -145,8 +157,7 @@ async function printTask(
     ...startOf(flags),
     write: (bytes) => {
       isEmpty = false;
-      write(bytes);
-      return context.drained?.();
+      return write(bytes);
     },
   };
   let last: TaskJson = record;

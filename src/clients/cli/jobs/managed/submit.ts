@@ -18,7 +18,7 @@ import { clientFor, type MasterClient } from '../../master-client.js';
 import { reachMaster } from '../../reach-master.js';
 import { withShortIds } from '../../short-ids.js';
 import type { AgentAccess } from '../../tasks/agent-files.js';
-import { type FollowedJob, followJob, MAX_INSTANCES } from '../../tasks/job-output.js';
+import { followJob, MAX_INSTANCES, printedOutput } from '../../tasks/job-output.js';
 import { flagOfField } from '../command-flags.js';
 import type { PackedFile } from '../detached/package.js';
 import { embedded } from '../sent-files.js';
@@ -26,10 +26,6 @@ import { reasonOfWaiting } from '../waiting.js';
 import { jobLine, printWarning } from './describe.js';
 import { changeJob, findJob, type JobSummary, type JobView, readJob, watchJob } from './requests.js';
 
-const LINE_END = 10;
-const NOTHING = new Uint8Array();
-/** Longer lines are printed in parts. */
-const MAX_LINE_BYTES = 64 * 1024;
 /** The least time between two lines of progress, and until the reason for waiting is printed. */
 const PROGRESS_MS = 3_000;
 
@@ -122,21 +118,6 @@ async function createOrUpdate(request: MasterClient, spec: JobSpec, { err }: Com
   return job;
 }
 
-/** Passes on whole lines, so that those of different instances do not mix. */
-function lineWriter({ write, writeErr }: CommandContext, isAlone: boolean): Pick<FollowedJob, 'write' | 'onEnd'> {
-  const partialLines = { stdout: new Map<string, Uint8Array>(), stderr: new Map<string, Uint8Array>() };
-  const pass = (id: string, stream: keyof typeof partialLines, bytes: Uint8Array, isLast: boolean): void => {
-    const all = Buffer.concat([partialLines[stream].get(id) ?? NOTHING, bytes]);
-    const end = isAlone || isLast || all.length > MAX_LINE_BYTES ? all.length : all.lastIndexOf(LINE_END) + 1;
-    partialLines[stream].set(id, all.subarray(end));
-    if (end > 0) (stream === 'stdout' ? write : writeErr)(all.subarray(0, end));
-  };
-  return {
-    write: ({ id }, stream, bytes) => pass(id, stream, bytes, false),
-    onEnd: ({ id }) => (['stdout', 'stderr'] as const).forEach((stream) => pass(id, stream, NOTHING, true)),
-  };
-}
-
 /** Prints the progress of a job now and then, why it waits, and its end. */
 export function progressPrinter(request: MasterClient, { err, terminal }: CommandContext): (job: JobView) => void {
   let printed = '';
@@ -176,7 +157,7 @@ export async function submitJob(
   if (streams.length === 0) context.err(`mete: mete logs ${name}.INDEX prints the output of an instance`);
   return cancellable(async ({ signal }) => {
     const job = await readJob(request, name);
-    const printing = { ...lineWriter(context, count === 1), onJob: progressPrinter(request, context) };
+    const printing = { open: printedOutput(job, context), onJob: progressPrinter(request, context) };
     try {
       const code = await followJob({ request, access, job, since: changed, streams, signal, ...printing }, context);
       return count === 1 || code === ExitCode.OK || code === ExitCode.OUTPUT_LOST ? code : ExitCode.FAILED;
