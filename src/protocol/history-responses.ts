@@ -36,6 +36,11 @@ export interface HistoryTaskJson extends UsedJson {
   readonly resources: Readonly<Record<string, number>>;
   /** The task was recorded as lost before, and this is the rest of it. */
   readonly continued?: true;
+  /** How its command has ended. Both are null if it is not known, and absent from older masters. */
+  readonly exit_code?: number | null;
+  readonly signal?: number | null;
+  /** When it was launched; for jobs by the clock of the master, unlike `start`. Absent from older masters. */
+  readonly launched?: number;
 }
 
 export interface UsageJson extends UsedJson {

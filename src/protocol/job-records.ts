@@ -38,6 +38,8 @@ export interface InstanceRecord {
   readonly started: number | null;
   readonly ended: number | null;
   readonly message: string;
+  /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
+  readonly failed_with?: number | null;
 }
 
 /** A job without its command, files and variables. */
@@ -80,6 +82,8 @@ export interface JobRecord {
   /** The indices that have not started, such as `2-4,7`. If the job has ended, they never ran. */
   readonly unstarted: string;
   readonly instances: readonly InstanceRecord[];
+  /** Whether `message` is about one instance, not about the whole job. Absent from older masters. */
+  readonly instance_message?: boolean;
 }
 
 export interface JobRecordsJson {

@@ -79,6 +79,11 @@ export interface InstanceView {
   /** End of the backoff in seconds since 1970; null if there is none. */
   readonly retry: number | null;
   readonly message: string;
+  /** How its last command has ended. Both are null if it is not known, and absent from older masters. */
+  readonly exit_code?: number | null;
+  readonly signal?: number | null;
+  /** The index of the instance whose failure has stopped this one with its gang. Absent from older masters. */
+  readonly failed_with?: number | null;
 }
 
 export interface VersionView {

@@ -3,8 +3,25 @@
  * executors, have no fields for these facts. Call it where their data comes in, so that other code sees only fields.
  *
  * The patterns are the words of those programs. They do not change when a message of this version is reworded.
+ *
+ * Releases reject stored records with unknown fields. So a field is left out of a record while the message beside it
+ * says the same to these readers: the record then has the format of the releases, and a downgrade stays possible.
  */
-import { type CommandExit, NO_EXIT, START_EXIT_CODES, type StartErrorCode } from './messages/command-exit.js';
+import type { TaskJson } from './master-responses.js';
+import {
+  type CommandExit,
+  type ExitJson,
+  NO_EXIT,
+  START_EXIT_CODES,
+  type StartErrorCode,
+} from './messages/command-exit.js';
+import type { Message } from './messages/messages.js';
+import type { EndFields, TaskStatus } from './messages/task.js';
+import type { JobRecord } from './job-records.js';
+import type { StoredInstance, StoredJob } from './stored/jobs.js';
+
+/** The first protocol version that has the fields. */
+export const FIELDS_VERSION = 5;
 
 /** The signals of Linux from number 1 on: the text of strsignal(3) where releases used it, and else the name. */
 const SIGNALS = [
@@ -58,8 +75,136 @@ export function exitIn(message: string): CommandExit {
   return signal === 0 ? NO_EXIT : { signal };
 }
 
+/** Whether `read` has every field of `given`, with the same value. */
+function saysTheSame<T extends object>(read: T, given: { readonly [Name in keyof T]: T[Name] | undefined }): boolean {
+  return (Object.keys(given) as (keyof T)[]).every((name) => read[name] === given[name]);
+}
+
+const TAKEN_PORT = /Port (\d+) is in use by another program$/;
+
+function endFieldsIn({ state, reason, message = '' }: TaskStatus): EndFields {
+  // The message of a live task may be about the command of its health check.
+  if (state !== 'TASK_FAILED' && state !== 'TASK_KILLED' && state !== 'TASK_GONE_BY_OPERATOR') return NO_EXIT;
+
+  const port = reason === 'REASON_CONTAINER_LAUNCH_FAILED' ? TAKEN_PORT.exec(message)?.[1] : undefined;
+  return port === undefined ? exitIn(message) : { takenPort: Number(port) };
+}
+
+function hasEndFields({ exitCode, signal, takenPort }: TaskStatus): boolean {
+  return exitCode !== undefined || signal !== undefined || takenPort !== undefined;
+}
+
+/** A status with the fields that its message implies; the same object if it needs none. */
+export function upgradeStatus(status: TaskStatus): TaskStatus {
+  const fields = hasEndFields(status) ? NO_EXIT : endFieldsIn(status);
+  return fields === NO_EXIT ? status : { ...status, ...fields };
+}
+
+/** A status for the checkpoint of an agent; `upgradeStatus` restores it. */
+export function storableStatus(status: TaskStatus): TaskStatus {
+  if (!hasEndFields(status)) return status;
+
+  const { exitCode, signal, takenPort, ...rest } = status;
+  return saysTheSame(endFieldsIn(status), { exitCode, signal, takenPort }) ? rest : status;
+}
+
+function upgradeHolder<T extends { readonly status: TaskStatus }>(holder: T): T {
+  const status = upgradeStatus(holder.status);
+  return status === holder.status ? holder : { ...holder, status };
+}
+
+function upgradeTask<T extends { readonly statuses?: TaskStatus[] }>(task: T): T {
+  return task.statuses === undefined ? task : { ...task, statuses: task.statuses.map(upgradeStatus) };
+}
+
+/** A message of an older peer or of Mesos' executors, with the fields of its statuses. */
+export function upgradeMessage<M extends Message>(given: M): M {
+  const message: Message = given;
+  switch (message.type) {
+    case 'UPDATE':
+    case 'EXECUTOR_UPDATE':
+      return upgradeHolder(message) as M;
+    case 'STATUS_UPDATE': {
+      const update = upgradeHolder(message.update);
+      return update === message.update ? given : { ...given, update };
+    }
+    case 'EXECUTOR_SUBSCRIBE': {
+      const updates = message.unacknowledgedUpdates;
+      return updates === undefined ? given : { ...given, unacknowledgedUpdates: updates.map(upgradeHolder) };
+    }
+    case 'REREGISTER_AGENT':
+    case 'COMPLETED_TASKS':
+      return message.tasks === undefined ? given : { ...given, tasks: message.tasks.map(upgradeTask) };
+    default:
+      return given;
+  }
+}
+
+/** The exit of a task or an instance in a response of the master. Older masters send only the message. */
+export function exitInResponse(json: Partial<ExitJson> & { readonly message?: string }): CommandExit {
+  const { exit_code: exitCode, signal = null, message = '' } = json;
+  if (exitCode === undefined) return exitIn(message);
+  if (signal !== null) return { signal };
+  return exitCode === null ? NO_EXIT : { exitCode };
+}
+
+type InstanceEnd = Pick<StoredInstance, 'exitCode' | 'signal' | 'failedWith'>;
+
+const FAILED_WITH = /^it was stopped with its gang, since instance (\d+) /;
+
+function instanceEndIn(message: string): InstanceEnd {
+  // The exit in such a message is that of the check.
+  const exit = message.includes('its health check failed: ') ? NO_EXIT : exitIn(message);
+  const index = FAILED_WITH.exec(message)?.[1];
+  return index === undefined ? exit : { ...exit, failedWith: Number(index) };
+}
+
+/** A stored instance with the fields that its message implies. */
+export function upgradeInstance(stored: StoredInstance): StoredInstance {
+  const { exitCode, signal, failedWith, message } = stored;
+  if (message === undefined || (exitCode ?? signal ?? failedWith) !== undefined) return stored;
+  return { ...stored, ...instanceEndIn(message) };
+}
+
+/** An instance for the registry; `upgradeInstance` restores it. */
+export function storableInstance(stored: StoredInstance): StoredInstance {
+  if ((stored.exitCode ?? stored.signal ?? stored.failedWith) === undefined) return stored;
+
+  // The exit code 0 is never stored.
+  const { exitCode = 0, signal, failedWith, ...rest } = stored;
+  const read = { exitCode: 0, ...instanceEndIn(stored.message ?? '') };
+  return saysTheSame(read, { exitCode, signal, failedWith }) ? rest : stored;
+}
+
+function mentionsLostNotification({ message = '' }: StoredJob): boolean {
+  return message.includes('a notification was not delivered');
+}
+
+/** A stored job with the field that its message implies. */
+export function upgradeJob(stored: StoredJob): StoredJob {
+  return mentionsLostNotification(stored) ? { ...stored, notificationLost: true } : stored;
+}
+
+/** A job for the registry; `upgradeJob` restores it. */
+export function storableJob(stored: StoredJob): StoredJob {
+  if (!mentionsLostNotification(stored)) return stored;
+
+  const { notificationLost: _notificationLost, ...rest } = stored;
+  return rest;
+}
+
+/** Whether the message of a job is about one of its instances. Older masters send only the message. */
+export function hasInstanceMessage({ instance_message: field, message }: JobRecord): boolean {
+  return field ?? /^instance \d/.test(message);
+}
+
 /** The number at the end of the id of a job's task: the time of its launch in milliseconds, or a little more. */
 export function launchMsIn(taskId: string): number {
   const number = parseInt(taskId.slice(taskId.lastIndexOf('.') + 1), 36);
   return Number.isSafeInteger(number) ? number : 0;
+}
+
+/** When the task of a job was launched, in seconds. Older masters send only its id. */
+export function launchTimeOf({ launched, id }: Pick<TaskJson, 'launched' | 'id'>): number {
+  return launched ?? launchMsIn(id) / 1000;
 }

@@ -72,6 +72,11 @@ export interface TaskJson extends TaskFields {
   readonly message?: string;
   readonly reason?: string;
   readonly source?: string;
+  /** How its command has ended. Both are null if it is not known, and absent from older masters. */
+  readonly exit_code?: number | null;
+  readonly signal?: number | null;
+  /** When it was launched, in seconds since 1970. Absent from older masters. */
+  readonly launched?: number;
 }
 
 export interface TaskListJson {

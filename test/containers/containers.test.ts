@@ -26,7 +26,7 @@ import { commandOf, type Command } from '../../src/containers/launch/command.js'
 import { openSessionRecords, readSessions } from '../../src/containers/processes/sessions.js';
 import { readUsages, type Usage } from '../../src/containers/processes/usage.js';
 import { canSwitchUser, findUser, userToRunAs, type User } from '../../src/containers/launch/users.js';
-import { describeWaitStatus, exitCodeIn } from '../../src/containers/launch/wait-status.js';
+import { describeWaitStatus, exitOfWaitStatus } from '../../src/containers/launch/wait-status.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-containers-'));
 after(() => rmSync(root, { recursive: true, force: true }));
@@ -99,10 +99,6 @@ test('programs get exactly their arguments and environment', async () => {
 });
 
 test('exits are wait statuses with the texts of Mesos', async () => {
-  assert.equal(exitCodeIn('Memory limit exceeded: Requested: 128MB'), undefined);
-  assert.equal(exitCodeIn('command "x": it cannot be started: not found in PATH (ENOENT); install it'), 127);
-  assert.equal(exitCodeIn('command "/etc": it cannot be started: it is no file (EACCES)'), 126);
-  for (let signal = 1; signal <= 64; signal++) assert.equal(exitCodeIn(describeWaitStatus(signal)), 128 + signal);
   const cases: [string, number, string][] = [
     ['exit 0', 0, 'exited with status 0'],
     ['exit 3', 3 << 8, 'exited with status 3'],
@@ -114,8 +110,8 @@ test('exits are wait statuses with the texts of Mesos', async () => {
     const container = await start(sh(text));
     assert.equal(await container.ended, status, text);
     assert.equal(describeWaitStatus(status), words);
-    const code = (status & 0x7f) === 0 ? status >> 8 : 128 + (status & 0x7f);
-    assert.equal(exitCodeIn(`Command ${words}`), code);
+    const exit = (status & 0x7f) === 0 ? { exitCode: status >> 8 } : { signal: status & 0x7f };
+    assert.deepEqual(exitOfWaitStatus(status), exit);
   }
 });
 

@@ -1,7 +1,23 @@
 /** Reading facts from the sentences and task ids of releases and of Mesos. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { exitIn, launchMsIn } from '../../src/protocol/legacy-text.js';
+import { reportOf } from '../../src/agent/executor/command-task.js';
+import {
+  exitIn,
+  exitInResponse,
+  launchMsIn,
+  launchTimeOf,
+  storableInstance,
+  storableJob,
+  storableStatus,
+  upgradeInstance,
+  upgradeJob,
+  upgradeMessage,
+  upgradeStatus,
+} from '../../src/protocol/legacy-text.js';
+import type { Message } from '../../src/protocol/messages/messages.js';
+import type { TaskStatus } from '../../src/protocol/messages/task.js';
+import type { StoredInstance, StoredJob } from '../../src/protocol/stored/jobs.js';
 
 test('reads exit codes and signals from the sentences of releases and of Mesos', () => {
   const cases = [
@@ -25,4 +41,86 @@ test('reads the time of a launch from the id of a task', () => {
   assert.equal(launchMsIn(`web.3.${launchMs.toString(36)}`), launchMs);
   assert.equal(launchMsIn(`array.7@5.${launchMs.toString(36)}`), launchMs);
   assert.equal(launchMsIn('web.3.'), 0);
+});
+
+function statusOf(fields: Partial<TaskStatus>): TaskStatus {
+  return { taskId: 't' as never, state: 'TASK_FAILED', ...fields };
+}
+
+const EXITED = statusOf({ message: 'Command exited with status 3' });
+
+test('adds fields only to the statuses of ended tasks that have none', () => {
+  const taken = statusOf({ reason: 'REASON_CONTAINER_LAUNCH_FAILED', message: 'Port 80 is in use by another program' });
+  assert.deepEqual(upgradeStatus(taken), { ...taken, takenPort: 80 });
+  assert.deepEqual(upgradeStatus(EXITED), { ...EXITED, exitCode: 3 });
+
+  const unchanged = [
+    { ...EXITED, state: 'TASK_RUNNING', healthy: false },
+    { ...EXITED, signal: 9 },
+    statusOf({ state: 'TASK_FINISHED', message: 'Command exited with status 0' }),
+    statusOf({ message: taken.message! }),
+  ] as const;
+  for (const status of unchanged) assert.equal(upgradeStatus(status), status);
+});
+
+test('adds the fields in every message that has statuses', () => {
+  const messagesWith = (status: TaskStatus) =>
+    [
+      { type: 'UPDATE', status },
+      { type: 'EXECUTOR_UPDATE', status },
+      { type: 'STATUS_UPDATE', update: { status }, more: { taskIds: ['u'] } },
+      { type: 'EXECUTOR_SUBSCRIBE', unacknowledgedUpdates: [{ status }] },
+      { type: 'REREGISTER_AGENT', tasks: [{ statuses: [status] }, {}] },
+      { type: 'COMPLETED_TASKS', tasks: [{ statuses: [status] }] },
+    ] as unknown as Message[];
+  assert.deepEqual(messagesWith(EXITED).map(upgradeMessage), messagesWith({ ...EXITED, exitCode: 3 }));
+});
+
+test("the end of any command is checkpointed in the releases' format, and restored", () => {
+  const codes = Array.from({ length: 255 }, (_, i) => (i + 1) << 8);
+  const signals = process.platform === 'linux' ? Array.from({ length: 64 }, (_, i) => i + 1) : [2, 9, 15];
+  for (const waitStatus of [...codes, ...signals]) {
+    const status = statusOf(reportOf(waitStatus) as Partial<TaskStatus>);
+    const stored = storableStatus(status);
+    assert.deepEqual(Object.keys(stored), ['taskId', 'state', 'message']);
+    assert.deepEqual(upgradeStatus(stored), status);
+  }
+});
+
+test('a field is stored if a reworded message does not imply it', () => {
+  const status = statusOf({ message: 'It gave up', exitCode: 3 });
+  assert.deepEqual(upgradeStatus(storableStatus(status)), status);
+
+  const instance: StoredInstance = { index: 0, state: 'FAILED', message: 'It gave up', signal: 9, failedWith: 1 };
+  assert.deepEqual(upgradeInstance(storableInstance(instance)), instance);
+
+  const job = { message: 'the webhook is down', notificationLost: true } as StoredJob;
+  assert.deepEqual(upgradeJob(storableJob(job)), job);
+});
+
+test("instances and jobs keep the releases' format while their messages imply the fields", () => {
+  const gang = 'it was stopped with its gang, since instance 2 failed: ';
+  const cases = [
+    ['Command exited with status 3', { exitCode: 3 }],
+    [`${gang}Command terminated with signal Killed`, { signal: 9, failedWith: 2 }],
+    [`${gang}its health check failed: Command exited with status 1`, { failedWith: 2 }],
+  ] as const;
+  for (const [message, fields] of cases) {
+    const released: StoredInstance = { index: 0, state: 'FAILED', message };
+    assert.deepEqual(storableInstance({ ...released, ...fields }), released);
+    assert.deepEqual(upgradeInstance(released), { ...released, ...fields });
+  }
+
+  const job = { message: 'it was skipped; a notification was not delivered: down' } as StoredJob;
+  assert.deepEqual(storableJob({ ...job, notificationLost: true }), job);
+  assert.equal(upgradeJob(job).notificationLost, true);
+});
+
+test('reads the message and the id in a response only if an older master has sent it', () => {
+  const { message = '' } = EXITED;
+  assert.deepEqual(exitInResponse({ message }), { exitCode: 3 });
+  assert.deepEqual(exitInResponse({ message, exit_code: null, signal: null }), {});
+  assert.deepEqual(exitInResponse({ message, exit_code: null, signal: 9 }), { signal: 9 });
+  assert.equal(launchTimeOf({ id: `web.0.${(5000).toString(36)}` }), 5);
+  assert.equal(launchTimeOf({ id: `web.0.${(5000).toString(36)}`, launched: 7 }), 7);
 });

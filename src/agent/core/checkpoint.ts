@@ -13,6 +13,7 @@
  * effect of the turn, so a crash cannot undo anything visible outside. As in Mesos, only frameworks with `checkpoint`
  * are recorded.
  */
+import { storableStatus } from '../../protocol/legacy-text.js';
 import type { CheckpointOf, CheckpointRecord } from '../../protocol/stored/checkpoint.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
@@ -133,7 +134,9 @@ export function checkpointTask(task: Task, effects: Effects): void {
 export function checkpointUpdate(stream: UpdateStream, effects: Effects): void {
   const { path, pending } = stream;
   if (path === null) return;
-  const update = pending[pending.length - 1]!;
+  const newest = pending[pending.length - 1]!;
+  const status = storableStatus(newest.status);
+  const update = status === newest.status ? newest : { ...newest, status };
   checkpoint(effects, numbered(`${path}updates/`, stream.stored++), { type: 'UPDATE', update });
 }
 

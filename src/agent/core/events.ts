@@ -39,7 +39,13 @@ type OwnEvent =
       /** Start time of its process in clock ticks. */
       readonly startTicks?: number;
     }
-  | { readonly type: 'ExecutorFailedToStart'; readonly containerId: ContainerId; readonly message: string }
+  | {
+      readonly type: 'ExecutorFailedToStart';
+      readonly containerId: ContainerId;
+      readonly message: string;
+      /** That of a shell, if its program cannot be started. */
+      readonly exitCode?: number;
+    }
   | {
       readonly type: 'ExecutorExited';
       readonly containerId: ContainerId;

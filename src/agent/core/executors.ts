@@ -181,7 +181,7 @@ export function executorFailedToStart(
   if (executor === undefined || executor.state === 'TERMINATED') return;
   const message = `Failed to launch container: ${event.message}`;
   // A registration timeout has already set the reason.
-  executor.pendingTermination ??= { reason: 'REASON_CONTAINER_LAUNCH_FAILED', message };
+  executor.pendingTermination ??= { reason: 'REASON_CONTAINER_LAUNCH_FAILED', message, exitCode: event.exitCode };
   executorTerminated(state, executor, -1, {}, effects);
 }
 
@@ -242,7 +242,7 @@ function executorTerminated(
     const messages = [pendingTermination?.message, details.message].filter((text) => text !== undefined);
     const message = messages.length === 0 ? 'Executor terminated' : messages.join('; ');
     for (const { id } of [...executor.launched.values(), ...executor.queued.values()]) {
-      updateByAgent(state, framework, id, to, reason, message, executor.id, effects);
+      updateByAgent(state, framework, id, to, reason, message, executor.id, effects, pendingTermination?.exitCode);
     }
   }
   if (!executor.generated) sendExited(state, framework.id, executor.id, status, effects);

@@ -2,6 +2,7 @@
  * Reconstructs the state of a former run from its checkpoint records (checkpoint.ts). Invalid records are skipped and
  * reported; the caller decides whether to continue.
  */
+import { upgradeStatus } from '../../protocol/legacy-text.js';
 import type { AgentOperation } from '../../protocol/messages/agent.js';
 import type { CheckpointOf, CheckpointRecord, CheckpointType } from '../../protocol/stored/checkpoint.js';
 import type { Resource } from '../../protocol/messages/common.js';
@@ -169,8 +170,9 @@ function sortTask(run: RunDraft, taskId: string, [what, number]: readonly string
   if (task === undefined) run.tasks.set(taskId, (task = { record: null, updates: new Map(), acks: new Set() }));
   const n = Number(number);
   if (what === 'task.info' && record.type === 'TASK' && record.taskInfo.taskId === taskId) task.record = record;
-  else if (what === 'updates' && record.type === 'UPDATE' && Number.isInteger(n)) task.updates.set(n, record.update);
-  else if (what === 'acks' && record.type === 'ACKNOWLEDGEMENT' && Number.isInteger(n)) task.acks.add(n);
+  else if (what === 'updates' && record.type === 'UPDATE' && Number.isInteger(n)) {
+    task.updates.set(n, { ...record.update, status: upgradeStatus(record.update.status) });
+  } else if (what === 'acks' && record.type === 'ACKNOWLEDGEMENT' && Number.isInteger(n)) task.acks.add(n);
   else return false;
   return true;
 }

@@ -67,6 +67,8 @@ export interface Termination {
   readonly state?: TaskState;
   readonly reason: Reason;
   readonly message: string;
+  /** That of a shell, if the program of the executor cannot be started. */
+  readonly exitCode?: number | undefined;
 }
 
 export interface Executor {

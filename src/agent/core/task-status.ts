@@ -16,6 +16,7 @@ import {
   type StatusUpdate,
   type TaskState,
   type TaskStatus,
+  withoutEndFields,
 } from '../../protocol/messages/task.js';
 import { makeUuid } from './random.js';
 import { checkpointAcknowledgement, checkpointTask, forgetTask, withoutData } from './checkpoint.js';
@@ -68,8 +69,10 @@ export function updateByAgent(
   message: string,
   executorId: ExecutorId | undefined,
   effects: Effects,
+  exitCode?: number,
 ): void {
-  const update = makeStatus(state, framework.id, taskId, taskState, reason, message, executorId);
+  const made = makeStatus(state, framework.id, taskId, taskState, reason, message, executorId);
+  const update = exitCode === undefined ? made : { ...made, status: { ...made.status, exitCode } };
   handleUpdate(state, framework, update, null, effects);
 }
 
@@ -113,7 +116,7 @@ export function executorUpdate(
 function withTermination({ pendingTermination }: Executor, status: TaskStatus): TaskStatus {
   if (pendingTermination === null || status.state !== 'TASK_KILLED') return status;
   const { state = 'TASK_FAILED', reason, message } = pendingTermination;
-  return { ...status, state, reason, message };
+  return { ...withoutEndFields(status), state, reason, message };
 }
 
 function containerStatus(executor: Executor, received: TaskStatus): NonNullable<TaskStatus['containerStatus']> {
@@ -184,7 +187,7 @@ function shrink({ config }: AgentState, executor: Executor, effects: Effects): v
 /** The agent adds the reason, so that it reaches the framework even if the master fails over. */
 function updateOfPreempted(message: string, update: StatusUpdate): StatusUpdate {
   if (update.status.state !== 'TASK_KILLING' && update.status.state !== 'TASK_KILLED') return update;
-  return { ...update, status: { ...update.status, reason: 'REASON_CONTAINER_PREEMPTED', message } };
+  return { ...update, status: { ...withoutEndFields(update.status), reason: 'REASON_CONTAINER_PREEMPTED', message } };
 }
 
 /** Adjusts an update during draining: the reason of a kill is the drain. */

@@ -5,15 +5,21 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startTimer } from '../../base/long-timer.js';
+import { exitOfError } from '../../base/start-error.js';
 import { atMost } from '../../base/wait.js';
 import { describeExcess, type Excess } from '../../containers/cgroups/cgroup-files.js';
 import { readListening } from '../../containers/processes/listening-ports.js';
 import { signal as signalProcess, TASK_VARIABLE } from '../../containers/processes/members.js';
 import { variablesOf } from '../../containers/launch/command-variables.js';
-import { describeWaitStatus, isSuccess, UNKNOWN_STATUS } from '../../containers/launch/wait-status.js';
+import {
+  describeWaitStatus,
+  exitOfWaitStatus,
+  isSuccess,
+  UNKNOWN_STATUS,
+} from '../../containers/launch/wait-status.js';
 import type { Launch, LaunchedProcess, Launcher } from '../../containers/launch/launcher.js';
 import { readProcessTable } from '../../containers/processes/proc.js';
-import { exclusivePortsOf, takenPortText } from '../../protocol/messages/ports-label.js';
+import { exclusivePortsOf } from '../../protocol/messages/ports-label.js';
 import { labelValue } from '../../protocol/messages/preemption-labels.js';
 import { HOLDER_LABEL, STEP_VARIABLE, type TaskSignal } from '../../protocol/messages/task-signals.js';
 import type { TaskInfo } from '../../protocol/messages/task.js';
@@ -64,13 +70,20 @@ export function reportOf(status: number, excess: Excess | null = null, missing: 
   if (status === UNKNOWN_STATUS) return { state: 'TASK_FAILED', message: 'Failed to get exit status for Command' };
   const state = isSuccess(status) && missing === 0 ? 'TASK_FINISHED' : 'TASK_FAILED';
   const loss = `${missing} bytes of its output are missing, since the disk of the agent was full`;
-  return { state, message: `Command ${describeWaitStatus(status)}${missing === 0 ? '' : `, but ${loss}`}` };
+  const message = `Command ${describeWaitStatus(status)}${missing === 0 ? '' : `, but ${loss}`}`;
+  return { state, message, ...exitOfWaitStatus(status) };
+}
+
+class TakenPortError extends Error {
+  constructor(readonly port: number) {
+    super(`Port ${port} is in use by another program`);
+  }
 }
 
 function checkPortsAreFree(info: TaskInfo): void {
   const ports = exclusivePortsOf(info);
   const taken = ports.length === 0 ? undefined : [...readListening().values()].find((port) => ports.includes(port));
-  if (taken !== undefined) throw new Error(takenPortText(taken));
+  if (taken !== undefined) throw new TakenPortError(taken);
 }
 
 /** Steps may have been started beside the command, by `mete exec`. They inherit the variable of its task. */
@@ -173,7 +186,8 @@ class CommandTask implements TaskHandle {
 export function startCommandTask(info: TaskInfo, context: CommandContext, events: TaskEvents): TaskHandle {
   const task = new CommandTask(context, events);
   task.run(info).catch((error: Error) => {
-    events.ended({ state: 'TASK_FAILED', reason: 'REASON_CONTAINER_LAUNCH_FAILED', message: error.message });
+    const fields = error instanceof TakenPortError ? { takenPort: error.port } : exitOfError(error);
+    events.ended({ state: 'TASK_FAILED', reason: 'REASON_CONTAINER_LAUNCH_FAILED', message: error.message, ...fields });
   });
   return task;
 }

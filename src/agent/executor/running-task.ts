@@ -61,7 +61,7 @@ export function endOverdue(task: RunningTask, limitMs: number): void {
 /** Adjusts a report: the reason for a kill takes precedence over the exit status. */
 export function finalReport(task: RunningTask, report: TaskReport): TaskReport {
   if (!task.killed && !task.timedOut) return report;
-  const { reason: _reason, ...rest } = report;
+  const { reason: _reason, takenPort: _takenPort, ...rest } = report;
   const ended = task.cause === '' ? rest : { ...rest, message: `${task.cause} ${report.message ?? ''}`.trimEnd() };
   if (task.timedOut) return { ...ended, state: 'TASK_FAILED', reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
   return { ...ended, state: 'TASK_KILLED', ...(task.unhealthy ? { healthy: false } : {}) };

@@ -4,8 +4,10 @@
  * counter, which is unique without random numbers for each update.
  */
 import { randomBytes } from 'node:crypto';
+import { defined } from '../../base/defined.js';
 import type { ExecutorId } from '../../protocol/schema/schema.js';
 import {
+  type EndFields,
   type Reason,
   type TaskInfo,
   type TaskState,
@@ -14,7 +16,7 @@ import {
 } from '../../protocol/messages/task.js';
 
 /** A status report of a task. */
-export interface TaskReport {
+export interface TaskReport extends Readonly<EndFields> {
   readonly state: TaskState;
   readonly message?: string;
   readonly reason?: Reason;
@@ -54,6 +56,10 @@ function nextUuid(): Uint8Array {
   return uuid;
 }
 
+function endFieldsOf({ exitCode, signal, takenPort }: TaskReport): EndFields {
+  return defined({ exitCode, signal, takenPort });
+}
+
 export class Updates {
   /** Tasks without an acknowledged update. */
   readonly tasks = new Map<string, TaskInfo>();
@@ -77,6 +83,7 @@ export class Updates {
       ...(report.healthy === undefined ? {} : { healthy: report.healthy }),
       ...(report.checkStatus === undefined ? {} : { checkStatus: report.checkStatus }),
       ...(report.containerStatus === undefined ? {} : { containerStatus: report.containerStatus }),
+      ...(report.state === 'TASK_FAILED' || report.state === 'TASK_KILLED' ? endFieldsOf(report) : {}),
     };
     this.pending.set(counter++, status);
     return status;

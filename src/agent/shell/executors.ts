@@ -4,6 +4,7 @@
  */
 import { isAbsolute } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { exitOfError } from '../../base/start-error.js';
 import { sleep } from '../../base/wait.js';
 import { adoptContainer } from '../../containers/processes/adopt.js';
 import type { ResourceLimits } from '../../containers/cgroups/cgroup-files.js';
@@ -342,7 +343,8 @@ export class Executors {
       options.launched?.(effect, (error as Error).message);
       options.isolation?.leave(containerId);
       options.secrets.removeFiles(containerId);
-      push({ type: 'ExecutorFailedToStart', at: now(), containerId, message: (error as Error).message });
+      const { message } = error as Error;
+      push({ type: 'ExecutorFailedToStart', at: now(), containerId, message, ...exitOfError(error) });
       return this.release(containerId);
     }
     options.launched?.(effect);

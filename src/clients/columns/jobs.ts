@@ -2,6 +2,7 @@
 import { counted } from '../../base/counted.js';
 import { shellQuote } from '../../base/shell-quote.js';
 import type { DrainedTask, JobSummary } from '../../protocol/job-responses.js';
+import { launchTimeOf } from '../../protocol/legacy-text.js';
 import type { TaskJson } from '../../protocol/master-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 
@@ -24,16 +25,11 @@ export function indexOf({ name }: TaskJson): number {
   return Number(name.slice(name.lastIndexOf('.') + 1));
 }
 
-/** Its id ends with the time of its launch. */
-function launchMsOf({ id }: TaskJson): number {
-  return parseInt(id.slice(id.lastIndexOf('.') + 1), 36);
-}
-
 /** Of some tasks, those that a job has launched since a time in seconds; each once, the oldest first. */
 export function instanceTasks(job: JobSummary, tasks: readonly TaskJson[], since = job.created): TaskJson[] {
   const own = tasks.filter((task) => task.name === `${job.name}.${indexOf(task)}`);
-  const recent = own.filter((task) => launchMsOf(task) >= Math.floor(since * 1000));
-  return [...new Map(recent.map((task) => [task.id, task])).values()].sort((a, b) => launchMsOf(a) - launchMsOf(b));
+  const recent = own.filter((task) => launchTimeOf(task) >= Math.floor(since * 1000) / 1000);
+  return [...new Map(recent.map((task) => [task.id, task])).values()].sort((a, b) => launchTimeOf(a) - launchTimeOf(b));
 }
 
 /** Of tasks with the oldest first, the latest of each index; by index. */

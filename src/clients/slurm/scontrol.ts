@@ -2,6 +2,7 @@
 import { groupBy } from '../../base/group-by.js';
 import { MAX_INDICES } from '../../base/index-set.js';
 import { printableCell } from '../../base/printable.js';
+import { hasInstanceMessage } from '../../protocol/legacy-text.js';
 import type { CommandContext } from '../cli/context.js';
 import { CLUSTER_NAME, connect, readJobs } from './cluster.js';
 import type { SlurmCommand } from './command.js';
@@ -32,7 +33,7 @@ function linesOfJob(row: JobRow): string[] {
   const member = index === null ? '' : ` ArrayJobId=${job.number} ArrayTaskId=${index}`;
   const throttle = job.parallelism === null ? '' : ` ArrayTaskThrottle=${job.parallelism}`;
   // The message of an array may be about the end of another member.
-  const waiting = row.state === 'PENDING' && !(index !== null && /^instance \d/.test(job.message)) ? job.message : '';
+  const waiting = row.state === 'PENDING' && !(index !== null && hasInstanceMessage(job)) ? job.message : '';
   return [
     `JobId=${row.number}${member}${throttle} JobName=${job.display_name}`,
     `UserId=${field('username')}(${field('userid')})`,

@@ -5,6 +5,8 @@
 import { closeSync, openSync, readSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { MeteError } from '../../base/errors.js';
+import { withExitCode } from '../../base/start-error.js';
+import { START_EXIT_CODES, type StartErrorCode } from '../../protocol/messages/command-exit.js';
 import { type Child, needsPreparation } from './child.js';
 import { programOf } from './command.js';
 import { parseMounts, readMountInfo } from '../processes/mounts.js';
@@ -12,7 +14,7 @@ import type { User } from './users.js';
 
 export interface Obstacle {
   /** The error code of the system. */
-  readonly code: 'ENOENT' | 'EACCES';
+  readonly code: StartErrorCode;
   readonly reason: string;
   readonly hint: string;
 }
@@ -141,13 +143,14 @@ export function startFailure(child: Child, cause?: Error): MeteError {
   const hint = isLong
     ? 'Linux permits 128 KiB for each of them: pass long data in a file'
     : 'check its architecture, and the memory and process limits of the agent';
-  return new MeteError('NOT_AVAILABLE', {
+  const error = new MeteError('NOT_AVAILABLE', {
     field: 'command',
     value: programOf(child.command).program,
     reason: `it cannot be started: ${reason}`,
     hint: obstacle?.hint ?? hint,
     cause,
   });
+  return withExitCode(error, obstacle === null ? undefined : START_EXIT_CODES[obstacle.code]);
 }
 
 /** Throws MeteError NOT_AVAILABLE for a child that is started by a shell and would fail with just an exit code. */

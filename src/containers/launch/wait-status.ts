@@ -3,6 +3,7 @@
  * texts describe it; so does mete. Source: POSIX wait.h, strsignal(3).
  */
 import { constants } from 'node:os';
+import type { CommandExit } from '../../protocol/messages/command-exit.js';
 
 /** Descriptions of signals as in strsignal(3) of glibc. */
 const SIGNAL_TEXTS: Readonly<Record<string, string>> = {
@@ -36,39 +37,22 @@ export function isSuccess(status: number): boolean {
   return status === 0;
 }
 
-/** The exit codes of a shell for a program that cannot be started. */
-const NOT_STARTED = { ENOENT: 127, EACCES: 126 } as const;
-
-/** The error in a text about a program that cannot be started; undefined for other texts. */
-function startErrorIn(text: string): keyof typeof NOT_STARTED | undefined {
-  return /\bcannot be started: [^]*\((ENOENT|EACCES)\)/.exec(text)?.[1] as keyof typeof NOT_STARTED | undefined;
+/** The exit code or the signal in a wait status. */
+export function exitOfWaitStatus(status: number): CommandExit {
+  const signal = status & 0x7f;
+  return signal === 0 ? { exitCode: (status >> 8) & 0xff } : { signal };
 }
 
-/**
- * The exit code that a shell would report for a described end (`Command terminated with signal Killed` is 137) or for a
- * program that cannot be started; undefined for other texts.
- */
-export function exitCodeIn(text: string): number | undefined {
-  const notStarted = startErrorIn(text);
-  if (notStarted !== undefined) return NOT_STARTED[notStarted];
-  const exited = /\bexited with status (\d+)/.exec(text)?.[1];
-  if (exited !== undefined) return Number(exited);
-  const signal = /\bterminated with signal ([^,]+)/.exec(text)?.[1];
-  if (signal === undefined) return undefined;
-  const unnamed = /^Unknown signal (\d+)/.exec(signal)?.[1];
-  if (unnamed !== undefined) return 128 + Number(unnamed);
-  const numbers = Object.entries(constants.signals);
-  const found = numbers.find(([name]) => name === signal || SIGNAL_TEXTS[name] === signal);
-  return found === undefined ? undefined : 128 + found[1];
+/** Describes a signal as strsignal(3) does: `Killed`. */
+export function describeSignal(signal: number): string {
+  const name = Object.entries(constants.signals).find(([, number]) => number === signal)?.[0];
+  return name === undefined ? `Unknown signal ${signal}` : (SIGNAL_TEXTS[name] ?? name);
 }
 
 /** Describes a wait status in Mesos' words: `exited with status 3`, `terminated with signal Killed`. */
 export function describeWaitStatus(status: number): string {
-  const signal = status & 0x7f;
-  if (signal === 0) return `exited with status ${(status >> 8) & 0xff}`;
-  const name = Object.entries(constants.signals).find(([, number]) => number === signal)?.[0];
-  const text = name === undefined ? `Unknown signal ${signal}` : (SIGNAL_TEXTS[name] ?? name);
-  return `terminated with signal ${text}`;
+  const { exitCode, signal } = exitOfWaitStatus(status);
+  return signal === undefined ? `exited with status ${exitCode}` : `terminated with signal ${describeSignal(signal)}`;
 }
 
 /** Stands for a status that is not known: only the parent of a process learns its exit status. */

@@ -5,11 +5,13 @@
  */
 import { readFileSync } from 'node:fs';
 import { MeteError } from '../../base/errors.js';
+import { withExitCode } from '../../base/start-error.js';
+import { START_EXIT_CODES } from '../../protocol/messages/command-exit.js';
 import { programOf } from '../launch/command.js';
 import { TASK_VARIABLE } from '../processes/members.js';
 import { readSpec, writeSpec } from './bundle.js';
 import { withImageVolumes } from './overlay.js';
-import { execCall, lastError, pidFileOf, RUNTIME_SLOTS, runCall, withErrorCode } from './runtime.js';
+import { execCall, lastError, pidFileOf, RUNTIME_SLOTS, runCall, startErrorIn } from './runtime.js';
 import type { OciSetup } from './setup.js';
 import { type OciSpec, withProcess } from './spec.js';
 import { parseOpenFileLimits } from '../launch/open-files.js';
@@ -126,11 +128,14 @@ function marksOf({ [TASK_VARIABLE]: mark = '' }: Readonly<Record<string, string>
 /** `reason` is that of the runtime; '': it was not started. */
 function failure(launch: Launch, reason: string, cause: unknown): unknown {
   if (reason === '') return cause;
-  return new MeteError('NOT_AVAILABLE', {
+
+  const code = startErrorIn(reason);
+  const error = new MeteError('NOT_AVAILABLE', {
     field: 'command',
     value: programOf(launch.command).program,
-    reason: `the container cannot be started: ${withErrorCode(reason)}`,
+    reason: `the container cannot be started: ${reason}${code === null ? '' : ` (${code})`}`,
     hint: "check that the image contains this program; also check the container's volumes and devices",
     cause,
   });
+  return withExitCode(error, code === null ? undefined : START_EXIT_CODES[code]);
 }

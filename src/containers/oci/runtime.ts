@@ -7,6 +7,7 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { MeteError } from '../../base/errors.js';
 import { canAccess } from '../../platform/system/files.js';
+import type { StartErrorCode } from '../../protocol/messages/command-exit.js';
 import { Semaphore } from '../images/store/concurrency.js';
 import type { Child } from '../launch/child.js';
 import { DEFAULT_PATH } from '../launch/command.js';
@@ -144,13 +145,13 @@ export function lastError({ bundle }: OciContainer, log = LOG): string {
 }
 
 /**
- * The error in the words of a runtime for a program that cannot be executed, with its code: runc and crun pass on those
- * of Go and of strerror(3). Other errors are returned as they are.
+ * The code of a runtime's error for a program that cannot be executed; null for other errors. runc and crun report only
+ * the words of Go and of strerror(3).
  */
-export function withErrorCode(reason: string): string {
-  if (!/\bexec\w*\b/.test(reason)) return reason;
-  if (/executable file .*not found|no such file or directory/i.test(reason)) return `${reason} (ENOENT)`;
-  return /permission denied|is a directory/i.test(reason) ? `${reason} (EACCES)` : reason;
+export function startErrorIn(reason: string): StartErrorCode | null {
+  if (!/\bexec\w*\b/.test(reason)) return null;
+  if (/executable file .*not found|no such file or directory/i.test(reason)) return 'ENOENT';
+  return /permission denied|is a directory/i.test(reason) ? 'EACCES' : null;
 }
 
 /**

@@ -1,13 +1,14 @@
 /** Creates a controller, with the jobs of the registry. Tasks that may run are reconciled, not started again. */
 import type { TimeZones } from '../../base/cron.js';
+import { defined } from '../../base/defined.js';
 import { labelsOfUsers } from '../../protocol/job-identity.js';
+import { launchMsIn, upgradeInstance, upgradeJob } from '../../protocol/legacy-text.js';
 import type { JobEntry, JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
-import { launchNumber } from './launch.js';
 import { addJob } from './lifecycle.js';
 import { migratedJob, migratedVersions, migrateInputs } from './migrate.js';
 import type { Numbering } from './numbers.js';
@@ -17,6 +18,7 @@ import { recoverFollowers } from './ranges.js';
 import {
   addInstance,
   type ControllerState,
+  describeEnd,
   isBetweenRuns,
   isRegular,
   isWanted,
@@ -127,7 +129,7 @@ export function reconcileTasks({ scheduler, byTask }: ControllerState): void {
 }
 
 function recoverJob(state: ControllerState, entry: JobEntry): void {
-  const stored = migratedJob(entry);
+  const stored = upgradeJob(migratedJob(entry));
   const { spec, stopped, onTrial } = stored;
   // The clock of a former leader may have been ahead, and tasks that are older than their job count as another job's.
   const createdMs = Math.min(stored.createdMs, state.nowMs);
@@ -168,7 +170,7 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const { spec } = job.stored;
   const { index, revision = job.stored.revision, taskId, agentId } = stored;
   const { failures: backoffs = 0, totalFailures: failures = backoffs, retries = 0 } = stored;
-  const { message = '', ended = null } = stored;
+  const { message = '', ended = null, exitCode, signal, failedWith } = upgradeInstance(stored);
   const retryMs = Math.min(stored.retryMs ?? 0, state.nowMs + BACKOFF_MAX_MS);
   const isSurplus = !isWanted(job, index) && stored.healthy === true && isService(spec) && job.stored.stopped !== true;
   const isNeeded = isWanted(job, index) || isSurplus;
@@ -176,14 +178,17 @@ function recoverInstance(state: ControllerState, job: Job, stored: StoredInstanc
   const isResult = stored.state === 'SUCCEEDED' || stored.state === 'FAILED' || hasRun;
   if (!isNeeded && stored.state !== 'LAUNCHED' && !isResult) return;
   const instance = addInstance(state, job, index, phaseOf(stored, isNeeded, state.nowMs));
-  Object.assign(instance, { revision, backoffs, failures, retries, retryMs, message, ended, isStored: true });
+  Object.assign(instance, { revision, backoffs, failures, retries, retryMs, ended, isStored: true });
+  describeEnd(instance, message, defined({ exitCode, signal }), failedWith);
   job.endedMs = Math.max(job.endedMs, ended?.endedMs ?? 0);
   instance.isCancelled = stored.cancelled === true;
   if (stored.state !== 'LAUNCHED' || taskId === undefined || agentId === undefined) return;
   if ((revision < job.stored.revision || !isRegular(job, index)) && isService(spec)) state.updating.add(job);
   setTask(state, instance, taskId, agentId);
-  state.lastNumber = Math.max(state.lastNumber, launchNumber(taskId));
-  instance.startedMs = Math.min(launchNumber(taskId), state.nowMs);
+  // The registry has the format of the releases, in which only the id has this time.
+  const launchMs = launchMsIn(taskId);
+  state.lastNumber = Math.max(state.lastNumber, launchMs);
+  instance.startedMs = Math.min(launchMs, state.nowMs);
   instance.isSurplus = isSurplus;
   instance.address = stored.address ?? null;
   instance.isChecked = stored.checked === true;

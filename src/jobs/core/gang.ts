@@ -19,7 +19,16 @@ import type { Resources } from '../../resources/resources.js';
 import type { ControllerEffects } from './events.js';
 import { stopTask } from './health.js';
 import { countOf, maxPerAgentOf } from './policies.js';
-import { type ControllerState, forgetTask, type Instance, type Job, mayRun, type Phase, setPhase } from './state.js';
+import {
+  type ControllerState,
+  describeEnd,
+  forgetTask,
+  type Instance,
+  type Job,
+  mayRun,
+  type Phase,
+  setPhase,
+} from './state.js';
 import { templateOf } from './task.js';
 
 /** Call it after every event, before the ends of jobs are handled. */
@@ -55,7 +64,7 @@ function endWithFirst(state: ControllerState, all: readonly Instance[]): void {
   for (const instance of all) {
     if (mayRun(instance)) stopTask(state, instance);
     else if (instance.phase !== 'succeeded') {
-      instance.message = 'it has ended with instance 0';
+      describeEnd(instance, 'it has ended with instance 0');
       change(state, instance, 'succeeded');
     }
   }
@@ -67,11 +76,13 @@ function change(state: ControllerState, instance: Instance, phase: Phase): void 
   state.changedInstances.add(instance);
 }
 
-export const ENDED_WITH = 'it was stopped with its gang, since instance';
-
-function failWith(state: ControllerState, instance: Instance, { index, message, ended }: Instance): void {
+function failWith(state: ControllerState, instance: Instance, failed: Instance): void {
   if (instance.phase === 'failed' || instance.phase === 'succeeded') return;
-  instance.message = message.startsWith(ENDED_WITH) ? message : `${ENDED_WITH} ${index} failed: ${message}`;
+
+  const { index, message, exit, failedWith, ended } = failed;
+  const text =
+    failedWith === null ? `it was stopped with its gang, since instance ${index} failed: ${message}` : message;
+  describeEnd(instance, text, exit, failedWith ?? index);
   if (instance.ended !== null && ended?.cause !== undefined) instance.ended = { ...instance.ended, cause: ended.cause };
   change(state, instance, 'failed');
 }

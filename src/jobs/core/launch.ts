@@ -133,9 +133,3 @@ function newTask(
   state.changedInstances.add(instance);
   return withRange(state, instance, taskOf(instance, share, state.master, offer.hostname, env));
 }
-
-/** The number in a task id. */
-export function launchNumber(taskId: TaskId): number {
-  const number = parseInt(taskId.slice(taskId.lastIndexOf('.') + 1), 36);
-  return Number.isSafeInteger(number) ? number : 0;
-}

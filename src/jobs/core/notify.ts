@@ -16,7 +16,6 @@ const BACKOFF_MS = 1_000;
 /** A job reports failing instances at most once in this time. */
 export const FAILING_MS = 600_000;
 const MAX_MESSAGE = 1000;
-const LOST = 'a notification was not delivered';
 
 /** Adds a notification, if the job wants it. */
 export function notify(state: ControllerState, job: Job, event: JobNotification['event'], message: string): void {
@@ -83,8 +82,10 @@ export function webhookPosted(
   if (rest.length > 0) state.continuations.push({ type: 'notify', name, id: rest[0]!.id });
   if (result.outcome === 'delivered') return;
   const { reason } = result;
-  const lost = `${LOST}: ${reason}`;
-  const { message = '' } = job.stored;
-  if (!message.includes(LOST)) amend(state, job, { message: message === '' ? lost : `${message}; ${lost}` });
+  const lost = `a notification was not delivered: ${reason}`;
+  const { message = '', notificationLost = false } = job.stored;
+  if (!notificationLost) {
+    amend(state, job, { message: message === '' ? lost : `${message}; ${lost}`, notificationLost: true });
+  }
   effects.push({ type: 'Log', level: 'warn', text: 'notification not delivered', fields: { job: name, reason } });
 }

@@ -6,6 +6,7 @@
  * range: the first instances have succeeded, the next one gets the task, and the rest is `ready` again. That status is
  * acknowledged when the split is stored. So no follower starts elsewhere while the task may run it.
  */
+import { exitOf } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { lastIndexLabel, MAX_RANGE_INDICES, rangeIdsOf, SUCCESS, succeededIn } from '../../protocol/messages/ranges.js';
 import { TASK_FIELDS } from '../../protocol/messages/task-spec.js';
@@ -19,6 +20,7 @@ import { countOf, hasIndex, isService } from './policies.js';
 import {
   addInstance,
   type ControllerState,
+  describeEnd,
   forgetTask,
   type Instance,
   isWanted,
@@ -205,7 +207,7 @@ export function splitRange(
 
 /** An index has succeeded before its job was stopped, so a retry does not run it again. */
 function keepResult(state: ControllerState, instance: Instance): void {
-  instance.message = SUCCESS.message;
+  describeEnd(instance, SUCCESS.message, exitOf(SUCCESS));
   setPhase(state, instance, 'succeeded');
   state.changedInstances.add(instance);
 }

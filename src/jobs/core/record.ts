@@ -1,4 +1,5 @@
 /** What the registry stores of jobs and instances, and the writes of it. */
+import { storableInstance, storableJob } from '../../protocol/legacy-text.js';
 import type { JobOperation, StoredInstance } from '../../protocol/stored/jobs.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import type { Continuation } from './continuation.js';
@@ -12,7 +13,8 @@ export function recordOf(instance: Instance): StoredInstance {
   const { index, phase, revision, taskId, agentId, backoffs, failures, retries, retryMs, message, address } = instance;
   const isOver = phase === 'succeeded' || phase === 'failed';
   const state = phase === 'succeeded' ? 'SUCCEEDED' : phase === 'failed' ? 'FAILED' : 'WAITING';
-  return {
+  const { exitCode = 0, signal } = instance.exit;
+  return storableInstance({
     index,
     state: !isOver && taskId !== null ? 'LAUNCHED' : state,
     revision,
@@ -30,7 +32,10 @@ export function recordOf(instance: Instance): StoredInstance {
     ...(instance.isHealthy ? { healthy: true } : {}),
     ...(phase === 'stopping' ? { stopping: true } : {}),
     ...(instance.followers === undefined ? {} : { followers: instance.followers.length }),
-  };
+    ...(exitCode === 0 ? {} : { exitCode }),
+    ...(signal === undefined ? {} : { signal }),
+    ...(instance.failedWith === null ? {} : { failedWith: instance.failedWith }),
+  });
 }
 
 /** Collects the changes since the last write. */
@@ -47,7 +52,7 @@ function takeOperations(state: ControllerState): JobOperation[] {
   for (const name of removedJobs) operations.push({ type: 'REMOVE_JOB', name });
   for (const job of changedJobs) {
     const { stored, versions, storedVersions } = job;
-    operations.push({ type: 'SET_JOB', job: stored });
+    operations.push({ type: 'SET_JOB', job: storableJob(stored) });
     const added = versions.filter((one) => !storedVersions.includes(one));
     const removed = storedVersions.filter((one) => !versions.includes(one)).map(({ revision }) => revision);
     job.storedVersions = versions;

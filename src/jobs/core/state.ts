@@ -3,6 +3,7 @@
  * registry has a copy of everything that a new leader needs (record.ts).
  */
 import type { TimeZones } from '../../base/cron.js';
+import { type CommandExit, NO_EXIT } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
 import type {
@@ -82,8 +83,11 @@ export interface Instance {
   retries: number;
   /** End of the backoff. */
   retryMs: number;
-  /** How its last task ended. */
+  /** How its last task ended; `describeEnd` sets these three. */
   message: string;
+  exit: CommandExit;
+  /** The index of the instance whose failure has stopped its gang; `exit` is then that of this instance. */
+  failedWith: number | null;
   /** The request in which it waits; null unless it is `ready` or `storing`. */
   requestId: string | null;
   /** The agent on which its last task has failed, which its retry avoids. Null for services. */
@@ -260,7 +264,9 @@ export function amend(
   job: Job,
   changes: { readonly [Name in keyof StoredJob]?: StoredJob[Name] | undefined },
 ): void {
-  const fields = Object.entries({ ...job.stored, ...changes }).filter(([, value]) => value !== undefined);
+  // The flag describes the message, so it ends with it.
+  const outdated = 'message' in changes ? { notificationLost: undefined } : {};
+  const fields = Object.entries({ ...job.stored, ...outdated, ...changes }).filter(([, value]) => value !== undefined);
   job.stored = Object.fromEntries(fields) as StoredJob;
   state.changedJobs.add(job);
   state.changedDemand.add(job);
@@ -301,10 +307,22 @@ export function setPhase(state: ControllerState, instance: Instance, phase: Phas
   if (isIdle(job)) state.ending.add(job);
 }
 
+/** Records how an instance has ended, in place of its former end. */
+export function describeEnd(
+  instance: Instance,
+  message: string,
+  exit = NO_EXIT,
+  failedWith: number | null = null,
+): void {
+  instance.message = message;
+  instance.exit = exit;
+  instance.failedWith = failedWith;
+}
+
 /** Ends a cancelled instance whose task does not run. */
 export function setCancelled(state: ControllerState, instance: Instance): void {
   forgetTask(state, instance);
-  instance.message = 'it was stopped by a user';
+  describeEnd(instance, 'it was stopped by a user');
   setPhase(state, instance, 'failed');
   state.changedInstances.add(instance);
 }
@@ -391,6 +409,8 @@ export function addInstance(state: ControllerState, job: Job, at: number, phase:
     retries: 0,
     retryMs: 0,
     message: '',
+    exit: NO_EXIT,
+    failedWith: null,
     requestId: null,
     failedOn: null,
     keptOn: null,

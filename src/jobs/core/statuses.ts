@@ -3,8 +3,8 @@
  * acknowledged, so it counts once even if the master crashes.
  */
 import { backoffMs } from '../../base/backoff.js';
+import { exitOf } from '../../protocol/messages/command-exit.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
-import { takenPortOf } from '../../protocol/messages/ports-label.js';
 import { acknowledge, call } from '../../framework/driver/core/calls.js';
 import { hasEnded, needsKill, outcomeOf } from '../../framework/task/core/outcome.js';
 import { causeOf, noteEndedTask } from './ended-task.js';
@@ -16,6 +16,7 @@ import { isService, restartOf, waitsForAgents } from './policies.js';
 import { endOfIndex, noteRunTime, splitRange, splitsRange } from './ranges.js';
 import {
   type ControllerState,
+  describeEnd,
   forgetTask,
   type Instance,
   isWanted,
@@ -116,17 +117,21 @@ function unreachable(state: ControllerState, instance: Instance): void {
   setPhase(state, instance, 'ready');
 }
 
-function messageOf({ healthError }: Instance, { state, reason, healthy, message = '' }: TaskStatus): string {
-  if (state === 'TASK_KILLED' && healthy === false && healthError !== '') {
-    return `its health check failed: ${healthError}`;
+function describeTaskEnd(instance: Instance, status: TaskStatus): void {
+  const { state, reason, healthy, message = '' } = status;
+  if (state === 'TASK_KILLED' && healthy === false && instance.healthError !== '') {
+    describeEnd(instance, `its health check failed: ${instance.healthError}`);
+    return;
   }
-  return message === '' ? `${state}${reason === undefined ? '' : `, ${reason}`}` : message;
+
+  const text = message === '' ? `${state}${reason === undefined ? '' : `, ${reason}`}` : message;
+  describeEnd(instance, text, exitOf(status));
 }
 
 function taskEnded(state: ControllerState, instance: Instance, status: TaskStatus, effects: ControllerEffects): void {
   const { job, index, phase, agentId, runningMs, address } = instance;
   const { spec } = job.stored;
-  const port = takenPortOf(status);
+  const port = status.takenPort ?? null;
   // Nothing has run, and the next task gets another port.
   const isPortTaken = port !== null && !Object.values(spec.hostPorts ?? {}).includes(port);
   if (isPortTaken && agentId !== null) job.placement.takenPorts.set(agentId, port);
@@ -139,7 +144,7 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
   state.changedInstances.add(instance);
   if (agentId !== null && end !== 'not-launched') noteEndedTask(state, instance, agentId, status);
   if (!isWanted(job, index)) {
-    instance.message = messageOf(instance, status);
+    describeTaskEnd(instance, status);
     retire(state, instance);
     return;
   }
@@ -147,10 +152,14 @@ function taskEnded(state: ControllerState, instance: Instance, status: TaskStatu
     setCancelled(state, instance);
     return;
   }
-  if (phase === 'stopping') Object.assign(instance, { message: '', failures: 0 }); // not those of its replacement
+  if (phase === 'stopping') {
+    // Its end and its failures are not those of its replacement.
+    describeEnd(instance, '');
+    instance.failures = 0;
+  }
   // The first preempted task of a gang stops the others.
   const isTold = phase === 'stopping' ? causeOf(status) === 'preempted' : end !== 'not-launched';
-  if (isTold) instance.message = messageOf(instance, status);
+  if (isTold) describeTaskEnd(instance, status);
   const isInterrupted = ['preempted', 'lost'].includes(causeOf(status) ?? '') && status.state !== 'TASK_DROPPED';
   if (spec.requeue === false && isInterrupted && phase !== 'stopping') {
     setPhase(state, instance, 'failed');

@@ -16,6 +16,7 @@ import {
   addInstance,
   amend,
   type ControllerState,
+  describeEnd,
   forgetTask,
   homeOf,
   type Instance,
@@ -111,7 +112,8 @@ export function startUpdate(state: ControllerState, job: Job, effects: Controlle
     instance.failures = 0;
     if (instance.phase === 'storing') forgetTask(state, instance);
     else if (instance.phase !== 'delayed') continue;
-    Object.assign(instance, { backoffs: 0, retryMs: 0, message: '' });
+    Object.assign(instance, { backoffs: 0, retryMs: 0 });
+    describeEnd(instance, '');
     setPhase(state, instance, 'ready');
     state.changedInstances.add(instance);
   }

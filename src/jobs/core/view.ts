@@ -9,13 +9,13 @@ import type {
   VersionView,
   VolumeView,
 } from '../../protocol/job-responses.js';
+import { viewExit } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { resource } from '../../protocol/messages/common.js';
 import type { StoredRun, StoredVolume } from '../../protocol/stored/jobs.js';
 import { toV1Json } from '../../protocol/v1/json.js';
 import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
-import { ENDED_WITH } from './gang.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
 import { listedTaskId } from './ranges.js';
@@ -67,9 +67,9 @@ function stateOf({ updating }: ControllerState, job: Job): JobState {
 export function failureIn({ counts, instances }: Job): string {
   if (counts.failed + counts.delayed === 0) return '';
   let consequence = '';
-  for (const { phase, index, message } of instances.values()) {
+  for (const { phase, index, message, failedWith } of instances.values()) {
     if ((phase !== 'failed' && phase !== 'delayed') || message === '') continue;
-    if (!message.startsWith(ENDED_WITH)) return `instance ${index}: ${message}`;
+    if (failedWith === null) return `instance ${index}: ${message}`;
     consequence ||= `instance ${index}: ${message}`;
   }
   return consequence;
@@ -79,7 +79,6 @@ export function failureIn({ counts, instances }: Job): string {
 function delayIn(state: ControllerState, job: Job): string {
   const { updating, agents } = state;
   const { health, gpuModel } = job.stored.spec;
-  if (lacksAgents(job)) return 'no agent is suitable';
   const [waiting] = job.ready;
   if (waiting !== undefined && placeText(waiting) !== '') {
     return `instance ${waiting.index} ${delayOf(state, waiting)!}`;
@@ -97,22 +96,38 @@ function delayIn(state: ControllerState, job: Job): string {
   return '';
 }
 
-function messageOf(state: ControllerState, job: Job): string {
-  const {
-    spec: { name, notBefore, timezone = 'UTC' },
-    message = '',
-  } = job.stored;
+/** What keeps the whole job from starting instances; null if nothing does. */
+function standstillOf(state: ControllerState, job: Job): string | null {
+  const { name, notBefore, timezone = 'UTC' } = job.stored.spec;
   if (job.refusal !== '' && !isOver(job)) return `it cannot start instances: ${job.refusal}`;
   if (state.rejection !== '') return `the master rejects the framework: ${state.rejection}`;
   if (state.timeZones(timezone) === null) return `this master does not know the time zone ${timezone}`;
   if (job.stored.spec.hold === true && !isOver(job)) return `it is held; mete release ${name} lets it start`;
   if (job.isEarly && !isOver(job)) return `it does not start before ${notBefore}`;
+  return null;
+}
+
+export interface JobMessage {
+  readonly text: string;
+  /** The text is about one instance, not about the whole job. */
+  readonly isOfInstance: boolean;
+}
+
+export function messageOf(state: ControllerState, job: Job): JobMessage {
+  const standstill = standstillOf(state, job);
+  if (standstill !== null) return { text: standstill, isOfInstance: false };
+
+  const { message = '' } = job.stored;
   const obstacle = job.isHeld || job.stored.pending !== undefined ? obstacleFor(state, job) : null;
   const waiting = obstacle === null || job.isHeld ? obstacle : `the new version ${obstacle}`;
   // An ended job shows only the failures that it has ended with.
   const crash = job.crash !== null && !isOver(job) && state.nowMs - job.crash.atMs < FAILING_MS ? job.crash.text : '';
-  const now = waiting ?? (failureIn(job) || delayIn(state, job) || crash);
-  return [message, now].filter((part) => part !== '').join('; ');
+  const failure = waiting === null ? failureIn(job) : '';
+  const ofJob = waiting ?? (failure === '' && lacksAgents(job) ? 'no agent is suitable' : null);
+  const now = ofJob ?? (failure || delayIn(state, job) || crash);
+
+  const text = [message, now].filter((part) => part !== '').join('; ');
+  return { text, isOfInstance: message === '' && ofJob === null && now !== '' };
 }
 
 /** Why the latest change has not taken effect, and will not by itself; null if it has or may. */
@@ -165,7 +180,7 @@ export function summarizeJob(state: ControllerState, job: Job): JobSummary {
     version: stored.version,
     created: stored.createdMs / 1000,
     changed: stored.changedMs / 1000,
-    message: messageOf(state, job),
+    message: messageOf(state, job).text,
     number: stored.number ?? 0,
     display_name: spec.displayName ?? null,
     ended: endOf(job),
@@ -188,6 +203,8 @@ function viewInstance(instance: Instance): InstanceView {
     message,
     started: secondsOf(taskId === null ? last?.startedMs : (startedMs ?? undefined)),
     ended: secondsOf(last?.endedMs),
+    ...viewExit(instance.exit),
+    failed_with: instance.failedWith,
   };
 }
 

@@ -6,11 +6,11 @@ import { isKnownAgent, moveDeadlineMs, movesItself } from '../../master/core/age
 import type { MasterState, Task } from '../../master/core/state.js';
 import type { JobControllers } from './job-controllers.js';
 
-type Jobs = Pick<JobControllers, 'find'> | null;
+type Jobs = Pick<JobControllers, 'findByTask'> | null;
 
 function viewTask(task: Task, jobs: Jobs): DrainedTask {
-  const found = jobs?.find(task.id.split('.')[0]!);
-  const isInstance = found?.state.scheduler.frameworkId === task.framework.id && found.state.byTask.has(task.id);
+  const found = jobs?.findByTask(task.id);
+  const isInstance = found?.state.scheduler.frameworkId === task.framework.id;
   return {
     task_id: task.id,
     name: task.name,

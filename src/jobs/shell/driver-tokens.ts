@@ -30,7 +30,7 @@ export class DriverTokens {
 
   constructor(
     private readonly trust: Trust,
-    private readonly jobs: () => Pick<JobControllers, 'find'> | null,
+    private readonly jobs: () => Pick<JobControllers, 'findByTask'> | null,
   ) {}
 
   /** A call of a job controller, with a token in each task that is the driver of a principal's module. */
@@ -53,9 +53,7 @@ export class DriverTokens {
   };
 
   private jobOf(taskId: TaskId): Job | undefined {
-    return this.jobs()
-      ?.find(taskId.slice(0, taskId.indexOf('.')))
-      ?.state.byTask.get(taskId)?.job;
+    return this.jobs()?.findByTask(taskId)?.job;
   }
 
   private withToken(task: TaskInfo): TaskInfo {

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkId, LogFunction } from '../../base/core.js';
+import type { TaskId } from '../../protocol/schema/schema.js';
 import { AGENT_POLL_MS, type AgentList, watchAgents } from '../core/agent-watch.js';
 import { createController } from '../core/create.js';
 import {
@@ -62,6 +63,8 @@ export interface JobControllers {
   /** Starts the jobs of the registry; this master leads. */
   recover(registrar: MasterRegistrar): void;
   find(name: string): FoundJob | undefined;
+  /** The job that has an instance with this task. */
+  findByTask(taskId: TaskId): FoundJob | undefined;
   list(): FoundJob[];
   /** An authorized call for a job of `owner`, or for a job that it will own. It is always answered. */
   call(owner: Submitter, call: JobCall, answer: JobCallback): void;
@@ -136,6 +139,14 @@ class Controllers implements JobControllers {
   find(name: string): FoundJob | undefined {
     for (const { state } of this.controllers.values()) {
       const job = state.jobs.get(name);
+      if (job !== undefined) return { state, job };
+    }
+    return undefined;
+  }
+
+  findByTask(taskId: TaskId): FoundJob | undefined {
+    for (const { state } of this.controllers.values()) {
+      const job = state.byTask.get(taskId)?.job;
       if (job !== undefined) return { state, job };
     }
     return undefined;

@@ -1,9 +1,9 @@
 /** A job as `GET /history/jobs` lists it, and as the archive keeps it. */
 import { printIndices } from '../../base/index-set.js';
-import { exitCodeIn } from '../../containers/launch/wait-status.js';
 import { needsOf, timeLimitMsOf } from '../../framework/task/core/template.js';
 import type { InstanceRecord, JobRecord, WaitReason } from '../../protocol/job-records.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
+import { viewExit } from '../../protocol/messages/command-exit.js';
 import { quantitiesToRecord } from '../../resources/quantities.js';
 import { blockerOf } from '../core/after.js';
 import { isRequeued, restartsOf } from '../core/ended-task.js';
@@ -11,7 +11,7 @@ import { beginMsOf, indicesOf, numberOffsetOf, numbersOf } from '../core/policie
 import { listedTaskId } from '../core/ranges.js';
 import { type ControllerState, type Instance, isOver, type Job, mayRun, type Phase, roleOf } from '../core/state.js';
 import { templateOf } from '../core/task.js';
-import { endOf } from '../core/view.js';
+import { endOf, messageOf } from '../core/view.js';
 import type { FoundJob } from './found-job.js';
 import type { JobFacts } from './job-filter.js';
 
@@ -28,12 +28,6 @@ const STATES: Readonly<Record<Phase, InstanceRecord['state']>> = {
   failed: 'FAILED',
   stopped: 'CANCELLED',
 };
-
-function exitOf({ phase, message }: Instance): Pick<InstanceRecord, 'exit_code' | 'signal'> {
-  const code = phase === 'succeeded' ? 0 : (exitCodeIn(message) ?? null);
-  const isSignal = code !== null && message.includes('terminated with signal');
-  return isSignal ? { exit_code: null, signal: code - 128 } : { exit_code: code, signal: null };
-}
 
 const secondsOf = (ms: number | null | undefined): number | null => (typeof ms === 'number' ? ms / 1000 : null);
 
@@ -56,6 +50,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
       started: secondsOf(instance.taskId === null ? null : instance.startedMs),
       ended: null,
       message: '',
+      failed_with: null,
     };
   }
   return {
@@ -63,7 +58,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
     number,
     state,
     cause: ended?.cause ?? null,
-    ...exitOf(instance),
+    ...viewExit(phase === 'succeeded' ? { exitCode: 0 } : instance.exit),
     restarts: ended?.restarts ?? 0,
     task_id: ended?.taskId ?? null,
     agent_id: ended?.agentId ?? null,
@@ -71,6 +66,7 @@ function recordOfInstance({ hostnames }: ControllerState, { stored }: Job, insta
     started: secondsOf(ended?.startedMs),
     ended: secondsOf(ended?.endedMs),
     message,
+    failed_with: instance.failedWith,
   };
 }
 
@@ -132,6 +128,7 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     message: summary.message,
     unstarted: printIndices(unstarted),
     instances,
+    instance_message: messageOf(state, job).isOfInstance,
   };
 }
 

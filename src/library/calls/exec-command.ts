@@ -6,10 +6,9 @@ import { basename, resolve } from 'node:path';
 import { defined } from '../../base/defined.js';
 import { type ErrorCode, invalid, MeteError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
-import { exitCodeIn } from '../../containers/launch/wait-status.js';
 import { timeLimitMsOf } from '../../framework/task/core/template.js';
 import { executeCommand } from '../../framework/task/shell/execute.js';
-import { exitCodeOf, interruptionOf } from '../../framework/task/shell/exit-code.js';
+import { exitCodeOf, hasOwnExit, interruptionOf } from '../../framework/task/shell/exit-code.js';
 import type { FileServer, SentFile } from '../../framework/task/shell/file-server.js';
 import type { ClientOptions } from '../../framework/task/shell/run-one-task.js';
 import type { TaskStatus } from '../../protocol/messages/task.js';
@@ -63,7 +62,7 @@ function failureOf(status: TaskStatus, limitMs: number | null): readonly [ErrorC
   if (reason === 'REASON_TASK_UNAUTHORIZED') return ['FORBIDDEN', message, 'check its user and priority'];
   const interruption = interruptionOf(status);
   if (interruption !== null) return ['UNAVAILABLE', `it ${interruption}`, 'run it again'];
-  if (state === 'TASK_FINISHED' || exitCodeIn(message) !== undefined) return null;
+  if (hasOwnExit(status)) return null;
   return ['UNAVAILABLE', `it did not run to its end: ${message}`, 'check its options and the log of the agent'];
 }
 

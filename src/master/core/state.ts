@@ -197,6 +197,8 @@ export interface Task extends Listed<Task> {
   /** When it was launched, and when it released its resources; 0 until then. */
   startedMs: number;
   endedMs: number;
+  /** Of a job's task that an agent has reported: its launch by a master's clock, while `startedMs` is by the agent's. */
+  launchedMs: number | null;
   /** Null once the history has it. */
   origin: TaskOrigin | null;
   /** The latest known state; the framework may not have received it yet. */

@@ -31,3 +31,11 @@ export interface ExitJson {
 export function viewExit({ exitCode, signal }: CommandExit): ExitJson {
   return { exit_code: exitCode ?? null, signal: signal ?? null };
 }
+
+/** The status that a shell reports for an exit: 137 for SIGKILL. Undefined if there is no exit. */
+export function shellStatusOf({ exitCode, signal }: CommandExit): number | undefined {
+  return signal === undefined ? exitCode : 128 + signal;
+}
+
+/** The header with the exit code of a shell in the response of an agent that cannot start a program. */
+export const EXIT_CODE_HEADER = 'x-mete-exit-code';

@@ -16,6 +16,7 @@ import {
   object,
   oneOf,
   optional,
+  since,
   taskId,
   text,
   timeMs,
@@ -176,10 +177,22 @@ export const taskStatus = object(
     labels: optional(labels),
     containerStatus: optional(containerStatus),
     unreachableTimeMs: optional(timeMs('Time when the agent became unreachable.', 'unreachable_time')),
+    exitCode: since(5, optional(integer('Exit code of the command; absent with TASK_FINISHED, which implies 0.'))),
+    signal: since(5, optional(integer('Number of the signal that has ended the command.'))),
+    takenPort: since(5, optional(integer('The task has not started, because another program listens on this port.'))),
   },
   'Status of a task.',
 );
 export type TaskStatus = Type.Static<typeof taskStatus>;
+
+/** The fields of a status that say how its command has ended, or why it has not started. */
+export type EndFields = Pick<TaskStatus, 'exitCode' | 'signal' | 'takenPort'>;
+
+/** For a status that gets another cause, such as a preemption: how its command has reacted says nothing about it. */
+export function withoutEndFields(status: TaskStatus): TaskStatus {
+  const { exitCode: _exitCode, signal: _signal, takenPort: _takenPort, ...rest } = status;
+  return rest;
+}
 
 /** Length of the uuid of a status. */
 export const UUID_BYTES = 16;

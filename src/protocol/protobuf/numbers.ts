@@ -404,6 +404,9 @@ const TASKS: readonly SchemaNumbers[] = [
       container_status: 13,
       unreachable_time: 14,
       check_status: 15,
+      exit_code: [100, 'int32'],
+      signal: [101, 'int32'],
+      taken_port: [102, 'uint32'],
     },
   ],
   [

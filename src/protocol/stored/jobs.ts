@@ -124,6 +124,7 @@ export const storedJob = object(
     changeFailed: since(4, optional(flag('The latest change was rolled back or given up.'))),
     scaled: since(4, optional(flag('Its count is that of `mete scale`.'))),
     volumes: since(4, optional(list(storedVolume, 'Its volumes, also those of indices that are not wanted now.'))),
+    notificationLost: since(5, optional(flag('`message` reports a notification that was not delivered.'))),
   },
   'A job.',
 );
@@ -150,6 +151,9 @@ export const storedInstance = object(
     totalFailures: since(4, optional(integer('Failures, also after longer runs; default: `failures`.'))),
     ended: since(4, optional(endedTask)),
     cancelled: since(4, optional(flag('A user has stopped this index.'))),
+    exitCode: since(5, optional(integer('Exit code of the end in `message`, unless it is 0.'))),
+    signal: since(5, optional(integer('Signal of the end in `message`.'))),
+    failedWith: since(5, optional(integer('Index of the instance whose failure has stopped its gang.'))),
   },
   'The latest run of an instance.',
 );

@@ -270,6 +270,7 @@ function update(
     ...(succeeded === null ? {} : { labels: [succeededLabel(Array<number>(succeeded).fill(1))] }),
     ...(task.healthy === undefined ? {} : { healthy: task.healthy }),
     ...(task.healthy === false ? { message: 'TCP connection failed' } : {}),
+    ...(taskState === 'TASK_FAILED' ? { exitCode: 1 } : {}),
   };
   state.unacknowledged.push(status);
   // Also before EXECUTOR_SUBSCRIBED, as mete's executor does: the subscription had only the earlier updates.

@@ -1,11 +1,15 @@
 /** Mesos' default executor with a fake agent: task groups live and die together. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test, type TestContext } from 'node:test';
 import { runExecutor } from '../../../src/agent/executor/run-executor.js';
+import { defined } from '../../../src/base/defined.js';
 import type { ExecutorEvent, MessageOf } from '../../../src/protocol/messages/messages.js';
+import { PORTS_LABEL } from '../../../src/protocol/messages/ports-label.js';
 import type { AgentId, ExecutorId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskInfo, TaskState, TaskStatus } from '../../../src/protocol/messages/task.js';
 import { until } from '../../wait.js';
@@ -190,4 +194,32 @@ test('[C37] it shuts down on LAUNCH, as in Mesos', async (t) => {
   await agent.status('a', 'TASK_KILLED');
   assert.equal(await code, 0);
   assert.deepEqual(statesOf(agent, 'b'), []);
+});
+
+test('the last status has the exit code, the signal or the taken port as a field; a success needs none', async (t) => {
+  const { agent } = await startPod(t);
+  const server = createServer().listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const exclusive: Partial<TaskInfo> = {
+    labels: [PORTS_LABEL],
+    discovery: { visibility: 'CLUSTER', ports: [{ number: port }] },
+  };
+  const cases: (readonly [TaskInfo, TaskState, object])[] = [
+    [member('success', 'true'), 'TASK_FINISHED', {}],
+    [member('code', 'exit 3'), 'TASK_FAILED', { exitCode: 3 }],
+    [member('signal', 'kill -KILL $$'), 'TASK_FAILED', { signal: 9 }],
+    [member('missing', '', { command: { shell: false, value: '/no/program' } }), 'TASK_FAILED', { exitCode: 127 }],
+  ];
+  // Only Linux lists the ports in use.
+  if (existsSync('/proc/net/tcp')) cases.push([member('port', 'true', exclusive), 'TASK_FAILED', { takenPort: port }]);
+
+  // The executor ends with its last task.
+  agent.send(group(member('keeper', 'sleep 1000')));
+  for (const [task, state, fields] of cases) {
+    agent.send(group(task));
+    const { exitCode, signal, takenPort } = await agent.status(task.taskId, state);
+    assert.deepEqual(defined({ exitCode, signal, takenPort }), fields, task.taskId);
+  }
 });

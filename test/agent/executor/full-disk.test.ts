@@ -6,7 +6,6 @@ import { NativeLauncher } from '../../../src/containers/launch/native-launcher.j
 import type { Launcher } from '../../../src/containers/launch/launcher.js';
 import { findLauncher } from '../../../src/containers/launch/program.js';
 import { SpawnLauncher } from '../../../src/containers/launch/spawn-launcher.js';
-import { exitCodeIn } from '../../../src/containers/launch/wait-status.js';
 import { type CommandContext, startCommandTask } from '../../../src/agent/executor/command-task.js';
 import type { AgentId, TaskId } from '../../../src/protocol/schema/schema.js';
 import type { TaskReport } from '../../../src/agent/executor/updates.js';
@@ -55,7 +54,7 @@ test('a command with incomplete output fails', { skip: program === null && 'ther
   const missing = /^Command exited with status 0, but (\d+) bytes of its output are missing/.exec(message)?.[1];
   assert.ok(Number(missing) >= 100_000 - 65_536, message);
   const killed = await run('head -c 100000 /dev/zero; kill -9 $$');
-  assert.equal(exitCodeIn(killed.message!), 137);
+  assert.equal(killed.signal, 9);
 });
 
 test('a command with incomplete output fails also without the native launcher', async (t) => {

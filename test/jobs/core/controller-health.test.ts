@@ -121,7 +121,11 @@ test('a drain starts replacements first; other tasks are killed at once, and do 
   on.advance(2000);
   const agentId = drain(on);
   const { state } = on.cluster.jobs!;
-  const plan = viewDrain(on.cluster.master.state, { find: (name) => ({ state, job: state.jobs.get(name)! }) }, agentId);
+  const plan = viewDrain(
+    on.cluster.master.state,
+    { findByTask: (id) => ({ state, job: state.byTask.get(id)!.job }) },
+    agentId,
+  );
   const fates = plan!.tasks.map(({ job, fate }) => `${job} ${fate}`);
   assert.deepEqual(fates, ['web MOVES', 'web MOVES', 'web MOVES', 'sweep RESTARTS', 'once LOST']);
   on.advance(1000);

@@ -14,7 +14,7 @@ function setUp() {
   const events: LinkEvent<Message>[] = [];
   const core: { pressure: Pressure } = { pressure: 'some' };
   const links = new CoreLinks<Message>({
-    accepts: new Set(['KILL', 'PONG', 'MESSAGE']),
+    accepts: new Set(['KILL', 'PONG', 'MESSAGE', 'UPDATE']),
     now: () => 1,
     push: (event) => {
       events.push(event);
@@ -24,17 +24,18 @@ function setUp() {
     isDeferrable: (opcode) => opcode !== null && opcode < OPCODES.SUBSCRIBED,
     isSlow: (opcode) => opcode === OPCODES.MESSAGE,
   });
-  const connect = () => {
+  const connect = (protocolVersion?: number) => {
     const closed: string[] = [];
     const { id, handlers } = links.reserve();
     const link: Link = {
       remote: 'test',
+      protocolVersion,
       bufferedBytes: 0,
       send: () => 'sent',
       close: (reason) => void (closed.length === 0 && closed.push(reason) && handlers.closed(link, reason)),
     };
     links.opened(id, link);
-    const send = (...messages: Message[]): void => handlers.frame(link, encodeFrame(messages).slice());
+    const send = (...messages: Message[]): void => handlers.frame(link, encodeFrame(messages, protocolVersion).slice());
     return { id, link, closed, send };
   };
   const received = () =>
@@ -42,7 +43,7 @@ function setUp() {
       if (event.type === 'LinkClosed') return `${event.link} closed`;
       return `${event.link} ${event.message.type === 'KILL' ? event.message.taskId : event.message.type}`;
     });
-  return { core, links, connect, received };
+  return { core, links, connect, received, events };
 }
 
 const kill = (id: string): Message => ({ type: 'KILL', taskId: id as TaskId });
@@ -170,4 +171,19 @@ test('frames after a rejected one are dropped, also queued ones; other connectio
   assert.deepEqual(received(), ['1 a', '2 a', '3 x', '1 closed', '3 y', '2 closed', '3 z']);
   assert.match(bad.closed[0]!, /REVIVE/);
   assert.deepEqual(gone.closed, ['bye']);
+});
+
+test("an older peer's status gets its exit code from its message; that of a current peer is not read", () => {
+  const { core, connect, events } = setUp();
+  core.pressure = 'none';
+  const status = { taskId: 't' as TaskId, state: 'TASK_FAILED', message: 'Command exited with status 3' } as const;
+  connect(4).send({ type: 'UPDATE', status });
+  connect(5).send({ type: 'UPDATE', status });
+  assert.deepEqual(
+    events.map((event) => event.type === 'MessageReceived' && event.message),
+    [
+      { type: 'UPDATE', status: { ...status, exitCode: 3 } },
+      { type: 'UPDATE', status },
+    ],
+  );
 });

@@ -7,6 +7,7 @@ import { respondText } from '../../../platform/http/responses.js';
 import { accepts } from '../../../platform/http/negotiation.js';
 import type { RouteHandler } from '../../../platform/http/router.js';
 import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../platform/http/v1-call.js';
+import { upgradeMessage } from '../../../protocol/legacy-text.js';
 import type { ExecutorCall } from '../../../protocol/messages/messages.js';
 import { LIMITS } from '../../../protocol/schema/schema.js';
 import type { V1Call } from '../../../protocol/v1/calls.js';
@@ -58,14 +59,14 @@ export function executorEndpoint({ state, driver, access }: ExecutorEndpointOpti
     const impostor = subject === null ? null : validateClaims(subject, namesOf(executor));
     if (impostor !== null) return respond(403, impostor);
     if (message?.type === 'EXECUTOR_SUBSCRIBE') {
-      driver.receive(openExecutorStream(exchange, codec!, streamOptions), message);
+      driver.receive(openExecutorStream(exchange, codec!, streamOptions), upgradeMessage(message));
       return;
     }
     // The calls of an executor are valid while it is disconnected.
     const link = executor.link ?? executor.formerLink;
     if (executor.state === 'REGISTERING' || link === null) return respond(403, 'Executor is not subscribed');
     if (message === null) return respond(501, '');
-    if (driver.receive(link, message) === 'refused') return respond(503, 'Too many queued calls');
+    if (driver.receive(link, upgradeMessage(message)) === 'refused') return respond(503, 'Too many queued calls');
     return respond(202, '');
   };
 }

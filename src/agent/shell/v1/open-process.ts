@@ -13,15 +13,16 @@ import { TASK_VARIABLE } from '../../../containers/processes/members.js';
 import { environmentOf, parseVariables, readProcessTable, realUserOf } from '../../../containers/processes/proc.js';
 import { readSpec } from '../../../containers/oci/bundle.js';
 import { type ContainerUser, containerUserOf } from '../../../containers/oci/image-user.js';
-import { execCall, lastError, withErrorCode } from '../../../containers/oci/runtime.js';
+import { execCall, lastError, startErrorIn } from '../../../containers/oci/runtime.js';
 import { isOciSetup, type OciSetup } from '../../../containers/oci/setup.js';
 import { type OciSpec, withProcess } from '../../../containers/oci/spec.js';
 import { openInEngine } from '../../../containers/launch/container-launcher.js';
 import { childSoftLimit } from '../../../containers/launch/open-files.js';
 import { canSwitchUser, userToRunAs } from '../../../containers/launch/users.js';
-import { exitCodeIn, waitStatus } from '../../../containers/launch/wait-status.js';
+import { waitStatus } from '../../../containers/launch/wait-status.js';
 import { hasProc } from '../../../platform/system/system.js';
 import type { AgentOperatorCallBody } from '../../../protocol/messages/agent-operator.js';
+import { START_EXIT_CODES } from '../../../protocol/messages/command-exit.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { Executor, Task } from '../../core/state.js';
 
@@ -139,9 +140,9 @@ async function openInOci({ oci }: OciSetup, launch: OperatorLaunch, size: Window
     const opened = await attachChild(child, `${SESSION_VARIABLE}=${mark}`, size);
     const ended = opened.ended.then((status) => {
       // The runtime has a status of its own for a missing program.
-      const code = exitCodeIn(`it cannot be started: ${withErrorCode(lastError(oci, log))}`);
+      const code = startErrorIn(lastError(oci, log));
       clear();
-      return code === undefined ? status : waitStatus(code, null);
+      return code === null ? status : waitStatus(START_EXIT_CODES[code], null);
     });
     return { ...opened, ended };
   } catch (error) {

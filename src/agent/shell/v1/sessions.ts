@@ -6,10 +6,12 @@
 import type { Readable } from 'node:stream';
 import { MeteError } from '../../../base/errors.js';
 import type { Exchange } from '../../../base/exchange.js';
+import { exitOfError } from '../../../base/start-error.js';
 import { openRecordStream, type RecordStream } from '../../../platform/http/record-stream.js';
 import { respondText } from '../../../platform/http/responses.js';
 import type { AgentOperatorCallBody, ProcessIo } from '../../../protocol/messages/agent-operator.js';
 import type { AttachedProcess } from '../../../containers/launch/attached-process.js';
+import { EXIT_CODE_HEADER } from '../../../protocol/messages/command-exit.js';
 import { type Reader, recordOutput } from './container-output.js';
 import { openProcess, type OperatorLaunch, type ParentContainer, type ParentPlace } from './open-process.js';
 
@@ -93,7 +95,10 @@ function respondFailure(exchange: Exchange, error: unknown): void {
   if (!(error instanceof MeteError)) throw error;
   if (error.code === 'NOT_FOUND') return respondText(exchange, 404, error.reason);
   if (error.code !== 'NOT_AVAILABLE') return respondText(exchange, 400, error.message);
-  return respondText(exchange, 500, `Failed to launch nested container: ${error.message}`);
+
+  const { exitCode } = exitOfError(error);
+  const headers = exitCode === undefined ? {} : { [EXIT_CODE_HEADER]: String(exitCode) };
+  return respondText(exchange, 500, `Failed to launch nested container: ${error.message}`, headers);
 }
 
 export class Sessions {

@@ -4,10 +4,9 @@ import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
 import { credentialOfClient } from '../../../platform/settings/credentials.js';
 import type { ExecuteConfiguration } from '../../../daemon/settings/execute-settings.js';
 import { tlsOfClient } from '../../../daemon/settings/tls-settings.js';
-import { exitCodeIn } from '../../../containers/launch/wait-status.js';
 import type { TaskTemplate } from '../../../framework/task/core/template.js';
 import { executeCommand, type ExecuteOptions } from '../../../framework/task/shell/execute.js';
-import { exitCodeOf, interruptionOf } from '../../../framework/task/shell/exit-code.js';
+import { exitCodeOf, hasOwnExit, interruptionOf } from '../../../framework/task/shell/exit-code.js';
 import type { FileServer } from '../../../framework/task/shell/file-server.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { clientLog } from '../client-log.js';
@@ -45,14 +44,10 @@ function inputOf({ stdin = '-' }: Task, { driver, openInput }: CommandContext): 
   return driver === undefined ? openInput?.() : null;
 }
 
-function hasOwnStatus({ message = '' }: TaskStatus): boolean {
-  return exitCodeIn(message) !== undefined;
-}
-
 function explainFailure(last: TaskStatus, { name, limitFlag, quiet }: Task, { err }: CommandContext): void {
   if (last.reason === 'REASON_MAX_COMPLETION_TIME_REACHED') {
     err(`mete: ${name} was killed: it exceeded its time limit (${limitFlag})`);
-  } else if (quiet && (last.state !== 'TASK_FAILED' || last.reason !== undefined || !hasOwnStatus(last))) {
+  } else if (quiet && (last.state !== 'TASK_FAILED' || last.reason !== undefined || !hasOwnExit(last))) {
     // A command with a status itself says why it has failed.
     err(`mete: ${lineOf(last)}`);
   }

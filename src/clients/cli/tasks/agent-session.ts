@@ -9,11 +9,14 @@ import { text as readText } from 'node:stream/consumers';
 import { type ErrorCode, MeteError } from '../../../base/errors.js';
 import { PROGRAM_HEADER } from '../../../base/exchange.js';
 import { hostPort } from '../../../base/host-port.js';
+import { withExitCode } from '../../../base/start-error.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
+import { exitIn } from '../../../protocol/legacy-text.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
 import { clientOptions } from '../../../platform/tls/tls.js';
+import { EXIT_CODE_HEADER } from '../../../protocol/messages/command-exit.js';
 import type { AgentAccess } from './agent-files.js';
 
 export interface SessionCommand {
@@ -94,7 +97,10 @@ class AgentClient {
     const permission = reason.includes('it needs a') ? 'this permission' : acl;
     const missing = `the principal needs ${permission} in the ACLs of the master or agent`;
     const hint = statusCode === 403 ? missing : HINTS[statusCode];
-    return new MeteError(code, { field: 'agent', value: this.servers[0], reason, hint: hint ?? 'see its log' });
+    const error = new MeteError(code, { field: 'agent', value: this.servers[0], reason, hint: hint ?? 'see its log' });
+    // Older agents do not send the header.
+    const header = response.headers[EXIT_CODE_HEADER];
+    return withExitCode(error, header === undefined ? exitIn(reason).exitCode : Number(header));
   }
 
   /** Opens a request with a streamed body. */

@@ -1,8 +1,8 @@
 /** `mete exec TASK -- COMMAND`: runs a command beside a running task, in its container, with its user and variables. */
 import type { Readable } from 'node:stream';
 import { invalid, MeteError } from '../../../base/errors.js';
+import { exitOfError } from '../../../base/start-error.js';
 import { isNested } from '../../../containers/container-names.js';
-import { exitCodeIn } from '../../../containers/launch/wait-status.js';
 import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -87,10 +87,10 @@ function sizeOf({ rows = 24, columns = 80 }: Partial<WindowSize>): WindowSize {
 
 /** Prints why the agent cannot start the command, and returns the exit code of a shell. Throws other errors. */
 function notStarted(error: unknown, context: CommandContext): number {
-  const code = error instanceof MeteError ? exitCodeIn(error.message) : undefined;
-  if (code === undefined) throw error;
+  const { exitCode } = exitOfError(error);
+  if (exitCode === undefined || !(error instanceof MeteError)) throw error;
   printError(error, context.err);
-  return code;
+  return exitCode;
 }
 
 /** Where the commands in a task run. */

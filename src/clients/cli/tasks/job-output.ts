@@ -1,7 +1,7 @@
 /** Follows the output of all instances of a job, also of those that start later, until the job has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MeteError } from '../../../base/errors.js';
-import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
+import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { hasEnded, latestTasks } from '../../columns/jobs.js';
 import type { LineSource } from '../../../platform/system/line-merger.js';
 import type { JobView } from '../../../protocol/job-responses.js';
@@ -70,7 +70,7 @@ class JobFollower {
   exitCode({ state }: JobView): number {
     if (state === 'SUCCEEDED') return this.isComplete ? ExitCode.OK : ExitCode.OUTPUT_LOST;
     const latest = latestTasks([...this.tasks.values()].map(({ task }) => task));
-    return latest.map(exitCodeOf).find((code) => code !== ExitCode.OK) ?? ExitCode.FAILED;
+    return latest.map(exitCodeOfTask).find((code) => code !== ExitCode.OK) ?? ExitCode.FAILED;
   }
 
   /** Prints what is new. Returns whether nothing more can be expected of the known tasks. */

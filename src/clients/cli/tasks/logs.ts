@@ -1,7 +1,7 @@
 /** `mete logs TASK…`: prints the output of tasks as it is, and follows it until they end. */
 import { nextBackoffMs } from '../../../base/backoff.js';
 import { MeteError } from '../../../base/errors.js';
-import { exitCodeOf } from '../../../framework/task/shell/exit-code.js';
+import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { taskAgain } from '../lookup/list-objects.js';
@@ -171,7 +171,7 @@ async function printTask(
   if (!exists) throw noSandbox(last);
   const isWhole = flags.tail !== 0 && flags.since === undefined;
   if (isEmpty && isWhole && flags.stderr !== true) await mentionErrors(text, sandbox, context);
-  return flags.follow === true && isTerminal(last.state) ? exitCodeOf(last) : ExitCode.OK;
+  return flags.follow === true && isTerminal(last.state) ? exitCodeOfTask(last) : ExitCode.OK;
 }
 
 /** Commands that fail often write only to stderr. */

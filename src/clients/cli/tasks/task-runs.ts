@@ -3,12 +3,15 @@
  * sandboxes stay for days. So the history and the instances of a job are asked, too.
  */
 import { nextBackoffMs } from '../../../base/backoff.js';
+import { defined } from '../../../base/defined.js';
 import { MeteError } from '../../../base/errors.js';
 import { groupBy } from '../../../base/group-by.js';
 import { parseIndices } from '../../../base/index-set.js';
 import type { HistoryTaskJson, HistoryTasksJson } from '../../../protocol/history-responses.js';
 import type { InstanceView, JobView } from '../../../protocol/job-responses.js';
+import { exitInResponse } from '../../../protocol/legacy-text.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
+import { viewExit } from '../../../protocol/messages/command-exit.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -47,7 +50,8 @@ function taskOfRecord(record: HistoryTaskJson): TaskJson {
   const { id, name, framework_id, framework_name, agent_id, agent, state, start, message = '' } = record;
   const [, hostname = '', port = 0] = /^\[?(.*?)\]?:(\d+)$/.exec(agent) ?? [];
   const known = { id, name, framework_id, framework_name, slave_id: agent_id, state, message };
-  return taskOf({ ...known, hostname, port: Number(port), statuses: [{ state, timestamp: start }] });
+  const facts = { ...viewExit(exitInResponse(record)), ...defined({ launched: record.launched }) };
+  return taskOf({ ...known, ...facts, hostname, port: Number(port), statuses: [{ state, timestamp: start }] });
 }
 
 /** Tasks of the history, the latest first, until they are enough. None if the master keeps no history. */
@@ -97,7 +101,8 @@ function taskOfInstance({ name, framework_id }: JobView, instance: InstanceView)
   const taskState = TASK_STATES[state];
   if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
   const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK, slave_id: agent_id };
-  return [taskOf({ ...known, state: taskState, message })];
+  // The task of an instance is later than all others of its index.
+  return [taskOf({ ...known, state: taskState, message, ...viewExit(exitInResponse(instance)), launched: Infinity })];
 }
 
 /** The latest or previous task of each index, by index. `job` is null if the master has forgotten it. */

@@ -1,4 +1,6 @@
 /** Lists tasks of a framework or agent with their age and reason. */
+import { describeSignal } from '../../../containers/launch/wait-status.js';
+import { exitInResponse } from '../../../protocol/legacy-text.js';
 import { reasonOf } from '../../columns/tasks.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';
@@ -19,9 +21,17 @@ export const WIDE_COLUMNS = 120;
 
 /** On a narrow terminal, only how the command ended, which is not cut: `exit status 3`, `signal Killed`. */
 export function shownReason(task: TaskJson, { isTerminal, columns }: TerminalSize): string {
-  const end = /^Command (exited with status \d+|terminated with signal [\w ]+)$/.exec(task.message ?? '')?.[1];
-  if (!isTerminal || columns >= WIDE_COLUMNS || end === undefined) return reasonOf(task);
-  return end.replace('exited with', 'exit').replace('terminated with ', '');
+  // Another reason, or a failed health check, says more than the exit.
+  const { message, reason = 'REASON_COMMAND_EXECUTOR_FAILED', statuses } = task;
+  const isPlain =
+    message !== undefined && reason === 'REASON_COMMAND_EXECUTOR_FAILED' && statuses.at(-1)?.healthy !== false;
+  if (!isTerminal || columns >= WIDE_COLUMNS || !isPlain) return reasonOf(task);
+
+  const { exitCode, signal } = exitInResponse(task);
+  if (signal !== undefined) return `signal ${describeSignal(signal)}`;
+  // A task that has failed with code 0 has lost output, which only its message says.
+  const isTelling = exitCode !== undefined && (exitCode !== 0 || task.state !== 'TASK_FAILED');
+  return isTelling ? `exit status ${exitCode}` : reasonOf(task);
 }
 
 /** Throws the errors of the client. */

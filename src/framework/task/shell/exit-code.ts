@@ -1,18 +1,29 @@
 /** What a client reports of the end of a command: its exit code, or why the cluster has interrupted it. */
-import { exitCodeIn } from '../../../containers/launch/wait-status.js';
+import { exitInResponse } from '../../../protocol/legacy-text.js';
+import type { TaskJson } from '../../../protocol/master-responses.js';
+import { type CommandExit, exitOf, shellStatusOf } from '../../../protocol/messages/command-exit.js';
 import type { TaskState, TaskStatus } from '../../../protocol/messages/task.js';
 import { outcomeOf } from '../core/outcome.js';
 
-export interface TaskEnd {
+export interface TaskEnd extends CommandExit {
   readonly state: TaskState;
-  readonly message?: string | undefined;
+}
+
+/** Whether the command has an exit code or a signal of its own. */
+export function hasOwnExit(end: TaskEnd): boolean {
+  return shellStatusOf(exitOf(end)) !== undefined;
 }
 
 /** The status of the task's command, as a shell reports it; 1 if the task has none. */
-export function exitCodeOf({ state, message = '' }: TaskEnd): number {
-  if (state === 'TASK_FINISHED') return 0;
+export function exitCodeOf(end: TaskEnd): number {
+  if (end.state === 'TASK_FINISHED') return 0;
   // A killed command may have exited with status 0.
-  return exitCodeIn(message) || 1;
+  return shellStatusOf(end) || 1;
+}
+
+/** The same for a task in a response of the master. */
+export function exitCodeOfTask(task: TaskJson): number {
+  return exitCodeOf({ state: task.state, ...exitInResponse(task) });
 }
 
 /** Why the cluster, and not the command, has ended a task; null if the end is the command's own. */

@@ -2,6 +2,8 @@
  * The tasks and executors that a reregistering agent reports, compared with those of the master: unknown ones are
  * added, unreported ones are removed or reconciled.
  */
+import { isJobsFramework } from '../../../protocol/job-identity.js';
+import { launchMsIn } from '../../../protocol/legacy-text.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { hasUnacknowledgedStarts, isStart } from '../../../protocol/messages/unacknowledged-starts.js';
@@ -95,6 +97,8 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   const plausible = (atMs: number): number => (atMs >= EARLIEST_MS && atMs <= state.nowMs ? atMs : state.nowMs);
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
+  // Clients compare the launch with the creation of the job, so it must not depend on the clock of the agent.
+  if (isJobsFramework(task.framework.info)) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
   task.endedMs = plausible(endedMs);

@@ -1,7 +1,7 @@
 /** The end of victims: inverse offers, kills, the terminal status, and the count of lost work. */
 import { groupBy } from '../../../base/group-by.js';
 import { warningIn } from '../../../protocol/messages/task-signals.js';
-import { isTerminal, type TaskStatus } from '../../../protocol/messages/task.js';
+import { isTerminal, type TaskStatus, withoutEndFields } from '../../../protocol/messages/task.js';
 import { fromMilli } from '../../../resources/amount.js';
 import type { MasterEffect } from '../events.js';
 import { newOfferId, removeInverseOffer } from '../offers/offers.js';
@@ -100,7 +100,7 @@ export function observeStatus(
   const ending = own.endings.get(task);
   if (ending === undefined || !isPreempted(task, ending)) return status;
   ending.message ??= countLoss(own, ending.claim, task, ending.killedMs ?? state.nowMs, effects);
-  return { ...status, reason: 'REASON_CONTAINER_PREEMPTED', message: ending.message };
+  return { ...withoutEndFields(status), reason: 'REASON_CONTAINER_PREEMPTED', message: ending.message };
 }
 
 /** Returns the message for the status. */

@@ -102,6 +102,7 @@ function recordOf(
     extras,
     startedMs,
     endedMs: 0,
+    launchedMs: null,
     origin: 'launched',
     state,
     statuses: NO_STATUSES,
@@ -142,7 +143,8 @@ export function recordedStatus(status: TaskStatus): RecordedStatus {
     status.healthy === undefined &&
     status.checkStatus === undefined &&
     status.labels === undefined &&
-    status.unreachableTimeMs === undefined;
+    status.unreachableTimeMs === undefined &&
+    (status.exitCode ?? status.signal ?? status.takenPort) === undefined;
   if (isPlain && executorId === undefined && containerStatus === undefined) {
     return { state, source, agentId, timestamp };
   }

@@ -4,6 +4,7 @@
  */
 import { hostPort } from '../../../base/host-port.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
+import { exitOf, viewExit } from '../../../protocol/messages/command-exit.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { Framework, MasterState, Task } from '../state.js';
@@ -61,7 +62,8 @@ const MESSAGE_LENGTH = 500;
 const WHOLE_MESSAGE_LENGTH = 64 * 1024;
 
 function viewListed(state: MasterState, task: Task, messageLength: number): TaskJson {
-  const { message, reason, source } = task.statuses.at(-1) ?? {};
+  const last = task.statuses.at(-1);
+  const { message, reason, source } = last ?? {};
   return {
     ...viewTask(task),
     ...(message === undefined ? {} : { message: message.slice(0, messageLength) }),
@@ -69,6 +71,8 @@ function viewListed(state: MasterState, task: Task, messageLength: number): Task
     ...(source === undefined ? {} : { source }),
     framework_name: task.framework.info.name,
     ...agentAddress(state, task.agentId),
+    ...viewExit(exitOf(last?.state === task.state ? last : { state: task.state })),
+    launched: (task.launchedMs ?? task.startedMs) / 1000,
   };
 }
 

@@ -4,13 +4,16 @@
  *     header   mark u32, CRC-32 of the rest u32, bytes u32, records u32, bytes of the tables u32, flags u32,
  *              first start f64, first end f64, last end f64
  *     rows     start f64, end f64, tasks u32, then as u16: owner, agent, amounts, state, reason, message (indices into
- *              the tables), lengths of id and name in UTF-16 units, flags
+ *              the tables), lengths of id and name in UTF-16 units, flags (the high byte is the exit code or signal)
  *     tables   two lines of JSON; the second has the agents
  *     texts    the ids and names of all rows, in UTF-8
  *
  * A block depends on no other, so a corrupted one costs only its own records.
  */
 import { crc32 } from '../../../base/crc32.js';
+import { isJobsFramework } from '../../../protocol/job-identity.js';
+import { exitIn, launchMsIn } from '../../../protocol/legacy-text.js';
+import { type CommandExit, exitOf, NO_EXIT } from '../../../protocol/messages/command-exit.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { type Gap, type HistoryRecord, memoized, type Owner, type Place } from './record.js';
@@ -29,6 +32,23 @@ const PORTION = 512;
 /** Flags of blocks and rows. */
 const LOST = 1;
 const GAPS = 2;
+
+/** Flags of rows only. Releases set none of them, and ignore them. */
+const HAS_EXIT_CODE = 4;
+const HAS_SIGNAL = 8;
+const HAS_NO_EXIT = 16;
+const STARTS_AT_LAUNCH = 32;
+
+function exitFlags({ exitCode, signal }: CommandExit): number {
+  const value = signal ?? exitCode;
+  // Executors of users may report numbers that no process has.
+  if (value === undefined || value < 0 || value > 0xff) return HAS_NO_EXIT;
+  return (value << 8) | (signal === undefined ? HAS_EXIT_CODE : HAS_SIGNAL);
+}
+
+function rowFlags({ isLost, exit, launchedMs, startMs }: HistoryRecord): number {
+  return (isLost ? LOST : 0) | exitFlags(exit) | (launchedMs === startMs ? STARTS_AT_LAUNCH : 0);
+}
 
 interface Tables {
   readonly owners: readonly Owner[];
@@ -127,7 +147,7 @@ export class BlockWriter {
     view.setUint16(at + 30, message === '' ? 0 : texts.indexOf(message) + 1, true);
     view.setUint16(at + 32, id.length, true);
     view.setUint16(at + 34, name.length, true);
-    view.setUint16(at + 36, record.isLost ? LOST : 0, true);
+    view.setUint16(at + 36, rowFlags(record), true);
     this.names.push(id, name);
     this.nameLength += id.length + name.length;
   }
@@ -167,7 +187,7 @@ export class BlockWriter {
       firstStartMs = Math.min(firstStartMs, view.getFloat64(at, true));
       firstEndMs = Math.min(firstEndMs, endMs);
       lastEndMs = Math.max(lastEndMs, endMs);
-      flags |= view.getUint16(at + 36, true);
+      flags |= view.getUint16(at + 36, true) & LOST;
     }
     header.writeUInt32LE(flags, 20);
     header.writeDoubleLE(firstStartMs, 24);
@@ -305,6 +325,19 @@ class Cursor implements HistoryRecord {
 
   get message(): string {
     return this.tables.texts[this.word(30)]!;
+  }
+
+  get exit(): CommandExit {
+    const flags = this.word(36);
+    if ((flags & HAS_EXIT_CODE) !== 0) return { exitCode: flags >> 8 };
+    if ((flags & HAS_SIGNAL) !== 0) return { signal: flags >> 8 };
+    if ((flags & HAS_NO_EXIT) !== 0) return NO_EXIT;
+    return exitOf({ state: this.state, ...exitIn(this.message) });
+  }
+
+  get launchedMs(): number {
+    const isInId = (this.word(36) & STARTS_AT_LAUNCH) === 0 && isJobsFramework({ name: this.owner.framework });
+    return isInId ? launchMsIn(this.id) : this.startMs;
   }
 
   get id(): string {

@@ -1,4 +1,5 @@
 /** A record of the history, and how a task of the master becomes one. */
+import { type CommandExit, exitOf } from '../../../protocol/messages/command-exit.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
@@ -40,6 +41,9 @@ export interface HistoryRecord {
   readonly state: TaskState;
   readonly reason: string;
   readonly message: string;
+  readonly exit: CommandExit;
+  /** `startMs`, unless an agent has reported this task of a job (`Task.launchedMs`). */
+  readonly launchedMs: number;
   /** Tasks that ended with it: 0 if it continues the record of a lost task. */
   readonly tasks: number;
   /** A master decided that the task had ended. Its agent may report otherwise. */
@@ -161,6 +165,8 @@ export function recordOf(task: Task, agent: Place, nowMs: number): HistoryRecord
     state: isSick ? 'TASK_FAILED' : state,
     reason: isSick ? 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' : (status?.reason ?? ''),
     message: cut(status?.message ?? '', MESSAGE_LENGTH),
+    exit: exitOf(status ?? { state }),
+    launchedMs: task.launchedMs ?? startedMs,
     tasks: 1,
     isLost: last?.source === 'SOURCE_MASTER',
   };
@@ -178,8 +184,8 @@ export function detached(text: string): string {
 
 /** A record that stays valid after its block has been read. */
 export function copyOf(record: HistoryRecord): HistoryRecord {
-  const { owner, agent, amounts, startMs, endMs, state, reason, message, tasks, isLost } = record;
+  const { owner, agent, amounts, startMs, endMs, state, reason, message, exit, launchedMs, tasks, isLost } = record;
   const id = detached(record.id);
   const name = detached(record.name);
-  return { id, name, owner, agent, amounts, startMs, endMs, state, reason, message, tasks, isLost };
+  return { id, name, owner, agent, amounts, startMs, endMs, state, reason, message, exit, launchedMs, tasks, isLost };
 }

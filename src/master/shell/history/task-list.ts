@@ -4,6 +4,7 @@
  */
 import { rejectValue } from '../../../platform/settings/setting.js';
 import type { HistoryTaskJson } from '../../../protocol/history-responses.js';
+import { viewExit } from '../../../protocol/messages/command-exit.js';
 import { hasReleasedResources } from '../../core/usage.js';
 import type { Times } from './block.js';
 import type { Reader } from './history.js';
@@ -138,5 +139,7 @@ export function viewRecord(record: HistoryRecord, query: Query): HistoryTaskJson
       query.prices,
     ),
     ...(record.tasks === 0 ? { continued: true } : {}),
+    ...viewExit(record.exit),
+    launched: record.launchedMs / 1000,
   };
 }

@@ -5,6 +5,7 @@
  * The time of a task is split at whole hours: the part before the first, the whole hours, and the rest. Its use of
  * resources is even during the whole hours, so tasks with the same ones have one total, however many hours these are.
  */
+import { NO_EXIT } from '../../../protocol/messages/command-exit.js';
 import type { Quantities } from '../../../resources/quantities.js';
 import { type HistoryRecord, memoized, NOWHERE, type Owner } from './record.js';
 
@@ -81,11 +82,11 @@ export class Totals {
   }
 
   *records(): Generator<HistoryRecord> {
-    const common = { id: '', name: '', agent: NOWHERE, reason: '', message: '', isLost: false };
+    const common = { id: '', name: '', agent: NOWHERE, reason: '', message: '', exit: NO_EXIT, isLost: false };
     for (const { totals } of this.byText.values()) {
       for (const { owner, state, startMs, endMs, tasks, usage } of totals.values()) {
         const amounts = new Map([...usage.total()].map(([name, sum]) => [name, sum / (endMs - startMs)]));
-        yield { ...common, owner, state, startMs, endMs, tasks, amounts };
+        yield { ...common, owner, state, startMs, launchedMs: startMs, endMs, tasks, amounts };
       }
     }
   }

@@ -80,3 +80,16 @@ test('the endpoint also exists below /slave(1)', async (t) => {
   const { status, body } = await ask(t, agent, 'POST', `/slave(1)${PATH}`, [JSON_LINE], '{}');
   assert.deepEqual([status, body], [400, "Failed to validate Executor::Call: Expecting 'type' to be present"]);
 });
+
+test("the sentence of Mesos' own executors gives the exit code, unless the status has the field", async (t) => {
+  await launch('e9', 'sentence', 'field');
+  const executor = await TestExecutor.subscribe(t, agent, scheduler, 'e9');
+  await executor.next('SUBSCRIBED');
+  await executor.next('LAUNCH');
+  await executor.next('LAUNCH');
+  const message = 'Container exited with status 3';
+  await executor.update('sentence', 'TASK_FAILED', 1, { message });
+  await executor.update('field', 'TASK_FAILED', 2, { message, exit_code: 4 });
+  assert.equal((await scheduler.ended('sentence')).exitCode, 3);
+  assert.equal((await scheduler.ended('field')).exitCode, 4);
+});

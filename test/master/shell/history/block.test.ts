@@ -1,10 +1,12 @@
 /** The format of blocks: any record is read as it was written, and damage costs only its own block. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { CommandExit } from '../../../../src/protocol/messages/command-exit.js';
+import { JOBS_FRAMEWORK } from '../../../../src/protocol/messages/job.js';
 import fc from '../../../property.js';
-import { blocksIn, BlockWriter } from '../../../../src/master/shell/history/block.js';
+import { Block, blocksIn, BlockWriter } from '../../../../src/master/shell/history/block.js';
 import { copyOf, type HistoryRecord } from '../../../../src/master/shell/history/record.js';
-import { owner, record } from './fixtures.js';
+import { MONDAY, owner, record } from './fixtures.js';
 
 const writer = new BlockWriter(2 ** 20);
 
@@ -54,4 +56,26 @@ test('a file that is cut or changed at any byte loses only that block', () => {
     assert.equal(ids(a, b.subarray(0, at), Buffer.alloc(4096)), 'a');
     assert.equal(ids(a, Buffer.from(b).fill(b[at]! ^ 0x41, at, at + 1), c), 'ac');
   }
+});
+
+test('keeps exits and launch times, whatever the messages say', () => {
+  const launchedMs = MONDAY + 7;
+  const failed = { state: 'TASK_FAILED', message: 'Command exited with status 9' } as const;
+  const records = [
+    record('a', { ...failed, exit: { exitCode: 255 } }),
+    record('b', { ...failed, exit: { signal: 15 }, isLost: true }),
+    record('c', { ...failed, exit: {} }),
+    record(`web.0.${launchedMs.toString(36)}`, { owner: owner(JOBS_FRAMEWORK), launchedMs }),
+    record('web.1.zzz', { owner: owner(JOBS_FRAMEWORK) }),
+  ];
+  assert.deepEqual(read(bytesOf(records)), records);
+});
+
+test('reads the exit in a row of a release from its message', () => {
+  const bytes = bytesOf([record('a', { state: 'TASK_FAILED', message: 'Command exited with status 9' })]);
+  // A release sets no flags in the first row.
+  bytes.writeUInt16LE(0, 48 + 36);
+  const exits: CommandExit[] = [];
+  new Block(bytes).forEach(({ exit }) => exits.push(exit));
+  assert.deepEqual(exits, [{ exitCode: 9 }]);
 });

@@ -29,13 +29,14 @@ const USUAL = {
   state: 'TASK_FINISHED',
   reason: '',
   message: '',
+  exit: {},
   tasks: 1,
   isLost: false,
 } as const;
 
 /** A task with 1 cpu and 1 GB in the first hour of Monday. */
 export function record(id: string, more: Partial<HistoryRecord> = {}): HistoryRecord {
-  return { ...USUAL, id, name: id, startMs: MONDAY, endMs: MONDAY + HOUR, ...more };
+  return { ...USUAL, id, name: id, startMs: MONDAY, launchedMs: more.startMs ?? MONDAY, endMs: MONDAY + HOUR, ...more };
 }
 
 /** Removed at exit, when no master writes to it any more. */
