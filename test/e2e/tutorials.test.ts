@@ -1,6 +1,6 @@
 /**
  * The recorded sessions of the tutorials, each on a real cluster. `METE_REWRITE=1` records them again. Ids, ports,
- * times, rates and the width of columns may differ.
+ * times, rates, versions and the width of columns may differ.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -26,6 +26,7 @@ function withoutDetails(text: string): string {
     .replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'ID')
     .replace(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d)/g, 'TIME')
     .replace(/127\.0\.0\.1:\d+/g, 'ADDRESS')
+    .replace(/\b\d+\.\d+\.\d+\b/g, 'RELEASE')
     .replace(/\b\d+[smh]\b/g, 'AGE')
     .replace(/\bS[01]\b/g, 'AGENT')
     .replace(/^User +\S+$/m, 'USER')

@@ -45,6 +45,11 @@ function activityOf({ active, failing }: AgentJson): string {
   return failing === undefined ? 'active' : 'failing';
 }
 
+/** The version of mete that an agent runs. Its first releases did not report one. */
+export function releaseOf({ release = 'older' }: Pick<AgentJson, 'release'>): string {
+  return release;
+}
+
 const COLUMNS = {
   id: { title: 'ID', value: ({ id }) => id, format: 'id' },
   host: { title: 'Agent', heading: 'HOST', value: ({ hostname, port }) => hostPort(hostname, port) },
@@ -67,7 +72,9 @@ const COLUMNS = {
         .join(' '),
   },
   devices: { title: 'Devices', value: devicesText },
+  /** For scripts: empty if the agent reports none. */
   release: { title: 'Release', value: ({ release = '' }) => release },
+  version: { title: 'Version', value: releaseOf },
   registered: { title: 'Registered', value: ({ registered_time: at }) => at, format: 'time' },
 } satisfies Readonly<Record<string, SharedColumn<AgentJson>>>;
 
@@ -78,9 +85,9 @@ export const AGENT_COLUMNS: Readonly<Record<AgentColumn, SharedColumn<AgentJson>
 /** Scripts rely on the order: new columns come last. */
 export const AGENT_LISTS = {
   script: ['id', 'host', 'activity', 'total', 'used', 'offered', 'release'],
-  /** Without GPUs and devices if no agent has any, and without the release if all have the same. */
-  terminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'devices'],
-  wideTerminal: ['id', 'host', 'state', 'release', 'cpus', 'gpus', 'mem', 'disk', 'devices', 'offered'],
+  /** Without GPUs and devices if no agent has any. */
+  terminal: ['id', 'host', 'state', 'version', 'cpus', 'gpus', 'mem', 'disk', 'devices'],
+  wideTerminal: ['id', 'host', 'state', 'version', 'cpus', 'gpus', 'mem', 'disk', 'devices', 'offered'],
   web: [
     'host',
     'state',
@@ -91,7 +98,7 @@ export const AGENT_LISTS = {
     'devices',
     'domain',
     'attributes',
-    'release',
+    'version',
     'registered',
     'id',
   ],

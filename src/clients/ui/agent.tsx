@@ -5,7 +5,7 @@ import type { JSX } from 'preact';
 import { amountOf } from '../columns/column.js';
 import { AgentActions } from './actions.jsx';
 import { AgentErrorNotice, useAgent } from './agent-client.jsx';
-import { AGENT_COLUMNS, agentState, DEVICE_COLUMNS } from '../columns/agents.js';
+import { AGENT_COLUMNS, agentState, DEVICE_COLUMNS, releaseOf } from '../columns/agents.js';
 import { toneOf } from './agent-status.js';
 import { usePageContext } from './context.js';
 import { executorPath } from './executor-ids.js';
@@ -114,7 +114,7 @@ function factsOf(agent: AgentJson): readonly Fact[] {
     { name: 'State', value: <Status tone={toneOf(agent)}>{agentState(agent)}</Status> },
     { name: 'Address', value: agent.pid.replace(/^.*@/, '') },
     { name: 'Domain', value: AGENT_COLUMNS.domain.value(agent) },
-    { name: 'Release', value: agent.release },
+    { name: 'Version', value: releaseOf(agent) },
     { name: 'Mesos API', value: agent.version },
     { name: 'Registered', value: <Time at={agent.registered_time} /> },
     { name: 'Reregistered', value: agent.reregistered_time === undefined ? '' : <Time at={agent.reregistered_time} /> },

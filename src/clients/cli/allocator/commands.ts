@@ -8,12 +8,16 @@ import { loadUwsLibrary } from '../../../platform/transport/load-uws.js';
 import { demonstrateCycle } from './demo-cycle.js';
 import { demonstrateDrf } from './demo-drf.js';
 import { ENGINE_SETTINGS, TRANSPORT_SETTINGS } from '../../../daemon/settings/common-settings.js';
+import { type ClientFlags, withClientFlags } from '../client-flags.js';
+import { printClusterVersions } from '../cluster-versions.js';
 import { engineOf, engineOfFlags } from '../engine-flags.js';
 import { configOf, withSettings } from '../settings-flags.js';
 import type { CommandContext } from '../context.js';
 import { describeVersion } from '../version.js';
 
 const VERSION_SETTINGS = { ...ENGINE_SETTINGS, transport: TRANSPORT_SETTINGS.transport };
+
+type VersionFlags = Fields & ClientFlags & { readonly verbose?: boolean };
 
 type DemoFlags = Fields & { agents: number; frameworks: number };
 
@@ -35,6 +39,14 @@ function count(text: string): number {
   throw invalid('count', text, 'it is not a whole number from 1 to 100000', 'give a number in this range');
 }
 
+async function verboseVersion(flags: VersionFlags, context: CommandContext): Promise<string> {
+  const config = configOf(VERSION_SETTINGS, { engine: flags['engine'], transport: flags['transport'] }, context);
+  const engine = engineOf(config.engine, context);
+  const transport = await chooseTransport(config.transport);
+  const library = transport.transport.name === 'uws' ? await loadUwsLibrary() : { reasons: [] };
+  return describeVersion({ engine, transport, origin: 'origin' in library ? library.origin : null });
+}
+
 export function addAllocatorCommands(program: Command, context: CommandContext, done: (code: number) => void): void {
   withSettings(program.command('demo'), ENGINE_SETTINGS)
     .summary('demonstrate the allocator')
@@ -53,15 +65,12 @@ export function addAllocatorCommands(program: Command, context: CommandContext, 
     .action(async (args: string[]) => {
       done(await context.bench(args));
     });
-  withSettings(program.command('version'), VERSION_SETTINGS)
-    .description('print the version')
+  withClientFlags(withSettings(program.command('version'), VERSION_SETTINGS))
+    .summary('print the version')
+    .description('print the version, and those of master and agents if flags, METE_MASTER or a context name a cluster')
     .option('--verbose', 'also print the allocation engine, Node version, platform and transport')
-    .action(async ({ verbose, ...flags }: Fields) => {
-      if (verbose !== true) return context.out(describeVersion(null));
-      const config = configOf(VERSION_SETTINGS, flags, context);
-      const engine = engineOf(config.engine, context);
-      const transport = await chooseTransport(config.transport);
-      const library = transport.transport.name === 'uws' ? await loadUwsLibrary() : { reasons: [] };
-      context.out(describeVersion({ engine, transport, origin: 'origin' in library ? library.origin : null }));
+    .action(async (flags: VersionFlags) => {
+      context.out(flags.verbose === true ? await verboseVersion(flags, context) : describeVersion(null));
+      await printClusterVersions(flags, context);
     });
 }

@@ -41,22 +41,20 @@ export function deviceTable({ slaves }: AgentListJson): Rows {
   return { columns: ['HOST', ...columns.map((column) => headingOf(column))], rows };
 }
 
-/** For terminals: a column for each amount, so that 80 columns suffice. During an upgrade it shows the releases. */
+/** For terminals: a column for each amount, so that 80 columns suffice. */
 export function agentTable(lists: AgentListJson, terminalColumns: number): Rows {
   const agents = lists.slaves;
   const isShown = (key: AgentColumn): boolean => {
     const { use } = AGENT_COLUMNS[key];
     if (use !== undefined) return agents.some((agent) => use.total(agent) > 0);
-    if (key === 'devices') return deviceKeys(lists).length > 0;
-    return key !== 'release' || new Set(agents.map(({ release }) => release)).size > 1;
+    return key !== 'devices' || deviceKeys(lists).length > 0;
   };
   const keys = AGENT_LISTS[terminalColumns >= WIDE_COLUMNS ? 'wideTerminal' : 'terminal'].filter(isShown);
-  const older = agents.map((agent) => ({ ...agent, release: agent.release ?? 'older' }));
   const lostAt = new Map((lists.unreachable_agents ?? []).map(({ id, unreachable_time: at }) => [id, at]));
   const absent = absentRows(lists).map(([id = '', host = '', state = '']) => {
     const at = lostAt.get(id);
     return [id, host, at === undefined ? state : `${state} ${ageText(at)}`];
   });
-  const { columns, rows } = scriptTable(AGENT_COLUMNS, keys, older);
+  const { columns, rows } = scriptTable(AGENT_COLUMNS, keys, agents);
   return { columns, rows: [...rows, ...absent] };
 }

@@ -39,8 +39,8 @@ test('unreachable and awaited agents are listed after the others', () => {
 
 test('a terminal shows the use of each resource', () => {
   const { columns, rows } = agentTable(LISTS, 80);
-  assert.deepEqual(columns, ['ID', 'HOST', 'STATE', 'CPUS', 'MEM', 'DISK']);
-  assert.deepEqual(rows[0]!.slice(2), ['draining', '1.5/64', '128/262144', '0/4000000']);
+  assert.deepEqual(columns, ['ID', 'HOST', 'STATE', 'VERSION', 'CPUS', 'MEM', 'DISK']);
+  assert.deepEqual(rows[0]!.slice(2), ['draining', 'older', '1.5/64', '128/262144', '0/4000000']);
   assert.deepEqual(rows[2], ['M-S2', 'c:5051', 'unreachable 3m']);
   for (const line of printTable(columns, rows, { isTerminal: true, columns: 80 }).split('\n')) {
     assert.ok(line.length <= 80, line);
@@ -48,13 +48,13 @@ test('a terminal shows the use of each resource', () => {
   assert.equal(agentTable(LISTS, 160).columns.at(-1), 'OFFERED');
 });
 
-test('the release of each agent is shown, on terminals while there are several', () => {
+test('the version of each agent is shown', () => {
   const slaves = [AGENT, { ...AGENT, id: 'M-S4', release: '0.2.0' }];
   assert.deepEqual(
     agentRows({ slaves }).rows.map((row) => row.at(-1)),
     ['', '0.2.0'],
   );
   const { columns, rows } = agentTable({ slaves }, 80);
-  assert.deepEqual([columns[3], ...rows.map((row) => row[3])], ['RELEASE', 'older', '0.2.0']);
-  assert.ok(!agentTable({ slaves: slaves.slice(1) }, 80).columns.includes('RELEASE'));
+  assert.deepEqual([columns[3], ...rows.map((row) => row[3])], ['VERSION', 'older', '0.2.0']);
+  assert.equal(agentTable({ slaves: slaves.slice(1) }, 80).rows[0]![3], '0.2.0', 'also if all have the same');
 });
