@@ -5,7 +5,7 @@
  * - `mete-task` in a rule stands for the principal's own work that runs as root, or as the user that replaces root.
  * - The framework of jobs has several users. A principal sees its own jobs; for others, each job counts as a framework.
  */
-import { isJobsFramework, usersInLabels } from '../protocol/job-identity.js';
+import { usersInLabels } from '../protocol/job-identity.js';
 import type { FrameworkInfo } from '../protocol/messages/framework.js';
 import { TASK_USER } from './actions.js';
 import type { Authorizer, Subject } from './authorizer.js';
@@ -13,7 +13,7 @@ import type { Authorizer, Subject } from './authorizer.js';
 export type ViewAction =
   'VIEW_FRAMEWORK' | 'VIEW_TASK' | 'VIEW_EXECUTOR' | 'VIEW_CONTAINER' | 'ACCESS_SANDBOX' | 'ATTACH_CONTAINER_INPUT';
 
-export type ViewedFramework = Pick<FrameworkInfo, 'name' | 'user' | 'principal' | 'labels'>;
+export type ViewedFramework = Pick<FrameworkInfo, 'runsJobs' | 'user' | 'principal' | 'labels'>;
 
 /** Whether the subject may view a part of a framework that runs as the user `named`. */
 export function mayViewPart(
@@ -26,7 +26,7 @@ export function mayViewPart(
   // Work that names `mete-task` would otherwise match the rules that show everybody their own work.
   const user = named === TASK_USER ? 'root' : named;
   const isOwn = subject === framework.principal;
-  if (isJobsFramework(framework)) {
+  if (framework.runsJobs === true) {
     if (isOwn) return true;
     if (action.startsWith('VIEW_') && !approves(subject, 'VIEW_FRAMEWORK', user)) return false;
   }
@@ -35,7 +35,7 @@ export function mayViewPart(
 }
 
 export function mayViewFramework(authorizer: Authorizer, subject: Subject, framework: ViewedFramework): boolean {
-  const users = isJobsFramework(framework) ? usersInLabels(framework) : [];
+  const users = framework.runsJobs === true ? usersInLabels(framework) : [];
   if (users.length === 0) return mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework);
   return users.some((user) => mayViewPart(authorizer, subject, 'VIEW_FRAMEWORK', framework, user));
 }

@@ -2,9 +2,10 @@
  * The error class of mete, and the table of its codes.
  *
  * Every error names the field, its value, the reason and a hint, so its message is useful without a stack trace.
- * Callers must branch on `code`, never on the text. The table gives each code its HTTP status, and whether the same
+ * Callers must branch on `code` and `facts`, never on the text. The table gives each code its HTTP status, and whether the same
  * request can succeed when retried.
  */
+import type { ErrorFacts } from './error-facts.js';
 import { hidePasswords } from './url-passwords.js';
 
 /** HTTP status, whether to retry, and a one-line summary for the documentation. */
@@ -79,6 +80,7 @@ export interface ErrorDetail {
   readonly hint: string;
   /** The original error, if any. */
   readonly cause?: unknown;
+  readonly facts?: ErrorFacts;
 }
 
 /** @deprecated `mend` is the former name of `hint`. */
@@ -107,6 +109,7 @@ export class MeteError extends Error {
   readonly value: unknown;
   readonly reason: string;
   readonly hint: string;
+  readonly facts: ErrorFacts;
 
   constructor(code: ErrorCode, detail: ErrorDetail | FormerErrorDetail) {
     const { field, cause } = detail;
@@ -120,6 +123,7 @@ export class MeteError extends Error {
     this.value = value;
     this.reason = reason;
     this.hint = hint;
+    this.facts = detail.facts ?? {};
   }
 
   get [IS_METE_ERROR](): true {

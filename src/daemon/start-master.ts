@@ -11,6 +11,7 @@ import { type MeteError, stackText } from '../base/errors.js';
 import type { ExchangeHandler } from '../base/exchange.js';
 import type { Link, LinkHandlers } from '../base/link.js';
 import { JobArchive } from '../jobs/shell/archive.js';
+import { NOT_LEADING } from '../platform/transport/close-reason.js';
 import { domainOf } from '../protocol/messages/common.js';
 import type { MasterInfo } from '../protocol/messages/framework.js';
 import type { OperatorEvent } from '../protocol/messages/operator.js';
@@ -158,7 +159,7 @@ interface Handlers {
 
 function acceptLink({ driver, leadership }: Handlers, link: Link): LinkHandlers {
   if (leadership!.isElected) return driver!.accept(link);
-  link.close('not the leading master');
+  link.close(NOT_LEADING);
   return NO_HANDLERS;
 }
 

@@ -42,6 +42,7 @@ export type { PlanExplanation } from '../allocator/planner/state/what-if.js';
 export type { Precedence } from '../allocator/explain/precedence.js';
 export type { AgentView, FrameworkView, Holding, RoleView } from '../allocator/views.js';
 export type { AllocationEngine, EngineCounters, EngineFactory, EngineOptions } from '../allocator/engine/engine.js';
+export type { ErrorFacts } from '../base/error-facts.js';
 export { ERRORS, type ErrorCode, MeteError } from '../base/errors.js';
 export { chooseEngine, type ChosenEngine, type EngineChoice } from '../allocator/native/create-engine.js';
 export { type Attribute, attributesFromJson, attributesToJson, parseAttributes } from '../resources/attributes.js';

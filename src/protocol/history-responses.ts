@@ -20,6 +20,8 @@ export interface HistoryTaskJson extends UsedJson {
   readonly job: string;
   readonly framework_id: string;
   readonly framework_name: string;
+  /** It ran an instance of a job. */
+  readonly of_job?: true;
   readonly role: string;
   /** The principal of the framework; without one, the user that ran the task. */
   readonly user: string;

@@ -3,7 +3,9 @@
  * differ. So each task names its user, and labels of the framework list the users of all jobs.
  */
 import type { FrameworkInfo } from './messages/framework.js';
-import { JOBS_FRAMEWORK } from './messages/job.js';
+
+/** The name of the frameworks that run jobs. It is only output: code recognizes them by `runsJobs`. */
+export const JOBS_FRAMEWORK_NAME = 'mete jobs';
 
 /** The remote address of a job controller's connection inside the master. No socket has such an address. */
 export const JOBS_REMOTE = 'jobs of this master';
@@ -12,10 +14,6 @@ export const JOBS_REMOTE = 'jobs of this master';
 export const DRIVER_TOKEN_VARIABLE = 'METE_DRIVER_TOKEN';
 
 const USER_LABEL = 'mete.user';
-
-export function isJobsFramework({ name }: Pick<FrameworkInfo, 'name'>): boolean {
-  return name === JOBS_FRAMEWORK;
-}
 
 export function labelsOfUsers(users: Iterable<string>): NonNullable<FrameworkInfo['labels']> {
   return [...users].map((value) => ({ key: USER_LABEL, value }));

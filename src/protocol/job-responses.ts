@@ -62,6 +62,16 @@ export interface JobSummary {
   readonly promised?: boolean;
   /** Why the empty cluster could not run it; else null. It is a part of `message`, too. */
   readonly warning?: string | null;
+  /** Set if the warning is that the cluster is too small for a gang; else null. Absent from older masters. */
+  readonly shortage?: Shortage | null;
+}
+
+/** The empty cluster can run only some instances of a gang at the same time. */
+export interface Shortage {
+  /** `cluster`: the resources of all agents are too few. `max_per_agent`: the suitable agents are. */
+  readonly limit: 'cluster' | 'max_per_agent';
+  /** The number of instances that this limit allows. */
+  readonly room: number;
 }
 
 export interface InstanceView {

@@ -1,12 +1,15 @@
 /**
- * The only module that reads facts from sentences and task ids. Releases before protocol version 5, and Mesos' own
- * executors, have no fields for these facts. Call it where their data comes in, so that other code sees only fields.
+ * The only module that reads facts from sentences, names and task ids. Releases before protocol version 5, and Mesos'
+ * own executors, have no fields for them. Call it where their data comes in, so that other code sees only fields.
  *
  * The patterns are the words of those programs. They do not change when a message of this version is reworded.
  *
  * Releases reject stored records with unknown fields. So a field is left out of a record while the message beside it
  * says the same to these readers: the record then has the format of the releases, and a downgrade stays possible.
  */
+import { defined } from '../base/defined.js';
+import { aclDenial, type ErrorFacts } from '../base/error-facts.js';
+import type { JobSummary } from './job-responses.js';
 import type { TaskJson } from './master-responses.js';
 import {
   type CommandExit,
@@ -15,6 +18,7 @@ import {
   START_EXIT_CODES,
   type StartErrorCode,
 } from './messages/command-exit.js';
+import type { FrameworkInfo } from './messages/framework.js';
 import type { Message } from './messages/messages.js';
 import type { EndFields, TaskStatus } from './messages/task.js';
 import type { JobRecord } from './job-records.js';
@@ -207,4 +211,82 @@ export function launchMsIn(taskId: string): number {
 /** When the task of a job was launched, in seconds. Older masters send only its id. */
 export function launchTimeOf({ launched, id }: Pick<TaskJson, 'launched' | 'id'>): number {
   return launched ?? launchMsIn(id) / 1000;
+}
+
+/** Before protocol version 5, only this name marked a framework that runs jobs. */
+const FORMER_JOBS_NAME = 'mete jobs';
+
+/** Adds `runsJobs` to a framework that an older peer has sent, or that was stored without the field. */
+export function withRunsJobs<T extends Pick<FrameworkInfo, 'runsJobs'>>(framework: T, name: string): T {
+  return framework.runsJobs === undefined && name === FORMER_JOBS_NAME ? { ...framework, runsJobs: true } : framework;
+}
+
+/** Omits `runsJobs` if the name implies it. Older agents reject a checkpoint with a field that they do not know. */
+export function withoutImpliedRunsJobs(info: FrameworkInfo): FrameworkInfo {
+  const { runsJobs, ...known } = info;
+  return runsJobs === true && info.name === FORMER_JOBS_NAME ? known : info;
+}
+
+/** The name under which an outside framework is listed. Older agents and clients must not take it for that of jobs. */
+export function nameOfOutsider(name: string): string {
+  return name === FORMER_JOBS_NAME ? `${name} (external)` : name;
+}
+
+/** Adds `of_job` to a task in the response of an older master. */
+export function withOfJob<T extends Pick<TaskJson, 'framework_name' | 'of_job'>>(task: T): T {
+  return task.of_job === undefined && task.framework_name === FORMER_JOBS_NAME ? { ...task, of_job: true } : task;
+}
+
+/** The denial of an ACL that names its list, as in `ann is not authorized to use the role ads (ACL …)`. */
+function denialIn(text: string): ErrorFacts {
+  const acl = /\(ACLs? (\w+)(?: and \w+)?\)$/.exec(text)?.[1];
+  if (acl === undefined) return {};
+
+  const principal = /^(?:job \S+: )?(\S+) is not authorized to /.exec(text)?.[1];
+  const priority = / to set the priority (\d+) \(ACL set_priorities\)$/.exec(text)?.[1];
+  const { facts } = aclDenial(text, acl, principal);
+  return priority === undefined ? facts : { ...facts, priority: Number(priority) };
+}
+
+/** The facts of the event ERROR of an older master. */
+export function factsInError(message: string): ErrorFacts {
+  if (message === 'Framework has been removed') return { kind: 'FRAMEWORK_REMOVED' };
+  if (message === 'Framework failed over') return { kind: 'FRAMEWORK_FAILED_OVER' };
+  if (message.startsWith('Not authorized to register framework ')) {
+    return aclDenial(message, 'register_frameworks').facts;
+  }
+  return denialIn(message);
+}
+
+/** The facts in the body of an error response of an older master or agent. */
+export function factsInResponse(body: string): ErrorFacts {
+  const certificate = /^(?:Certificate rejected|401 Unauthorized): (.+?)(?:; (.*?))?\.?$/s.exec(body);
+  if (certificate !== null) {
+    return { kind: 'CERTIFICATE_REJECTED', ...defined({ cause: certificate[1], hint: certificate[2] }) };
+  }
+
+  const [, field, value, cause, hint] = /^NOT_FOUND: (\w+) "([\w-]*)": ([^;]+); (.+)$/.exec(body) ?? [];
+  const parts = defined({ field, value, cause, hint });
+  if (/^(?:there is no job |NOT_FOUND: job .*: there is no such job; )/.test(body)) {
+    return { kind: 'NO_SUCH_JOB', ...parts };
+  }
+  if (field !== undefined) return parts;
+
+  const acl = /^403 Forbidden: it needs a permission of (\w+)/.exec(body)?.[1];
+  if (acl !== undefined) return aclDenial(body, acl).facts;
+  return body.endsWith('Jobs need an authenticated client, as frameworks do')
+    ? { kind: 'PRINCIPAL_REQUIRED' }
+    : denialIn(body);
+}
+
+/** Adds `shortage` to a job in the response of an older master. */
+export function withShortage<T extends Pick<JobSummary, 'warning' | 'shortage'>>(job: T): T {
+  if (job.shortage !== undefined) return job;
+
+  const [, limit, room] = /(maxPerAgent allows|the whole cluster can run) (\d+)/.exec(job.warning ?? '') ?? [];
+  if (room === undefined) return job;
+  return {
+    ...job,
+    shortage: { limit: limit === 'maxPerAgent allows' ? 'max_per_agent' : 'cluster', room: Number(room) },
+  };
 }

@@ -65,6 +65,8 @@ export interface ContainerJson {
 /** A task of `/tasks/active`, `/tasks/unreachable` and `/tasks/completed`. */
 export interface TaskJson extends TaskFields {
   readonly framework_name: string;
+  /** It runs an instance of a job. */
+  readonly of_job?: true;
   /** Hostname and port of the agent; '' and 0 if it was removed. */
   readonly hostname: string;
   readonly port: number;
@@ -96,6 +98,8 @@ export interface FrameworkFields {
   readonly hostname: string;
   readonly webui_url: string;
   readonly principal?: string;
+  /** It runs the jobs of its principal. */
+  readonly runs_jobs?: true;
   /** It has either one role or several. */
   readonly role?: string;
   readonly roles?: readonly string[];

@@ -329,3 +329,16 @@ test('[B92] operations on resources are authorized by role, reserver or creator'
   const unreserve = { type: 'UNRESERVE', unreserve: { resources: more } } as const;
   assert.deepEqual(operate(world, framework, unreserve), []);
 });
+
+test('an ERROR for a denied role or priority has the facts of the denial', () => {
+  const nobody = (field: string): object[] => [{ principals: ALL, [field]: NONE }];
+  const frameworkInfo = { user: 'nobody', name: 'f', principal: 'bob' };
+  const peer = worldWith({ register_frameworks: nobody('roles') }).frameworkLink();
+  peer.send({ type: 'SUBSCRIBE', frameworkInfo });
+  assert.deepEqual(peer.takeOne('ERROR').facts, { kind: 'ACL_DENIED', acl: 'register_frameworks', principal: 'bob' });
+
+  const framework = worldWith({ set_priorities: nobody('priorities') }).framework(frameworkInfo);
+  framework.send({ type: 'REVIVE', demand: { '*': [{ resources: { cpus: 1 }, count: 1, priority: 11 }] } });
+  const facts = { kind: 'ACL_DENIED', acl: 'set_priorities', principal: 'bob', priority: 11 };
+  assert.deepEqual(framework.takeOne('ERROR').facts, facts);
+});

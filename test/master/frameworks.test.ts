@@ -145,7 +145,8 @@ test('[B47] a framework fails over to another connection; the old one gets an ER
   const fresh = world.frameworkLink();
   const info = { user: 'nobody', name: 'newer', id: old.id, failoverTimeoutSeconds: 60 };
   fresh.send({ type: 'SUBSCRIBE', frameworkId: old.id, frameworkInfo: info });
-  assert.deepEqual(old.take('ERROR'), [{ type: 'ERROR', message: 'Framework failed over' }]);
+  const facts = { kind: 'FRAMEWORK_FAILED_OVER' };
+  assert.deepEqual(old.take('ERROR'), [{ type: 'ERROR', message: 'Framework failed over', facts }]);
   assert.equal(old.closed, 'Framework failed over');
   assert.deepEqual(old.take('RESCIND'), [], 'offers of the old connection are withdrawn without RESCIND');
   assert.equal(fresh.takeOne('SUBSCRIBED').frameworkId, old.id);

@@ -277,11 +277,11 @@ export class World {
     this.advance(0);
   }
 
-  private open<P extends Peer>(make: (link: number) => P, host: string): P {
+  private open<P extends Peer>(make: (link: number) => P, host: string, remote?: string): P {
     const link = this.nextLink++;
     const peer = make(link);
     this.peers.set(link, peer);
-    this.feed({ type: 'LinkOpened', link, remote: `${host}:${40000 + link}` });
+    this.feed({ type: 'LinkOpened', link, remote: remote ?? `${host}:${40000 + link}` });
     return peer;
   }
 
@@ -289,8 +289,8 @@ export class World {
     return this.open((link) => new AgentPeer(this, link), ip);
   }
 
-  frameworkLink(): FrameworkPeer {
-    return this.open((link) => new FrameworkPeer(this, link), '10.0.0.9');
+  frameworkLink(remote?: string): FrameworkPeer {
+    return this.open((link) => new FrameworkPeer(this, link), '10.0.0.9', remote);
   }
 
   /** A registered agent. */

@@ -5,6 +5,8 @@ import { reportOf } from '../../src/agent/executor/command-task.js';
 import {
   exitIn,
   exitInResponse,
+  factsInError,
+  factsInResponse,
   launchMsIn,
   launchTimeOf,
   storableInstance,
@@ -123,4 +125,43 @@ test('reads the message and the id in a response only if an older master has sen
   assert.deepEqual(exitInResponse({ message, exit_code: null, signal: 9 }), { signal: 9 });
   assert.equal(launchTimeOf({ id: `web.0.${(5000).toString(36)}` }), 5);
   assert.equal(launchTimeOf({ id: `web.0.${(5000).toString(36)}`, launched: 7 }), 7);
+});
+
+test('reads the facts of the errors that released masters send to frameworks', () => {
+  const priority = { kind: 'ACL_DENIED', acl: 'set_priorities', priority: 11 };
+  const cases = [
+    ['Framework has been removed', { kind: 'FRAMEWORK_REMOVED' }],
+    ['Framework failed over', { kind: 'FRAMEWORK_FAILED_OVER' }],
+    ['Not authorized to register framework  with roles { a }', { kind: 'ACL_DENIED', acl: 'register_frameworks' }],
+    ['bob is not authorized to set the priority 11 (ACL set_priorities)', { ...priority, principal: 'bob' }],
+    ['An unauthenticated client is not authorized to set the priority 11 (ACL set_priorities)', priority],
+    ["Role 'Framework has been removed' is invalid", {}],
+  ] as const;
+  for (const [message, facts] of cases) assert.deepEqual(factsInError(message), facts, message);
+});
+
+test('reads the facts of the error responses of released masters and agents', () => {
+  const denied = (acl: string, more = {}): object => ({ kind: 'ACL_DENIED', acl, ...more });
+  const parts = { field: 'job', value: 'web', cause: 'there is no such job', hint: 'see mete jobs or GET /jobs' };
+  const cases = [
+    [
+      'bob is not authorized to use the role a (ACL register_frameworks)',
+      denied('register_frameworks', { principal: 'bob' }),
+    ],
+    ['job a: bob is not authorized to use the secret s (ACL use_secrets)', denied('use_secrets', { principal: 'bob' })],
+    ['An unauthenticated client is not authorized to run tasks as user root (ACL run_tasks)', denied('run_tasks')],
+    ['403 Forbidden: it needs a permission of run_commands for web', denied('run_commands')],
+    ['Jobs need an authenticated client, as frameworks do', { kind: 'PRINCIPAL_REQUIRED' }],
+    ['there is no job web; mete jobs lists them', { kind: 'NO_SUCH_JOB' }],
+    ['NOT_FOUND: job "web": there is no such job; see mete jobs or GET /jobs', { kind: 'NO_SUCH_JOB', ...parts }],
+    ['NOT_FOUND: job "a b": there is no such job; see mete jobs or GET /jobs', { kind: 'NO_SUCH_JOB' }],
+    [
+      'Certificate rejected: it has expired; renew it',
+      { kind: 'CERTIFICATE_REJECTED', cause: 'it has expired', hint: 'renew it' },
+    ],
+    ['401 Unauthorized: it is for an agent.', { kind: 'CERTIFICATE_REJECTED', cause: 'it is for an agent' }],
+    ['401 Unauthorized.', {}],
+    ['This master was started with --no-jobs', {}],
+  ] as const;
+  for (const [body, facts] of cases) assert.deepEqual(factsInResponse(body), facts, body);
 });

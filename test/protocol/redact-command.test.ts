@@ -1,13 +1,12 @@
 /** What views show of commands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JOBS_FRAMEWORK } from '../../src/protocol/messages/job.js';
 import { redactExecutor } from '../../src/protocol/messages/redact-command.js';
 import type { ExecutorId } from '../../src/protocol/schema/schema.js';
 
 test("the environment of the master's jobs is hidden, that of other frameworks is shown as in Mesos", () => {
   const command = { value: 'serve', environment: { variables: [{ name: 'PASSWORD', value: 'hunter2' }] } };
   const executor = { executorId: 'e' as ExecutorId, command };
-  assert.deepEqual(redactExecutor(executor, JOBS_FRAMEWORK).command, { value: 'serve' });
-  assert.equal(redactExecutor(executor, 'marathon'), executor);
+  assert.deepEqual(redactExecutor(executor, true).command, { value: 'serve' });
+  assert.equal(redactExecutor(executor, false), executor);
 });

@@ -5,7 +5,6 @@ import { createRandom } from '../../src/base/random.js';
 import { createEngineFactory } from '../../src/allocator/native/create-engine.js';
 import { MAX_PREEMPTIONS } from '../../src/master/core/preemption/candidates.js';
 import { PREEMPTION_DEFAULTS } from '../../src/master/core/preemption/settings.js';
-import { JOBS_FRAMEWORK } from '../../src/protocol/messages/job.js';
 import { checkMaster } from '../../src/sim/faults/invariants.js';
 import { createPreemptionPlay } from '../../src/sim/faults/preemption-play.js';
 import { describeBreach, runSeeds } from '../../src/sim/faults/seeds.js';
@@ -140,7 +139,7 @@ test('the preview names the tasks of a running cluster that its stated demand wo
 test('in the preview, a job of the master preempts another one, although they share a framework', () => {
   const tasks = [taskOf({ framework: 'F1', agent: 'S0', resources: 'cpus:1;mem:32', id: 'crunch', since: -600 })];
   const demand = new Map([['F1', [{ role: 'ads', resources: { cpus: 1 }, count: 1, waiting: 1, priority: 5 }]]]);
-  const victims = [JOBS_FRAMEWORK, 'one job'].map((name) => {
+  const victims = ['mete jobs', 'one job'].map((name) => {
     const cluster = snapshotOf([agentOf('S0', 'cpus:1;mem:512')], [frameworkOf('F1', name, 'ads')], { tasks });
     const preemption = { settings: PREEMPTION_DEFAULTS, preempted: [] as Preempted[] };
     const changes = { agents: [], frameworks: [], weights: {}, quotas: [], preemption };

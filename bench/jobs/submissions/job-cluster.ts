@@ -5,6 +5,7 @@
 import { AGENT_POLL_MS, watchAgents } from '../../../src/jobs/core/agent-watch.js';
 import type { ControllerEffect, ControllerEvent, JobCall, WebhookResult } from '../../../src/jobs/core/events.js';
 import { createController } from '../../../src/jobs/core/create.js';
+import { JOBS_REMOTE } from '../../../src/protocol/job-identity.js';
 import { reduceController } from '../../../src/jobs/core/reduce.js';
 import type { ControllerState } from '../../../src/jobs/core/state.js';
 import { nameSalt } from '../../../src/base/mix32.js';
@@ -77,6 +78,7 @@ function startJobController(
   };
   const process: ControllerProcess = startProcess<ControllerState, ControllerEvent, ControllerEffect>({
     ...common,
+    address: JOBS_REMOTE,
     core: { reduce: reduceController },
     state: createController({ principal: null, user: 'root', master, timeZones, seed, nowMs, registry: jobs }),
     perform: (effect, self) => {

@@ -13,7 +13,7 @@
  * effect of the turn, so a crash cannot undo anything visible outside. As in Mesos, only frameworks with `checkpoint`
  * are recorded.
  */
-import { storableStatus } from '../../protocol/legacy-text.js';
+import { storableStatus, withoutImpliedRunsJobs } from '../../protocol/legacy-text.js';
 import type { CheckpointOf, CheckpointRecord } from '../../protocol/stored/checkpoint.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
@@ -77,7 +77,8 @@ export function checkpointAgent(state: AgentState, effects: Effects): void {
 /** Checkpoints a new or changed framework. */
 export function checkpointFramework(framework: Framework, effects: Effects): void {
   framework.stored = true;
-  checkpoint(effects, frameworkKey(framework.id), { type: 'FRAMEWORK', frameworkInfo: framework.info });
+  const frameworkInfo = withoutImpliedRunsJobs(framework.info);
+  checkpoint(effects, frameworkKey(framework.id), { type: 'FRAMEWORK', frameworkInfo });
 }
 
 export function forgetFramework(framework: Framework, effects: Effects): void {

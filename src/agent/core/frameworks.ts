@@ -1,4 +1,5 @@
 /** Frameworks on an agent. They are added with their first task and removed when nothing of them is left. */
+import { withRunsJobs } from '../../protocol/legacy-text.js';
 import { hasCapability } from '../../protocol/messages/framework-capabilities.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
@@ -18,7 +19,7 @@ export function ensureFramework(state: AgentState, id: FrameworkId, info: Framew
   state.completedFrameworks.delete(id);
   const framework: Framework = {
     id,
-    info,
+    info: withRunsJobs(info, info.name),
     partitionAware: hasCapability(info, 'PARTITION_AWARE'),
     terminating: false,
     stored: false,
@@ -49,7 +50,7 @@ export function updateFramework(
     });
     return;
   }
-  framework.info = frameworkInfo;
+  framework.info = withRunsJobs(frameworkInfo, frameworkInfo.name);
   framework.partitionAware = hasCapability(frameworkInfo, 'PARTITION_AWARE');
   if (framework.stored) checkpointFramework(framework, effects);
   forwardUpdates(state, resumeStreams(state.streams, state.nowMs, framework.id), effects);

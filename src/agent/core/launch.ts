@@ -3,7 +3,6 @@
  * agent.
  */
 import { withFields } from '../../base/with-fields.js';
-import { isJobsFramework } from '../../protocol/job-identity.js';
 import { hasImage } from '../../protocol/container-images.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { AgentId, ContainerId, ExecutorId, FrameworkId } from '../../protocol/schema/schema.js';
@@ -81,7 +80,7 @@ export function launchExecutor(
   const containerId = uuidText(makeUuid(state.random)) as ContainerId;
   const directory = sandboxPath(config.workDir, agentIdOf(state), framework.id, id, containerId);
   const role = roleOf([info, ...tasks], framework.info);
-  const keepsOwnUser = !config.isRoot && isJobsFramework(framework.info);
+  const keepsOwnUser = !config.isRoot && framework.info.runsJobs === true;
   const usual = keepsOwnUser ? null : userOfFramework(config, framework.info, role, defaultUser, info.container);
   const user = config.switchUser ? (info.command?.user ?? usual) : null;
   const path = framework.info.checkpoint === true ? runPath(containerId) : null;

@@ -19,7 +19,7 @@ export function describeFrameworks(state: AgentState): AgentFrameworks {
 export function describeExecutors(state: AgentState): AgentExecutors {
   const infos = (executors: Iterable<Executor>) =>
     [...executors].map(({ info, framework }) => {
-      return { executorInfo: { ...redactExecutor(info, framework.info.name), frameworkId: framework.id } };
+      return { executorInfo: { ...redactExecutor(info, framework.info.runsJobs), frameworkId: framework.id } };
     });
   const frameworks = allFrameworks(state);
   return {

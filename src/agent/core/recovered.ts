@@ -2,7 +2,7 @@
  * Reconstructs the state of a former run from its checkpoint records (checkpoint.ts). Invalid records are skipped and
  * reported; the caller decides whether to continue.
  */
-import { upgradeStatus } from '../../protocol/legacy-text.js';
+import { upgradeStatus, withRunsJobs } from '../../protocol/legacy-text.js';
 import type { AgentOperation } from '../../protocol/messages/agent.js';
 import type { CheckpointOf, CheckpointRecord, CheckpointType } from '../../protocol/stored/checkpoint.js';
 import type { Resource } from '../../protocol/messages/common.js';
@@ -143,7 +143,7 @@ function sort(draft: Draft, key: string, record: CheckpointRecord): boolean {
   }
   if (kind === 'frameworks') {
     if (record.type !== 'FRAMEWORK' || record.frameworkInfo.id !== id) return false;
-    draft.frameworks.set(id, record.frameworkInfo);
+    draft.frameworks.set(id, withRunsJobs(record.frameworkInfo, record.frameworkInfo.name));
     return true;
   }
   if (kind === 'operations') {

@@ -143,7 +143,7 @@ export function viewContainers(state: AgentState): (JsonObject & { readonly cont
 }
 
 function viewQueuedTask({ id, info, executor }: Task): object {
-  const command = info.command && redactCommand(info.command, executor.framework.info.name);
+  const command = info.command && redactCommand(info.command, executor.framework.info.runsJobs);
   return {
     id,
     name: info.name,

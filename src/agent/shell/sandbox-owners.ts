@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { makeParents } from '../../containers/sandbox/sandbox.js';
 import type { ViewedFramework } from '../../authorizer/viewing.js';
 import { namesIn } from '../../platform/system/files.js';
+import { withRunsJobs } from '../../protocol/legacy-text.js';
 import type { LaunchExecutor } from '../core/events.js';
 import type { AgentState } from '../core/state.js';
 
@@ -15,13 +16,13 @@ export const OWNER_FILE = 'owner.json';
 
 /** Writes the note with the first sandbox of a framework. Without a note, only operators can read later. */
 export function noteOwner({ frameworkInfo, directory }: LaunchExecutor, workDir: string): void {
-  const { name, user, principal } = frameworkInfo;
+  const { name, user, principal, runsJobs } = frameworkInfo;
   // From `executors/ID/runs/CONTAINER`.
   const place = join(directory, '../../../..');
   if (existsSync(join(place, OWNER_FILE))) return;
   try {
     makeParents(workDir, place);
-    writeFileSync(join(place, OWNER_FILE), JSON.stringify({ name, user, principal }), { mode: 0o600 });
+    writeFileSync(join(place, OWNER_FILE), JSON.stringify({ name, user, principal, runsJobs }), { mode: 0o600 });
   } catch {
     // The launch reports a disk that is full.
   }
@@ -40,7 +41,8 @@ export function notedOwner(state: AgentState, workDir: string, frameworkId: stri
   for (const directory of agentDirectories(state, workDir)) {
     try {
       const text = readFileSync(join(directory, 'frameworks', frameworkId, OWNER_FILE), 'utf8');
-      return JSON.parse(text) as ViewedFramework;
+      const owner = JSON.parse(text) as ViewedFramework & { readonly name: string };
+      return withRunsJobs(owner, owner.name);
     } catch {
       continue;
     }

@@ -2,11 +2,12 @@
  * The log of a client: readable lines with the reason, without consecutive duplicates. It supports JSON and a log file,
  * as the logs of masters and agents do.
  */
-import type { LogFunction } from '../../base/core.js';
+import type { LogFields, LogFunction } from '../../base/core.js';
 import { MeteError } from '../../base/errors.js';
 import { LOG_LEVELS } from '../../daemon/settings/common-settings.js';
 import type { Logger, LogOptions } from '../../platform/telemetry/logger.js';
 import { rejectionIn } from '../../platform/tls/tls-errors.js';
+import { NOT_LEADING } from '../../platform/transport/close-reason.js';
 
 export interface ClientLog {
   readonly log: LogFunction;
@@ -16,13 +17,13 @@ export interface ClientLog {
   readonly close: () => void;
 }
 
-/** `cause`: why the last connection failed. */
-function refusalError(master: unknown, cause: string): MeteError | null {
-  const rejection = rejectionIn(cause);
+/** `failure`: the fields of the warning that the last connection has failed. */
+function refusalError(master: unknown, failure: LogFields): MeteError | null {
+  const rejection = rejectionIn(failure);
   if (rejection !== null) return new MeteError('NOT_AUTHENTICATED', { field: 'master', value: master, ...rejection });
-  if (cause !== 'not the leading master') return null;
+  if (failure['reason'] !== NOT_LEADING) return null;
   const hint = 'set --master to the addresses of all masters, or to their zk:// or etcd:// URL';
-  return new MeteError('UNAVAILABLE', { field: 'master', value: master, reason: `it is ${cause}`, hint });
+  return new MeteError('UNAVAILABLE', { field: 'master', value: master, reason: `it is ${NOT_LEADING}`, hint });
 }
 
 /** Rejects with MeteError if the log file cannot be written. */
@@ -37,11 +38,11 @@ export async function clientLog(name: string, options: LogOptions, print: (line:
     logger = createLogger(name, { logLevel, logFile, logFormat: 'json' }, json ? toPrint : discard);
   }
   let last = '';
-  let cause = '';
+  let failure: LogFields = {};
   return {
     log: (level, text, fields) => {
       const reason = fields?.['reason'];
-      if (level === 'warn' && typeof reason === 'string') cause = reason;
+      if (level === 'warn' && typeof reason === 'string') failure = { ...fields };
       if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(logLevel)) return;
       logger?.log(level, text, fields);
       if (json) return;
@@ -51,7 +52,7 @@ export async function clientLog(name: string, options: LogOptions, print: (line:
     },
     explain: (error) => {
       const isUnanswered = error instanceof MeteError && error.code === 'UNAVAILABLE' && error.field === 'master';
-      return (isUnanswered ? refusalError(error.value, cause) : null) ?? error;
+      return (isUnanswered ? refusalError(error.value, failure) : null) ?? error;
     },
     close: () => logger?.close(),
   };

@@ -1,4 +1,5 @@
 /** HTTP client of masters for the commands that show the state of a cluster. */
+import type { ErrorFacts } from '../../base/error-facts.js';
 import { MeteError } from '../../base/errors.js';
 import { UI_HEADER } from '../../base/exchange.js';
 import { basicAuthorization, type PrincipalSecret } from '../../platform/settings/credentials.js';
@@ -7,6 +8,7 @@ import { type MasterLocator, printServer } from '../../base/ensemble-url.js';
 import { type HttpResponse, sendRequest } from '../../platform/tls/fetch.js';
 import type { TlsIdentity } from '../../platform/tls/tls.js';
 import { explainTls } from '../../platform/tls/tls-errors.js';
+import { factsOfResponse } from '../../protocol/error-header.js';
 import { type Deadline, deadlineAfter, textOf } from './response-deadline.js';
 import { printableCell } from './table.js';
 
@@ -84,21 +86,23 @@ export function clientAt(
   return (path, body, read) => request(address, path, { ...call, read }, body);
 }
 
-/** Why a server rejects a certificate. */
-const CERTIFICATE_REASON = /^(?:Certificate rejected|401 Unauthorized): (.+)$/s;
+interface ErrorResponse {
+  readonly status: number;
+  readonly text: string;
+  readonly facts: ErrorFacts;
+}
 
 function accessDenied(
   address: string,
   action: string,
-  { status, text }: { readonly status: number; readonly text: string },
+  { status, text, facts }: ErrorResponse,
   { credential, tls }: Pick<RequestOptions, 'credential' | 'tls'>,
 ): MeteError {
-  const [, rejected] = CERTIFICATE_REASON.exec(text.trim()) ?? [];
-  if (rejected !== undefined) {
-    const cause = printableCell(rejected.slice(0, 500)).replace(/\.$/, '');
+  if (facts.kind === 'CERTIFICATE_REJECTED') {
+    const cause = printableCell([facts.cause, facts.hint].filter(Boolean).join('; ').slice(0, 500));
     const reason = `the master at ${address} rejects the certificate: ${cause}`;
     const hint = 'set --tls-cert and --tls-key to a certificate for users';
-    return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: tls?.files?.cert, reason, hint });
+    return new MeteError('NOT_AUTHENTICATED', { field: '--tls-cert', value: tls?.files?.cert, reason, hint, facts });
   }
   const signIn = 'set --principal and --secret-file (METE_PRINCIPAL, METE_SECRET_FILE), or --credential';
   if (status === 401) {
@@ -118,19 +122,23 @@ function accessDenied(
   );
   const reason = given === '' ? `its ACLs do not permit ${action}` : given;
   const isAnonymous = credential === null && tls?.material.identity == null;
-  const needsPrincipal = isAnonymous && (given === '' || /authenticated|\(ACL /.test(given));
+  const needsPrincipal =
+    isAnonymous && (given === '' || facts.kind === 'ACL_DENIED' || facts.kind === 'PRINCIPAL_REQUIRED');
   const hint = needsPrincipal ? signIn : 'change the request, or ask the operator of the cluster';
-  return new MeteError('FORBIDDEN', { field: 'master', value: address, reason, hint });
+  return new MeteError('FORBIDDEN', { field: 'master', value: address, reason, hint, facts });
 }
 
 /** The error for a request that the master rejects, with the reason it gives. */
-function rejection(address: string, path: string, status: number, text: string): MeteError {
+function rejection(address: string, path: string, { status, text, facts }: ErrorResponse): MeteError {
   const code = status === 404 ? 'NOT_FOUND' : status === 409 ? 'NOT_AVAILABLE' : 'INVALID_ARGUMENT';
   const reason = printableCell(text.trim().slice(0, 500)) || `HTTP status ${status} for ${path}`;
-  // The text of a MeteError has its own code and hint.
-  const [, field, value, own = '', hint = ''] = /^NOT_FOUND: (\w+) "([\w-]*)": ([^;]+); (.+)$/.exec(reason) ?? [];
-  if (field !== undefined) return new MeteError(code, { field, value, reason: own, hint });
-  return new MeteError(code, { field: 'master', value: address, reason, hint: REJECTION_HINTS[code] });
+  // A MeteError of the master has its own field and hint.
+  const { field, value, cause = '', hint = '' } = facts;
+  if (field !== undefined) {
+    const parts = { field: printableCell(field), reason: printableCell(cause), hint: printableCell(hint) };
+    return new MeteError(code, { ...parts, value, facts });
+  }
+  return new MeteError(code, { field: 'master', value: address, reason, hint: REJECTION_HINTS[code], facts });
 }
 
 const REJECTION_HINTS = {
@@ -221,11 +229,12 @@ async function request(address: string, path: string, options: RequestOptions, b
     return request(new URL(leader, `http://${address}`).host, path, { ...options, isRedirected: true }, body);
   }
   if (response.ok) return text === '' ? null : JSON.parse(text);
+  const refused = { status: response.status, text, facts: factsOfResponse(response.headers, text) };
   if (response.status === 401 || response.status === 403) {
     const { type = path } = (body ?? {}) as { readonly type?: string };
-    throw accessDenied(address, type, { status: response.status, text }, options);
+    throw accessDenied(address, type, refused, options);
   }
-  if (response.status >= 400 && response.status < 500) throw rejection(address, path, response.status, text);
+  if (response.status >= 400 && response.status < 500) throw rejection(address, path, refused);
   throw unavailable(`HTTP status ${response.status} for ${path}: ${text.slice(0, 200)}`);
 }
 

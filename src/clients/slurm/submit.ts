@@ -4,6 +4,7 @@ import { MAX_DURATION_MS } from '../../allocator/demand/demand-checks.js';
 import { defined } from '../../base/defined.js';
 import { INDICES_HINT, parseIndices } from '../../base/index-set.js';
 import type { JobSummary } from '../../protocol/job-responses.js';
+import { withShortage } from '../../protocol/legacy-text.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import type { MasterClient } from '../cli/master-client.js';
 import { allocationOf } from './allocation.js';
@@ -127,8 +128,8 @@ export async function submit(request: MasterClient, job: NewJob): Promise<JobSum
   const key = [Date.now(), process.pid, Math.floor(Math.random() * 2 ** 52)].map((part) => part.toString(36)).join('-');
   const summary = (await request(`/jobs?key=${key}`, job)) as JobSummary & { number: number };
   // The instances of the job are its nodes, and a user of Slurm has not set maxPerAgent.
-  const [, room] = /maxPerAgent allows (\d+)/.exec(summary.warning ?? '') ?? [];
-  if (room === undefined && !summary.warning?.includes('the whole cluster can run')) return summary;
-  const suitable = `${room ?? 'fewer'} that are suitable`;
+  const { shortage = null } = withShortage(summary);
+  if (shortage === null) return summary;
+  const suitable = `${shortage.limit === 'max_per_agent' ? shortage.room : 'fewer'} that are suitable`;
   return { ...summary, warning: `it needs ${job.count} nodes, and the cluster has ${suitable}` };
 }

@@ -122,7 +122,7 @@ function useFocus(path: string): { readonly current: HTMLElement | null } {
 /** An address without a page leads to the jobs, if the cluster has any. Returns whether it is about to. */
 function useFirstPage(overview: OverviewJson | null): boolean {
   const isDecided = useRef(false);
-  const hasJobs = overview?.journal === undefined && overview?.frameworks.some(({ name }) => name === 'mete jobs');
+  const hasJobs = overview?.journal === undefined && overview?.frameworks.some(({ runs_jobs }) => runs_jobs === true);
   const leads = !isDecided.current && location.hash === '' && hasJobs === true;
   useEffect(() => {
     if (leads) location.replace(link(['jobs']));

@@ -3,7 +3,6 @@
  * they had when they registered. The driver of the controllers polls this, and passes changes on as `AgentsChanged`.
  */
 import type { Agent, MasterState } from '../../master/core/state.js';
-import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
 import type { OfferMessage } from '../../protocol/messages/offer.js';
 import { isTerminal } from '../../protocol/messages/task.js';
 import type { AgentId, FrameworkId, TaskId } from '../../protocol/schema/schema.js';
@@ -74,7 +73,7 @@ export function watchAgents(master: MasterState): (isForced?: boolean) => AgentL
       seen.set(id, { link, checkpointed, facts });
       if (last?.link === link) continue;
       for (const { id: taskId, framework, state } of agent.tasks) {
-        if (framework.info.name !== JOBS_FRAMEWORK || isTerminal(state)) continue;
+        if (framework.info.runsJobs !== true || isTerminal(state)) continue;
         tasks.push({ frameworkId: framework.id, agentId: id, taskId });
       }
     }

@@ -1,11 +1,10 @@
 /** Creates a controller, with the jobs of the registry. Tasks that may run are reconciled, not started again. */
 import type { TimeZones } from '../../base/cron.js';
 import { defined } from '../../base/defined.js';
-import { labelsOfUsers } from '../../protocol/job-identity.js';
+import { JOBS_FRAMEWORK_NAME, labelsOfUsers } from '../../protocol/job-identity.js';
 import { launchMsIn, upgradeInstance, upgradeJob } from '../../protocol/legacy-text.js';
 import type { JobEntry, JobRegistry, StoredInstance } from '../../protocol/stored/jobs.js';
 import type { FrameworkInfo } from '../../protocol/messages/framework.js';
-import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { OWN_CAPABILITIES } from '../../framework/driver/core/calls.js';
 import { createScheduler, type SchedulerState } from '../../framework/driver/core/scheduler-state.js';
@@ -56,7 +55,7 @@ export function schedulerFor(identity: Identity, id: FrameworkId | null, jobs: r
   const { principal, user, master, seed } = identity;
   const roles = rolesInUse(jobs);
   const frameworkInfo: FrameworkInfo = {
-    name: JOBS_FRAMEWORK,
+    name: JOBS_FRAMEWORK_NAME,
     user,
     roles,
     labels: labelsOfUsers(usersOf(jobs, user)),

@@ -29,9 +29,6 @@ import { awaitBegin, checkWaiting, unplacedTimerFired } from './waiting.js';
 /** A framework that the master rejects subscribes again after this time. */
 const REJECTED_MS = 5_000;
 
-/** Mesos' error for the id of a framework that was torn down. */
-const REMOVED = /has been removed/;
-
 export function reduceController(state: ControllerState, event: ControllerEvent, effects: ControllerEffect[]): void {
   if (event.at > state.nowMs) state.nowMs = event.at;
   state.scheduler.nowMs = state.nowMs;
@@ -158,7 +155,7 @@ function handleNotice(state: ControllerState, notice: Notice, effects: Controlle
       handleStatus(state, notice.status, effects);
       break;
     case 'ERROR':
-      if (REMOVED.test(notice.message)) {
+      if (notice.facts?.kind === 'FRAMEWORK_REMOVED') {
         frameworkRemoved(state);
         break;
       }

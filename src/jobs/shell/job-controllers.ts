@@ -229,7 +229,7 @@ class Controllers implements JobControllers {
     const seed = randomBytes(4).readUInt32LE();
     const { jobs } = this.registrar!.registry;
     const refusalOf = (job: StoredJob): string =>
-      policy.refusal({ principal, credential: job.credential }, job.spec) ?? '';
+      policy.refusal({ principal, credential: job.credential }, job.spec)?.message ?? '';
     const identity = { principal, user: policy.user, refusalOf, numbering: this.numbering };
     const controller: Controller = createRunner<ControllerState, ControllerEvent, ControllerEffect, SchedulerCall>({
       core: { reduce: reduceController },

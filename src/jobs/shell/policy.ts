@@ -3,6 +3,7 @@
  * are checked with it, and so are stored jobs before they start an instance.
  */
 import { type Action, TASK_USER } from '../../authorizer/actions.js';
+import { aclDenial, plainRejection, type Rejection } from '../../base/error-facts.js';
 import { priorityRefusal } from '../../master/core/authorization.js';
 import type { MasterState } from '../../master/core/state.js';
 import type { Credentials } from '../../platform/tls/password-hash.js';
@@ -25,6 +26,13 @@ export interface Trust {
   readonly credentials?: Credentials | undefined;
   readonly sessionKey?: Uint8Array | undefined;
   readonly tls?: TlsIdentity | null | undefined;
+}
+
+/** `other`: a second list that must permit the action, too. */
+function denial(principal: string | null, action: string, acl: string, other?: string): Rejection {
+  const who = principal ?? 'An unauthenticated client';
+  const lists = other === undefined ? `ACL ${acl}` : `ACLs ${acl} and ${other}`;
+  return aclDenial(`${who} is not authorized to ${action} (${lists})`, acl, principal);
 }
 
 export class JobPolicy {
@@ -65,40 +73,45 @@ export class JobPolicy {
   }
 
   /** Why the submitter may not run this job; null if it may. */
-  refusal(submitter: Submitter, spec: JobSpec): string | null {
+  refusal(submitter: Submitter, spec: JobSpec): Rejection | null {
     const { principal } = submitter;
     const { priority = 0, role = '*', secrets = {} } = spec;
     const { roles, authenticateFrameworks } = this.state.settings;
-    if (principal === null && authenticateFrameworks) return 'Jobs need an authenticated client, as frameworks do';
+    if (principal === null && authenticateFrameworks) {
+      return { message: 'Jobs need an authenticated client, as frameworks do', facts: { kind: 'PRINCIPAL_REQUIRED' } };
+    }
     // The jobs of a principal share a framework, which the master would reject as a whole.
     const invalidRole = roleRefusal(role);
-    if (invalidRole !== null) return invalidRole;
-    if (role !== '*' && roles?.includes(role) === false) return `The role ${role} is not in the master's --roles`;
+    if (invalidRole !== null) return { message: invalidRole };
+    if (role !== '*' && roles?.includes(role) === false) {
+      return { message: `The role ${role} is not in the master's --roles` };
+    }
     const approves = (action: Action, object: string): boolean =>
       this.state.authorizer?.approves(principal, action, object) ?? true;
-    const denied = `${principal ?? 'An unauthenticated client'} is not authorized to`;
-    if (!approves('REGISTER_FRAMEWORK', role)) return `${denied} use the role ${role} (ACL register_frameworks)`;
+    if (!approves('REGISTER_FRAMEWORK', role)) return denial(principal, `use the role ${role}`, 'register_frameworks');
     if (spec.volume !== undefined && !(approves('RESERVE_RESOURCES', role) && approves('CREATE_VOLUME', role))) {
-      return `${denied} create volumes for the role ${role} (ACLs reserve_resources and create_volumes)`;
+      return denial(principal, `create volumes for the role ${role}`, 'reserve_resources', 'create_volumes');
     }
     const secret = Object.values(secrets).find((name) => !approves('USE_SECRET', name));
-    if (secret !== undefined) return `${denied} use the secret ${secret} (ACL use_secrets)`;
+    if (secret !== undefined) return denial(principal, `use the secret ${secret}`, 'use_secrets');
     return (
-      this.userRefusal(principal, spec, denied) ??
+      this.userRefusal(principal, spec) ??
       priorityRefusal(this.state, principal, priority) ??
-      this.credentialRefusal(submitter)
+      plainRejection(this.credentialRefusal(submitter))
     );
   }
 
-  private userRefusal(principal: string | null, { user }: JobSpec, denied: string): string | null {
+  private userRefusal(principal: string | null, { user }: JobSpec): Rejection | null {
     const { authorizer, settings } = this.state;
     if (user === 'root' && settings.rootSubmissions === false) {
-      return "User 'root' is not allowed to run frameworks without --root_submissions set";
+      return { message: "User 'root' is not allowed to run frameworks without --root_submissions set" };
     }
-    if (user?.split('/')[0] === TASK_USER) return `${user} is no account; a job without user runs as ${TASK_USER}`;
+    if (user?.split('/')[0] === TASK_USER) {
+      return { message: `${user} is no account; a job without user runs as ${TASK_USER}` };
+    }
     const users = user === undefined ? this.defaultUsers : [user];
     if (authorizer === null || users.some((name) => authorizer.approves(principal, 'RUN_TASK', name))) return null;
-    return `${denied} run tasks as user ${users.join(' or ')} (ACL run_tasks)`;
+    return denial(principal, `run tasks as user ${users.join(' or ')}`, 'run_tasks');
   }
 
   private credentialRefusal({ principal, credential }: Submitter): string | null {

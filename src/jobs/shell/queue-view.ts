@@ -4,7 +4,7 @@ import type { PlannedStartView } from '../../allocator/planner/state/view.js';
 import { unmetText } from '../../master/core/frameworks/unmet-demand.js';
 import type { MasterState } from '../../master/core/state.js';
 import { amountText } from '../../master/core/views/why/text.js';
-import type { JobSummary } from '../../protocol/job-responses.js';
+import type { JobSummary, Shortage } from '../../protocol/job-responses.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { type Quantities, quantitiesFromRecord } from '../../resources/quantities.js';
 import type { Resources } from '../../resources/resources.js';
@@ -23,16 +23,26 @@ function hasPort({ lots }: Resources, port: number): boolean {
   );
 }
 
+/** Why the empty cluster could not run a job. */
+interface Warning {
+  readonly text: string;
+  readonly shortage?: Shortage;
+}
+
 /** For one response: it keeps what it has looked up. */
 export class QueueView {
   private readonly starts = new Map<string, ReadonlyMap<string, PlannedStartView>>();
-  private readonly warnings = new Map<string, string | null>();
+  private readonly warnings = new Map<string, Warning | null>();
   private agents: AgentList | null = null;
 
   constructor(private readonly master: MasterState) {}
 
   /** Why the empty cluster could not run an instance; else null. Throws MeteError if no queue can take the job. */
   warningFor(spec: JobSpec): string | null {
+    return this.lookUp(spec)?.text ?? null;
+  }
+
+  private lookUp(spec: JobSpec): Warning | null {
     const { role = '*' } = spec;
     const gang = spec.gang === true && [spec.count, spec.maxPerAgent];
     const key = JSON.stringify([role, requestOf(spec), spec.hostPorts, gang, spec.exclusive]);
@@ -40,31 +50,42 @@ export class QueueView {
     return this.warnings.get(key) ?? null;
   }
 
-  private compare(role: string, spec: JobSpec): string | null {
+  private compare(role: string, spec: JobSpec): Warning | null {
     const { allocator, agents, recoveredAgents } = this.master;
     const count = spec.gang === true ? Math.max(1, spec.count ?? 1) : 1;
     const request = requestFromMessage({ ...requestOf(spec), count });
     const unmet = allocator.queue.compare(role, request);
     if (agents.size === 0 || recoveredAgents.size > 0) return null;
-    if (unmet !== null) return `${unmet.room > 0 ? '' : 'no agent can run it: '}it ${unmetText(unmet, agents.size)}`;
+    if (unmet !== null) {
+      const { room } = unmet;
+      const text = `it ${unmetText(unmet, agents.size)}`;
+      if (room === 0) return { text: `no agent can run it: ${text}` };
+      return request.near === undefined ? { text, shortage: { limit: 'cluster', room } } : { text };
+    }
     const ports = Object.values(spec.hostPorts ?? {});
     if (ports.length > 0) {
       const ids = [...agents].filter(([, { total }]) => ports.every((port) => hasPort(total, port))).map(([id]) => id);
       const { length } = ids;
       const named = `port ${ports.join(' and ')}`;
-      if (length === 0) return `no agent can run it: no agent has ${named} in its resource ports`;
-      if (length < count) return `it needs ${count} agents with ${named}; the cluster has ${length}`;
+      if (length === 0) return { text: `no agent can run it: no agent has ${named} in its resource ports` };
+      if (length < count) return { text: `it needs ${count} agents with ${named}; the cluster has ${length}` };
       const room = allocator.queue.compare(role, request, 1, new Set(ids))?.room;
-      if (room === 0) return `no agent can run it: no agent that suits it has ${named} in its resource ports`;
-      if (room !== undefined) return `it needs ${count} tasks at the same time; its fixed port allows ${room}`;
+      if (room === 0) return { text: `no agent can run it: no agent that suits it has ${named} in its resource ports` };
+      if (room !== undefined) {
+        return { text: `it needs ${count} tasks at the same time; its fixed port allows ${room}` };
+      }
     }
     const { maxPerAgent = count } = spec;
     const capped = maxPerAgent < count ? allocator.queue.compare(role, request, maxPerAgent) : null;
-    if (capped !== null) return `it needs ${count} tasks at the same time; maxPerAgent allows ${capped.room}`;
+    if (capped !== null) {
+      const { room } = capped;
+      const text = `it needs ${count} tasks at the same time; maxPerAgent allows ${room}`;
+      return { text, shortage: { limit: 'max_per_agent', room } };
+    }
     if (spec.exclusive !== true) return this.compareLimit(role, request.resources, count);
     const sizes = sizesOf((this.agents ??= watchAgents(this.master)(true))?.agents ?? null, spec);
     const most = Math.max(0, ...sizes.map(({ ids }) => ids.length));
-    if (count > 1 && most < count) return `it needs ${count} agents of one size; there are at most ${most}`;
+    if (count > 1 && most < count) return { text: `it needs ${count} agents of one size; there are at most ${most}` };
     const excesses = sizes
       .filter(({ ids }) => ids.length >= count)
       .map(({ size }) =>
@@ -74,11 +95,13 @@ export class QueueView {
   }
 
   /** Null if the quota limit of the role allows so many tasks at the same time. */
-  private compareLimit(role: string, need: Quantities, count: number): string | null {
+  private compareLimit(role: string, need: Quantities, count: number): Warning | null {
     const top = topLevelRole(role);
     for (const [name, limit] of this.master.quotas.has(top) ? this.master.allocator.preemption.quota(top).limits : []) {
       const needed = count * (need.get(name) ?? 0);
-      if (needed > limit) return `it needs ${amountText(name, needed)}; the limit of role ${top} is ${limit / 1000}`;
+      if (needed > limit) {
+        return { text: `it needs ${amountText(name, needed)}; the limit of role ${top} is ${limit / 1000}` };
+      }
     }
     return null;
   }
@@ -88,7 +111,7 @@ export class QueueView {
     const { job } = found;
     const { spec } = job.stored;
     const isToStart = job.ready.size > 0 || (!isOver(job) && job.instances.size === job.counts.succeeded);
-    const warning = isToStart && spec.everyAgent !== true ? this.warningFor(spec) : null;
+    const warning = isToStart && spec.everyAgent !== true ? this.lookUp(spec) : null;
     const [id, start] = job.ready.size > 0 ? this.startOf(found) : [];
     return {
       ...summary,
@@ -97,8 +120,11 @@ export class QueueView {
       priority: spec.priority ?? 0,
       planned_start: start === undefined ? null : start.startMs / 1000,
       promised: start?.isPromised ?? false,
-      warning,
-      message: [summary.message, warning ?? '', this.unreachableText(found)].filter((text) => text !== '').join('; '),
+      warning: warning?.text ?? null,
+      shortage: warning?.shortage ?? null,
+      message: [summary.message, warning?.text ?? '', this.unreachableText(found)]
+        .filter((text) => text !== '')
+        .join('; '),
     };
   }
 

@@ -14,7 +14,7 @@ import { isSubmission, type JobCall, namesOf, specsOf, UNNAMED } from '../core/e
 import { summarizeJob, viewJob, viewService, withoutSecrets } from '../core/view.js';
 import { type Access, authenticatePrincipal, REFUSED } from '../../platform/http/access.js';
 import { readJson } from '../../platform/http/body.js';
-import { respondJson, respondText } from '../../platform/http/responses.js';
+import { respondJson, respondRejection, respondText } from '../../platform/http/responses.js';
 import type { Route } from '../../platform/http/router.js';
 import type { JobSummary, ListedService } from '../../protocol/job-responses.js';
 import type { AgentId } from '../../protocol/schema/schema.js';
@@ -24,7 +24,7 @@ import { visibilityOf } from '../../master/core/views/visibility.js';
 import { viewDrain } from './drain-view.js';
 import { isLeading, type LeadershipStatus } from '../../master/shell/leadership-status.js';
 import type { FoundJob } from './found-job.js';
-import type { JobControllers } from './job-controllers.js';
+import type { JobCallback, JobControllers } from './job-controllers.js';
 import { hasAddresses } from './names.js';
 import { QueueView } from './queue-view.js';
 import { listRecords } from './record-route.js';
@@ -47,10 +47,12 @@ export interface JobRouteOptions {
 
 const NO_JOBS = 'This master was started with --no-jobs';
 
+const NO_SUCH_JOB = { kind: 'NO_SUCH_JOB' } as const;
+
 function notFound(name: string): MeteError {
   const reason = 'there is no such job';
   const hint = 'see mete jobs or GET /jobs';
-  return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint });
+  return new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint, facts: NO_SUCH_JOB });
 }
 
 type Body = Readonly<Record<string, unknown>>;
@@ -215,12 +217,13 @@ function changing({ audit }: Access, readCall: ReadCall): Handler {
     const { type, ...request } = call;
     const isHidden = !isSubmission(call) && session.isHidden(call.name);
     const exchange = audit.watch(given, { action: `${type}_JOB`, details: { request: auditable(request) }, isHidden });
-    session.call(call, (status, message, applied) => {
+    const answer: JobCallback = (status, message, applied) => {
       const changed = session.find(applied?.[0]?.name ?? namesOf(call)[0] ?? '');
-      if (status !== 200) respondText(exchange, status, message);
+      if (status !== 200) respondRejection(exchange, status, { message, facts: status === 404 ? NO_SUCH_JOB : {} });
       else if (call.type !== 'APPLY_ALL') respondJson(exchange, changed === undefined ? {} : summaryOf(changed, queue));
       else respondJson(exchange, { jobs: applied?.map((job) => ({ ...job, warning: warnings.get(job.name) })) });
-    });
+    };
+    session.call(call, answer, (refusal) => respondRejection(exchange, 403, refusal));
   };
 }
 
@@ -232,7 +235,7 @@ function routeOf(options: JobRouteOptions, method: 'GET' | 'POST', path: string,
     async handle(exchange, { name = '' }) {
       const principal = authenticatePrincipal(access, exchange, method === 'GET' ? 'readonly' : 'readwrite');
       if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
-      if (jobs === null) return respondText(exchange, 404, NO_JOBS);
+      if (jobs === null) return respondRejection(exchange, 404, { message: NO_JOBS });
       const { certificate } = exchange.request;
       const used = certificate?.name === principal ? certificate.id : BY_PASSWORD;
       const credential = principal !== null && jobs.policy.hasCertificates ? used : undefined;

@@ -2,13 +2,14 @@
  * The jobs as one client may see and change them (docs/operate/authorization.md). Routes get a session and never the
  * job service, so they cannot omit a check; a new kind of call does not compile without a rule in `callRefusal`.
  */
+import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { type Change, isSubmission, type JobCall, namesOf, specsOf } from '../core/events.js';
 import { countOf } from '../core/policies.js';
 import { previousOf } from '../core/versions.js';
 import { mayViewPart } from '../../authorizer/viewing.js';
 import type { Authorizer } from '../../platform/http/access.js';
 import type { AppliedJob } from '../../protocol/job-responses.js';
-import { JOBS_FRAMEWORK, type JobSpec } from '../../protocol/messages/job.js';
+import type { JobSpec } from '../../protocol/messages/job.js';
 import type { ListedJob } from './archive.js';
 import type { FoundJob } from './found-job.js';
 import type { JobCallback, JobControllers } from './job-controllers.js';
@@ -73,12 +74,15 @@ export class JobSession {
     return approves('DESTROY_VOLUME') && (!isReserved || approves('UNRESERVE_RESOURCES'));
   }
 
-  /** Authorizes a call and makes it. It is always answered. */
-  call(call: JobCall, answer: JobCallback): void {
+  /** Authorizes a call and makes it. Either `answer` or `deny` is called. */
+  call(call: JobCall, answer: JobCallback, deny: (refusal: Rejection) => void): void {
     if (isSubmission(call)) {
       for (const spec of specsOf(call)) {
         const refusal = this.submissionRefusal(spec);
-        if (refusal !== null) return answer(403, call.type === 'APPLY_ALL' ? `job ${spec.name}: ${refusal}` : refusal);
+        if (refusal === null) continue;
+        return deny(
+          call.type === 'APPLY_ALL' ? { ...refusal, message: `job ${spec.name}: ${refusal.message}` } : refusal,
+        );
       }
       const taken = new Set(namesOf(call).filter((name) => this.isOfOther(name)));
       const marked = (job: AppliedJob): AppliedJob => (taken.has(job.name) ? { ...job, takes_over: true } : job);
@@ -89,7 +93,7 @@ export class JobSession {
     if (found === undefined) return answer(404, `there is no job ${call.name}; mete jobs lists them`);
     const started = startedSpec(call, found);
     const refusal = started === null ? this.stopRefusal(found) : this.startRefusal(found, started);
-    if (refusal !== null) return answer(403, refusal);
+    if (refusal !== null) return deny(refusal);
     const principal = ownerOf(found);
     // The job gets the credential of its owner's call, which ends a revocation. A call that ends work must not do that.
     const isSigned = principal === this.client.principal && started !== null;
@@ -107,7 +111,7 @@ export class JobSession {
     return found !== undefined && ownerOf(found) !== this.client.principal;
   }
 
-  private submissionRefusal(spec: JobSpec): string | null {
+  private submissionRefusal(spec: JobSpec): Rejection | null {
     const found = this.jobs.find(spec.name);
     // An agent with another default user may have registered since the last refresh.
     if (this.policy.refusal(this.client, spec) !== null) this.policy.refresh();
@@ -115,18 +119,19 @@ export class JobSession {
   }
 
   /** Ending the work of another principal needs the permission to tear down its frameworks. */
-  private stopRefusal(found: FoundJob): string | null {
+  private stopRefusal(found: FoundJob): Rejection | null {
     const { principal } = this.client;
     const owner = ownerOf(found);
     if (owner === principal || (this.authorizer?.approves(principal, 'TEARDOWN_FRAMEWORK', owner ?? '') ?? true)) {
       return null;
     }
     const { name } = found.job.stored.spec;
-    return `The job ${name} belongs to another principal, whose jobs you may not change (ACL teardown_frameworks)`;
+    const message = `The job ${name} belongs to another principal, whose jobs you may not change (ACL teardown_frameworks)`;
+    return aclDenial(message, 'teardown_frameworks', principal);
   }
 
   /** Starting instances needs the permission to submit the same job. */
-  private startRefusal(found: FoundJob, spec: JobSpec): string | null {
+  private startRefusal(found: FoundJob, spec: JobSpec): Rejection | null {
     return this.stopRefusal(found) ?? this.policy.refusal(this.client, spec);
   }
 
@@ -136,7 +141,7 @@ export class JobSession {
       client: { principal },
     } = this;
     if (authorizer === null || (owner !== null && owner === principal)) return true;
-    const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { name: JOBS_FRAMEWORK, user });
+    const isVisible = mayViewPart(authorizer, principal, 'VIEW_TASK', { runsJobs: true, user });
     return isVisible && authorizer.approves(principal, 'VIEW_ROLE', role);
   }
 }

@@ -81,7 +81,7 @@ export class CallClient implements Pick<Cluster, 'run' | 'map' | 'close'> {
       onLog(level, text, fields);
       if (level !== 'warn' || typeof fields?.['reason'] !== 'string') return;
       cause = fields['reason'];
-      const rejection = rejectionIn(cause);
+      const rejection = rejectionIn(fields);
       if (rejection !== null) fail(new MeteError('NOT_AUTHENTICATED', { field: 'option', value: 'tls', ...rejection }));
     };
     const client = new RoleClient(role, this.host, log);

@@ -5,6 +5,7 @@
 import { type Acls, aclsToJson } from '../../authorizer/acls.js';
 import type { Action } from '../../authorizer/actions.js';
 import type { Subject } from '../../authorizer/authorizer.js';
+import { aclDenial, type Rejection } from '../../base/error-facts.js';
 import { type Purpose, purposeRefusal } from '../../base/peer-certificate.js';
 import { hasImage } from '../../protocol/container-images.js';
 import { JOBS_REMOTE } from '../../protocol/job-identity.js';
@@ -79,20 +80,18 @@ function infoOn(state: MasterState, framework: Framework, agent: Agent, task?: T
 }
 
 /** Why a principal may not set a priority. Without the list all are allowed, also if the ACLs are not permissive. */
-export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Refusal {
+export function priorityRefusal(state: MasterState, principal: string | null, priority: number): Rejection | null {
   if (!(priority > 0) || state.settings.acls?.lists.set_priorities === undefined) return null;
   if (state.authorizer?.approves(principal, 'SET_PRIORITY', String(priority)) ?? true) return null;
   const who = principal ?? 'An unauthenticated client';
-  return `${who} is not authorized to set the priority ${priority} (ACL set_priorities)`;
-}
-
-export function isPriorityRefusal(refusal: string): boolean {
-  return refusal.endsWith('(ACL set_priorities)');
+  const message = `${who} is not authorized to set the priority ${priority} (ACL set_priorities)`;
+  const { facts } = aclDenial(message, 'set_priorities', principal);
+  return { message, facts: { ...facts, priority } };
 }
 
 function taskPriorityRefusal(state: MasterState, { info }: Framework, { labels }: TaskInfo): Refusal {
   const priority = labels === undefined ? 0 : Number(labelValue(labels, PREEMPTION_LABELS.priority));
-  return priorityRefusal(state, info.principal ?? null, priority);
+  return priorityRefusal(state, info.principal ?? null, priority)?.message ?? null;
 }
 
 /** Why a framework is not authorized to launch a task, in Mesos' words. */
@@ -147,7 +146,11 @@ export function isOfJobs(link: LinkRecord | undefined): boolean {
  * Why a framework is not authorized to register with its roles. A job controller needs no role: it must still watch and
  * stop the tasks of a principal that has lost its permissions.
  */
-export function registrationRefusal({ authorizer }: MasterState, info: FrameworkInfo, link?: LinkRecord): Refusal {
+export function registrationRefusal(
+  { authorizer }: MasterState,
+  info: FrameworkInfo,
+  link?: LinkRecord,
+): Rejection | null {
   if (authorizer === null) return null;
   const roles = [...frameworkRoles(info)].sort();
   if (roles.length === 0 && isOfJobs(link)) return null;
@@ -156,7 +159,10 @@ export function registrationRefusal({ authorizer }: MasterState, info: Framework
     roles.length === 0
       ? authorizer.approves(subject, 'REGISTER_FRAMEWORK', '')
       : roles.every((role) => authorizer.approves(subject, 'REGISTER_FRAMEWORK', role));
-  return isAllowed ? null : `Not authorized to register framework ${info.id ?? ''} with roles ${printSet(roles)}`;
+  if (isAllowed) return null;
+
+  const message = `Not authorized to register framework ${info.id ?? ''} with roles ${printSet(roles)}`;
+  return aclDenial(message, 'register_frameworks', subject);
 }
 
 /** Why the certificate of a peer does not permit it to be an agent or a framework. */

@@ -5,7 +5,6 @@
 import { auditable } from '../../base/audit.js';
 import type { Exchange } from '../../base/exchange.js';
 import { respondText } from '../../platform/http/responses.js';
-import { isJobsFramework } from '../../protocol/job-identity.js';
 import type { FrameworkId } from '../../protocol/schema/schema.js';
 import { type Permission, requiredPermissions } from '../core/authorization.js';
 import type { ExternalCall, OperatorCall } from '../core/events.js';
@@ -33,7 +32,7 @@ const only = (action: Action) => (): Permission[] => [{ action }];
 /** Killing a task requires the permission to tear down its framework. A principal may always end its own jobs. */
 function overFramework(call: { frameworkId: FrameworkId }, state: MasterState, principal: string | null): Permission[] {
   const info = state.frameworks.get(call.frameworkId)?.info;
-  if (info !== undefined && isJobsFramework(info) && info.principal === principal) return [];
+  if (info?.runsJobs === true && info.principal === principal) return [];
   return [{ action: 'TEARDOWN_FRAMEWORK', object: info?.principal ?? '' }];
 }
 

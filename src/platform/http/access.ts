@@ -11,6 +11,7 @@ import { FailureLimit, tooManyFailures } from '../../base/failure-limit.js';
 import { purposeRefusal } from '../../base/peer-certificate.js';
 import type { Audit } from '../../base/audit.js';
 import type { RequestLimit } from '../../base/request-limit.js';
+import { errorHeader } from '../../protocol/error-header.js';
 import type { Credentials } from '../tls/password-hash.js';
 import { respondText } from './responses.js';
 import { readToken } from './json-web-token.js';
@@ -178,7 +179,9 @@ function refuseHost(exchange: Exchange): void {
 function respondUnauthorized(exchange: Exchange, challenges: readonly string[], reasons: readonly string[]): void {
   const challenge = isOfUi(exchange.request) ? 'Session' : challenges.join(',');
   const text = ['401 Unauthorized', ...reasons].join(': ');
-  respondText(exchange, 401, `${text}.`, { 'www-authenticate': challenge });
+  // Only certificates are rejected with a reason.
+  const facts = reasons.length === 0 ? {} : errorHeader({ kind: 'CERTIFICATE_REJECTED', cause: reasons.join(': ') });
+  respondText(exchange, 401, `${text}.`, { 'www-authenticate': challenge, ...facts });
 }
 
 /** Basic authentication. */

@@ -1,6 +1,9 @@
 /** Responses with JSON, text or errors. All have a Content-Length; HEAD requests get the same headers. */
+import type { ErrorFacts, Rejection } from '../../base/error-facts.js';
 import { ERRORS, MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
+import { hidePasswords } from '../../base/url-passwords.js';
+import { errorHeader } from '../../protocol/error-header.js';
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -17,6 +20,17 @@ export function respondText(exchange: Exchange, status: number, text: string, he
   exchange.respond(status, text === '' ? headers : { ...TEXT_TYPE, ...headers }, text);
 }
 
+/** Sends the message of a rejection as text, and its facts in a header. */
+export function respondRejection(exchange: Exchange, status: number, { message, facts }: Rejection): void {
+  respondText(exchange, status, message, errorHeader(facts));
+}
+
+/** A client repeats the error for a name that is not found as its own, so it gets the parts of the message. */
+function factsOf({ code, field, value, reason, hint, facts }: MeteError): ErrorFacts {
+  if (code !== 'NOT_FOUND' || typeof value !== 'string') return facts;
+  return { ...facts, field, value: hidePasswords(value), cause: reason, hint };
+}
+
 /** Sent with temporary errors: the time until a retry, in seconds. */
 const LATER = { 'retry-after': '1' };
 
@@ -27,6 +41,7 @@ const LATER = { 'retry-after': '1' };
 export function respondError(exchange: Exchange, error: unknown): void {
   if (error instanceof MeteError) {
     const { httpStatus, retry } = ERRORS[error.code];
-    respondText(exchange, httpStatus, error.message, httpStatus === 503 && retry ? LATER : {});
+    const headers = { ...errorHeader(factsOf(error)), ...(httpStatus === 503 && retry ? LATER : {}) };
+    respondText(exchange, httpStatus, error.message, headers);
   } else respondText(exchange, ERRORS.INTERNAL.httpStatus, 'INTERNAL: the request could not be served');
 }

@@ -34,9 +34,6 @@ export interface JournalReader<Event> {
 
 type Frame = { readonly payload: Uint8Array; readonly end: number } | { readonly torn: string };
 
-/** The `reason` of the error for a file that is not a journal. */
-export const NOT_A_JOURNAL = 'not a journal: its first bytes are wrong';
-
 /** Opens a journal. Throws MeteError INVALID_JOURNAL if it has no readable header, or is of another version. */
 export function openJournal<Event>(path: string): JournalReader<Event> {
   const file = open(path);
@@ -44,7 +41,15 @@ export function openJournal<Event>(path: string): JournalReader<Event> {
   const magic = readAt(file, 0, MAGIC.length);
   if (magic.length < MAGIC.length || magic.some((byte, i) => byte !== MAGIC[i])) {
     closeSync(file);
-    throw invalid(path, NOT_A_JOURNAL, 'give a file written by --journal');
+    const reason = 'not a journal: its first bytes are wrong';
+    const hint = 'give a file written by --journal';
+    throw new MeteError('INVALID_JOURNAL', {
+      field: 'journal',
+      value: path,
+      reason,
+      hint,
+      facts: { kind: 'NOT_A_JOURNAL' },
+    });
   }
   const first = readFrame(file, MAGIC.length, sizeBytes);
   const header = 'payload' in first ? (unpackValue(first.payload) as JournalHeader) : null;

@@ -1,4 +1,5 @@
 /** Explains failed TLS handshakes and rejected certificates: the codes of OpenSSL and Node. */
+import type { LogFields } from '../../base/core.js';
 import { WRONG_PURPOSE } from './purposes.js';
 import { causeOfAlert } from './rejected-identity.js';
 
@@ -94,8 +95,8 @@ export function explainTls(
   return found === undefined ? null : { reason: found.reason.replace('%', peer), hint: found.hint };
 }
 
-/** Why a server has rejected this client's certificate, from the text of a failed connection; null if it has not. */
-export function rejectionIn(text: string): Explanation | null {
-  const [, reason, hint = ''] = /Certificate rejected: ([^;]+); ([^;]*)/.exec(text) ?? [];
-  return reason === undefined ? null : { reason, hint };
+/** Why a server has rejected this client's certificate, from the fields of the driver's log; null if it has not. */
+export function rejectionIn(fields: LogFields = {}): Explanation | null {
+  const { kind, cause = '', hint = 'use a certificate for users' } = fields;
+  return kind === 'CERTIFICATE_REJECTED' ? { reason: String(cause), hint: String(hint) } : null;
 }

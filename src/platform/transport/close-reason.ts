@@ -15,6 +15,9 @@ export const CLOSE = {
   TRY_AGAIN_LATER: 1013,
 } as const;
 
+/** The reason of a standby master. It is part of the protocol: clients of all versions compare it. */
+export const NOT_LEADING = 'not the leading master';
+
 const REASON_BYTES = 120;
 
 const TEXTS: Readonly<Record<number, string>> = {

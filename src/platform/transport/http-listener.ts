@@ -11,6 +11,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse, S
 import type { AddressInfo, Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
+import { errorHeader } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 import { Connections } from './connections.js';
 import { answerRaw, NO_PAGES, refusalOf, remoteOf } from './exchange-text.js';
@@ -143,7 +144,10 @@ function serve(
   const onAdmitted = (): void => sockets.admit(socket);
   const exchange = nodeExchange(message, response, { limits, certificate, onAdmitted });
   const rejection = security?.refusalOf(message) ?? null;
-  if (rejection !== null) return exchange.respond(rejection.status, { connection: 'close' }, `${rejection.text}\n`);
+  if (rejection !== null) {
+    const headers = { connection: 'close', ...errorHeader(rejection.facts) };
+    return exchange.respond(rejection.status, headers, `${rejection.text}\n`);
+  }
   if (certificate !== undefined) onAdmitted();
   if (!sockets.begin(socket, response)) return exchange.respond(503, { connection: 'close' }, FULL);
   const refusal = refusalOf(exchange.request, limits) ?? (onExchange === undefined ? 404 : null);
@@ -201,7 +205,7 @@ function acceptor(options: HttpListenerOptions, security: TlsPort | null): Accep
   return (message, socket, head, onAdmitted) => {
     socket.on('error', () => undefined);
     const rejection = security?.refusalOf(message) ?? null;
-    if (rejection !== null) return answerRaw(socket, rejection.status, rejection.text);
+    if (rejection !== null) return answerRaw(socket, rejection.status, rejection.text, errorHeader(rejection.facts));
     const certificate = security?.certificateOf(socket);
     if (onLink === undefined || message.url !== LINK_PATH) {
       return answerRaw(socket, 404, `WebSocket connections are accepted on ${LINK_PATH}`);

@@ -8,6 +8,8 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
+import { defined } from '../../base/defined.js';
+import type { ErrorFacts } from '../../base/error-facts.js';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { peerOf } from '../tls/certificates.js';
 import { certificateId } from '../tls/revocation.js';
@@ -37,6 +39,12 @@ const SUDDEN_MS = 1000;
 export interface Refusal {
   readonly status: number;
   readonly text: string;
+  readonly facts?: ErrorFacts;
+}
+
+function certificateRefusal(cause: string, hint?: string): Refusal {
+  const text = `Certificate rejected: ${cause}${hint === undefined ? '' : `; ${hint}`}`;
+  return { status: 403, text, facts: { kind: 'CERTIFICATE_REJECTED', cause, ...defined({ hint }) } };
 }
 
 /** What is known about the client of a connection. */
@@ -69,7 +77,7 @@ function clientOf(socket: TLSSocket, { verify, requiresPurpose = false }: TlsIde
   if (socket.authorized && !isExpired) {
     const peer = peerOf(certificate);
     const isUnclear = requiresPurpose && peer !== undefined && peer.purposes === undefined;
-    const refusal = isUnclear ? { status: 403, text: `Certificate rejected: ${noPurposeText(peer.name)}` } : null;
+    const refusal = isUnclear ? certificateRefusal(noPurposeText(peer.name)) : null;
     return { certificate: peer && { ...peer, id: certificateId(certificate) }, refusal, isLocal: false };
   }
   const code = socket.authorized ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
@@ -77,7 +85,7 @@ function clientOf(socket: TLSSocket, { verify, requiresPurpose = false }: TlsIde
   // The audit log should say whose certificate is still in use.
   const name = code === 'CERT_REVOKED' || code === 'CERT_HAS_EXPIRED' ? peerOf(certificate)?.name : undefined;
   const named = name === undefined ? reason : `${reason} (CN=${name})`;
-  return { refusal: { status: 403, text: `Certificate rejected: ${named}; ${hint}` }, isLocal: false };
+  return { refusal: certificateRefusal(named, hint), isLocal: false };
 }
 
 export interface TlsPortOptions extends Pick<ListenOptions, 'localPaths' | 'onRefused'> {

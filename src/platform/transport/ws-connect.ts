@@ -9,6 +9,7 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { invalid, MeteError } from '../../base/errors.js';
 import type { Link } from '../../base/link.js';
 import type { Purpose } from '../../base/peer-certificate.js';
+import { factsOfResponse } from '../../protocol/error-header.js';
 import { PROTOCOL_VERSION } from '../../protocol/versions.js';
 import { explainTls } from '../tls/tls-errors.js';
 import type { TlsIdentity } from '../tls/tls.js';
@@ -33,12 +34,9 @@ const REFUSAL_BYTES = 200;
 /** Timeout of the native port, since the other port works too. */
 const NATIVE_TIMEOUT_MS = 2000;
 
-export function unreachable(
-  url: string,
-  reason: string,
-  cause?: unknown,
-  hint = 'check that mete is running there, then retry',
-): MeteError {
+const RETRY_HINT = 'check that mete is running there, then retry';
+
+export function unreachable(url: string, reason: string, cause?: unknown, hint = RETRY_HINT): MeteError {
   return new MeteError('UNREACHABLE', { field: 'url', value: url, reason, hint, cause });
 }
 
@@ -134,7 +132,7 @@ function attempt(
       void refusalText(response).then((text) => {
         request.destroy();
         if (port !== null) resolve(port);
-        else reject(unreachable(wanted, `the peer refused: ${text}`));
+        else reject(refusedError(wanted, response, text));
       });
     });
     ws.once('open', () => {
@@ -152,10 +150,16 @@ function attempt(
   });
 }
 
+function refusedError(url: string, { statusCode = 0, headers }: IncomingMessage, text: string): MeteError {
+  const reason = `the peer refused: ${statusCode} ${text}`.trim();
+  const facts = factsOfResponse(headers, text);
+  return new MeteError('UNREACHABLE', { field: 'url', value: url, reason, hint: RETRY_HINT, facts });
+}
+
 function refusalText(response: IncomingMessage): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
-    const done = (): void => resolve(`${response.statusCode ?? 0} ${text.slice(0, REFUSAL_BYTES).trim()}`.trim());
+    const done = (): void => resolve(text.slice(0, REFUSAL_BYTES).trim());
     response.setEncoding('utf8');
     response.on('data', (chunk: string) => {
       text += chunk;

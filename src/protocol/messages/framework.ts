@@ -12,6 +12,7 @@ import {
   object,
   oneOf,
   optional,
+  since,
   text,
 } from '../schema/schema.js';
 
@@ -105,6 +106,7 @@ export const frameworkInfo = object(
     ),
     labels: optional(labels),
     offerFilters: optional(offerFilters),
+    runsJobs: since(5, optional(flag('It runs the jobs of a principal. Only the master sets it; calls cannot.'))),
   },
   'A framework.',
 );

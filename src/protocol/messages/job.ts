@@ -8,9 +8,6 @@ import { flag, integer, map, object, oneOf, optional, since, text } from '../sch
 import { SIGNAL_TARGETS, SIGNALS } from './task-signals.js';
 import { TASK_FIELDS } from './task-spec.js';
 
-/** The name of the frameworks that run jobs. */
-export const JOBS_FRAMEWORK = 'mete jobs';
-
 export const RESTART_POLICIES = ['never', 'on-failure', 'always'] as const;
 export const UNREACHABLE_POLICIES = ['replace', 'wait'] as const;
 export const AFTER_STATES = ['succeeded', 'failed', 'ended', 'started'] as const;

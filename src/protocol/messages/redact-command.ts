@@ -4,11 +4,10 @@
  */
 import { displayUri } from '../../base/url-passwords.js';
 import type { CommandInfo } from './common.js';
-import { JOBS_FRAMEWORK } from './job.js';
 import type { ExecutorInfo } from './task.js';
 
-export function redactCommand(command: CommandInfo, frameworkName?: string): CommandInfo {
-  if (frameworkName === JOBS_FRAMEWORK) {
+export function redactCommand(command: CommandInfo, runsJobs = false): CommandInfo {
+  if (runsJobs) {
     const { environment: _environment, ...shown } = command;
     return redactCommand(shown);
   }
@@ -17,9 +16,9 @@ export function redactCommand(command: CommandInfo, frameworkName?: string): Com
   return { ...command, uris: uris.map((uri) => ({ ...uri, value: displayUri(uri.value) })) };
 }
 
-export function redactExecutor(info: ExecutorInfo, frameworkName?: string): ExecutorInfo {
+export function redactExecutor(info: ExecutorInfo, runsJobs = false): ExecutorInfo {
   const { command } = info;
   if (command === undefined) return info;
-  const shown = redactCommand(command, frameworkName);
+  const shown = redactCommand(command, runsJobs);
   return shown === command ? info : { ...info, command: shown };
 }

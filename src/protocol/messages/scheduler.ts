@@ -4,6 +4,7 @@
  * except `framework_id`.
  */
 import { Literal, type Type } from 'typebox';
+import { ERROR_KINDS } from '../../base/error-facts.js';
 import { filters, labels, resourceList } from './common.js';
 import { demand, queueChanges, unmetRequest } from './demand.js';
 import { frameworkInfo, masterInfo, offerConstraints } from './framework.js';
@@ -19,6 +20,7 @@ import {
   number,
   object,
   offerId,
+  oneOf,
   operationId,
   optional,
   resourceProviderId,
@@ -27,6 +29,17 @@ import {
   text,
 } from '../schema/schema.js';
 import { killPolicy, taskStatus } from './task.js';
+
+const errorFacts = object(
+  {
+    kind: optional(oneOf(ERROR_KINDS, 'Kind of the error.')),
+    acl: optional(text('The list of ACLs that denies the call.')),
+    principal: optional(text('The principal to which it is denied.')),
+    priority: optional(number('The priority that is denied.')),
+  },
+  'What programs need to know of the error.',
+  { native: true },
+);
 
 /** The label of a framework that returns resources early when others wait. */
 export const LEASES_LABEL = 'mete.leases';
@@ -160,7 +173,10 @@ export const SCHEDULER_EVENTS = {
     executorId: optional(executorId),
     status: optional(integer('Wait status of the executor; -1 if unknown.')),
   }),
-  ERROR: message('ERROR', 'The master has rejected or ended the subscription.', { message: text('Reason.') }),
+  ERROR: message('ERROR', 'The master has rejected or ended the subscription.', {
+    message: text('Reason.'),
+    facts: since(5, optional(errorFacts)),
+  }),
   HEARTBEAT: message('HEARTBEAT', 'Heartbeat.', {
     othersWait: since(
       4,

@@ -313,6 +313,7 @@ const INFOS: readonly SchemaNumbers[] = [
       labels: 11,
       roles: 12,
       offer_filters: [13, { min_allocatable_resources: [1, { quantities: 1 }] }],
+      runs_jobs: 100,
     },
   ],
   [

@@ -12,6 +12,8 @@ import type { World } from './world.js';
 /** A process as seen by the network. */
 export interface Endpoint {
   readonly name: string;
+  /** The address that its peers see; default: its name. */
+  readonly address?: string | undefined;
   readonly host: string;
   linkOpened(end: LinkEnd): void;
   received(end: LinkEnd, messages: readonly Message[]): void;

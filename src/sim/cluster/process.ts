@@ -18,6 +18,8 @@ export type LogSink = (name: string, level: LogLevel, text: string, fields: LogF
 
 export interface ProcessOptions<State, Event extends Typed, Effect extends Typed> {
   readonly name: string;
+  /** As of `Endpoint`. */
+  readonly address?: string;
   readonly host: string;
   readonly world: World;
   readonly network: Network;
@@ -143,6 +145,7 @@ export function startProcess<State, Event extends Typed, Effect extends Typed>(
   const drive = (event: DriverEvent<Message>): void => void runner.push(event as unknown as Event);
   const self: Process<State, Event> = {
     name,
+    address: options.address,
     host,
     state,
     get alive() {
@@ -157,7 +160,8 @@ export function startProcess<State, Event extends Typed, Effect extends Typed>(
     ends: () => [...links.values()],
     linkOpened(end) {
       links.set(end.link, end);
-      drive({ type: 'LinkOpened', at: runner.now(), link: end.link, remote: end.peer.owner.name });
+      const { owner } = end.peer;
+      drive({ type: 'LinkOpened', at: runner.now(), link: end.link, remote: owner.address ?? owner.name });
     },
     received(end, messages) {
       if (!alive) return;

@@ -1,6 +1,7 @@
 /** What preemption needs in the simulation of a running cluster: the labels and running times of its tasks. */
+import { withRunsJobs } from '../../protocol/legacy-text.js';
 import type { Label } from '../../protocol/messages/common.js';
-import { JOBS_FRAMEWORK } from '../../protocol/messages/job.js';
+import type { FrameworkInfo } from '../../protocol/messages/framework.js';
 import type { MessageOf } from '../../protocol/messages/messages.js';
 import { PREEMPTION_LABELS } from '../../protocol/messages/preemption-labels.js';
 import type { TaskMessage } from '../../protocol/messages/task.js';
@@ -17,12 +18,19 @@ export interface Preempted {
   readonly message: string;
 }
 
+/** The snapshot may be that of an older master. */
+function frameworkIn({ state }: ClusterSnapshot, id: string): FrameworkInfo | undefined {
+  const info = state.getFrameworks.frameworks?.find(({ frameworkInfo }) => frameworkInfo.id === id)?.frameworkInfo;
+  return info && withRunsJobs(info, info.name);
+}
+
 /**
  * A master without preemption sets no priority, so tasks have the first one that their framework states. The master's
  * jobs always label a priority other than 0.
  */
-function labelsOf({ frameworkId, labels = [] }: TaskMessage, { demand }: ClusterSnapshot, jobsId?: string): Label[] {
-  const priority = frameworkId === jobsId ? 0 : (demand?.get(frameworkId)?.[0]?.priority ?? 0);
+function labelsOf({ frameworkId, labels = [] }: TaskMessage, snapshot: ClusterSnapshot): Label[] {
+  const isOfJob = frameworkIn(snapshot, frameworkId)?.runsJobs === true;
+  const priority = isOfJob ? 0 : (snapshot.demand?.get(frameworkId)?.[0]?.priority ?? 0);
   return [{ key: PREEMPTION_LABELS.priority, value: String(priority) }, ...labels];
 }
 
@@ -34,7 +42,6 @@ export function withPast(
   startMs: number,
 ): MessageOf<'REREGISTER_AGENT'> {
   const shiftSeconds = (startMs - snapshot.atMs) / 1000;
-  const jobsId = message.frameworks?.find(({ name }) => name === JOBS_FRAMEWORK)?.id;
   const tasks = (message.tasks ?? []).map((task): TaskMessage => {
     const origin = origins.get(task.taskId);
     // It stands for an executor.
@@ -42,7 +49,7 @@ export function withPast(
     const statuses = (origin.statuses ?? []).map(({ timestamp = snapshot.atMs / 1000, ...status }) => {
       return { ...status, taskId: task.taskId, timestamp: timestamp + shiftSeconds };
     });
-    return { ...task, labels: labelsOf(origin, snapshot, jobsId), statuses };
+    return { ...task, labels: labelsOf(origin, snapshot), statuses };
   });
   return { ...message, tasks };
 }
@@ -51,11 +58,14 @@ export function withPast(
 export function preemptedBy(
   { update: { frameworkId, status } }: MessageOf<'STATUS_UPDATE'>,
   { master, world }: Simulation,
+  snapshot: ClusterSnapshot,
   origins: Origins,
 ): Preempted[] {
   const task = master.state.frameworks.get(frameworkId)?.tasks.get(status.taskId);
   const message = task?.kill?.preemption;
   if (task === undefined || message === undefined || status.state !== 'TASK_KILLED') return [];
   const afterMs = world.nowMs - world.startMs;
-  return [{ afterMs, framework: task.framework.info.name, task: origins.get(task.id)?.taskId ?? task.name, message }];
+  // The simulated master takes the framework of jobs for an outsider, and lists it under another name.
+  const { name } = frameworkIn(snapshot, frameworkId) ?? task.framework.info;
+  return [{ afterMs, framework: name, task: origins.get(task.id)?.taskId ?? task.name, message }];
 }

@@ -141,7 +141,8 @@ export function forecast(snapshot: ClusterSnapshot, changes: Changes, options: F
       const message = policy?.toMaster?.(given) ?? given;
       if (preemption === undefined) return message;
       if (message.type === 'REREGISTER_AGENT') return withPast(message, snapshot, origins, world.startMs);
-      if (message.type === 'STATUS_UPDATE') preemption.preempted.push(...preemptedBy(message, simulation, origins));
+      if (message.type === 'STATUS_UPDATE')
+        preemption.preempted.push(...preemptedBy(message, simulation, snapshot, origins));
       return message;
     },
     stepped(step, task, _atMs, framework) {

@@ -52,11 +52,15 @@ test('prints log lines of a client with their reason, without duplicates', async
 test('a master that refuses a client is not reported as absent', async () => {
   const { log, explain } = await clientLog('run', { logLevel: 'error', logFormat: 'pretty' }, () => undefined);
   const absent = new MeteError('UNAVAILABLE', { field: 'master', value: 'm1:5050', reason: 'silent', hint: 'wait' });
-  const after = (reason: string): unknown => {
-    log('warn', 'not connected to a master', { reason });
+  const after = (reason: string, facts = {}): unknown => {
+    log('warn', 'not connected to a master', { reason, ...facts });
     return explain(absent);
   };
-  const rejected = after('the peer refused: 403 Certificate rejected: it has expired (CN=ann); renew it; retry');
+  const rejected = after('reworded', {
+    kind: 'CERTIFICATE_REJECTED',
+    cause: 'it has expired (CN=ann)',
+    hint: 'renew it',
+  });
   assert.match(String(rejected), /NOT_AUTHENTICATED: master "m1:5050": it has expired \(CN=ann\); renew it$/);
   assert.match(String(after('not the leading master')), /it is not the leading master; set --master/);
   assert.equal(after('connection refused'), absent);

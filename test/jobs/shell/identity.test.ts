@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { readAcls } from '../../../src/authorizer/acls.js';
 import { createAuthorizer } from '../../../src/authorizer/authorizer.js';
+import { clientAt } from '../../../src/clients/cli/master-client.js';
 import type { MasterOptions } from '../../../src/daemon/start-master.js';
 import type { Realm } from '../../../src/platform/http/access.js';
 import { createMemoryRegistrar } from '../../../src/platform/storage/memory-registrar.js';
@@ -130,4 +131,24 @@ test('set_priorities matches numbers and ranges; invalid ranges are rejected', (
   for (const range of ['10..1', '1-10', 'high', '']) {
     assert.throws(() => readAcls({ set_priorities: only('bob', 'priorities', range) }), /it is not a range/);
   }
+});
+
+test('errors of jobs have their facts in a header, and the same sentence in the body', async (t) => {
+  const { port } = await serve(t, { set_priorities: only('bob', 'priorities') });
+  const request = clientAt(`127.0.0.1:${port}`, { principal: 'bob', secret: 'secret' }, 600_000);
+  const raw = await fetch(`http://127.0.0.1:${port}/jobs`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', authorization: `Basic ${btoa('bob:secret')}` },
+    body: JSON.stringify({ ...JOB, priority: 11 }),
+  });
+  const facts = { kind: 'ACL_DENIED', acl: 'set_priorities', principal: 'bob', priority: 11 };
+  assert.deepEqual(JSON.parse(raw.headers.get('mete-error')!), facts);
+  assert.equal(await raw.text(), 'bob is not authorized to set the priority 11 (ACL set_priorities)');
+
+  await assert.rejects(request('/jobs/web/stop', {}), { code: 'NOT_FOUND', facts: { kind: 'NO_SUCH_JOB' } });
+  await assert.rejects(request(`/jobs/${encodeURIComponent('作业')}`), {
+    code: 'NOT_FOUND',
+    field: 'job',
+    value: '作业',
+  });
 });

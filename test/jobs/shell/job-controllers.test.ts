@@ -93,7 +93,7 @@ test('controllers get no list of agents before the master has loaded its registr
 test('a job with an invalid role is refused, since the master would reject the framework of all jobs', () => {
   const policy = new JobPolicy(new World().state, {});
   const refusal = (role: string): string | null =>
-    policy.refusal({ principal: null }, { name: 'a', command: 'x', role });
+    policy.refusal({ principal: null }, { name: 'a', command: 'x', role })?.message ?? null;
   for (const role of ['my team', '', '-a', 'a//b', 'a/*', '..']) assert.match(refusal(role) ?? '', /^Role /, role);
   for (const role of ['*', 'eng/ads']) assert.equal(refusal(role), null);
 });

@@ -16,7 +16,7 @@ import type { ContainerName, Sessions } from './sessions.js';
 type Input = AgentOperatorCallBody<'ATTACH_CONTAINER_INPUT'>;
 
 /** Status and text of a response without a message. */
-export type PlainResponse = readonly [status: number, text: string];
+export type PlainResponse = readonly [status: number, text: string, headers?: Readonly<Record<string, string>>];
 
 const MAX_RECORD_BYTES = 2 ** 20;
 
@@ -47,10 +47,10 @@ export function attachInput(exchange: Exchange, { sessions, messageType, refuse 
       : agentOperatorCallFromProtobuf;
   let name: ContainerName | null = null;
   let hasAnswered = false;
-  const answer = (status: number, text = ''): void => {
+  const answer = (status: number, text = '', headers: PlainResponse[2] = {}): void => {
     if (hasAnswered) return;
     hasAnswered = true;
-    respondText(exchange, status, text);
+    respondText(exchange, status, text, headers);
   };
   const take = async (record: Uint8Array): Promise<void> => {
     const input = inputOf(decode(record));

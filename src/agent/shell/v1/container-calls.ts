@@ -7,6 +7,7 @@ import { refuseContainer } from '../../../containers/refuse-container.js';
 import type { Action, Subject } from '../../../platform/http/access.js';
 import { negotiate } from '../../../platform/http/negotiation.js';
 import { JSON_TYPE, PROTOBUF_TYPE } from '../../../platform/http/v1-call.js';
+import { errorHeader } from '../../../protocol/error-header.js';
 import type { AgentOperatorRequest } from '../../../protocol/messages/agent-operator.js';
 import { processIoToProtobuf } from '../../../protocol/protobuf/agent-operator.js';
 import type { ContainerId } from '../../../protocol/schema/schema.js';
@@ -81,7 +82,7 @@ async function launchNested(
   const forbidden =
     (standalone && standaloneRefusal(context.access, call.subject, userOfNested(context.access, standalone, body))) ??
     nestedRefusal(context.access, call.subject, executor, body, action);
-  if (forbidden !== null) return [403, `403 Forbidden: ${forbidden}`];
+  if (forbidden !== null) return [403, `403 Forbidden: ${forbidden.message}`, errorHeader(forbidden.facts)];
   if (isSession) {
     await context.sessions.launch(exchange, executor, body, sessionForm(call));
     return null;
@@ -97,7 +98,7 @@ async function launchStandalone(
   const user = standaloneUser(context.state.config, context.access, subject, body.command?.user);
   details['user'] = user;
   const forbidden = standaloneRefusal(context.access, subject, user);
-  if (forbidden !== null) return [403, `403 Forbidden: ${forbidden}`];
+  if (forbidden !== null) return [403, `403 Forbidden: ${forbidden.message}`, errorHeader(forbidden.facts)];
   // That of an executor.
   if (context.state.containers.has(body.containerId.value as ContainerId)) return [202, ''];
   if (body.container?.ttyInfo !== undefined) return [400, 'Only nested containers can have a terminal'];

@@ -4,6 +4,7 @@
  * may only use containers below its own, as its own user or one of its tasks.
  */
 import { ACTIONS, INSTEAD } from '../../../authorizer/actions.js';
+import { aclDenial, type Rejection } from '../../../base/error-facts.js';
 import { ownerOf } from '../../../containers/container-names.js';
 import { canSwitchUser, currentUser } from '../../../containers/launch/users.js';
 import type { Access, Action, Subject } from '../../../platform/http/access.js';
@@ -24,7 +25,7 @@ import type { ContainerName } from './sessions.js';
 /** The role of standalone containers. */
 const ANY_ROLE = '*';
 
-const OWN_ONLY = 'the token of an executor is only valid for containers below its own';
+const OWN_ONLY: Rejection = { message: 'the token of an executor is only valid for containers below its own' };
 
 type LaunchAction = 'LAUNCH_NESTED_CONTAINER' | 'LAUNCH_NESTED_CONTAINER_SESSION';
 
@@ -126,18 +127,25 @@ export function nestedRefusal(
   executor: ParentContainer,
   launch: OperatorLaunch,
   action: LaunchAction,
-): string | null {
+): Rejection | null {
   const { containerId } = executor;
   const runsAs = userOfNested(access, executor, launch);
-  if (isExecutor(subject) && !usersIn(executor).has(runsAs)) return `the executor has no task of the user ${runsAs}`;
+  if (isExecutor(subject) && !usersIn(executor).has(runsAs)) {
+    return { message: `the executor has no task of the user ${runsAs}` };
+  }
   if (!approvesParent(access, subject, action, executor, containerId)) {
-    return isExecutor(subject) ? OWN_ONLY : listFor(action);
+    return isExecutor(subject) ? OWN_ONLY : denialOf(action);
   }
   const role = roleOfExecutor(executor);
   if (!access.approves(subject, `${action}_AS_USER`, nameFor(subject, role, runsAs), containerId)) {
-    return `${listFor(`${action}_AS_USER`)} for the user ${runsAs}`;
+    return denialOf(`${action}_AS_USER`, `the user ${runsAs}`);
   }
-  return access.approves(subject, 'RUN_COMMAND', role, containerId) ? null : `${listFor('RUN_COMMAND')} for ${role}`;
+  return access.approves(subject, 'RUN_COMMAND', role, containerId) ? null : denialOf('RUN_COMMAND', role);
+}
+
+function denialOf(action: Action, object?: string): Rejection {
+  const message = object === undefined ? listFor(action) : `${listFor(action)} for ${object}`;
+  return aclDenial(message, ACTIONS[action].list);
 }
 
 /** The lists of ACLs that can permit an action. */
@@ -156,10 +164,10 @@ export function standaloneUser(config: ResolvedConfig, access: Access, subject: 
 }
 
 /** A standalone container belongs to no role, so it needs permission for every role. */
-export function standaloneRefusal(access: Access, subject: Subject, user: string): string | null {
+export function standaloneRefusal(access: Access, subject: Subject, user: string): Rejection | null {
   if (isExecutor(subject)) return OWN_ONLY;
-  if (!access.approves(subject, 'LAUNCH_STANDALONE_CONTAINER')) return listFor('LAUNCH_STANDALONE_CONTAINER');
+  if (!access.approves(subject, 'LAUNCH_STANDALONE_CONTAINER')) return denialOf('LAUNCH_STANDALONE_CONTAINER');
   const runsAs = nameFor(subject, ANY_ROLE, user);
-  if (!access.approves(subject, 'RUN_TASK', runsAs)) return `${listFor('RUN_TASK')} for ${user}`;
-  return access.approves(subject, 'RUN_COMMAND') ? null : `${listFor('RUN_COMMAND')} for ANY role`;
+  if (!access.approves(subject, 'RUN_TASK', runsAs)) return denialOf('RUN_TASK', user);
+  return access.approves(subject, 'RUN_COMMAND') ? null : denialOf('RUN_COMMAND', 'ANY role');
 }

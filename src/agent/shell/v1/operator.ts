@@ -159,7 +159,7 @@ function detailsOf(request: AgentOperatorRequest): Record<string, unknown> {
 export function operatorEndpoint(context: AgentReadContext): RouteHandler {
   return async (given) => {
     let exchange = given;
-    const respond = ([status, text]: PlainResponse): void => respondText(exchange, status, text);
+    const respond = ([status, text, headers]: PlainResponse): void => respondText(exchange, status, text, headers);
     const subject = context.access.authenticate(exchange, 'readwrite');
     if (subject === REFUSED) return;
     if (context.state.phase === 'RECOVERING') return respond([503, 'Agent has not finished recovery']);

@@ -11,7 +11,6 @@ import type { Masters } from '../../../framework/driver/shell/master-source.js';
 import type { RunModuleOptions } from '../../../framework/modules/shell/run-module.js';
 import { DRIVER_TOKEN_VARIABLE } from '../../../protocol/job-identity.js';
 import type { TaskSpec } from '../../../protocol/messages/task-spec.js';
-import { rejectionIn } from '../../../platform/tls/tls-errors.js';
 import { DEFAULT_CONNECT_MS } from '../reach-master.js';
 import { ExitCode, type CommandContext } from '../context.js';
 import { taskOfSettings } from './command-flags.js';
@@ -92,8 +91,7 @@ export function report(module: string, outcome: ModuleOutcome, context: CommandC
       return ExitCode.CANCELLED;
     case 'failed':
       for (const reason of outcome.reasons) context.err(`mete: ${module} failed: ${reason}`);
-      if (/^master error: .*not authorized/i.test(outcome.reasons[0] ?? '')) return ExitCode.USAGE;
-      if (outcome.unavailable && rejectionIn(outcome.reasons[0] ?? '') !== null) return ExitCode.USAGE;
+      if (outcome.facts?.kind === 'ACL_DENIED' || outcome.facts?.kind === 'CERTIFICATE_REJECTED') return ExitCode.USAGE;
       return outcome.unavailable ? ExitCode.TRY_AGAIN : ExitCode.FAILED;
   }
 }

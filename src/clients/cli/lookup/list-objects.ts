@@ -1,4 +1,5 @@
 /** Lists the objects of a cluster whose id or name may contain a text. */
+import { withOfJob } from '../../../protocol/legacy-text.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import type { AgentJson, FrameworkJson, RoleJson, TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
 import type { MasterClient } from '../master-client.js';
@@ -32,7 +33,7 @@ async function searchTasks(request: MasterClient, parameters: Parameters): Promi
   const lists = (await Promise.all(LISTS.map((list) => request(`/tasks/${list}?${query}`)))) as TaskListJson[];
   // An id may be used again after the end of its task: the first one is active, or the newest.
   const found = new Map<string, ClusterObject<'task'>>();
-  for (const record of lists.flatMap(({ tasks }) => tasks)) {
+  for (const record of lists.flatMap(({ tasks }) => tasks.map(withOfJob))) {
     const { id, name, framework_id: frameworkId, state } = record;
     const key = `${frameworkId}/${id}`;
     if (!found.has(key)) found.set(key, { kind: 'task', id, name, isActive: !isTerminal(state), record });

@@ -6,7 +6,7 @@ import { duration } from '../../../platform/settings/value-types.js';
 import { readTextFile } from '../../../platform/settings/text-file.js';
 import { chooseEngine } from '../../../allocator/native/create-engine.js';
 import type { MasterEvent } from '../../../master/core/events.js';
-import { NOT_A_JOURNAL, openJournal, type TornTail } from '../../../platform/runner/journal-reader.js';
+import { openJournal, type TornTail } from '../../../platform/runner/journal-reader.js';
 import { replay } from '../../../platform/runner/replay.js';
 import { compareEngines, compareJournals, type Comparison } from '../../../sim/replay/compare.js';
 import { compareDigests, digestsOf, intervalOf } from '../../../sim/replay/digests.js';
@@ -196,7 +196,7 @@ function isJournal(path: string): boolean {
     openJournal(path).close();
     return true;
   } catch (error) {
-    if (error instanceof MeteError && error.reason === NOT_A_JOURNAL) return false;
+    if (error instanceof MeteError && error.facts.kind === 'NOT_A_JOURNAL') return false;
     throw error;
   }
 }

@@ -12,6 +12,7 @@ import { hostPort } from '../../../base/host-port.js';
 import { withExitCode } from '../../../base/start-error.js';
 import { basicAuthorization } from '../../../platform/settings/credentials.js';
 import { createRecordReader, frameRecord } from '../../../platform/http/record-io.js';
+import { factsOfResponse } from '../../../protocol/error-header.js';
 import { exitIn } from '../../../protocol/legacy-text.js';
 import type { AgentJson } from '../../../protocol/master-responses.js';
 import { explainTls } from '../../../platform/tls/tls-errors.js';
@@ -94,10 +95,13 @@ class AgentClient {
     const { statusCode = 0 } = response;
     const reason = (await readText(response)).trim() || `status ${statusCode}`;
     const code = CODES[statusCode] ?? 'NOT_AVAILABLE';
-    const permission = reason.includes('it needs a') ? 'this permission' : acl;
+    const facts = factsOfResponse(response.headers, reason);
+    // The reason of such a denial names the permission.
+    const permission = facts.kind === 'ACL_DENIED' ? 'this permission' : acl;
     const missing = `the principal needs ${permission} in the ACLs of the master or agent`;
     const hint = statusCode === 403 ? missing : HINTS[statusCode];
-    const error = new MeteError(code, { field: 'agent', value: this.servers[0], reason, hint: hint ?? 'see its log' });
+    const detail = { field: 'agent', value: this.servers[0], reason, hint: hint ?? 'see its log', facts };
+    const error = new MeteError(code, detail);
     // Older agents do not send the header.
     const header = response.headers[EXIT_CODE_HEADER];
     return withExitCode(error, header === undefined ? exitIn(reason).exitCode : Number(header));

@@ -5,7 +5,6 @@ import { resourceText } from '../../columns/column.js';
 import { frameworkState } from '../../columns/frameworks.js';
 import { networksOf, reasonOf } from '../../columns/tasks.js';
 import type { AgentJson, FrameworkJson, TaskJson } from '../../../protocol/master-responses.js';
-import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { clientOf, type ShowFlags } from '../client-flags.js';
 import type { CommandContext } from '../context.js';
@@ -30,8 +29,7 @@ async function findShown(client: MasterClient, text: string, context: CommandCon
   const request = readingOnce(client);
   const { objects } = await listObjects(request, KINDS, text);
   const exact = objects.filter(({ id, name }) => id === text || name === text);
-  const isInstance = (one: ClusterObject): boolean =>
-    one.kind === 'task' && one.record.framework_name === JOBS_FRAMEWORK;
+  const isInstance = (one: ClusterObject): boolean => one.kind === 'task' && one.record.of_job === true;
   if (text === '' || !exact.every(isInstance)) return findRun(request, KINDS, text, context);
   const lookup = { request, context, maxIndices: 1 };
   const task = await presentRun(lookup, text, (await runsCalled(lookup, text))[0]);

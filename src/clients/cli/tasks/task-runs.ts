@@ -8,11 +8,11 @@ import { MeteError } from '../../../base/errors.js';
 import { groupBy } from '../../../base/group-by.js';
 import { parseIndices } from '../../../base/index-set.js';
 import type { HistoryTaskJson, HistoryTasksJson } from '../../../protocol/history-responses.js';
+import { JOBS_FRAMEWORK_NAME } from '../../../protocol/job-identity.js';
 import type { InstanceView, JobView } from '../../../protocol/job-responses.js';
-import { exitInResponse } from '../../../protocol/legacy-text.js';
+import { exitInResponse, withOfJob } from '../../../protocol/legacy-text.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { viewExit } from '../../../protocol/messages/command-exit.js';
-import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
 import { hasEnded, indexOf, instanceTasks, latestTasks } from '../../columns/jobs.js';
@@ -47,10 +47,10 @@ function taskOf(known: Known & Partial<TaskJson>): TaskJson {
 }
 
 function taskOfRecord(record: HistoryTaskJson): TaskJson {
-  const { id, name, framework_id, framework_name, agent_id, agent, state, start, message = '' } = record;
+  const { id, name, framework_id, framework_name, of_job, agent_id, agent, state, start, message = '' } = record;
   const [, hostname = '', port = 0] = /^\[?(.*?)\]?:(\d+)$/.exec(agent) ?? [];
   const known = { id, name, framework_id, framework_name, slave_id: agent_id, state, message };
-  const facts = { ...viewExit(exitInResponse(record)), ...defined({ launched: record.launched }) };
+  const facts = { ...viewExit(exitInResponse(record)), ...defined({ of_job, launched: record.launched }) };
   return taskOf({ ...known, ...facts, hostname, port: Number(port), statuses: [{ state, timestamp: start }] });
 }
 
@@ -67,7 +67,7 @@ async function pastTasks(
     for (;;) {
       const query = new URLSearchParams({ ...parameters, ...page }).toString();
       const { tasks: records = [], next } = (await request(`/history/tasks?${query}`)) as Partial<HistoryTasksJson>;
-      tasks.push(...records.map(taskOfRecord));
+      tasks.push(...records.map(withOfJob).map(taskOfRecord));
       if (next === undefined || areEnough(tasks)) return tasks;
       page = { limit: String(PAGE_TASKS), after: next };
     }
@@ -100,9 +100,10 @@ function taskOfInstance({ name, framework_id }: JobView, instance: InstanceView)
   const { index, state, task_id: id, agent_id, message } = instance;
   const taskState = TASK_STATES[state];
   if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];
-  const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK, slave_id: agent_id };
+  const known = { id, name: `${name}.${index}`, framework_id, framework_name: JOBS_FRAMEWORK_NAME, slave_id: agent_id };
+  const end = { state: taskState, message, ...viewExit(exitInResponse(instance)) };
   // The task of an instance is later than all others of its index.
-  return [taskOf({ ...known, state: taskState, message, ...viewExit(exitInResponse(instance)), launched: Infinity })];
+  return [taskOf({ ...known, ...end, of_job: true, launched: Infinity })];
 }
 
 /** The latest or previous task of each index, by index. `job` is null if the master has forgotten it. */
@@ -113,7 +114,7 @@ export async function instanceRuns(lookup: Lookup, name: string, job: JobView | 
   const indices = Math.min(maxIndices, job?.count || Infinity);
   const lastIndex = parseIndices(job?.spec.indices ?? '')?.[indices - 1] ?? indices - 1;
   const select = (tasks: readonly TaskJson[]): TaskJson[] => {
-    const own = tasks.filter((task) => task.framework_name === JOBS_FRAMEWORK && indexOf(task) <= lastIndex);
+    const own = tasks.filter((task) => task.of_job === true && indexOf(task) <= lastIndex);
     const all = instanceTasks({ name, created: since } as JobView, own);
     const latest = new Set(latestTasks(all));
     return latestTasks(isPrevious ? all.filter((task) => !latest.has(task)) : all);
@@ -177,7 +178,7 @@ async function jobOfInstance(request: MasterClient, text: string): Promise<JobVi
  */
 export async function presentRun(lookup: Lookup, text: string, latest?: TaskJson): Promise<TaskJson | undefined> {
   const { request, waits = false } = lookup;
-  if (latest !== undefined && (latest.framework_name !== JOBS_FRAMEWORK || !isTerminal(latest.state))) return latest;
+  if (latest !== undefined && (latest.of_job !== true || !isTerminal(latest.state))) return latest;
   for (let pauseMs = MIN_PAUSE_MS; ; pauseMs = nextBackoffMs(pauseMs, MAX_PAUSE_MS)) {
     const job = await jobOfInstance(request, text);
     if (job === null || (latest !== undefined && instanceTasks(job, [latest]).length > 0)) return latest;
@@ -198,7 +199,7 @@ export async function presentRun(lookup: Lookup, text: string, latest?: TaskJson
 async function taskRuns(lookup: Lookup, text: string): Promise<Runs> {
   const { request, context, isPrevious = false } = lookup;
   const [latest, before] = await runsCalled(lookup, text);
-  if (latest?.framework_name === JOBS_FRAMEWORK && ![latest.id, latest.name].includes(text)) {
+  if (latest?.of_job === true && ![latest.id, latest.name].includes(text)) {
     const tasks = await instanceRuns(lookup, text, null);
     return { tasks, count: tasks.length };
   }

@@ -1,6 +1,6 @@
 /** Lists tasks of a framework or agent with their age and reason. */
 import { describeSignal } from '../../../containers/launch/wait-status.js';
-import { exitInResponse } from '../../../protocol/legacy-text.js';
+import { exitInResponse, withOfJob } from '../../../protocol/legacy-text.js';
 import { reasonOf } from '../../columns/tasks.js';
 import type { TaskJson, TaskListJson } from '../../../protocol/master-responses.js';
 import type { CommandContext } from '../context.js';
@@ -42,7 +42,8 @@ export async function searchTasks(
   limit = MAX_TASKS,
 ): Promise<TaskListJson> {
   const query = new URLSearchParams({ ...parameters, limit: String(limit) }).toString();
-  return (await request(`/tasks/${list}?${query}`)) as TaskListJson;
+  const response = (await request(`/tasks/${list}?${query}`)) as TaskListJson;
+  return { ...response, tasks: response.tasks.map(withOfJob) };
 }
 
 /** Says after a failover that tasks are missing; null if none is. */

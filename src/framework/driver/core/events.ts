@@ -5,13 +5,14 @@
  * it fails. A repeated `ConnectMaster` replaces an attempt in progress. `Stopped` is the last effect.
  */
 import type { DriverEffect, DriverEvent, LinkId } from '../../../base/core.js';
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { SchedulerCall, SchedulerEvent } from '../../../protocol/messages/messages.js';
 
 export type SchedulerInput =
   | DriverEvent<SchedulerEvent>
   | { readonly type: 'Started'; readonly at: number }
   | { readonly type: 'MasterLinkOpened'; readonly at: number; readonly link: LinkId; readonly master?: string }
-  | { readonly type: 'MasterUnreachable'; readonly at: number; readonly reason: string }
+  | { readonly type: 'MasterUnreachable'; readonly at: number; readonly reason: string; readonly facts?: ErrorFacts }
   /** The address of the leading master, null without one. Only used if no masters are configured. */
   | { readonly type: 'MasterDetected'; readonly at: number; readonly master: string | null }
   /** The framework calls the master. */

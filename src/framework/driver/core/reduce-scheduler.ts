@@ -1,4 +1,5 @@
 /** The scheduler core. Cores that contain a scheduler call `stepScheduler`. */
+import { factsInError } from '../../../protocol/legacy-text.js';
 import type { SchedulerEvent } from '../../../protocol/messages/messages.js';
 import { call, statusesOfDropped, stop } from './calls.js';
 import type { Effects, Notice, SchedulerEffect, SchedulerInput } from './events.js';
@@ -24,7 +25,7 @@ export function stepScheduler(state: SchedulerState, event: SchedulerInput, effe
     case 'MasterDetected':
       return masterDetected(state, event.master, effects);
     case 'MasterUnreachable':
-      return state.phase === 'CONNECTING' ? disconnect(state, event.reason, effects) : NOTHING;
+      return state.phase === 'CONNECTING' ? disconnect(state, event.reason, effects, event.facts) : NOTHING;
     case 'LinkClosed':
       if (event.link !== state.link) return NOTHING;
       state.link = null;
@@ -63,7 +64,7 @@ function received(state: SchedulerState, message: SchedulerEvent, effects: Effec
       break;
     case 'ERROR':
       stop(state, true, message.message, effects);
-      break;
+      return [{ ...message, facts: message.facts ?? factsInError(message.message) }];
     case 'HEARTBEAT':
       if (message.othersWait === undefined) return NOTHING;
       break;

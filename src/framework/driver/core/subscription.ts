@@ -5,6 +5,7 @@
  */
 import { nextBackoffMs } from '../../../base/backoff.js';
 import type { LinkId } from '../../../base/core.js';
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import type { Effects, Notice } from './events.js';
@@ -100,7 +101,7 @@ function sendDeferred(state: SchedulerState, id: FrameworkId, effects: Effects):
 }
 
 /** Closes the connection, if any, and schedules a retry with backoff. Returns the notices for the scheduler. */
-export function disconnect(state: SchedulerState, reason: string, effects: Effects): Notice[] {
+export function disconnect(state: SchedulerState, reason: string, effects: Effects, facts: ErrorFacts = {}): Notice[] {
   if (state.phase === 'STOPPED') return [];
   const wasSubscribed = state.phase === 'SUBSCRIBED';
   if (state.link !== null) effects.push({ type: 'CloseLink', link: state.link, reason });
@@ -117,7 +118,7 @@ export function disconnect(state: SchedulerState, reason: string, effects: Effec
   } else effects.push({ type: 'ClearTimer', timer: TIMERS.connect });
   const level = reason === state.warnedReason ? 'debug' : 'warn';
   state.warnedReason = reason;
-  effects.push({ type: 'Log', level, text: 'not connected to a master', fields: { reason } });
+  effects.push({ type: 'Log', level, text: 'not connected to a master', fields: { reason, ...facts } });
   return wasSubscribed ? [{ type: 'DISCONNECTED', reason }] : [];
 }
 

@@ -9,6 +9,7 @@ import { hostname } from 'node:os';
 import { setImmediate } from 'node:timers';
 import type { LogFields, LogLevel } from '../../../base/core.js';
 import { defined } from '../../../base/defined.js';
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import type { FiltersMessage } from '../../../protocol/messages/common.js';
 import type { DemandMessage, UnmetRequest } from '../../../protocol/messages/demand.js';
@@ -59,8 +60,8 @@ export interface Scheduler {
   demandUnmet?(driver: Driver, requests: readonly UnmetRequest[]): void;
   /** With the framework label `mete.leases`: whether other frameworks wait for resources, at each change. */
   othersWait?(driver: Driver, areWaiting: boolean): void;
-  /** The master ended the subscription. The driver stops. */
-  error?(driver: Driver, message: string): void;
+  /** The master ended the subscription. The driver stops. Branch on `facts`, not on the message. */
+  error?(driver: Driver, message: string, facts: ErrorFacts): void;
   /** Without it, warnings and errors are warnings of the process. */
   log?(level: LogLevel, text: string, fields?: LogFields): void;
 }
@@ -304,7 +305,7 @@ export class SchedulerDriver {
       case 'DEMAND_UNMET':
         return this.demandUnmet(notice.requests);
       case 'ERROR':
-        return scheduler.error?.(this, notice.message);
+        return scheduler.error?.(this, notice.message, notice.facts ?? {});
       case 'HEARTBEAT':
         return scheduler.othersWait?.(this, notice.othersWait === true);
     }

@@ -3,6 +3,7 @@
  * received messages as events.
  */
 import type { LinkId } from '../../../base/core.js';
+import { MeteError } from '../../../base/errors.js';
 import type { SchedulerCall, SchedulerEvent } from '../../../protocol/messages/messages.js';
 import { repairMessage } from '../../../protocol/schema/repair.js';
 import { SCHEDULER_EVENTS } from '../../../protocol/messages/scheduler.js';
@@ -65,7 +66,8 @@ export function createSchedulerLink(options: SchedulerLinkOptions): SchedulerLin
           else if (push(opened) === 'refused') links.close(id, 'the scheduler has ended');
         },
         (error: Error) => {
-          if (thisAttempt === attempt) push({ type: 'MasterUnreachable', at: now(), reason: error.message });
+          const facts = error instanceof MeteError ? error.facts : {};
+          if (thisAttempt === attempt) push({ type: 'MasterUnreachable', at: now(), reason: error.message, facts });
         },
       );
     },

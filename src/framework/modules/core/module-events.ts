@@ -5,6 +5,7 @@
  * if the result is unusable. It merges nothing else. `MergeResult` is repeated for a piece until one result is merged.
  * `ModuleEnded` comes once.
  */
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { AgentId, TaskId } from '../../../protocol/schema/schema.js';
 import type { SchedulerEffect, SchedulerInput } from '../../driver/core/events.js';
 
@@ -34,8 +35,13 @@ export interface MergeResult {
 export type ModuleEnd =
   | { readonly type: 'finished' }
   | { readonly type: 'cancelled'; readonly reason: string }
-  /** `unavailable`: no master was reachable. */
-  | { readonly type: 'failed'; readonly unavailable: boolean; readonly reasons: readonly string[] };
+  /** `unavailable`: no master was reachable. `facts`: why a master has rejected the module. */
+  | {
+      readonly type: 'failed';
+      readonly unavailable: boolean;
+      readonly reasons: readonly string[];
+      readonly facts?: ErrorFacts;
+    };
 
 export type ModuleEffect = SchedulerEffect | MergeResult | { readonly type: 'ModuleEnded'; readonly end: ModuleEnd };
 

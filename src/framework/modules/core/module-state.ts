@@ -3,6 +3,7 @@
  * has one attempt. It has two if it runs speculatively on another agent, or if the first attempt is on an unreachable
  * agent that may return. The first usable result wins, so each piece is merged exactly once.
  */
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { AgentId, FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import type { ExecutorInfo } from '../../../protocol/messages/task.js';
 import type { TaskTemplate } from '../../task/core/template.js';
@@ -116,6 +117,7 @@ export interface ModuleState {
   lastResultMs: number | null;
   /** Why the last connection to a master failed. */
   noMasterReason: string;
+  noMasterFacts: ErrorFacts;
   /** Why no task can run, as text for the user; '' without a reason. */
   blockedReason: string;
   /** Failures already logged as warnings. Repetitions are logged at level info. */
@@ -147,6 +149,7 @@ export function createModule(config: ModuleConfig): ModuleState {
     startTimesMs: [],
     lastResultMs: null,
     noMasterReason: 'no response',
+    noMasterFacts: {},
     blockedReason: '',
     loggedFailures: new Set(),
   };

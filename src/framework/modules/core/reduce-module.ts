@@ -33,6 +33,7 @@ export function reduceModule(state: ModuleState, event: ModuleInput, effects: Mo
     }
     case 'MasterUnreachable':
       state.noMasterReason = event.reason;
+      state.noMasterFacts = event.facts ?? {};
       break;
     case 'Started':
       // A detached module subscribes even without work, because its launcher waits for that.
@@ -60,6 +61,7 @@ function handleNotice(state: ModuleState, notice: Notice, effects: ModuleEffects
       break;
     case 'DISCONNECTED':
       state.noMasterReason = notice.reason;
+      state.noMasterFacts = {};
       awaitMaster(state, state.config.reconnectTimeoutMs, effects);
       break;
     case 'OFFERS':
@@ -76,9 +78,11 @@ function handleNotice(state: ModuleState, notice: Notice, effects: ModuleEffects
     case 'FAILURE':
       handleFailure(state, notice.agentId, notice.executorId);
       break;
-    case 'ERROR':
-      endModule(state, { type: 'failed', unavailable: false, reasons: [`master error: ${notice.message}`] }, effects);
+    case 'ERROR': {
+      const reasons = [`master error: ${notice.message}`];
+      endModule(state, { type: 'failed', unavailable: false, reasons, facts: notice.facts ?? {} }, effects);
       break;
+    }
     default:
   }
 }
@@ -95,5 +99,5 @@ function timerFired(state: ModuleState, timer: string, effects: ModuleEffects): 
   const { masters } = state.config.scheduler;
   const where = masters.length === 0 ? 'no leading master' : `no master at ${masters.join(', ')}`;
   const reasons = [`${where}: ${state.noMasterReason}`];
-  endModule(state, { type: 'failed', unavailable: true, reasons }, effects);
+  endModule(state, { type: 'failed', unavailable: true, reasons, facts: state.noMasterFacts }, effects);
 }

@@ -189,7 +189,8 @@ async function makeOutcome(run: ModuleRun, state: ModuleState, merger: Merger, e
   });
   if (end.type === 'cancelled') return { status: 'cancelled', stats: statsNow(), reason: end.reason };
   if (end.type === 'failed') {
-    return { status: 'failed', stats: statsNow(), unavailable: end.unavailable, reasons: end.reasons };
+    const { type: status, ...failure } = end;
+    return { status, stats: statsNow(), ...failure };
   }
   const info = {
     options: run.options,

@@ -1,4 +1,5 @@
 /** The outcome of a module: statistics, and the result as text or file. */
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import type { AnyModule, FinishInfo, Printed } from '../../../modules/definition.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { writeOutput } from '../../../platform/storage/output-file.js';
@@ -44,6 +45,8 @@ export type ModuleOutcome =
       readonly stats: ModuleStats;
       readonly unavailable: boolean;
       readonly reasons: readonly string[];
+      /** Why a master has rejected the module. */
+      readonly facts?: ErrorFacts;
     };
 
 /**

@@ -1,5 +1,6 @@
 /** Why the task of `execute.ts` does not start: errors, and texts while it waits. */
 import { printEnsembleUrl, printServer } from '../../../base/ensemble-url.js';
+import type { Rejection } from '../../../base/error-facts.js';
 import { MeteError } from '../../../base/errors.js';
 import type { UnmetRequest } from '../../../protocol/messages/demand.js';
 import type { OfferMessage } from '../../../protocol/messages/offer.js';
@@ -53,9 +54,10 @@ export function noMasterError({ masters, connectTimeoutMs }: Connection, cause?:
 }
 
 /** The master has rejected a framework. Mesos' text for a forbidden role does not name the ACL, so the hint does. */
-export function rejectedError(name: string, reason: string, field = 'framework'): MeteError {
-  const hint = reason.startsWith('Not authorized to register')
-    ? 'choose a role that the ACL register_frameworks permits to your principal'
-    : 'check its role, user and principal';
-  return new MeteError('FORBIDDEN', { field, value: name, reason, hint });
+export function rejectedError(name: string, { message, facts = {} }: Rejection, field = 'framework'): MeteError {
+  const hint =
+    facts.acl === 'register_frameworks'
+      ? 'choose a role that the ACL register_frameworks permits to your principal'
+      : 'check its role, user and principal';
+  return new MeteError('FORBIDDEN', { field, value: name, reason: message, hint, facts });
 }

@@ -65,7 +65,7 @@ export async function executeCommand(options: ExecuteOptions): Promise<TaskStatu
   };
   try {
     const end = await runOneTask(task, options);
-    if (end === 'taken-over') throw rejectedError(name, 'another scheduler has taken it over');
+    if (end === 'taken-over') throw rejectedError(name, { message: 'another scheduler has taken it over' });
     return end === 'ended' ? last : null;
   } finally {
     output?.cancel();

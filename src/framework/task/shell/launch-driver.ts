@@ -24,7 +24,7 @@ const SHOWN_BYTES = 2000;
 /** Throws why the driver has ended before it took over: its error output, or the message of its status. */
 async function reportFailure(options: DriverOptions, status: TaskStatus, placement: Placement): Promise<never> {
   const { taskId, message, state, reason } = status;
-  if (reason === 'REASON_TASK_UNAUTHORIZED') throw rejectedError(options.name, message ?? reason);
+  if (reason === 'REASON_TASK_UNAUTHORIZED') throw rejectedError(options.name, { message: message ?? reason });
   let text = '';
   const sandbox = sandboxOf(placement, taskId, options);
   if (sandbox !== null && outcomeOf(status) !== 'unreachable') {

@@ -60,9 +60,6 @@ export interface OneTask {
 /** `taken-over`: another scheduler has subscribed with the id of the framework. */
 export type OneTaskEnd = 'ended' | 'cancelled' | 'taken-over';
 
-/** The master's error for a scheduler whose framework another one has taken over. */
-const TAKEN_OVER = 'Framework failed over';
-
 class OneTaskScheduler {
   private readonly driver: SchedulerDriver;
   private readonly notice: WaitNotice;
@@ -127,9 +124,9 @@ class OneTaskScheduler {
         for (const { message } of requests) onLog?.('warn', `the task ${message}; waiting for another agent`);
       },
       statusUpdate: (_driver, status) => this.update(status),
-      error: (_driver, message) => {
-        if (message === TAKEN_OVER) this.end = 'taken-over';
-        else this.failure ??= rejectedError(this.task.name, message);
+      error: (_driver, message, facts) => {
+        if (facts.kind === 'FRAMEWORK_FAILED_OVER') this.end = 'taken-over';
+        else this.failure ??= rejectedError(this.task.name, { message, facts });
       },
       ...defined({ log: onLog }),
     };

@@ -3,6 +3,7 @@
  * one subscribes.
  */
 import type { LogFunction } from '../../../base/core.js';
+import type { ErrorFacts } from '../../../base/error-facts.js';
 import { MeteError } from '../../../base/errors.js';
 import { ownUser } from '../../../base/own-user.js';
 import { OWN_CAPABILITIES } from '../../../framework/driver/core/calls.js';
@@ -78,6 +79,7 @@ export class RoleFramework {
     return new Promise((done, fail) => {
       /** It has lost its connection, so the master may have removed it. */
       let isReturning = false;
+      let facts: ErrorFacts = {};
       const scheduler: Scheduler = {
         ...events,
         registered: () => {
@@ -92,6 +94,9 @@ export class RoleFramework {
           isReturning = false;
           events.connectionChanged(true);
         },
+        error: (_driver, _message, given) => {
+          facts = given;
+        },
         demandUnmet: (_driver, requests) => requests.forEach(({ request, message }) => this.unmet(request, message)),
         log,
       };
@@ -100,7 +105,7 @@ export class RoleFramework {
       this.hasRegistered = false;
       const ended = async ({ error: reason }: { readonly error: string | null }): Promise<void> => {
         if (reason === null || this.isStopped) throw closed();
-        const error = rejectedError(role, reason, 'role');
+        const error = rejectedError(role, { message: reason, facts }, 'role');
         if (!isReturning && !this.refusePriority(error)) throw error;
         const next = this.start();
         events.removed(reason);
@@ -119,7 +124,9 @@ export class RoleFramework {
 
   /** A forbidden priority ends the subscription. Rejects the calls that have it; returns whether there are any. */
   private refusePriority(error: MeteError): boolean {
-    const priority = Number(/set the priority (\d+)/.exec(error.reason)?.[1]);
+    const { priority } = error.facts;
+    if (priority === undefined) return false;
+
     const refused = [...this.stated.keys()].filter(({ template }) => template.priority === priority);
     for (const queue of refused) queue.rejectAll(() => error);
     return refused.length > 0;

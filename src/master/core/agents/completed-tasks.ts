@@ -3,6 +3,7 @@
  * Mesos' agents send all of them when they reregister. Here the master requests them once the reregistrations pause, a
  * few agents at a time, and divides `maxReportedTasks` among the agents: the failover itself takes no longer.
  */
+import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { isTerminal } from '../../../protocol/messages/task.js';
@@ -73,7 +74,7 @@ export function completedTasksReported(
   if (!reports.requested.delete(agent.id)) return;
   const refusal = call.tasks.length > TASKS_PER_STEP ? 'too many tasks' : validateCompletedTasks(call, agent.id);
   if (refusal !== null) return warn(effects, 'ignoring completed tasks', { agent: agent.id, reason: refusal });
-  const infos = new Map(call.frameworks.map((info) => [info.id, info]));
+  const infos = new Map(call.frameworks.map((info) => [info.id, withRunsJobs(info, info.name)]));
   for (const reported of call.tasks) {
     const { frameworkId, taskId } = reported;
     const { framework, tasks } = receivedOf(state, frameworkId, infos.get(frameworkId)!);

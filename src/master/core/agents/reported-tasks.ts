@@ -2,7 +2,6 @@
  * The tasks and executors that a reregistering agent reports, compared with those of the master: unknown ones are
  * added, unreported ones are removed or reconciled.
  */
-import { isJobsFramework } from '../../../protocol/job-identity.js';
 import { launchMsIn } from '../../../protocol/legacy-text.js';
 import type { ReportedTask } from '../../../protocol/messages/agent.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
@@ -98,7 +97,7 @@ export function takeOverPast(state: MasterState, task: Task, reported: ReportedT
   task.statuses = statuses.map(recordedStatus);
   task.startedMs = plausible(launchedMs);
   // Clients compare the launch with the creation of the job, so it must not depend on the clock of the agent.
-  if (isJobsFramework(task.framework.info)) task.launchedMs = launchMsIn(task.id);
+  if (task.framework.info.runsJobs === true) task.launchedMs = launchMsIn(task.id);
   task.origin = 'reportedRunning';
   if (!hasReleasedResources(task.state)) return;
   task.endedMs = plausible(endedMs);

@@ -5,6 +5,7 @@
  */
 import { withFields } from '../../../base/with-fields.js';
 import { MeteError } from '../../../base/errors.js';
+import { withRunsJobs } from '../../../protocol/legacy-text.js';
 import type { AgentInfo } from '../../../protocol/messages/framework.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { storedAgentInfo } from '../../../protocol/stored/registry-form.js';
@@ -182,7 +183,8 @@ function recoverFrameworks(state: MasterState, call: Call, effects: MasterEffect
   for (const frameworkInfo of call.frameworks ?? []) {
     const { id } = frameworkInfo;
     if (id === undefined || state.frameworks.has(id) || isRemovedFramework(state, id)) continue;
-    startFailoverTimeout(state, addFramework(state, withFields(frameworkInfo, { id }), NO_OPTIONS, null), effects);
+    const reported = withFields(withRunsJobs(frameworkInfo, frameworkInfo.name), { id });
+    startFailoverTimeout(state, addFramework(state, reported, NO_OPTIONS, null), effects);
   }
 }
 

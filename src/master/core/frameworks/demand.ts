@@ -1,8 +1,8 @@
 /** SUPPRESS, REVIVE and REQUEST. */
+import type { Rejection } from '../../../base/error-facts.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { demandOfRequests } from '../../../protocol/v1/demand-requests.js';
 import { roleRefusal } from '../../../resources/role-name.js';
-import { isPriorityRefusal } from '../authorization.js';
 import type { MasterEffect } from '../events.js';
 import { auditFrameworkDenial, drop, toFramework } from '../send.js';
 import type { Framework, MasterState } from '../state.js';
@@ -52,7 +52,7 @@ export function revive(
   // Without roles those of the demand are revived, and without a demand all.
   const roles = given.length > 0 ? [...new Set(given)] : Object.keys(demand);
   const requests = readDemand(state, framework.info, framework.roles, call);
-  if (typeof requests === 'string') {
+  if ('message' in requests) {
     reject(framework, call.type, requests, effects);
     return;
   }
@@ -64,9 +64,9 @@ export function revive(
 }
 
 /** Rejects a demand; the earlier one stays. An ERROR event does not end the subscription. */
-function reject(framework: Framework, call: 'REVIVE' | 'REQUEST', refusal: string, effects: MasterEffect[]): void {
-  drop(framework, call, refusal, effects);
-  toFramework(framework, { type: 'ERROR', message: refusal }, effects);
+function reject(framework: Framework, call: 'REVIVE' | 'REQUEST', refusal: Rejection, effects: MasterEffect[]): void {
+  drop(framework, call, refusal.message, effects);
+  toFramework(framework, { type: 'ERROR', ...refusal }, effects);
 }
 
 /** Removes filters and resumes offers in these roles; all if none is named. */
@@ -91,7 +91,8 @@ function requestDemand(
   }
   const refusal = validateRequest(state, framework, call);
   if (refusal !== null) {
-    if (isPriorityRefusal(refusal)) auditFrameworkDenial(state, framework, call.type, { reason: refusal }, effects);
+    const isDenied = refusal.facts?.kind === 'ACL_DENIED';
+    if (isDenied) auditFrameworkDenial(state, framework, call.type, { reason: refusal.message }, effects);
     reject(framework, call.type, refusal, effects);
     return;
   }

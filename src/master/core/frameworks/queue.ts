@@ -41,7 +41,8 @@ export function changeQueue(
       const offers = (open.get(`${role} ${id}`) ?? []).filter((offer) => state.offers.has(offer.id));
       if (!queue.put({ frameworkId, role }, queuedFromMessage(request, state.nowMs), offers)) withdraw(role, id);
     };
-    const reason = priorityRefusal(state, framework.info.principal ?? null, priority) ?? refusalOf(put, faultText);
+    const reason =
+      priorityRefusal(state, framework.info.principal ?? null, priority)?.message ?? refusalOf(put, faultText);
     if (reason === null) continue;
     warn(effects, 'ignoring a queued request', { framework: frameworkId, request: id, reason });
     remove(role, id);

@@ -6,6 +6,7 @@ import {
   demandFromMessage,
 } from '../../../allocator/demand/demand-message.js';
 import { constraintCompiler } from '../../../allocator/filters/offer-constraints.js';
+import type { Rejection } from '../../../base/error-facts.js';
 import type { DemandMessage } from '../../../protocol/messages/demand.js';
 import type { FrameworkInfo } from '../../../protocol/messages/framework.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
@@ -13,7 +14,7 @@ import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { priorityRefusal } from '../authorization.js';
 import { noteNames } from '../preemption/text.js';
 import type { Framework, MasterState } from '../state.js';
-import { type Refusal, refusalOf } from '../validation/index.js';
+import { refusalOf } from '../validation/index.js';
 
 export const NO_DEMAND: DemandMessage = {};
 
@@ -23,12 +24,13 @@ export function readDemand(
   { principal }: FrameworkInfo,
   roles: ReadonlySet<string>,
   call: DemandCall,
-): DemandByRole | string {
+): DemandByRole | Rejection {
   const compile = constraintCompiler(state.settings.allocator.offerConstraintLimits);
   let byRole!: DemandByRole;
   const check = (): void => void (byRole = checkDemandCall(call, roles, compile));
   const invalid = refusalOf(check, (error) => `Stated demand is not valid: ${faultText(error)}`);
-  if (invalid !== null || state.authorizer === null) return invalid ?? byRole;
+  if (invalid !== null) return { message: invalid };
+  if (state.authorizer === null) return byRole;
   for (const { priority = 0 } of [...byRole.values()].flat()) {
     const refusal = priorityRefusal(state, principal ?? null, priority);
     if (refusal !== null) return refusal;
@@ -41,9 +43,9 @@ export function validateDemand(
   info: FrameworkInfo,
   roles: ReadonlySet<string>,
   call: DemandCall,
-): Refusal {
+): Rejection | null {
   const demand = readDemand(state, info, roles, call);
-  return typeof demand === 'string' ? demand : null;
+  return 'message' in demand ? demand : null;
 }
 
 /** Validates a REQUEST, if it states a demand. */
@@ -51,7 +53,7 @@ export function validateRequest(
   state: MasterState,
   { capabilities, roles, info }: Framework,
   call: MessageOf<'REQUEST'>,
-): Refusal {
+): Rejection | null {
   return capabilities.has('DEMAND') ? validateDemand(state, info, roles, call) : null;
 }
 

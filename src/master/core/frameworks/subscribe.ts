@@ -2,14 +2,17 @@
  * SUBSCRIBE and UPDATE_FRAMEWORK: validation, authorization and failover. A framework that resubscribes with its id on
  * another connection takes over; the previous connection gets the error "Framework failed over".
  */
+import { defined } from '../../../base/defined.js';
+import { plainRejection, type Rejection } from '../../../base/error-facts.js';
 import { withFields } from '../../../base/with-fields.js';
+import { nameOfOutsider } from '../../../protocol/legacy-text.js';
 import type { MessageOf } from '../../../protocol/messages/messages.js';
 import { faultText } from '../../../protocol/messages/invalid-call.js';
 import { hasUnacknowledgedStarts } from '../../../protocol/messages/unacknowledged-starts.js';
 import type { FrameworkId } from '../../../protocol/schema/schema.js';
 import { NO_DEMAND, stateDemand, validateDemand } from './stated-demand.js';
 import { checkDemandSoon } from './unmet-demand.js';
-import { identityRefusal, isOfJobs, isPriorityRefusal, registrationRefusal } from '../authorization.js';
+import { identityRefusal, isOfJobs, registrationRefusal } from '../authorization.js';
 import { frameworkUpdated } from '../changes.js';
 import { repeatStarts } from '../tasks/reconcile.js';
 import type { MasterEffect } from '../events.js';
@@ -41,13 +44,16 @@ import {
 
 type Subscription = MessageOf<'SUBSCRIBE'> | MessageOf<'UPDATE_FRAMEWORK'>;
 
-function admissionRefusal(state: MasterState, call: Subscription): string | null {
+function admissionRefusal(state: MasterState, { frameworkInfo }: Subscription): Rejection | null {
   const { roles, rootSubmissions } = state.settings;
-  return validateAdmission(call.frameworkInfo, {
+  const isRemoved = frameworkInfo.id !== undefined && isRemovedFramework(state, frameworkInfo.id);
+  const message = validateAdmission(frameworkInfo, {
     rootSubmissions,
     ...(roles === undefined ? {} : { allowedRoles: new Set(roles) }),
-    isCompleted: (id) => isRemovedFramework(state, id as FrameworkId),
+    isCompleted: () => isRemoved,
   });
+  if (message === null) return null;
+  return isRemoved ? { message, facts: { kind: 'FRAMEWORK_REMOVED' } } : { message };
 }
 
 /** Validates suppressed roles, offer constraints and offer filters. */
@@ -66,9 +72,10 @@ function optionsOf(call: Subscription): FrameworkOptions {
   return { suppressedRoles: [...new Set(call.suppressedRoles)], offerConstraints: call.offerConstraints ?? null };
 }
 
-function sendError(link: LinkRecord, call: Subscription, message: string, effects: MasterEffect[]): void {
+function sendError(link: LinkRecord, call: Subscription, rejection: Rejection, effects: MasterEffect[]): void {
+  const { message } = rejection;
   info(effects, 'refusing subscription', { name: call.frameworkInfo.name, reason: message });
-  toLink(link.id, { type: 'ERROR', message }, effects);
+  toLink(link.id, { type: 'ERROR', ...rejection }, effects);
   // A connection with another subscription stays open.
   if (link.owner === null) effects.push({ type: 'CloseLink', link: link.id, reason: message });
 }
@@ -79,7 +86,7 @@ export function subscribe(
   given: MessageOf<'SUBSCRIBE'>,
   effects: MasterEffect[],
 ): void {
-  const call = withPrincipal(link, given);
+  const call = withIdentity(link, given);
   const { frameworkInfo } = call;
   const id = frameworkInfo.id ?? call.frameworkId;
   const isNew = id === undefined || id === '';
@@ -87,17 +94,20 @@ export function subscribe(
   if (isNew) plain.messages_register_framework++;
   else plain.messages_reregister_framework++;
   if (call.frameworkId !== undefined && call.frameworkId !== (frameworkInfo.id ?? '')) {
-    sendError(link, call, "'framework_id' differs from 'subscribe.framework_info.id'", effects);
+    sendError(link, call, { message: "'framework_id' differs from 'subscribe.framework_info.id'" }, effects);
     return;
   }
-  const identity = identityRefusal(state, link, frameworkInfo);
+  const identity = plainRejection(identityRefusal(state, link, frameworkInfo));
   const roles = new Set(frameworkRoles(frameworkInfo));
-  const demand = (): string | null => validateDemand(state, frameworkInfo, roles, call);
-  const invalid = admissionRefusal(state, call) ?? identity ?? optionsRefusal(state, call) ?? demand();
-  const refusal = invalid ?? registrationRefusal(state, frameworkInfo, link);
+  const refusal =
+    admissionRefusal(state, call) ??
+    identity ??
+    plainRejection(optionsRefusal(state, call)) ??
+    validateDemand(state, frameworkInfo, roles, call) ??
+    registrationRefusal(state, frameworkInfo, link);
   if (refusal !== null) {
-    const isDenied = invalid === null || refusal === identity || isPriorityRefusal(refusal);
-    if (isDenied) auditDenial(link, call.type, { reason: refusal }, effects);
+    const isDenied = refusal === identity || refusal.facts?.kind === 'ACL_DENIED';
+    if (isDenied) auditDenial(link, call.type, { reason: refusal.message }, effects);
     sendError(link, call, refusal, effects);
     return;
   }
@@ -105,11 +115,15 @@ export function subscribe(
   else resubscribe(state, link, call, id, effects);
 }
 
-/** An authenticated framework may omit its principal. */
-function withPrincipal<C extends Subscription>({ principal }: LinkRecord, call: C): C {
-  const { frameworkInfo } = call;
-  if (principal === null || frameworkInfo.principal !== undefined) return call;
-  return { ...call, frameworkInfo: { ...frameworkInfo, principal } };
+/**
+ * Sets what follows from the connection. An authenticated framework may omit its principal. Only the master's own job
+ * controllers run jobs, whatever a call claims.
+ */
+function withIdentity<C extends Subscription>(link: LinkRecord | undefined, call: C): C {
+  const { runsJobs: _claimed, ...given } = call.frameworkInfo;
+  const principal = given.principal ?? link?.principal ?? undefined;
+  const own = isOfJobs(link) ? { runsJobs: true } : { name: nameOfOutsider(given.name) };
+  return { ...call, frameworkInfo: { ...given, ...defined({ principal }), ...own } };
 }
 
 function subscribeNew(
@@ -153,7 +167,8 @@ function resubscribe(
   effects: MasterEffect[],
 ): void {
   if (link.owner?.type === 'framework' && link.owner.framework.id !== id) {
-    sendError(link, call, `Framework ${link.owner.framework.id} is already subscribed on this connection`, effects);
+    const message = `Framework ${link.owner.framework.id} is already subscribed on this connection`;
+    sendError(link, call, { message }, effects);
     return;
   }
   const known =
@@ -165,7 +180,7 @@ function resubscribe(
   }
   // Earlier releases ran the framework of jobs as the user of the master's process.
   const frameworkInfo = isOfJobs(link) ? call.frameworkInfo : keepImmutable(known.info, call.frameworkInfo);
-  const refusal = validatePrincipal(known.info, frameworkInfo);
+  const refusal = plainRejection(validatePrincipal(known.info, frameworkInfo));
   if (refusal !== null) {
     sendError(link, call, refusal, effects);
     return;
@@ -191,7 +206,8 @@ function failOver(state: MasterState, framework: Framework, link: LinkRecord, ef
   const oldLink = framework.link;
   const moved = oldLink !== link.id;
   if (oldLink !== null && moved) {
-    toFramework(framework, { type: 'ERROR', message: 'Framework failed over' }, effects);
+    const facts = { kind: 'FRAMEWORK_FAILED_OVER' } as const;
+    toFramework(framework, { type: 'ERROR', message: 'Framework failed over', facts }, effects);
     const record = state.links.get(oldLink);
     if (record !== undefined) record.owner = null;
     effects.push({ type: 'CloseLink', link: oldLink, reason: 'Framework failed over' });
@@ -211,7 +227,7 @@ export function updateInPlace(
   effects: MasterEffect[],
 ): void {
   const refusal = replaceInfo(state, framework, call, effects);
-  if (refusal !== null) toFramework(framework, { type: 'ERROR', message: refusal.body }, effects);
+  if (refusal !== null) toFramework(framework, { type: 'ERROR', ...refusal.rejection }, effects);
 }
 
 /** Replaces the FrameworkInfo. Returns Mesos' status and text if the update is rejected. */
@@ -220,15 +236,15 @@ export function replaceInfo(
   framework: Framework,
   given: MessageOf<'UPDATE_FRAMEWORK'>,
   effects: MasterEffect[],
-): { readonly status: number; readonly body: string } | null {
+): { readonly status: number; readonly rejection: Rejection } | null {
   const link = framework.link === null ? undefined : state.links.get(framework.link);
-  const call = link === undefined ? given : withPrincipal(link, given);
+  const call = withIdentity(link, given);
   const refusal = updateRefusal(state, framework, call);
-  if (refusal !== null) return { status: 400, body: refusal };
+  if (refusal !== null) return { status: 400, rejection: { message: refusal } };
   const forbidden = registrationRefusal(state, call.frameworkInfo, link);
   if (forbidden !== null) {
-    auditFrameworkDenial(state, framework, call.type, { reason: forbidden }, effects);
-    return { status: 403, body: forbidden };
+    auditFrameworkDenial(state, framework, call.type, { reason: forbidden.message }, effects);
+    return { status: 403, rejection: forbidden };
   }
   const before = framework.info;
   updateFramework(state, framework, call.frameworkInfo, optionsOf(call), effects);
@@ -240,7 +256,7 @@ export function replaceInfo(
 function updateRefusal(state: MasterState, framework: Framework, call: MessageOf<'UPDATE_FRAMEWORK'>): string | null {
   if (call.frameworkInfo.id !== framework.id) return "'framework_id' differs from 'update_framework.framework_info.id'";
   const invalid = admissionRefusal(state, call);
-  if (invalid !== null) return `Supplied FrameworkInfo is not valid: ${invalid}`;
+  if (invalid !== null) return `Supplied FrameworkInfo is not valid: ${invalid.message}`;
   const changed = validateUpdateFramework(framework.info, call.frameworkInfo);
   if (changed !== null) return `FrameworkInfo update is not valid: ${changed}`;
   const options = optionsRefusal(state, call);

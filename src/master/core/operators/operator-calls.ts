@@ -54,7 +54,8 @@ const HANDLERS: Handlers = {
       const framework = state.frameworks.get(call.frameworkId);
       if (framework === undefined) return { status: 400, body: 'Framework cannot be found' };
       framework.counters.calls.UPDATE_FRAMEWORK++;
-      return replaceInfo(state, framework, call.update, effects) ?? DONE;
+      const refusal = replaceInfo(state, framework, call.update, effects);
+      return refusal === null ? DONE : { status: refusal.status, body: refusal.rejection.message };
     },
   },
   UPDATE_WHITELIST: {

@@ -2,14 +2,13 @@
  * A task that ran a range of indices (src/protocol/messages/ranges.ts), as one task for each index. Lists and the
  * history show these. They look like tasks of a group: the task of the range is their executor.
  */
-import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeIdsOf, rangeTaskOf, SUCCESS, succeededIn } from '../../../protocol/messages/ranges.js';
 import type { ExecutorId, TaskId } from '../../../protocol/schema/schema.js';
 import type { Framework, RecordedStatus, Task } from '../state.js';
 
 /** The indices that a task has started, in order; other tasks stand for themselves. Their times add up to its own. */
 export function indicesOf(task: Task): Task[] {
-  if (task.framework.info.name !== JOBS_FRAMEWORK) return [task];
+  if (task.framework.info.runsJobs !== true) return [task];
   const sealed = task.statuses.find(({ labels }) => labels !== undefined);
   const durationsMs = succeededIn(sealed?.labels);
   const ids = durationsMs === null ? null : rangeIdsOf(task.id);

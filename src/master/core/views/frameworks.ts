@@ -67,6 +67,7 @@ export function frameworkFields(framework: Framework): FrameworkFields {
     registered_time: seconds(framework.registeredMs),
     unregistered_time: seconds(framework.unregisteredMs ?? 0),
     ...(info.principal === undefined ? {} : { principal: info.principal }),
+    ...(info.runsJobs === true ? { runs_jobs: true } : {}),
     resources: resourceModel(used.plus(offered)),
     ...(framework.reregisteredMs === framework.registeredMs
       ? {}

@@ -5,7 +5,6 @@
 import { hostPort } from '../../../base/host-port.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import { exitOf, viewExit } from '../../../protocol/messages/command-exit.js';
-import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { Framework, MasterState, Task } from '../state.js';
 import { agentAddress } from './frameworks.js';
@@ -29,7 +28,7 @@ function tasksIn(tasks: ReadonlyMap<string, Task>, id: string | undefined): Task
 
 /** Also the indices that have succeeded in ranges that still run. */
 function completedIn({ info, tasks, unreachableTasks, completedTasks }: Framework): Task[] {
-  if (info.name !== JOBS_FRAMEWORK) return completedTasks.toArray();
+  if (info.runsJobs !== true) return completedTasks.toArray();
   const succeeded = [...tasks.values(), ...unreachableTasks.values()].flatMap((task) => indicesOf(task).slice(0, -1));
   return [...latestIndices(completedTasks.toArray(), completedTasks.capacity), ...succeeded];
 }
@@ -70,6 +69,7 @@ function viewListed(state: MasterState, task: Task, messageLength: number): Task
     ...(reason === undefined ? {} : { reason }),
     ...(source === undefined ? {} : { source }),
     framework_name: task.framework.info.name,
+    ...(task.framework.info.runsJobs === true ? { of_job: true } : {}),
     ...agentAddress(state, task.agentId),
     ...viewExit(exitOf(last?.state === task.state ? last : { state: task.state })),
     launched: (task.launchedMs ?? task.startedMs) / 1000,

@@ -11,8 +11,7 @@
  * A block depends on no other, so a corrupted one costs only its own records.
  */
 import { crc32 } from '../../../base/crc32.js';
-import { isJobsFramework } from '../../../protocol/job-identity.js';
-import { exitIn, launchMsIn } from '../../../protocol/legacy-text.js';
+import { exitIn, launchMsIn, withRunsJobs } from '../../../protocol/legacy-text.js';
 import { type CommandExit, exitOf, NO_EXIT } from '../../../protocol/messages/command-exit.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
@@ -249,9 +248,10 @@ function partsOf(bytes: Buffer): Parts {
   const tablesAt = HEADER_BYTES + bytes.readUInt32LE(12) * ROW_BYTES;
   const namesAt = tablesAt + bytes.readUInt32LE(16);
   const agentsAt = bytes.indexOf('\n', tablesAt);
+  const tables = JSON.parse(bytes.toString('utf8', tablesAt, agentsAt)) as Tables;
   return {
     rows: viewOf(bytes.subarray(HEADER_BYTES, tablesAt)),
-    tables: JSON.parse(bytes.toString('utf8', tablesAt, agentsAt)) as Tables,
+    tables: { ...tables, owners: tables.owners.map((owner) => withRunsJobs(owner, owner.framework)) },
     agents: bytes.subarray(agentsAt, namesAt),
     names: bytes.subarray(namesAt),
   };
@@ -336,7 +336,7 @@ class Cursor implements HistoryRecord {
   }
 
   get launchedMs(): number {
-    const isInId = (this.word(36) & STARTS_AT_LAUNCH) === 0 && isJobsFramework({ name: this.owner.framework });
+    const isInId = (this.word(36) & STARTS_AT_LAUNCH) === 0 && this.owner.runsJobs === true;
     return isInId ? launchMsIn(this.id) : this.startMs;
   }
 

@@ -2,7 +2,6 @@
 import { type CommandExit, exitOf } from '../../../protocol/messages/command-exit.js';
 import { workNameOf } from '../../../protocol/messages/command-framework.js';
 import type { AgentInfo, FrameworkInfo } from '../../../protocol/messages/framework.js';
-import { JOBS_FRAMEWORK } from '../../../protocol/messages/job.js';
 import { rangeTaskOf } from '../../../protocol/messages/ranges.js';
 import type { TaskState } from '../../../protocol/messages/task.js';
 import type { Quantities } from '../../../resources/quantities.js';
@@ -20,6 +19,8 @@ export interface Owner {
   /** The users of the task and of its framework, to which ACLs refer. */
   readonly user: string;
   readonly frameworkUser: string;
+  /** As in FrameworkInfo. */
+  readonly runsJobs?: boolean;
 }
 
 export type Place = Readonly<Pick<AgentInfo, 'id' | 'hostname' | 'port'>>;
@@ -106,7 +107,7 @@ function commonOf(task: Task): Common {
     resources,
     user = info.user,
   } = task;
-  const ownJob = info.name === JOBS_FRAMEWORK ? task.name.replace(/\.\d+$/, '') : '';
+  const ownJob = info.runsJobs === true ? task.name.replace(/\.\d+$/, '') : '';
   let byJob = commons.get(info);
   if (byJob === undefined || byJob.size > MAX_JOBS) commons.set(info, (byJob = new Map<string, Common>()));
   const key = ownJob === '' ? role : ownJob;
@@ -115,7 +116,7 @@ function commonOf(task: Task): Common {
   const framework = cut(info.name, NAME_LENGTH);
   const job = cut(ownJob === '' ? workNameOf(info) : ownJob, NAME_LENGTH);
   const owner = { frameworkId, framework, job, role, principal: info.principal ?? '', user, frameworkUser: info.user };
-  const common = { owner, resources };
+  const common = { owner: info.runsJobs === true ? { ...owner, runsJobs: true } : owner, resources };
   byJob.set(key, common);
   return common;
 }
@@ -136,7 +137,7 @@ function haveEqualScalars({ lots: a }: Resources, { lots: b }: Resources): boole
  */
 function endOf(task: Task, last: RecordedStatus | undefined): number {
   const { startedMs, endedMs, executorId, statuses, id, framework } = task;
-  const isCommand = executorId === null || (framework.info.name === JOBS_FRAMEWORK && rangeTaskOf(id) !== null);
+  const isCommand = executorId === null || (framework.info.runsJobs === true && rangeTaskOf(id) !== null);
   const first = statuses[0];
   const isStated = isCommand && last?.source === 'SOURCE_EXECUTOR' && first !== last;
   if (!isStated || last.timestamp === undefined || first?.timestamp === undefined) return endedMs;

@@ -10,7 +10,6 @@ import { respondText } from '../../../platform/http/responses.js';
 import type { Route } from '../../../platform/http/router.js';
 import { GROUPINGS, type PeriodJson } from '../../../protocol/history-responses.js';
 import { TASK_STATES } from '../../../protocol/messages/task.js';
-import { isJobsFramework } from '../../../protocol/job-identity.js';
 import { mayViewPart } from '../../../authorizer/viewing.js';
 import { printViews, printWithLists } from '../../core/views/print.js';
 import { isLeading, type LeadershipStatus } from '../leadership-status.js';
@@ -121,8 +120,8 @@ const sumUsage: Respond = async (history, query, read, isWanted) => {
 /** As in the lists of tasks. Each job of the master counts as a framework with the user of its tasks. */
 function isVisible({ authorizer }: Access, subject: string | null, owner: Owner): boolean {
   if (authorizer === null) return true;
-  const { framework: name, principal, user, frameworkUser } = owner;
-  const framework = { name, user: isJobsFramework({ name }) ? user : frameworkUser, principal };
+  const { runsJobs = false, principal, user, frameworkUser } = owner;
+  const framework = { runsJobs, user: runsJobs ? user : frameworkUser, principal };
   const actions = [
     ['VIEW_FRAMEWORK', framework.user],
     ['VIEW_TASK', user],

@@ -124,6 +124,7 @@ export function viewRecord(record: HistoryRecord, query: Query): HistoryTaskJson
     job: owner.job,
     framework_id: owner.frameworkId,
     framework_name: owner.framework,
+    ...(owner.runsJobs === true ? { of_job: true } : {}),
     role: owner.role,
     user: userOf(owner),
     agent_id: agent.id ?? '',

@@ -139,7 +139,7 @@ function validateCall({ message, frameworkId }: V1Call<SchedulerCall>, principal
 }
 
 function validateDemandOf(state: MasterState, message: SchedulerCall, framework: Framework): string | null {
-  return message.type === 'REQUEST' ? validateRequest(state, framework, message) : null;
+  return message.type === 'REQUEST' ? (validateRequest(state, framework, message)?.message ?? null) : null;
 }
 
 function principalMismatch(authenticated: string, claimed: string): string {

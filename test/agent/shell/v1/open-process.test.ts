@@ -61,7 +61,7 @@ test('a command beside a task needs permission for the user of the task', () => 
   const launch = { containerId: { value: 'x', parent: { value: 'c.1' } }, command: { value: 'id' } };
   const action = 'LAUNCH_NESTED_CONTAINER';
   const refusal = nestedRefusal({ ...createAccess({}), approves }, null, executor, launch, action);
-  assert.match(refusal ?? '', /needs a permission of launch_nested_containers_as_user.* for the user root/);
+  assert.match(refusal?.message ?? '', /needs a permission of launch_nested_containers_as_user.* for the user root/);
   assert.deepEqual(asked, ['LAUNCH_NESTED_CONTAINER web', 'LAUNCH_NESTED_CONTAINER_AS_USER root']);
 });
 

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CommandExit } from '../../../../src/protocol/messages/command-exit.js';
-import { JOBS_FRAMEWORK } from '../../../../src/protocol/messages/job.js';
 import fc from '../../../property.js';
 import { Block, blocksIn, BlockWriter } from '../../../../src/master/shell/history/block.js';
 import { copyOf, type HistoryRecord } from '../../../../src/master/shell/history/record.js';
@@ -65,8 +64,8 @@ test('keeps exits and launch times, whatever the messages say', () => {
     record('a', { ...failed, exit: { exitCode: 255 } }),
     record('b', { ...failed, exit: { signal: 15 }, isLost: true }),
     record('c', { ...failed, exit: {} }),
-    record(`web.0.${launchedMs.toString(36)}`, { owner: owner(JOBS_FRAMEWORK), launchedMs }),
-    record('web.1.zzz', { owner: owner(JOBS_FRAMEWORK) }),
+    record(`web.0.${launchedMs.toString(36)}`, { owner: owner('web', { runsJobs: true }), launchedMs }),
+    record('web.1.zzz', { owner: owner('web', { runsJobs: true }) }),
   ];
   assert.deepEqual(read(bytesOf(records)), records);
 });
@@ -78,4 +77,13 @@ test('reads the exit in a row of a release from its message', () => {
   const exits: CommandExit[] = [];
   new Block(bytes).forEach(({ exit }) => exits.push(exit));
   assert.deepEqual(exits, [{ exitCode: 9 }]);
+});
+
+test('owners run jobs by their field, and in blocks of the releases by their name', () => {
+  const owners = [owner('reworded', { runsJobs: true }), owner('mete jobs'), owner('mete jobs (external)')];
+  const records = read(bytesOf(owners.map((one) => record('t', { owner: one }))));
+  assert.deepEqual(
+    records.map((one) => one.owner.runsJobs),
+    [true, true, undefined],
+  );
 });

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskStatus } from '../../../../src/protocol/messages/task.js';
-import { JOBS_FRAMEWORK } from '../../../../src/protocol/messages/job.js';
 import type { ExecutorId, TaskId } from '../../../../src/protocol/schema/schema.js';
 import fc from '../../../property.js';
 import { TaskHistory } from '../../../../src/master/shell/history/history.js';
@@ -191,7 +190,7 @@ test('a command ends when its executor says so, on any clock; a kill by its heal
     world.advance(10_000);
     agent.update(id, last);
     const task = [...world.state.frameworks.get(id)!.tasks.values()][0]!;
-    const framework = { ...task.framework, info: { ...task.framework.info, name: JOBS_FRAMEWORK } };
+    const framework = { ...task.framework, info: { ...task.framework.info, runsJobs: true } };
     const index = { ...task, framework, id: 'a.7@5.x' as TaskId, executorId: 'a.5.x' as ExecutorId };
     return recordOf(asIndex ? index : task, NOWHERE, world.nowMs);
   };

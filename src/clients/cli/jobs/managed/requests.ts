@@ -17,9 +17,10 @@ function pathOf(name: string): string {
 /** A master that runs no jobs responds with 404, too; that error stays as it is. */
 function failFor(name: string): (error: unknown) => never {
   return (error) => {
-    if (!(error instanceof MeteError) || error.code !== 'NOT_FOUND' || !/there is no /.test(error.reason)) throw error;
+    if (!(error instanceof MeteError) || error.facts.kind !== 'NO_SUCH_JOB') throw error;
     const reason = 'there is no such job';
-    throw new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint: 'mete jobs lists them' });
+    const hint = 'mete jobs lists them';
+    throw new MeteError('NOT_FOUND', { field: 'job', value: name, reason, hint, facts: error.facts });
   };
 }
 

@@ -191,9 +191,12 @@ async function createNamed(request: MasterClient, spec: JobSpec, given: string |
   return (await request('/jobs', spec)) as JobSummary;
 }
 
-/** The same ACLs would refuse a driver of this principal, with a less clear message. */
-function isDeniedByAcls({ code, reason }: MeteError): boolean {
-  return code === 'FORBIDDEN' && /^\S+ is not authorized to .* \(ACL \w+\)$/.test(reason);
+/**
+ * The same ACLs would refuse a driver of this principal, with a less clear message. If the request had no principal,
+ * the driver may still have one.
+ */
+function isDeniedByAcls({ facts }: MeteError): boolean {
+  return facts.kind === 'ACL_DENIED' && facts.principal !== undefined;
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Explains what a task waits for, or that it runs. For a terminated one of no job: why its framework waits. */
 import { timeBetween } from '../../../../base/duration.js';
 import type { ExplanationJson } from '../../../../protocol/master-responses.js';
-import { isJobsFramework } from '../../../../protocol/job-identity.js';
 import { isTerminal } from '../../../../protocol/messages/task.js';
 import { isSilent } from '../../agents/pings.js';
 import { victimText } from '../../preemption/views.js';
@@ -33,7 +32,7 @@ export function* explainTask(context: WhyContext, framework: Framework, task: Ta
     const cause = last?.reason === 'REASON_CONTAINER_PREEMPTED' ? `: ${last.message ?? 'preempted'}` : '';
     const summary = `${name} ended with ${task.state}${ago}${cause}.`;
     // The framework of a job waits for other jobs, too.
-    if (isJobsFramework(framework.info)) return { summary, ...about, reasons: [], agents: [] };
+    if (framework.info.runsJobs === true) return { summary, ...about, reasons: [], agents: [] };
     const own = yield* explainFramework(context, framework, framework.roles.has(task.role) ? [task.role] : undefined);
     return { ...own, ...about, summary: `${summary} ${own.summary}` };
   }
