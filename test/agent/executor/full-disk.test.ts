@@ -42,7 +42,7 @@ function runnerOn(t: TestContext, launcher: Launcher): ((text: string) => Promis
   };
 }
 
-const SMALL = { state: 'TASK_FINISHED', message: 'Command exited with status 0' };
+const SMALL = { state: 'TASK_FINISHED', message: 'Command exited with status 0', exitCode: 0 };
 
 test('a command with incomplete output fails', { skip: program === null && 'there is no launcher' }, async (t) => {
   const directory = temporaryDirectory();
@@ -63,5 +63,5 @@ test('a command with incomplete output fails also without the native launcher', 
   assert.deepEqual(await run('echo small'), SMALL);
   const message =
     'Command exited with status 0, but some bytes of its output are missing, since the disk of the ' + 'agent was full';
-  assert.deepEqual(await run('head -c 1000000 /dev/zero'), { state: 'TASK_FAILED', message });
+  assert.deepEqual(await run('head -c 1000000 /dev/zero'), { state: 'TASK_FAILED', message, exitCode: 0 });
 });

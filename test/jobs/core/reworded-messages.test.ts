@@ -68,8 +68,8 @@ test('a gang names the instance that has failed, also under a new leader', () =>
   for (const step of [() => undefined, () => on.failOver()]) {
     step();
     on.advance(30_000);
-    const ends = on.view().instances.map((instance) => [instance.state, instance.exit_code, instance.failed_with]);
-    assert.deepEqual(ends, [
+    const shown = on.view().instances.map((instance) => [instance.state, instance.exit_code, instance.failed_with]);
+    assert.deepEqual(shown, [
       ['FAILED', 3, 1],
       ['FAILED', 3, null],
     ]);
