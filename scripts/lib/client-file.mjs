@@ -1,8 +1,8 @@
 /**
  * dist/client: the commands that only talk to a running cluster. Loading their modules one by one takes more time than
- * most of them run, so they are bundled into main.cjs. It is a script, which start.cjs runs with V8's code cache.
- * Modules that few of them need, as for elections in ZooKeeper, are loaded from dist/src. The licenses of bundled
- * packages are in LICENSES.txt.
+ * most of them run, so they are bundled into main.cjs. It is a script, which start.cjs runs with V8's code cache. It
+ * has copies of its packages, which the cache then covers too. Modules that few of them need, as for elections in
+ * ZooKeeper, are loaded from dist/src. The licenses of bundled packages are in LICENSES.txt.
  */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -99,7 +99,6 @@ startClient({ path, hash: '${hash}', parameters });`;
 export async function buildClientFile(outdir) {
   const { metafile, outputFiles } = await build({
     ...NODE_BUNDLE,
-    format: 'cjs',
     entryPoints: ['src/bin/mete.ts'],
     write: false,
     define: {
@@ -115,7 +114,7 @@ export async function buildClientFile(outdir) {
   const code = asFunction(outputFiles.map(({ text }) => text).join(''));
   const contents = startWith(createHash('sha256').update(code).digest('hex').slice(0, 32));
   const outfile = join(outdir, 'start.cjs');
-  await build({ ...NODE_BUNDLE, format: 'cjs', stdin: { contents, resolveDir: ROOT }, outfile });
+  await build({ ...NODE_BUNDLE, stdin: { contents, resolveDir: ROOT }, outfile });
   writeFileSync(join(outdir, 'main.cjs'), code);
   writeFileSync(join(outdir, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));
 }

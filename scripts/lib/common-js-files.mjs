@@ -1,46 +1,53 @@
 /**
- * dist/cjs/: the library as CommonJS, for loaders that cannot require ES modules: Node before 20.19 and 22.12, Jest and
- * Yarn's Plug'n'Play. All entry points share one bundle, so that they have the same classes; it initializes a module
- * when it is first needed.
+ * dist/cjs/: our own modules as one CommonJS file, which loads the dependencies from node_modules. It has two uses:
+ *
+ * - The library for loaders that cannot require ES modules: Node before 20.19 and 22.12, Jest and Yarn's Plug'n'Play.
+ * - The commands that run masters, agents and jobs, because loading their modules one by one takes longer than
+ *   everything else at their start.
+ *
+ * All entry points share the file, so that they have the same classes; it initializes a module when it is first needed.
  */
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { ENTRY_POINTS } from './entry-points.mjs';
-import { NODE_BUNDLE, OPTIONAL_NATIVE } from './node-bundle.mjs';
+import { licencesOf } from './licences.mjs';
+import { externalDependencies, NODE_BUNDLE, WITH_IMPORT_META } from './node-bundle.mjs';
+import { ROOT } from './process.mjs';
 
-const IMPORT_META = `'use strict';
-const meteMeta = {
-  url: require('node:url').pathToFileURL(__filename).href,
-  resolve: (name) => require('node:url').pathToFileURL(require.resolve(name)).href,
-};`;
+export const SERVER_COMMANDS = ['up', 'master', 'agent', 'run', 'start', 'driver'];
 
-/** Stands for dist/uws/index.mjs, which finds its binary next to itself. @type {import('esbuild').Plugin} */
-const uws = {
-  name: 'uws',
-  setup({ onLoad }) {
-    const binary = '`../uws/bin/uws_${process.platform}_${process.arch}_${process.versions.modules}.node`';
-    const contents = `export default require('node:module').createRequire(__filename)(${binary});`;
-    onLoad({ filter: /[\\/]uws[\\/]uws\.mjs$/ }, () => ({ contents }));
+/** Node 20.3 cannot require this package, which is an ES module. */
+const COPIED = ['log-update'];
+const OTHER_COMMANDS = /^(?:bench|src\/clients\/cli\/(?!program|daemons|jobs|operators\/agents))/;
+
+/** Leaves the other commands to dist/src. @type {import('esbuild').Plugin} */
+const otherCommands = {
+  name: 'other commands',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
+      const file = relative(ROOT, resolve(resolveDir, path));
+      const isOther = kind === 'dynamic-import' && OTHER_COMMANDS.test(file);
+      return isOther ? { path: `../${file}`, external: true } : undefined;
+    });
   },
 };
 
-/** Bundles the modules of a compiled tree. @param {string} tree */
-export async function buildCommonJsFiles(tree) {
-  const names = Object.keys(ENTRY_POINTS);
-  const contents = names.map((name) => `exports.${name} = () => require('./${name}.js');`).join('\n');
-  await build({
+/** Writes the files to a folder. @param {string} outdir */
+export async function buildCommonJsFiles(outdir) {
+  const entries = Object.entries({ ...ENTRY_POINTS, program: { module: 'src/bin/mete' } });
+  const contents = entries.map(([name, { module }]) => `exports.${name} = () => require('./${module}.ts');`).join('\n');
+  const { metafile } = await build({
     ...NODE_BUNDLE,
-    format: 'cjs',
-    stdin: { contents, resolveDir: tree },
-    outfile: join(tree, 'cjs/library.cjs'),
-    external: OPTIONAL_NATIVE,
-    plugins: [uws],
+    ...WITH_IMPORT_META,
+    stdin: { contents, resolveDir: ROOT },
+    outfile: join(outdir, 'mete.cjs'),
+    plugins: [externalDependencies(COPIED), otherCommands],
     lineLimit: 200,
-    define: { 'import.meta': 'meteMeta' },
-    banner: { js: IMPORT_META },
   });
-  for (const name of names) {
-    writeFileSync(join(tree, `cjs/${name}.cjs`), `module.exports = require('./library.cjs').${name}();\n`);
+
+  for (const [name] of entries) {
+    writeFileSync(join(outdir, `${name}.cjs`), `module.exports = require('./mete.cjs').${name}();\n`);
   }
+  writeFileSync(join(outdir, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));
 }

@@ -2,8 +2,8 @@
  * dist/: src and bench as JavaScript for Node. Types are not checked here, since that takes a minute: `npm run check`
  * does it. The directory structure is kept (dist/src, dist/bench), so that relative imports also work in compiled code,
  * and `mete bench` in the installed package. package.json refers to the entry points at the top (index.js,
- * bin/mete.js, …). Client commands, servers, executors, the web UI and other packages are bundled, and uWebSockets.js
- * is copied. package-parts.mjs adds what only the npm package needs.
+ * bin/mete.js, …). Packages are imported from node_modules; docs/adr/0015 explains the bundles and copies.
+ * package-parts.mjs adds what only the npm package needs.
  */
 import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { ENTRY_POINTS } from './entry-points.mjs';
 import { ROOT, say } from './process.mjs';
 import { filesBelow, hashOf, readJson, writeJson } from './stamp.mjs';
 
-const BUNDLERS = ['client-file', 'server-files', 'executor-files', 'vendor-files', 'ui-files', 'uws-files'];
+const BUNDLERS = ['client-file', 'common-js-files', 'executor-files', 'copied-packages', 'ui-files', 'uws-files'];
 const SCRIPTS = ['dist', 'node-bundle', 'licences', 'entry-points', ...BUNDLERS].map(
   (name) => `scripts/lib/${name}.mjs`,
 );
@@ -19,14 +19,27 @@ const INPUTS = ['src', 'bench', 'tsconfig.json', 'tsconfig.build.json', 'package
 const STAMP = 'dist/stamp.json';
 
 /** Starts the bundle of a command, if it has one. It is CommonJS, which Node starts faster than an ES module.
- * @param {readonly string[]} client commands in dist/client @param {readonly string[]} server those in dist/server */
+ * @param {readonly string[]} client commands in dist/client @param {readonly string[]} server those in dist/cjs */
 const programWith = (client, server) => `#!/usr/bin/env node
 const [, , command, ...rest] = process.argv;
 const isPlainExecutor = command === 'executor' && rest.every((argument) => argument === '--jobs');
 const isClient = ${JSON.stringify(client)}.includes(command) || (command === 'run' && rest.includes('--'));
-const isServer = ${JSON.stringify(server)}.includes(command);
+// An agent resolves the modules of these options for its executors, as only an ES module can.
+const hasImports = process.execArgv.some((option) => /^--(import|loader)/.test(option));
+const isServer = ${JSON.stringify(server)}.includes(command) && !hasImports;
 if (isClient) require('../client/start.cjs');
-else import(isPlainExecutor ? '../executor/main.js' : isServer ? '../server/main.js' : '../src/bin/mete.js');
+else if (isPlainExecutor) require('../executor/main.js');
+else if (isServer) require('../cjs/program.cjs');
+else import('../src/bin/mete.js');
+`;
+
+/** The entry points that import CommonJS packages, such as ws. */
+const NEED_REQUIRE = ['index', 'testing'];
+
+/** If a user bundles a program as an ES module, CommonJS packages in it need a global `require` for modules of Node. */
+const BUNDLE_REQUIRE = `import { createRequire } from 'node:module';
+const { url } = import.meta;
+if (url !== undefined && !url.includes('/dist/bundle-require.js')) globalThis.require ??= createRequire(url);
 `;
 
 /** Translates every module by itself; messages go to standard error. @param {string} outdir */
@@ -41,6 +54,9 @@ async function translate(outdir) {
     outdir,
     format: 'esm',
     platform: 'node',
+    // Whitespace would add more than 1 MB to an installation.
+    minifyWhitespace: true,
+    lineLimit: 120,
     sourcemap: true,
     tsconfig: 'tsconfig.build.json',
     logLevel: 'warning',
@@ -61,13 +77,13 @@ export async function buildDist() {
     addBenchData(join(ROOT, fresh, 'bench'));
     const { buildClientFile, CLIENT_COMMANDS } = await import('./client-file.mjs');
     await buildClientFile(join(ROOT, fresh, 'client'));
-    const { buildServerFiles, SERVER_COMMANDS } = await import('./server-files.mjs');
-    await buildServerFiles(join(ROOT, fresh, 'server'));
+    const { buildCommonJsFiles, SERVER_COMMANDS } = await import('./common-js-files.mjs');
+    await buildCommonJsFiles(join(ROOT, fresh, 'cjs'));
     addEntryPoints(join(ROOT, fresh), programWith(CLIENT_COMMANDS, SERVER_COMMANDS));
     const { buildExecutorFiles } = await import('./executor-files.mjs');
     await buildExecutorFiles(join(ROOT, fresh, 'executor'));
-    const { buildVendorFiles } = await import('./vendor-files.mjs');
-    await buildVendorFiles(join(ROOT, fresh));
+    const { copyPackages } = await import('./copied-packages.mjs');
+    await copyPackages(join(ROOT, fresh));
     const { copyUwsFiles } = await import('./uws-files.mjs');
     copyUwsFiles(join(ROOT, fresh));
     const { buildUiFiles } = await import('./ui-files.mjs');
@@ -86,8 +102,11 @@ function addEntryPoints(folder, program) {
   mkdirSync(join(folder, 'bin'), { recursive: true });
   writeFileSync(join(folder, 'bin/mete.js'), program, { mode: 0o755 });
   writeFileSync(join(folder, 'bin/package.json'), '{ "type": "commonjs" }\n');
+  writeFileSync(join(folder, 'bundle-require.js'), BUNDLE_REQUIRE);
+
   for (const [name, { module }] of Object.entries(ENTRY_POINTS)) {
-    writeFileSync(join(folder, `${name}.js`), `export * from './${module}.js';\n`);
+    const first = NEED_REQUIRE.includes(name) ? "import './bundle-require.js';\n" : '';
+    writeFileSync(join(folder, `${name}.js`), `${first}export * from './${module}.js';\n`);
     // For a package, types-file.mjs replaces it.
     writeFileSync(join(folder, `${name}.d.ts`), `export * from '../${module}.js';\n`);
   }

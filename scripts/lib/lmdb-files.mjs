@@ -18,7 +18,6 @@ const NATIVE_LICENSES = ['lmdb/libraries/liblmdb/COPYRIGHT', 'lmdb/libraries/lib
 export async function buildLmdbFiles(outdir) {
   const { metafile } = await build({
     ...NODE_BUNDLE,
-    format: 'cjs',
     entryPoints: ['node_modules/lmdb/dist/index.cjs'],
     outfile: join(outdir, 'index.cjs'),
     // Only for encodings that mete does not use.
@@ -34,7 +33,7 @@ export async function buildLmdbFiles(outdir) {
   const to = join(outdir, 'prebuilds/linux-x64');
   mkdirSync(to, { recursive: true });
   for (const name of BINARIES) {
-    const isStripped = capture('strip', ['--strip-debug', '-o', join(to, name), join(from, name)]).code === 0;
+    const isStripped = capture('strip', ['--strip-unneeded', '-o', join(to, name), join(from, name)]).code === 0;
     if (!isStripped) copyFileSync(join(from, name), join(to, name));
   }
 }

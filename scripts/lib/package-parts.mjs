@@ -1,6 +1,6 @@
 /**
- * What only the npm package needs, and a clone does not: the types of the library in one file, its CommonJS
- * build, a copy of lmdb, and the native engine and launcher of this platform in prebuilds/, so that installing the
+ * What only the npm package needs, and a clone does not: the types of the library in one file, copies of
+ * lmdb and etcd3, and the native engine and launcher of this platform in prebuilds/, so that installing the
  * package compiles nothing there.
  */
 import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
@@ -48,11 +48,11 @@ async function writeTypes() {
 export async function ensurePackageParts() {
   const dist = join(ROOT, 'dist');
   // Loaded here because they import esbuild, which may not be installed when this file is loaded.
-  const { buildCommonJsFiles } = await import('./common-js-files.mjs');
+  const { copyEtcd3 } = await import('./copied-packages.mjs');
   const { buildLmdbFiles } = await import('./lmdb-files.mjs');
   const types = existsSync(join(dist, 'types.d.cts')) ? null : writeTypes();
   await buildLmdbFiles(join(dist, 'lmdb'));
-  await buildCommonJsFiles(dist);
+  await copyEtcd3(join(dist, 'etcd3'));
   copyNative();
   await types;
 }

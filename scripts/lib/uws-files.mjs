@@ -1,5 +1,5 @@
 /**
- * dist/uws/: uWebSockets.js with its binaries for Linux on x64 and the supported versions of Node, see docs/adr/0007.
+ * dist/uws/: the binaries of uWebSockets.js for Linux on x64 and the supported versions of Node, see docs/adr/0007.
  * Elsewhere `ws` is used. Its license is in LICENSES.txt.
  */
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
@@ -13,12 +13,11 @@ const BINARY = /^uws_linux_x64_(115|127)\.node$/;
 
 /** Copies the files to a compiled tree. @param {string} tree */
 export function copyUwsFiles(tree) {
-  const from = join(ROOT, PACKAGE, 'dist');
+  const from = join(ROOT, PACKAGE, 'dist/bin');
   const to = join(tree, 'uws');
-  mkdirSync(join(to, 'bin'), { recursive: true });
-  for (const name of ['index.mjs', 'uws.mjs']) cpSync(join(from, name), join(to, name));
-  for (const name of readdirSync(join(from, 'bin'))) {
-    if (BINARY.test(name)) cpSync(join(from, 'bin', name), join(to, 'bin', name));
+  mkdirSync(to, { recursive: true });
+  for (const name of readdirSync(from)) {
+    if (BINARY.test(name)) cpSync(join(from, name), join(to, name));
   }
   writeFileSync(join(to, 'LICENSES.txt'), licencesOf([`${PACKAGE}/package.json`]));
 }

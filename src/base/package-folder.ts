@@ -50,8 +50,8 @@ export function modulePath(name: string): string {
 }
 
 /**
- * Loads a module as a file in the root folder would, or else the package `otherwise`. For packages with native code,
- * which cannot be bundled (scripts/lib/vendor-files.mjs).
+ * Loads a module as a file in the root folder would, or else the package `otherwise`. For packages with native code
+ * or other files of their own, which must stay out of bundles.
  */
 export function requireInPackage(name: string, otherwise?: string): unknown {
   const load = createRequire(join(packageFolder(), 'package.json'));

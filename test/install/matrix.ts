@@ -1,12 +1,14 @@
 /** The npm package as a dependency of other projects. `npm run test:install` runs this file. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
+import { COPYING_MODULES } from '../../scripts/lib/copied-packages.mjs';
 import { ROOT } from '../../scripts/lib/process.mjs';
+import { assertLoadsInstalled } from './loaded-packages.js';
 import { PROGRAMS, SEEN } from './programs.js';
 import { Project, tool } from './project.js';
 import { TOOL_CHECKS } from './tools.js';
@@ -60,17 +62,21 @@ quick(`npm, install scripts off: at most ${MAX_MB} MB, and the command line has 
   const megabytes = parseInt(project.run(['du', '-sm', 'node_modules']).stdout);
   t.diagnostic(`${megabytes} MB`);
   assert.ok(megabytes <= MAX_MB, `${megabytes} MB`);
-  assert.match(project.run(['node_modules/.bin/mete', 'version', '--verbose']).stdout, /engine: native/);
+  const version = project.run(['node_modules/.bin/mete', 'version', '--verbose']).stdout;
+  assert.match(version, /engine: native/);
   assert.match(project.run(['node_modules/.bin/mete', '--help']).stdout, /^Usage: mete/i);
-  if (parseInt(process.versions.node) <= 22) project.run([NODE, 'node_modules/mete/dist/uws/index.mjs']);
+  if (parseInt(process.versions.node) <= 22) assert.match(version, /the copy of uWebSockets\.js in mete/);
 });
 
-quick('every module of the package finds what it imports', (t) => {
+quick('the copies of packages load', (t) => {
   const project = installed(t);
-  const folder = join(project.folder, 'node_modules/mete/dist/vendor');
-  const files = readdirSync(folder).filter((name) => name.endsWith('.js') && name !== 'worker.js');
-  const imports = files.map((name) => `import '${pathToFileURL(join(folder, name)).href}';`);
+  const modules = [...Object.values(COPYING_MODULES), 'src/platform/ha/etcd-package.ts'];
+  const imports = modules.map((path) => `import './node_modules/mete/dist/${path.replace(/\.ts$/, '.js')}';`);
   project.run([NODE, '--input-type=module', '--eval', imports.join('\n')]);
+});
+
+quick('the library, daemons and executors load the packages that the project has installed', (t) => {
+  assertLoadsInstalled(installed(t), t);
 });
 
 quick('an ES module', (t) => assertTours(installed(t), [NODE], ['tour.mjs']));
@@ -126,7 +132,7 @@ for (const [format, extension] of [
     const [allocate, connect] = [`out/allocate.${extension}`, `out/connect.${extension}`];
     const code = readFileSync(join(project.folder, allocate), 'utf8');
     t.diagnostic(`mete/allocator: ${Math.round(code.length / 1000)} kB`);
-    assert.doesNotMatch(code, /vendor\/(ws|msgpackr|typebox)/);
+    assert.doesNotMatch(code, /node_modules\/(ws|msgpackr)\/|src\/protocol\//);
     const beside = project.run([NODE, allocate]);
     assert.deepEqual([beside.stdout, beside.stderr], ['native cpus:4; mem:64\n', '']);
     assert.equal(project.run([NODE, connect]).stdout, '42\n');
@@ -159,6 +165,23 @@ const yarnFiles = (): Record<string, string> => ({
 
 slow('pnpm, install scripts off', (t) => {
   assertTours(install(t, [...pnpm(), 'add', '--ignore-scripts', PACKAGE]), [NODE]);
+});
+
+/** The command of docs/node/install.md, for the package under test. */
+function documentedPnpmArguments(): string[] {
+  const page = readFileSync(join(ROOT, 'docs/node/install.md'), 'utf8');
+  const words = /^pnpm (add [^#\n]*)/m.exec(page)![1]!.trim().split(/ +/);
+  return words.map((word) => (word.endsWith('.tgz') ? PACKAGE : word.replaceAll("'", '')));
+}
+
+slow('pnpm 12, as documented', (t) => {
+  const pnpm12 = tool(`@pnpm/exe.${process.platform}-${process.arch}@12.31.0`, 'pnpm');
+  const project = install(t, [pnpm12, ...documentedPnpmArguments()]);
+  assertTours(project, [NODE]);
+
+  // A fresh clone of the project installs, too.
+  rmSync(join(project.folder, 'node_modules'), { recursive: true });
+  project.run([pnpm12, 'install']);
 });
 
 slow('Yarn 1, install scripts off', (t) => {

@@ -1,15 +1,13 @@
 /** Build scripts: missing packages, input hashes, build tools, errors. */
 import assert from 'node:assert/strict';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { modulesMissing } from '../../scripts/lib/modules.mjs';
 import { gist } from '../../scripts/lib/native.mjs';
 import { ROOT, capture, findProgram } from '../../scripts/lib/process.mjs';
 import { filesBelow, hashOf } from '../../scripts/lib/stamp.mjs';
-import { buildVendorFiles } from '../../scripts/lib/vendor-files.mjs';
 
 /** Runs a callback with a temporary directory. */
 function inFolder(use: (folder: string) => void): void {
@@ -81,19 +79,4 @@ test('returns an exit code for a program that fails to start', () => {
   const { code, text } = capture('mete-no-such-program', []);
   assert.equal(code, 127);
   assert.match(text, /ENOENT/);
-});
-
-test('compiled modules import other packages from dist/vendor', async () => {
-  const tree = mkdtempSync(join(tmpdir(), 'mete-scripts-'));
-  try {
-    writeFileSync(join(tree, 'package.json'), '{"type": "module"}');
-    const schema = join(tree, 'src/protocol/messages/offer.js');
-    mkdirSync(dirname(schema), { recursive: true });
-    writeFileSync(schema, 'import { Type } from "typebox";\nexport const type = Type.String().type;\n');
-    await buildVendorFiles(tree);
-    assert.match(readFileSync(schema, 'utf8'), /from "..\/..\/..\/vendor\/typebox.js"/);
-    assert.equal(((await import(pathToFileURL(schema).href)) as { type: string }).type, 'string');
-  } finally {
-    rmSync(tree, { recursive: true });
-  }
 });

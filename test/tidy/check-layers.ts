@@ -1,6 +1,6 @@
 /** Checks the imports of src, bench, scripts and native against the table in layers.ts. */
 import { OTHER_FOLDERS, NATIVE_FOLDERS, layerIndex, moduleOf, topFolder, type SourceModule } from './layers.js';
-import { importsOf, resolveImport, type Violation, type Import, type TextFile } from './sources.js';
+import { importsOf, packageOf, resolveImport, type Violation, type Import, type TextFile } from './sources.js';
 
 /** Forbidden imports of TypeScript and script files; ignores paths outside src, bench and scripts. */
 export function checkLayers(files: readonly TextFile[]): Violation[] {
@@ -24,10 +24,7 @@ function packageReason(path: string, own: SourceModule, specifier: string): stri
   if (specifier.startsWith('node:')) {
     return own.pure ? `${own.path} is pure and may not import ${specifier}` : null;
   }
-  const name = specifier
-    .split('/')
-    .slice(0, specifier.startsWith('@') ? 2 : 1)
-    .join('/');
+  const name = packageOf(specifier);
   const prefix = own.packages[name];
   if (prefix === undefined) return `${own.path} may not import the package ${name}`;
   if (prefix.endsWith('/') && path.startsWith(`src/${own.path}/${prefix}`)) return null;

@@ -75,7 +75,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('base/own-user.ts', 1),
   impure('base/long-timer.ts', 1, {}, { also: ['base/wait.ts'] }),
 
-  pure('protocol', 0, { typebox: '', msgpackr: '', protobufjs: 'protobuf/' }),
+  pure('protocol', 0, { typebox: '', msgpackr: '', protobufjs: 'protobuf-package' }),
   pure('resources', 0),
   pure('modules', 0),
   pure('authorizer', 0),
@@ -94,7 +94,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('platform/runner', 2, { msgpackr: 'journal' }),
   impure('platform/transport', 2, { ws: '', 'uWebSockets.js': '' }),
   impure('platform/http', 2),
-  impure('platform/ha', 2, { 'node-zookeeper-client': '', etcd3: '' }),
+  impure('platform/ha', 2, { 'node-zookeeper-client': 'zookeeper-package', etcd3: '' }),
   impure('platform/storage', 2, { lmdb: '' }),
   impure('platform/telemetry', 2, { pino: '' }),
   impure('platform/settings', 2),
@@ -116,7 +116,7 @@ export const MODULES: readonly SourceModule[] = [
   impure(
     'framework/driver/shell',
     1,
-    { esbuild: 'bundle', tinyglobby: 'inputs', msgpackr: '' },
+    { esbuild: '', tinyglobby: 'inputs', msgpackr: '' },
     { also: ['framework/task/shell', 'framework/modules/shell'] },
   ),
 
@@ -125,7 +125,7 @@ export const MODULES: readonly SourceModule[] = [
   impure('jobs/files', 1, { yaml: 'job-syntax' }),
 
   pure('sim/report', 0),
-  pure('sim/workloads/model', 1, { 'hdr-histogram-js': 'duration-histogram' }),
+  pure('sim/workloads/model', 1, { 'hdr-histogram-js': 'histogram-package' }),
   impure('sim', 2),
   impure('sim/load', 2),
 
@@ -140,7 +140,7 @@ export const MODULES: readonly SourceModule[] = [
     { also: ['clients/slurm'] },
   ),
   impure('clients/ui', 1, { preact: '' }, { typesOnlyFrom: ['protocol'], valuesFrom: ['clients/columns'] }),
-  impure('library', 0, { esbuild: 'function-' }),
+  impure('library', 0),
 
   impure('bin', 0, {}, { otherFolders: ['bench/'] }),
   impure('index.ts', 0),

@@ -120,6 +120,11 @@ function namedModule(node: ts.Node): { specifier: ts.StringLiteralLike; typeOnly
   return null;
 }
 
+/** The name of the package in an import, as `typebox` for `typebox/compile`. */
+export function packageOf(specifier: string): string {
+  return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
+}
+
 /** The project path of a relative import; null for packages and node: modules. */
 export function resolveImport(fromPath: string, specifier: string): string | null {
   if (!specifier.startsWith('.')) return null;

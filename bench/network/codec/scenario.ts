@@ -4,7 +4,6 @@
  * alternatives are separate metrics.
  */
 import { Packr } from 'msgpackr';
-import { Compile } from 'typebox/compile';
 import { decodeFrame, encodeFrame } from '../../../src/protocol/codec/codec.js';
 import { type Message, MESSAGES } from '../../../src/protocol/messages/messages.js';
 import { checkMessage } from '../../../src/protocol/schema/validate.js';
@@ -12,6 +11,7 @@ import { printEventV1 } from '../../../src/protocol/v1/calls.js';
 import { problem, us } from '../../harness/problem.js';
 import type { Run } from '../../harness/run.js';
 import { acceptMessage, acknowledgeMessage, offersMessage, updateMessages } from './messages.js';
+import { Compile } from './typebox-package.js';
 
 /** Operations per sample, because short ones are below the timer resolution. */
 const BATCH = 100;

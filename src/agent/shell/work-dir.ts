@@ -10,6 +10,7 @@ import { shellQuote } from '../../base/shell-quote.js';
 import { DEFAULT_PATH } from '../../containers/launch/command.js';
 import type { User } from '../../containers/launch/users.js';
 import { useReserve } from './disk-reserve.js';
+import { plugNPlayOptions } from './plug-n-play.js';
 
 /** The command line of this program without the subcommand. */
 export interface Program {
@@ -102,7 +103,7 @@ export function prepareWorkDir(given: string, { execPath, args }: Program): Work
   const codeDirectory = join(path, CODE_DIRECTORY);
   const metaDirectory = join(path, 'meta');
   try {
-    const program = [execPath, ...movable(args)];
+    const program = [execPath, ...plugNPlayOptions(), ...movable(args)];
     makeOpenDirectory(path);
     if (!statSync(path).isDirectory()) throw unusable(path, 'it is not a directory');
     const wasFull = useReserve(path);

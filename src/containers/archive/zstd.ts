@@ -2,7 +2,6 @@
  * Decompresses zstd, which Node has only since 22.15, with the reference library compiled to WebAssembly (zstddec). It
  * is synchronous, verifies checksums and supports several frames.
  */
-import { ZSTDDecoder } from 'zstddec/stream';
 
 /** Compressed bytes per step. */
 const INPUT_BYTES = 16 * 1024;
@@ -18,13 +17,8 @@ interface Libzstd {
   readonly ZSTD_decompressStream: (context: number, output: number, input: number) => number;
 }
 
-/** Replaces the loop of the package, which ignores error codes and never terminates on corrupted data. */
 let library: Libzstd | null = null;
-const zstd = new ZSTDDecoder();
-zstd._init = (loaded: unknown): void => {
-  ZSTDDecoder.prototype._init.call(zstd, loaded as Parameters<ZSTDDecoder['_init']>[0]);
-  library = (loaded as { readonly instance: { readonly exports: Libzstd } }).instance.exports;
-};
+let loading: Promise<void> | undefined;
 
 /**
  * libzstd returns errors as the highest unsigned values, which are negative here. Listed are those that users can act
@@ -43,7 +37,20 @@ const HEADS_BYTES = 24;
 
 /** Loads the library, so that decoders can be created. */
 export function loadZstd(): Promise<void> {
-  return zstd.init();
+  return (loading ??= load());
+}
+
+/** Takes libzstd from the package, whose own loop ignores error codes and never terminates on corrupted data. */
+async function load(): Promise<void> {
+  // The package is an ES module, which the CommonJS build cannot import statically.
+  const { ZSTDDecoder } = await import('zstddec/stream');
+  const zstd = new ZSTDDecoder();
+  zstd._init = (loaded: unknown): void => {
+    ZSTDDecoder.prototype._init.call(zstd, loaded as Parameters<typeof zstd._init>[0]);
+    library = (loaded as { readonly instance: { readonly exports: Libzstd } }).instance.exports;
+  };
+
+  await zstd.init();
 }
 
 export function createZstdDecoder(): ZstdDecoder {

@@ -4,11 +4,12 @@
  * idempotent (`withRetries`). The next call tries a failed server again at once; the library would skip it for five
  * seconds.
  */
-import { Etcd3, type IOptions } from 'etcd3';
+import type { Etcd3, IOptions } from 'etcd3';
 import { rootCertificates } from 'node:tls';
 import { type EnsembleUrl, printServer } from '../../base/ensemble-url.js';
 import type { TlsIdentity } from '../tls/tls.js';
 import { etcdError, isStaleToken } from './etcd-errors.js';
+import { etcd } from './etcd-package.js';
 
 type Policy = NonNullable<NonNullable<IOptions['faultHandling']>['global']>;
 
@@ -34,7 +35,7 @@ export function openEtcd(
   tls: TlsIdentity | null = null,
 ): Etcd3 {
   const scheme = isSecure ? 'https' : 'http';
-  return new Etcd3({
+  return new etcd.Etcd3({
     hosts: servers.map((server) => `${scheme}://${printServer(server)}`),
     ...(isSecure ? { credentials: etcdCertificates(tls) } : {}),
     dialTimeout: callTimeoutMs,

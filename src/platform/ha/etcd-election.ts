@@ -6,7 +6,7 @@
  * Detectors watch the keys, and poll them as well. If no server responds for the session timeout, they report no
  * leader.
  */
-import { type Etcd3, EtcdLeaseInvalidError, type Lease } from 'etcd3';
+import type { Etcd3, Lease } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
 import { sleep } from '../../base/wait.js';
 import type { MasterInfo } from '../../protocol/messages/framework.js';
@@ -16,6 +16,7 @@ import { withRetries, openEtcd } from './etcd-client.js';
 import { etcdError } from './etcd-errors.js';
 import { watchPrefix } from './etcd-watch.js';
 import { LeaderRefresh } from './leader-refresh.js';
+import { etcd } from './etcd-package.js';
 
 /** Exponential backoff between attempts to join the election. */
 const INITIAL_BACKOFF_MS = 200;
@@ -120,7 +121,7 @@ async function revoke(client: Etcd3, id: string, forMs: number): Promise<void> {
   try {
     await withRetries(client, forMs, () => client.leaseClient.leaseRevoke({ ID: id }));
   } catch (error) {
-    if (!(error instanceof EtcdLeaseInvalidError)) throw error;
+    if (!(error instanceof etcd.EtcdLeaseInvalidError)) throw error;
   }
 }
 

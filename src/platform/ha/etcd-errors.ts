@@ -1,6 +1,6 @@
 /** Converts errors of etcd to MeteError. */
-import { EtcdAuthenticationFailedError, EtcdPermissionDeniedError, isRecoverableError } from 'etcd3';
 import { type ErrorCode, errorMessage, MeteError } from '../../base/errors.js';
+import { etcd } from './etcd-package.js';
 
 /**
  * Texts of etcd's rpctypes: the database has reached `--quota-backend-bytes`; the auth token has expired, or users or
@@ -29,10 +29,10 @@ function classOf(cause: unknown, reason: string): readonly [ErrorCode, string] {
   if (reason.includes(FULL)) {
     return ['LIMIT_EXCEEDED', 'run `etcdctl compact REVISION`, `etcdctl defrag` and `etcdctl alarm disarm`'];
   }
-  if (cause instanceof EtcdAuthenticationFailedError || cause instanceof EtcdPermissionDeniedError) {
+  if (cause instanceof etcd.EtcdAuthenticationFailedError || cause instanceof etcd.EtcdPermissionDeniedError) {
     return ['FORBIDDEN', 'check user and password in the URL'];
   }
-  const isPassing = isStaleToken(cause) || (cause instanceof Error && isRecoverableError(cause));
+  const isPassing = isStaleToken(cause) || (cause instanceof Error && etcd.isRecoverableError(cause));
   if (isPassing) return ['UNREACHABLE', 'check that the etcd servers are running and reachable'];
   return ['UNAVAILABLE', 'see the log of the etcd servers'];
 }

@@ -4,9 +4,10 @@
  * own stream, watches from the current revision, and reports a possible change whenever it starts again: the caller
  * then reads the current keys.
  */
-import { type Etcd3, type IDuplexStream, type IWatchRequest, type IWatchResponse, Range } from 'etcd3';
+import type { Etcd3, IDuplexStream, IWatchRequest, IWatchResponse } from 'etcd3';
 import { createBackoff } from '../../base/backoff.js';
 import { forgetToken } from './etcd-client.js';
+import { etcd } from './etcd-package.js';
 
 /** Exponential backoff between attempts to watch. */
 const INITIAL_BACKOFF_MS = 100;
@@ -64,7 +65,7 @@ function listen(client: Etcd3, stream: Stream, prefix: string, changed: () => vo
       hasBegun = true;
       if (created || events.length > 0) changed();
     });
-    const range = Range.prefix(prefix);
+    const range = etcd.Range.prefix(prefix);
     stream.write({ create_request: { key: range.start, range_end: range.end } });
   });
 }

@@ -14,10 +14,10 @@
  */
 import { isIP, type Socket } from 'node:net';
 import { connect } from 'node:tls';
-import zookeeper from 'node-zookeeper-client';
 import type { EnsembleServer } from '../../base/ensemble-url.js';
 import { explainTls } from '../tls/tls-errors.js';
 import { clientOptions, type TlsIdentity } from '../tls/tls.js';
+import zookeeper from './zookeeper-package.js';
 
 /** The parts of the library that are not in its types. */
 interface Manager {

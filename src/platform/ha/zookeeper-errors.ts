@@ -1,6 +1,6 @@
 /** Converts errors of ZooKeeper to MeteError. */
-import zookeeper from 'node-zookeeper-client';
 import { type ErrorCode, MeteError } from '../../base/errors.js';
+import zookeeper from './zookeeper-package.js';
 
 const { Exception } = zookeeper;
 

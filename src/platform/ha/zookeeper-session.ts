@@ -6,7 +6,6 @@
  * and no response for the session timeout, by the monotonic clock of this machine. By then the servers have expired the
  * session, or will before they elect another master. A session that has ended does nothing more.
  */
-import zookeeper from 'node-zookeeper-client';
 import { printEnsembleUrl } from '../../base/ensemble-url.js';
 import { type ErrorCode, invalid, MeteError } from '../../base/errors.js';
 import { atMost } from '../../base/wait.js';
@@ -15,6 +14,7 @@ import { ConnectFailures } from './connect-failures.js';
 import type { CreateOptions, ZnodeStat, ZooKeeperOperation, SessionOptions } from './zookeeper-api.js';
 import { type ClientState, createZooKeeperClient, type ZooKeeperClient } from './zookeeper-client.js';
 import { ignoreCode, zookeeperCode, zookeeperError } from './zookeeper-errors.js';
+import zookeeper from './zookeeper-package.js';
 
 /** Maximum size of a request, in bytes; servers close the connection at slightly more. */
 export const MAX_REQUEST_BYTES = 1000 * 1024;

@@ -18,6 +18,7 @@ import {
 } from '../../protocol/stored/checkpoint.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { type LmdbContents, readLmdb } from './lmdb-pages.js';
+import { loadLmdb } from './lmdb-package.js';
 
 /** File name in the directory of the store. */
 export const AGENT_STORE_FILE = 'agent.mdb';
@@ -85,9 +86,9 @@ interface Database {
   close(): Promise<void>;
 }
 
-async function openDatabase(path: string): Promise<Database> {
+function openDatabase(path: string): Database {
   try {
-    const lmdb = await import('lmdb');
+    const lmdb = loadLmdb();
     // Without `overlappingSync` a commit resolves when it is on disk.
     const options = { path, encoding: 'binary', compression: false, overlappingSync: false } as const;
     return openExclusively<Buffer, string>(lmdb, options, () => {
@@ -110,7 +111,7 @@ async function create(path: string): Promise<void> {
     const hint = 'make the work directory writable for the user of the agent';
     throw refusal('CHECKPOINT_FAILED', path, `cannot create the file: ${(cause as Error).message}`, hint, cause);
   }
-  const database = await openDatabase(fresh);
+  const database = openDatabase(fresh);
   try {
     await commit(fresh, database, [{ key: FORM_KEY, record: { type: 'FORM', form: FIRST_FORM } }]);
   } finally {
@@ -167,7 +168,7 @@ export async function openAgentStore(directory: string): Promise<AgentStore> {
   const path = join(directory, AGENT_STORE_FILE);
   if (!existsSync(path)) await create(path);
   const content = readAll(path);
-  const database = await openDatabase(path);
+  const database = openDatabase(path);
   return {
     path,
     ...content,

@@ -11,7 +11,7 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { open, type RootDatabase } from 'lmdb';
+import type { RootDatabase } from 'lmdb';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { RegistryBackend, RegistryImage, RegistryWrite } from '../../base/registry-backend.js';
 import { flushPath, replaceFile } from '../../base/replace-file.js';
@@ -20,6 +20,7 @@ import { bad } from '../../protocol/stored/registry-entries.js';
 import { openExclusively } from './lmdb-exclusive.js';
 import { readLmdb } from './lmdb-pages.js';
 import { lockProcess, type ProcessLock } from './process-lock.js';
+import { loadLmdb } from './lmdb-package.js';
 
 export interface LmdbOptions {
   /** Created if it does not exist. */
@@ -169,7 +170,7 @@ class LmdbBackend implements RegistryBackend {
     } as const;
     // Only processes of older versions get here: they do not use the kernel lock.
     const older = (): Error => inUse(directory, 'another process, perhaps of an older version in another container');
-    return withFiles(directory, () => openExclusively({ open }, options, older));
+    return withFiles(directory, () => openExclusively(loadLmdb(), options, older));
   }
 }
 

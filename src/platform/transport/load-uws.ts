@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type * as UwsModule from 'uWebSockets.js';
 import { orElse } from '../../base/or-else.js';
-import { findPackageFolder } from '../../base/package-folder.js';
+import { findPackageFolder, requireInPackage } from '../../base/package-folder.js';
 
 export type Uws = typeof UwsModule;
 
@@ -12,6 +12,7 @@ export type Uws = typeof UwsModule;
 export type UwsLoad = { readonly uws: Uws; readonly origin: string } | { readonly reasons: readonly string[] };
 
 const NAME = 'uWebSockets.js';
+const COPY = `./dist/uws/uws_${process.platform}_${process.arch}_${process.versions.modules}.node`;
 const INSTALL = 'npm install uNetworking/uWebSockets.js#v20.52.0';
 
 const firstLine = (error: unknown): string => String((error as Error).message).split('\n', 1)[0]!;
@@ -31,11 +32,11 @@ function loadInstalled(folder: string | null): UwsLoad | null {
 }
 
 /** An installed package that does not load is not replaced by the copy, whose binaries are unverified. */
-export async function loadUwsLibrary(folder = findPackageFolder()): Promise<UwsLoad> {
+export function loadUwsLibrary(folder = findPackageFolder()): UwsLoad {
   const installed = loadInstalled(folder);
   if (installed !== null) return installed;
   try {
-    return { uws: await import('uWebSockets.js'), origin: `the copy of ${NAME} in mete` };
+    return { uws: requireInPackage(COPY) as Uws, origin: `the copy of ${NAME} in mete` };
   } catch (error) {
     return { reasons: [`the copy in mete does not load: ${firstLine(error)}`, `to install the original: ${INSTALL}`] };
   }

@@ -54,8 +54,8 @@ const MIN_IDLE_S = 8;
 const MAX_IDLE_S = 960;
 
 /** Loads the native module, or returns why it cannot be loaded. */
-export async function loadUws(): Promise<TransportLoad> {
-  const found = await loadUwsLibrary();
+export function loadUws(): TransportLoad {
+  const found = loadUwsLibrary();
   if ('reasons' in found) return found;
   const open: OpenNative = (options) => openNative(found.uws, options);
   return { transport: { name: 'uws', listen: (options) => listen(options, open), connect } };

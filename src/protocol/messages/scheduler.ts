@@ -3,8 +3,9 @@
  * beside the fields; in v1 JSON the fields are in an object named after the type (`{"type": "KILL", "kill": {…}}`),
  * except `framework_id`.
  */
-import { Literal, type Type } from 'typebox';
+import type { Type } from 'typebox';
 import { ERROR_KINDS } from '../../base/error-facts.js';
+import { makeLiteral } from '../schema/json-schema.js';
 import { filters, labels, resourceList } from './common.js';
 import { demand, queueChanges, unmetRequest } from './demand.js';
 import { frameworkInfo, masterInfo, offerConstraints } from './framework.js';
@@ -52,7 +53,7 @@ export function message<T extends string, P extends Type.TProperties>(
   description: string,
   fields: P,
 ): Type.TObject<{ type: Type.TLiteral<T> } & P> {
-  return object({ type: Literal(type), ...fields }, description);
+  return object({ type: makeLiteral(type), ...fields }, description);
 }
 
 const operationToReconcile = object(

@@ -5,10 +5,10 @@
  * validated afterwards. Nesting is limited by the schemas; list lengths and the number of values have limits, so a
  * small input cannot use much memory.
  */
-import protobuf from 'protobufjs/minimal.js';
 import { FORBIDDEN_KEYS } from '../schema/shape.js';
 import type { FieldLayout, MessageLayout, ValueLayout } from './layout.js';
 import { wireType } from './write.js';
+import protobuf from './protobuf-package.js';
 
 /** Maximum number of messages, items and entries in a body. */
 const MAX_VALUES = 2_000_000;

@@ -1,21 +1,20 @@
 /**
- * The functions that build schemas. A schema is a TypeBox object, which defines the static type, the validator, the
+ * The functions that build schemas. A schema is a JSON Schema object, which defines the static type, the validator, the
  * msgpack format, the Mesos v1 JSON format and the page docs/reference/protocol.md. The keyword `v1` (see `V1`) has
  * what JSON Schema cannot express about the v1 format: a JSON name that is not the snake_case of ours, and how a value
  * is wrapped.
  */
-// By name, so that bundles leave out the rest of the package, which is most of it.
+import type { Type } from 'typebox';
 import {
-  Array as makeArray,
-  Boolean as makeBoolean,
-  Enum as makeEnum,
-  Integer as makeInteger,
-  Number as makeNumber,
-  Object as makeObject,
-  Record as makeRecord,
-  String as makeString,
-  type Type,
-} from 'typebox';
+  makeArray,
+  makeBoolean,
+  makeEnum,
+  makeInteger,
+  makeNumber,
+  makeObject,
+  makeRecord,
+  makeString,
+} from './json-schema.js';
 
 /** Format of a value in Mesos v1 JSON. */
 export interface V1 {
@@ -137,7 +136,7 @@ export function oneOf<const T extends readonly string[]>(
   newer?: NewerWords,
 ): Type.TUnsafe<T[number]> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }), ...(newer === undefined ? {} : { newer }) };
-  return typedAs<T[number]>(makeEnum<string[]>([...words], options));
+  return typedAs<T[number]>(makeEnum(words, options));
 }
 
 export function list<T extends Type.TSchema>(item: T, description: string, v1?: V1): Type.TArray<T> {
@@ -152,7 +151,7 @@ export function longList<T extends Type.TSchema>(item: T, description: string): 
 /** A map from names to values. */
 export function map<T extends Type.TSchema>(value: T, description: string, v1?: V1): Type.TRecord<'^.*$', T> {
   const options = { description, ...(v1 === undefined ? {} : { v1 }) };
-  return makeRecord(makeString({ maxLength: LIMITS.keyLength }), value, options);
+  return makeRecord(value, options);
 }
 
 /** An object; unknown fields are not sent, and ignored when received. */

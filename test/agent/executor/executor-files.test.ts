@@ -1,35 +1,28 @@
-/** The bundled executor: one file for the process and one for its threads, without other dependencies. */
+/** The bundled executor: one file for the process and one for its threads, which load packages as installed. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { builtinModules } from 'node:module';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { buildExecutorFiles } from '../../../scripts/lib/executor-files.mjs';
+import { ROOT } from '../../../scripts/lib/process.mjs';
 import { startFakeAgent } from './fake-agent.js';
 import { CODE, jobTask, partOf, startFramework } from './jobs.js';
 
 const root = mkdtempSync(join(tmpdir(), 'mete-executor-files-'));
 const files = join(root, 'executor');
+symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'), 'junction');
 before(() => buildExecutorFiles(files));
 after(() => rmSync(root, { recursive: true, force: true }));
 
-test('the files import only built-in modules of Node and list the licenses of their contents', () => {
-  const builtIn = new Set(builtinModules.flatMap((name) => [name, `node:${name}`]));
+test('the files load piscina, msgpackr and ws from node_modules', () => {
   const scripts = readdirSync(files).filter((name) => name.endsWith('.js'));
-  assert.deepEqual(scripts.sort(), ['main.js', 'module-worker.js', 'worker.js']);
-  for (const script of scripts) {
-    const text = readFileSync(join(files, script), 'utf8');
-    const imported = [...text.matchAll(/\bfrom\s?["']([^"']+)["']/g)].map(([, name]) => name!);
-    assert.deepEqual(
-      imported.filter((name) => !builtIn.has(name)),
-      [],
-      script,
-    );
-  }
-  assert.match(readFileSync(join(files, 'LICENSES.txt'), 'utf8'), /^piscina \d.*\n\n(.*\n)*?.*MIT/m);
+  assert.deepEqual(scripts.sort(), ['main.js', 'module-worker.js']);
+
+  const text = readFileSync(join(files, 'main.js'), 'utf8');
+  for (const name of ['piscina', 'msgpackr', 'ws']) assert.ok(text.includes(`require("${name}")`), name);
 });
 
 test('the bundled executor runs a job in its thread and exits with its agent', async () => {

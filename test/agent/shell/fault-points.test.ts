@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -29,8 +29,8 @@ const children: ChildProcess[] = [];
 before(async () => {
   await ensureDist();
   cluster = await startCluster();
-  program = join(cluster.root, 'agent-child.mjs');
-  symlinkSync(join(ROOT, 'node_modules'), join(cluster.root, 'node_modules'));
+  // Inside the project, from whose folder the agent loads LMDB.
+  program = join(mkdtempSync(join(ROOT, 'build-agent-child-')), 'agent-child.mjs');
   const entry = fileURLToPath(new URL('agent-child.ts', import.meta.url));
   const form = { bundle: true, format: 'esm', platform: 'node', packages: 'external' } as const;
   await build({ entryPoints: [entry], outfile: program, ...form });
@@ -39,6 +39,7 @@ before(async () => {
 after(async () => {
   for (const child of children) child.kill('SIGTERM');
   await cluster.close();
+  rmSync(dirname(program), { recursive: true });
 });
 
 interface Child {

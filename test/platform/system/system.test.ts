@@ -71,15 +71,15 @@ test('on Windows the allocator works, and agents refuse in one line that names W
   assert.equal(mete('demo', '--agents', '10', '--frameworks', '2')[0], 0);
 });
 
-test('an installed uWebSockets.js is preferred, and is not replaced if it does not load', async () => {
-  const load = async (name: string, code: string): Promise<string> => {
+test('an installed uWebSockets.js is preferred, and is not replaced if it does not load', () => {
+  const load = (name: string, code: string): string => {
     const folder = join(ground, name, 'node_modules', 'uWebSockets.js');
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'package.json'), '{"version":"20.52.0","main":"uws.js"}');
     writeFileSync(join(folder, 'uws.js'), code);
-    const found = await loadUwsLibrary(join(dirname(folder), 'mete'));
+    const found = loadUwsLibrary(join(dirname(folder), 'mete'));
     return 'origin' in found ? found.origin : found.reasons.join();
   };
-  assert.match(await load('good', 'exports.App = () => 0;'), /^uWebSockets\.js 20\.52\.0 in .*good/);
-  assert.match(await load('bad', "throw new Error('no binary\\nmore');"), /bad.* does not load: no binary$/);
+  assert.match(load('good', 'exports.App = () => 0;'), /^uWebSockets\.js 20\.52\.0 in .*good/);
+  assert.match(load('bad', "throw new Error('no binary\\nmore');"), /bad.* does not load: no binary$/);
 });

@@ -43,7 +43,7 @@ async function verboseVersion(flags: VersionFlags, context: CommandContext): Pro
   const config = configOf(VERSION_SETTINGS, { engine: flags['engine'], transport: flags['transport'] }, context);
   const engine = engineOf(config.engine, context);
   const transport = await chooseTransport(config.transport);
-  const library = transport.transport.name === 'uws' ? await loadUwsLibrary() : { reasons: [] };
+  const library = transport.transport.name === 'uws' ? loadUwsLibrary() : { reasons: [] };
   return describeVersion({ engine, transport, origin: 'origin' in library ? library.origin : null });
 }
 

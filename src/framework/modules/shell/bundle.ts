@@ -9,13 +9,14 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { extname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build, type BuildFailure, type Message, type Plugin, type StdinOptions } from 'esbuild';
+import type { BuildFailure, Message, Plugin, StdinOptions } from 'esbuild';
 import { MeteError } from '../../../base/errors.js';
 import { modulePath } from '../../../base/package-folder.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { definitionOf } from '../../../modules/check-module.js';
 import { importRules, OWN_PLACE, type Packages, SOURCE_FILES } from './bundle-plugins.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
+import { loadEsbuild } from './esbuild-package.js';
 
 export interface ModuleBundle {
   readonly module: AnyModule;
@@ -116,7 +117,7 @@ interface Bundling {
 
 async function bundleSource(path: string, stdin: StdinOptions, { keepNames, plugins }: Bundling): Promise<Bundled> {
   try {
-    const { outputFiles, metafile } = await build({
+    const { outputFiles, metafile } = await loadEsbuild().build({
       stdin,
       bundle: true,
       format: 'esm',

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
-import { transform } from 'esbuild';
+import { loadEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
 import type { Fields } from '../../../base/fields.js';
 import { orElse } from '../../../base/or-else.js';
 import { type AnyFunction, type Script, scriptsOf } from './function-place.js';
@@ -42,10 +42,12 @@ async function exportsOf({ url, file, isModule, source }: Script): Promise<unkno
   if (evaluated !== undefined) return evaluated;
   if (!isModule || !/\bexport\b/.test(source)) return null;
   // Only a top-level `await` cannot be translated to CommonJS.
-  const mayWait = await transform(source, { format: 'cjs', logLevel: 'silent' }).then(
-    () => false,
-    () => true,
-  );
+  const mayWait = await loadEsbuild()
+    .transform(source, { format: 'cjs', logLevel: 'silent' })
+    .then(
+      () => false,
+      () => true,
+    );
   return Promise.race([import(url), ...(mayWait ? [delay(EVALUATION_MS, null)] : [])]);
 }
 
@@ -69,7 +71,9 @@ function keysOf(code: AnyFunction, value: unknown, depth: number): string[] | nu
 /** Whether a module assigns an export again, or by a condition. Without a key, the export is `module.exports`. */
 async function mayVary({ source }: Script, [key]: readonly string[]): Promise<boolean> {
   // esbuild starts each statement in a line of its own. Jest's wrapper around a module is no valid program.
-  const { code } = await transform(source, { logLevel: 'silent' }).catch(() => ({ code: '' }));
+  const { code } = await loadEsbuild()
+    .transform(source, { logLevel: 'silent' })
+    .catch(() => ({ code: '' }));
   const name = key?.replace(/\W/g, '\\$&') ?? 'module\\.exports';
   const targets = `^(?:export )?(?:const|let|var) ${name} = |(?:^ +|^|[)] |exports\\.)${name} (?:\\?\\?|\\|\\|)?= `;
   const asDefault = key === 'default' ? '|^export default ' : '';

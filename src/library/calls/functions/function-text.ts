@@ -1,5 +1,5 @@
 /** A function as text. It may use its arguments and globals only. */
-import { transform } from 'esbuild';
+import { loadEsbuild } from '../../../framework/modules/shell/esbuild-package.js';
 import { invalid, type MeteError } from '../../../base/errors.js';
 
 /** The text of a function with what makes it an expression, also if it is a method. */
@@ -53,7 +53,7 @@ const RESERVED: ReadonlySet<string> = new Set(
 async function freeIn(expression: string, names: readonly string[]): Promise<string[] | null> {
   const define = Object.fromEntries(names.map((word) => [word, `${FREE}${word}`]));
   try {
-    const { code } = await transform(`keep(${expression})`, { define, logLevel: 'silent' });
+    const { code } = await loadEsbuild().transform(`keep(${expression})`, { define, logLevel: 'silent' });
     const found = new Set(code.match(WORDS));
     return names.filter((word) => found.has(`${FREE}${word}`));
   } catch {

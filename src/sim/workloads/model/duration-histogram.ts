@@ -2,7 +2,7 @@
  * Durations in HDR histograms: compact, with two significant digits. They store microseconds and return milliseconds,
  * can be added up over time and processes, and serialized as text.
  */
-import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type Histogram } from 'hdr-histogram-js';
+import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type Histogram } from './histogram-package.js';
 
 export type DurationHistogram = Histogram;
 
