@@ -9,7 +9,7 @@
  * A master never starts with an empty registry if there was one: it fails, and names the file and a hint. The file is
  * read without LMDB (lmdb-pages.ts), because LMDB crashes on corrupted files.
  */
-import { existsSync, mkdirSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
 import { errorMessage, MeteError } from '../../base/errors.js';
@@ -53,10 +53,20 @@ export function lmdbPlaces(workDir: string): Pick<LmdbOptions, 'directory' | 'ma
   return { directory: join(workDir, 'registry'), mark: join(workDir, 'registry.mark') };
 }
 
+/** The registry has the commands and variables of all jobs. Former releases have left it open to all users. */
+function makePrivateDirectory(directory: string): void {
+  mkdirSync(directory, { recursive: true });
+
+  // Only the owner can change the mode. Another owner is the operator's choice, as for a mounted volume.
+  const { uid, mode } = statSync(directory);
+  const mayChange = uid === process.getuid?.() || process.getuid?.() === 0;
+  if (mayChange && (mode & 0o077) !== 0) chmodSync(directory, 0o700);
+}
+
 /** Locks the directory. Rejects with MeteError: REGISTRY_IN_USE, REGISTRY_UNAVAILABLE. */
 export async function openLmdbBackend(options: LmdbOptions): Promise<RegistryBackend> {
   const { directory, warn } = options;
-  withFiles(directory, () => mkdirSync(directory, { recursive: true }));
+  withFiles(directory, () => makePrivateDirectory(directory));
   const path = join(directory, 'process.lock');
   try {
     const lock = await lockProcess({ path, warn, inUse: (holder) => inUse(directory, holder) });
