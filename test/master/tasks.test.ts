@@ -258,6 +258,20 @@ test('[B79][B165] explicit reconciliation reports the latest forwarded state', (
   assert.deepEqual(core(second!), ['u', 'TASK_STAGING', ...latest]);
 });
 
+test('reconciliation of an ended task says how its command has ended', () => {
+  const { agent, framework } = scene(['t', 'u']);
+  agent.update(framework.id, agent.status('t', 'TASK_FAILED', { exitCode: 3 }));
+  agent.update(framework.id, agent.status('u', 'TASK_FAILED', { signal: 11 }));
+  framework.statuses();
+
+  framework.send({ type: 'RECONCILE', tasks: [{ taskId: asTask('t') }, { taskId: asTask('u') }] });
+  const ends = framework.statuses().map(({ reason, exitCode, signal }) => [reason, exitCode, signal]);
+  assert.deepEqual(ends, [
+    ['REASON_RECONCILIATION', 3, undefined],
+    ['REASON_RECONCILIATION', undefined, 11],
+  ]);
+});
+
 test('[B80] implicit reconciliation reports all tasks that are not completed', () => {
   const { agent, framework } = scene(['t', 'u', 'v']);
   const end = agent.status('u', 'TASK_FINISHED');
