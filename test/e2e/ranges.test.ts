@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { findLauncher } from '../../src/containers/launch/program.js';
 import type { JobView } from '../../src/protocol/job-responses.js';
-import { releasedProgram, RELEASES } from '../compat/released-program.js';
+import { releasedProgram } from '../compat/released-program.js';
 import { type Cluster, PORTABLE, startCluster } from './cluster.js';
 import { type Ground, openGround, waitFor } from './ground.js';
 
@@ -107,12 +107,22 @@ test('each index runs once through crashes of the master, the agent and the comm
   assert.equal(await mete('logs', 'crash.1500'), '1500\n');
 });
 
-test('an agent of the last release runs one index in each task', native, async (t) => {
-  const released = await releasedProgram(RELEASES.at(-1)!);
+test('an agent of a release without ranges runs one index in each task', native, async (t) => {
+  const released = await releasedProgram('5ecaead9');
   if ('missing' in released) return t.skip(released.missing);
   await cluster.addAgent(['--attributes', 'age:old'], released);
   const starts = await submit('mixed', 110, 'echo $METE_INDEX', '--constraint', 'age=old');
   await mete('wait', 'mixed');
   assert.deepEqual(sorted(starts()), upTo(110));
   assert.equal(await mete('logs', 'mixed.105'), '105\n');
+});
+
+test('mete logs says that it prints only some instances of a large array, also with -f', async () => {
+  await submit('large', 101, 'echo $METE_INDEX');
+  await mete('wait', 'large');
+
+  for (const flags of [[], ['-f']]) {
+    const { stderr } = await ground.run(['logs', '--master', cluster.master, ...flags, 'large']);
+    assert.match(stderr, /100 .*mete logs large\.INDEX prints another one/);
+  }
 });

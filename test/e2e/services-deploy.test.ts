@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -104,6 +104,20 @@ forEachSetup((setup) => {
     assert.match(await run('--gang'), /3104[1-4]\n3104[1-4]\n$/);
     const { jobs } = await cluster.ask<{ jobs: { name: string }[] }>('/jobs');
     for (const { name } of jobs) if (name.startsWith('run_')) await mete('delete', name);
+  });
+
+  test('mete logs -f of a gang exits as the instance that has failed, not as those stopped with it', async () => {
+    // The first instance is running when the second fails.
+    const started = join(ground.directory, 'gang');
+    mkdirSync(started);
+    chmodSync(started, 0o777);
+    const script = `[ $RANK = 0 ] && { touch ${started}/0; exec sleep 600; }
+      until [ -e ${started}/0 ]; do sleep 0.05; done; exit 7`;
+    await mete('run', '-d', '--name', 'pair', '--count', '2', '--gang', '--', 'sh', '-c', script);
+
+    const { code } = await ground.run(['logs', '--master', cluster.master, '-f', 'pair']);
+    assert.equal(code, 7);
+    await mete('delete', 'pair');
   });
 
   test('a detached job gets its name if that is free', async () => {

@@ -66,11 +66,14 @@ class JobFollower {
     private readonly context: CommandContext,
   ) {}
 
-  /** The status of the first instance that has failed; that of the job if its tasks do not tell. */
-  exitCode({ state }: JobView): number {
+  /** The status of the first instance that has failed by itself; that of the job if its tasks do not tell. */
+  exitCode({ state, instances }: JobView): number {
     if (state === 'SUCCEEDED') return this.isComplete ? ExitCode.OK : ExitCode.OUTPUT_LOST;
+
+    const stoppedWithGang = new Set(instances.filter((one) => one.failed_with != null).map((one) => one.task_id));
     const latest = latestTasks([...this.tasks.values()].map(({ task }) => task));
-    return latest.map(exitCodeOfTask).find((code) => code !== ExitCode.OK) ?? ExitCode.FAILED;
+    const causes = latest.filter(({ id }) => !stoppedWithGang.has(id));
+    return causes.map(exitCodeOfTask).find((code) => code !== ExitCode.OK) ?? ExitCode.FAILED;
   }
 
   /** Prints what is new. Returns whether nothing more can be expected of the known tasks. */
@@ -172,7 +175,11 @@ async function poll(follower: JobFollower, options: FollowedJob): Promise<number
       follower.hasNews = false;
       const isRead = await follower.read(job);
       if (isRead || !hasEnded(job)) onJob?.(job);
-      if (isRead && hasEnded(job)) return follower.exitCode(job);
+      if (isRead && hasEnded(job)) {
+        // Only the instances of a gang say which of them has failed first.
+        const isFailedGang = job.spec.gang === true && job.state === 'FAILED';
+        return follower.exitCode(isFailedGang ? await readJob(request, name, job.count) : job);
+      }
       failures = 0;
     } catch (error) {
       const isTemporary = error instanceof MeteError && error.code === 'UNAVAILABLE';

@@ -66,12 +66,16 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
 
 type NamedTask = readonly [text: string, record: TaskJson];
 
+/** Says that a job has more instances than the command prints, and how to get the others. */
+function warnOfOmitted(name: string, printed: string, { err }: Pick<CommandContext, 'err'>): void {
+  err(`mete: ${printed}; mete logs ${name}.INDEX prints another one, mete files --download copies all`);
+}
+
 /** The task of a text, or one for each instance of its job. */
 async function tasksNamed(lookup: Lookup, text: string, job: JobView | null): Promise<NamedTask[]> {
   const { tasks, count } = await findRuns(lookup, text, job);
   if (count !== null && (job === null ? count === MAX_INSTANCES : count > MAX_INSTANCES)) {
-    const others = `mete logs ${job?.name ?? text}.INDEX prints another one, mete files --download copies all`;
-    lookup.context.err(`mete: these are ${tasks.length} of the instances; ${others}`);
+    warnOfOmitted(job?.name ?? text, `these are ${tasks.length} of the instances`, lookup.context);
   }
   return tasks.map((task) => [count === null ? text : task.name, task]);
 }
@@ -125,6 +129,11 @@ export async function printLogs(texts: readonly string[], flags: LogFlags, conte
     }
     return code;
   }
+  for (const { name, count } of jobs) {
+    const printed = `of the instances that have started already, at most ${MAX_INSTANCES} are printed`;
+    if (count > MAX_INSTANCES) warnOfOmitted(name, printed, context);
+  }
+
   const open: FollowedJob['open'] = ({ name }) => sourceOf(name);
   const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;
   const common = { request, access: accessOf(flags, context), streams, start: startOf(flags), open };
