@@ -127,8 +127,9 @@ export function recordOf(found: FoundJob, summary: JobSummary, isActiveOnly = fa
     waits_for: waitReasonOf(found, summary),
     message: summary.message,
     unstarted: printIndices(unstarted),
-    instances,
     instance_message: messageOf(state, job).isOfInstance,
+    // It stays last: the archive, also that of releases, takes a record as complete if it ends with this list.
+    instances,
   };
 }
 
