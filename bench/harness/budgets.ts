@@ -3,8 +3,7 @@
  * the other, incremental by naive, a large cluster by a small one. The best times of all runs are compared, because
  * noise only adds time. Absolute times are never checked: they depend more on the machine than on the code.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { dataPath } from './data.js';
+import { readData } from './data.js';
 import type { ContenderName, Problem, Scale } from './problem.js';
 import type { RunRecord, Verdict } from './record.js';
 
@@ -28,8 +27,7 @@ export interface Budget {
 }
 
 export function readBudgets(problem: Problem): readonly Budget[] {
-  const path = dataPath(problem, 'budget.json');
-  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Budget[]) : [];
+  return readData<Budget>(problem, 'budget.json');
 }
 
 /** Whether a budget of this scale uses this contender in this case. */

@@ -1,20 +1,20 @@
-/** Locates the folder of a problem and its data files, for sources and compiled code. */
-import { existsSync, readdirSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+/** Locates the folder of a problem and reads its data files, for sources and compiled code. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { Problem } from './problem.js';
 
 const BENCH = new URL('../', import.meta.url);
 
-/** The folder `bench/SUBJECT/NAME/` of a problem. Throws if there is none. */
-export function problemFolder(name: string): URL {
+/** The folder `bench/SUBJECT/NAME/` of a problem; undefined if there is none. */
+export function problemFolder(name: string): URL | undefined {
   const subjects = readdirSync(BENCH, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  const folder = subjects.map((subject) => new URL(`${subject.name}/${name}/`, BENCH)).find(existsSync);
-  if (folder === undefined) throw new Error(`no folder of bench/ has the problem ${name}`);
-
-  return folder;
+  return subjects.map((subject) => new URL(`${subject.name}/${name}/`, BENCH)).find(existsSync);
 }
 
-/** The path of a file in the folder of a problem. */
-export function dataPath(problem: Problem, file: string): string {
-  return fileURLToPath(new URL(file, problemFolder(problem.name)));
+/** The list in a JSON file in the folder of a problem; empty if there is no such file. */
+export function readData<T>(problem: Problem, file: string): T[] {
+  const folder = problemFolder(problem.name);
+  if (folder === undefined) return [];
+
+  const path = new URL(file, folder);
+  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as T[]) : [];
 }

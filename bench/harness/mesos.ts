@@ -1,6 +1,5 @@
 /** Figures of Apache Mesos for the same workloads, from mesos.json next to a scenario, and their source. */
-import { existsSync, readFileSync } from 'node:fs';
-import { dataPath } from './data.js';
+import { readData } from './data.js';
 import type { Problem, Size } from './problem.js';
 
 export const MESOS_SOURCE =
@@ -25,8 +24,7 @@ const known = new Map<string, MesosFigures>();
 export function figuresOf(problem: Problem): MesosFigures {
   let figures = known.get(problem.name);
   if (figures === undefined) {
-    const path = dataPath(problem, 'mesos.json');
-    figures = existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as MesosFigures) : [];
+    figures = readData<MesosFigures[number]>(problem, 'mesos.json');
     known.set(problem.name, figures);
   }
   return figures;
