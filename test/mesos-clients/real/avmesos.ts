@@ -29,7 +29,7 @@ export const AVMESOS: Client = {
   version: VERSION,
   registry: 'PyPI',
   async run(context) {
-    const python = await installWithPip(join(context.directory, 'python'), [`avmesos==${VERSION}`], LIMIT_MS);
+    const python = await installWithPip(join(context.directory, 'python'), [`avmesos==${VERSION}`]);
     await context.check({ program: 'a framework', what: 'commands that succeed, fail and are killed' }, () =>
       commands(context, python),
     );

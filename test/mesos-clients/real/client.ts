@@ -49,6 +49,9 @@ export interface ToolOptions {
   readonly limitMs: number;
 }
 
+/** The time limit of downloads and builds. It only ends a hang: all clients are installed at the same time. */
+export const INSTALL_MS = 900_000;
+
 /** Maximum length of the printed output of a failed program. */
 const SHOWN_LINES = 25;
 

@@ -7,15 +7,13 @@ import { fileURLToPath } from 'node:url';
 import { type Cluster, startCluster } from '../../e2e/cluster.js';
 import { waitFor } from '../../e2e/ground.js';
 import { TestAuthority, transitionFlags } from '../../platform/tls/certs.js';
-import { type Client, type Ended, KIND, lastLines, MissingTool, runTool, Unavailable } from './client.js';
+import { type Client, type Ended, INSTALL_MS, KIND, lastLines, MissingTool, runTool, Unavailable } from './client.js';
 
 const VERSION = '0.0.11';
 const MODULE = fileURLToPath(new URL('mesos-go/', import.meta.url));
 const COMMANDS = 'github.com/mesos/mesos-go/api/v1/cmd';
 
 const DOWNLOAD_MS = 120_000;
-/** The build takes two minutes of CPU time without a cache. */
-const BUILD_MS = 600_000;
 const RUN_MS = 120_000;
 
 /** Returns the directory of the programs. */
@@ -28,7 +26,7 @@ async function install(directory: string): Promise<string> {
   const downloaded = await go(['mod', 'download'], DOWNLOAD_MS);
   if (downloaded.code === 127) throw new MissingTool('there is no go; install golang');
   if (downloaded.code !== 0) throw new Unavailable(`Go module proxy: ${lastLines(downloaded)}`);
-  const built = await go(['build', '-o', `${place}/`, `${COMMANDS}/...`], BUILD_MS);
+  const built = await go(['build', '-o', `${place}/`, `${COMMANDS}/...`], INSTALL_MS);
   assert.equal(built.code, 0, lastLines(built));
   return place;
 }

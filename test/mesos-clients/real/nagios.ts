@@ -43,7 +43,7 @@ export const NAGIOS: Client = {
   registry: 'PyPI',
   async run(context) {
     const place = join(context.directory, 'python');
-    const python = await installWithPip(place, [`nagios-mesos==${VERSION}`], LIMIT_MS);
+    const python = await installWithPip(place, [`nagios-mesos==${VERSION}`]);
     const program = join(place, 'bin', 'check_mesos.py');
     adapt(program);
     await context.check({ program: 'check_mesos.py', what: 'leader, health and number of agents' }, () =>

@@ -17,13 +17,12 @@ const VERSION = '0.3.15';
 const EXAMPLE = join(ROOT, 'docs', 'examples', 'commands.py');
 const PROGRAMS = fileURLToPath(new URL('pymesos/', import.meta.url));
 
-const INSTALL_MS = 240_000;
 const RUN_MS = 240_000;
 
 /** Returns the path of the Python with PyMesos. */
 async function install(directory: string): Promise<string> {
   try {
-    return await installWithPip(join(directory, 'pymesos'), [`pymesos==${VERSION}`], INSTALL_MS);
+    return await installWithPip(join(directory, 'pymesos'), [`pymesos==${VERSION}`]);
   } catch (error) {
     if (!/http.parser[^]*(?:wheel|compil)/i.test((error as Error).message)) throw error;
     throw new MissingTool('its parser of HTTP does not compile here; install python3-http-parser');

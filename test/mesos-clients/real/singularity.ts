@@ -11,7 +11,7 @@ import { type Cluster, startCluster, type TaskView } from '../../e2e/cluster.js'
 import { waitFor } from '../../e2e/ground.js';
 import { freePorts } from '../../platform/ha/server-process.js';
 import { startZooKeeper } from '../../platform/ha/zookeeper-servers.js';
-import { type Client, type Context, KIND, lastLines, MissingTool, runTool, Unavailable } from './client.js';
+import { type Client, type Context, INSTALL_MS, KIND, lastLines, MissingTool, runTool, Unavailable } from './client.js';
 
 const VERSION = '1.5.0';
 const POM = fileURLToPath(new URL('singularity/pom.xml', import.meta.url));
@@ -25,7 +25,6 @@ const JVM = [
   'java.base/java.lang=ALL-UNNAMED',
 ];
 
-const INSTALL_MS = 300_000;
 /** It starts within 15 s of CPU time. */
 const WAIT_MS = 240_000;
 

@@ -12,8 +12,6 @@ import { installWithPip } from './python.js';
 export const VERSION = '3.5.10';
 const PROGRAM = fileURLToPath(new URL('spark/count_words.py', import.meta.url));
 
-/** A package of 318 MB, from which pip builds a wheel first. */
-const INSTALL_MS = 600_000;
 export const RUN_MS = 600_000;
 
 /** Short jobs do not repay the optimizing compiler. */
@@ -33,8 +31,8 @@ export async function install({ directory, ground }: Context): Promise<Spark> {
   if (home === '') {
     const place = join(directory, 'python');
     // With these tools its wheel builds; newer ones are not tested.
-    await installWithPip(place, ['setuptools<80', 'wheel'], INSTALL_MS);
-    python = await installWithPip(place, ['--no-build-isolation', `pyspark==${VERSION}`], INSTALL_MS);
+    await installWithPip(place, ['setuptools<80', 'wheel']);
+    python = await installWithPip(place, ['--no-build-isolation', `pyspark==${VERSION}`]);
     const printed = await runTool(python, ['-c', 'import pyspark; print(pyspark.__path__[0])'], { limitMs: RUN_MS });
     home = printed.stdout.trim();
   }

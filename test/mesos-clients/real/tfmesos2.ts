@@ -36,7 +36,7 @@ export const TFMESOS2: Client = {
   registry: 'PyPI',
   async run(context) {
     if (SKIP !== false) throw new MissingTool(SKIP);
-    const python = await installWithPip(join(context.directory, 'python'), [`tfmesos2==${VERSION}`], LIMIT_MS);
+    const python = await installWithPip(join(context.directory, 'python'), [`tfmesos2==${VERSION}`]);
     const what = 'three servers start in containers and report their addresses, with a stub of TensorFlow';
     await context.check({ program: 'a cluster', what }, () => servers(context, python));
   },

@@ -39,7 +39,7 @@ let python: Promise<string> | undefined;
 /** Installs all Python clients once. Returns the directory of their programs. */
 export async function installPython({ directory }: Context): Promise<string> {
   const packages = Object.entries(VERSIONS).map(([name, version]) => `${name}==${version}`);
-  python ??= installWithPip(join(dirname(directory), 'slurm-python'), ['--no-compile', ...packages], LIMIT_MS);
+  python ??= installWithPip(join(dirname(directory), 'slurm-python'), ['--no-compile', ...packages]);
   return dirname(await python);
 }
 
