@@ -5,6 +5,9 @@ import assert from 'node:assert/strict';
 export const TIMEOUT_MS = 180_000;
 const LOOK_MS = 20;
 
+/** The real timer, for tests that mock the global one. */
+const { setTimeout } = globalThis;
+
 /** Polls until `look` returns a true value. Fails after the timeout with `what` and the result of `seen`. */
 export async function waitFor<T>(
   what: string,

@@ -21,7 +21,7 @@ export const HOST = '127.0.0.1';
 const found = await chooseTransport('auto', {});
 
 /** The real timers, also while a test mocks the global ones. */
-const { clearInterval, setInterval, setTimeout } = globalThis;
+const { clearInterval, setInterval } = globalThis;
 
 /** Transports with real sockets; uws only if it can be loaded. */
 export const REAL: readonly Transport[] = [...new Set([found.transport, wsTransport])];
