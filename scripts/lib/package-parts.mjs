@@ -1,16 +1,18 @@
 /**
  * What only the npm package needs, and a clone does not: the types of the library in one file, copies of
- * lmdb and etcd3, and the native engine and launcher of this platform in prebuilds/, so that installing the
+ * lmdb and etcd3, the compressed novel, and the native engine and launcher of this platform in prebuilds/, so that installing the
  * package compiles nothing there.
  */
-import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { brotliCompressSync } from 'node:zlib';
 import { ensureAddon, loadFailure } from './native.mjs';
 import { ROOT, run, say } from './process.mjs';
 
 const BUILDS = ['build/Release', 'build-gyp/build/Release'];
 const ADDON = 'mete_engine.node';
 const LAUNCHER = 'mete_launcher';
+const NOVEL = 'anna-karenina.txt';
 
 /** Whether this is a clone with its development dependencies. */
 export function canCompile() {
@@ -50,7 +52,10 @@ export async function ensurePackageParts() {
   // Loaded here because they import esbuild, which may not be installed when this file is loaded.
   const { copyEtcd3 } = await import('./copied-packages.mjs');
   const { buildLmdbFiles } = await import('./lmdb-files.mjs');
+  const { joinModules } = await import('./join-modules.mjs');
   const types = existsSync(join(dist, 'types.d.cts')) ? null : writeTypes();
+  await joinModules();
+  writeFileSync(join(dist, `${NOVEL}.br`), brotliCompressSync(readFileSync(join(ROOT, 'data', NOVEL))));
   await buildLmdbFiles(join(dist, 'lmdb'));
   await copyEtcd3(join(dist, 'etcd3'));
   copyNative();

@@ -1,16 +1,9 @@
 /** The input text, and the result that all contenders must agree on: the digest of lines `word<TAB>count`. */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-
-/** The novel is in the root of the package, above sources and compiled files. */
-function novelPath(): string {
-  let folder = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(folder, 'package.json'))) folder = dirname(folder);
-  return join(folder, 'data', 'anna-karenina.txt');
-}
+import { join } from 'node:path';
+import { readNovel } from '../../../src/platform/system/novel.js';
 
 export interface Workspace {
   /** The novel repeated, each copy with a newline at the end. */
@@ -23,7 +16,7 @@ export interface Workspace {
 export function createWorkspace(copies: number): Workspace {
   const folder = mkdtempSync(join(tmpdir(), 'mete-bench-'));
   const text = join(folder, 'text.txt');
-  const novel = Buffer.concat([readFileSync(novelPath()), Buffer.from('\n')]);
+  const novel = Buffer.concat([readNovel(), Buffer.from('\n')]);
   const file = openSync(text, 'w');
   for (let copy = 0; copy < copies; copy++) writeSync(file, novel);
   closeSync(file);

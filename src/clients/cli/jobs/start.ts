@@ -2,16 +2,17 @@
  * `mete start`: starts a master and agents on this machine and runs two frameworks that compete for offers: one
  * computes π, the other counts the words of a novel. It prints their results and keeps the cluster running.
  */
+import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { counted } from '../../../base/counted.js';
 import type { Fields } from '../../../base/fields.js';
 import { DEFAULT_MASTER } from '../../../base/mesos-defaults.js';
-import { packageFolder } from '../../../base/package-folder.js';
 import { loadConfig } from '../../../daemon/settings/config.js';
 import { RUN_SETTINGS } from '../../../daemon/settings/run-settings.js';
 import type { UpConfiguration } from '../../../daemon/settings/up-settings.js';
 import type { ModuleOutcome } from '../../../framework/modules/shell/module-outcome.js';
 import { runModule } from '../../../framework/modules/shell/run-module.js';
+import { NOVEL_NAME, readNovel } from '../../../platform/system/novel.js';
 import { createModuleProgress } from './progress.js';
 import { cancellable } from '../interrupts.js';
 import { moduleOptions, type ModuleRequest, report } from './run-module.js';
@@ -21,12 +22,16 @@ import { startCluster, upConfigOf } from '../daemons/up.js';
 
 const COPIES = 50;
 
-const NOVEL = join(packageFolder(), 'data/anna-karenina.txt');
+/** The two frameworks. Writes the input of the word count to a folder. */
+function modulesIn(folder: string): readonly ModuleRequest[] {
+  const novel = join(folder, NOVEL_NAME);
+  writeFileSync(novel, readNovel());
 
-const MODULES: readonly ModuleRequest[] = [
-  { module: 'pi', options: { tasks: 20, points: 2_000_000 }, inputs: undefined, copies: undefined, out: undefined },
-  { module: 'wordcount', options: { top: 10 }, inputs: [NOVEL], copies: COPIES, out: undefined },
-];
+  return [
+    { module: 'pi', options: { tasks: 20, points: 2_000_000 }, inputs: undefined, copies: undefined, out: undefined },
+    { module: 'wordcount', options: { top: 10 }, inputs: [novel], copies: COPIES, out: undefined },
+  ];
+}
 
 async function runModules(
   modules: readonly ModuleRequest[],
@@ -70,10 +75,11 @@ export async function startDemonstration(flags: Fields, context: CommandContext)
   try {
     out(`Started a master at ${url} and ${counted(config.agents, 'agent')}.`);
     out(`Running two frameworks: π from 20 × 2,000,000 random points, and a word count of ${COPIES} novels.\n`);
-    const outcomes = await runModules(MODULES, isSecure ? url : cluster.master, config, stop.signal, context);
+    const modules = modulesIn(cluster.workDir);
+    const outcomes = await runModules(modules, isSecure ? url : cluster.master, config, stop.signal, context);
     let worst: number = ExitCode.OK;
     outcomes.forEach((outcome, i) => {
-      worst = Math.max(worst, report(MODULES[i]!.module, outcome, context));
+      worst = Math.max(worst, report(modules[i]!.module, outcome, context));
       out('');
     });
     if (once === true || worst !== ExitCode.OK) return worst;
