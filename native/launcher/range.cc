@@ -166,6 +166,8 @@ class Range {
     struct stat found {};
     if (!names || sandbox == nullptr || stat(".", &found) != 0) return false;
     sandbox_ = sandbox;
+    const char* const home = getenv("HOME");
+    isHome_ = home != nullptr && sandbox_ == home;
     mode_ = found.st_mode & ACCESSPERMS;
     files_ = *names;
     for (const char* name : STREAM_FILES) std::erase(files_, name);
@@ -228,6 +230,7 @@ class Range {
     setenv("METE_INDEX", std::to_string(index).c_str(), 1);
     setenv("MESOS_TASK_ID", id.c_str(), 1);
     for (const char* name : {"MESOS_SANDBOX", "MESOS_DIRECTORY", "PWD"}) setenv(name, directory.c_str(), 1);
+    if (isHome_) setenv("HOME", directory.c_str(), 1);
     const pid_t pid = vfork();
     if (pid == 0) become();
     run_->pid = pid;
@@ -333,6 +336,8 @@ class Range {
   OwnedFile signals_;
   OwnedFile oomEvents_;
   std::string sandbox_;
+  /** The sandbox is the home directory of the user, so each index gets its own. */
+  bool isHome_ = false;
   mode_t mode_ = 0;
   /** What the agent has fetched into the sandbox. */
   std::vector<std::string> files_;

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of the `mete` program. */
+import { closeOutput } from '../clients/cli/closed-output.js';
 import { rawArguments } from '../clients/cli/raw-arguments.js';
 import { ExitCode } from '../clients/cli/report-error.js';
 import { openInput } from '../clients/cli/standard-input.js';
@@ -11,11 +12,33 @@ async function bench(args: string[]): Promise<number> {
   return runBench(args);
 }
 
-// A closed pipe (`mete tasks | head`) is not an error, a full disk is.
+/** The exit status once the output cannot be written; null until then. */
+let closedStatus = null as number | null;
+
+/** The command's own status, once it has one. */
+let result: number | undefined;
+
+/** Stops the command's work. Returns false if it has none. */
+function stopWith(status: number): boolean {
+  const before = process.exitCode;
+  process.exitCode = closedStatus = status;
+  if (closeOutput()) return true;
+
+  [process.exitCode, closedStatus] = [before, null];
+  return false;
+}
+
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(0);
+  if (closedStatus !== null) return;
+
+  if (error.code === 'EPIPE') {
+    // A list that is not read to its end (`mete tasks | head`) is not an error.
+    if (!stopWith(ExitCode.BROKEN_PIPE)) process.exit(result ?? ExitCode.OK);
+    return;
+  }
+
   process.stderr.write(`mete: cannot write to standard output: ${error.message}\n`);
-  process.exit(ExitCode.OUTPUT_LOST);
+  if (!stopWith(ExitCode.OUTPUT_LOST)) process.exit(ExitCode.OUTPUT_LOST);
 });
 
 /** Waits for the last byte: both streams may be one pipe, in which a partial write of one would split a line. */
@@ -26,7 +49,9 @@ async function drained(): Promise<void> {
 }
 
 // Masters and agents keep running if their log cannot be written, as on a full disk.
-process.stderr.on('error', () => undefined);
+process.stderr.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code === 'EPIPE' && closedStatus === null) stopWith(ExitCode.BROKEN_PIPE);
+});
 
 // Only developers can use these warnings, such as that of grpc-js for etcd at an IP address. Unless they ask for them:
 if (!process.traceDeprecation) process.noDeprecation = true;
@@ -40,7 +65,8 @@ else void main();
 async function main(): Promise<void> {
   // The status if the event loop runs empty before the command has a result.
   process.exitCode = ExitCode.DEFECT;
-  process.exitCode = await run();
+  result = await run();
+  process.exitCode = closedStatus ?? result;
   // A shell waits for its candidates, but not for a master that does not respond.
   if (args[0] === '__complete') process.exit();
 }

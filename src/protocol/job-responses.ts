@@ -138,6 +138,26 @@ export interface AppliedJob {
   readonly warning?: string | null;
 }
 
+/** A field of a job whose value gives each index a task of its own. */
+export type RangeObstacle = Extract<
+  keyof JobSpec,
+  | 'restart'
+  | 'gang'
+  | 'module'
+  | 'image'
+  | 'ports'
+  | 'health'
+  | 'volume'
+  | 'resources'
+  | 'warning'
+  | 'requeue'
+  | 'timeout'
+  | 'duration'
+  | 'env'
+  | 'secrets'
+  | 'count'
+>;
+
 export interface JobView extends JobSummary {
   readonly framework_id: string | null;
   /** Names its request in the demand of that framework, for `/why`. */
@@ -155,6 +175,10 @@ export interface JobView extends JobSummary {
   readonly instances_total: number;
   /** The last runs of a job with a schedule, the latest first. */
   readonly runs: readonly RunView[];
+  /** The field that keeps its indices from sharing tasks; null if none does. Absent from older masters. */
+  readonly range_obstacle?: RangeObstacle | null;
+  /** The most indices that its next task runs. Absent from older masters. */
+  readonly range_size?: number;
 }
 
 export interface ServiceInstance {

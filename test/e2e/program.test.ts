@@ -109,7 +109,7 @@ test('a command on an agent has its output and exit status here', async () => {
   assert.equal(late.code, 1);
   assert.equal(late.stderr, 'mete: run was killed: it exceeded its time limit (--task-timeout)\n');
   const refused = await ground.run(['run', '--master', cluster.master, '--input', 'x', '--', 'true']);
-  assert.match(refused.stderr, /--input \["x"\]: it applies to jobs/);
+  assert.match(refused.stderr, /--input \["x"\]: it applies to modules/);
 });
 
 test('a full disk and a closed pipe end commands without a stack trace', async () => {
@@ -120,7 +120,7 @@ test('a full disk and a closed pipe end commands without a stack trace', async (
   assert.equal(full.code, 74);
   assert.match(full.stderr, /^mete: cannot write to standard output: ENOSPC.*\n$/);
   const closed = await inShell('"$@" | head -n 1; echo "${PIPESTATUS[*]}"', 'yes');
-  assert.deepEqual([closed.stdout, closed.stderr], ['y\n0 0\n', '']);
+  assert.deepEqual([closed.stdout, closed.stderr], ['y\n141 0\n', '']);
 });
 
 test('a command reads the standard input of mete run, and needs not read all of it', async () => {

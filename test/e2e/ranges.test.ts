@@ -117,12 +117,8 @@ test('an agent of a release without ranges runs one index in each task', native,
   assert.equal(await mete('logs', 'mixed.105'), '105\n');
 });
 
-test('mete logs says that it prints only some instances of a large array, also with -f', async () => {
-  await submit('large', 101, 'echo $METE_INDEX');
-  await mete('wait', 'large');
-
-  for (const flags of [[], ['-f']]) {
-    const { stderr } = await ground.run(['logs', '--master', cluster.master, ...flags, 'large']);
-    assert.match(stderr, /100 .*mete logs large\.INDEX prints another one/);
-  }
+test('mete job says why an array has no ranges', async () => {
+  await mete('run', '-d', '--name', 'held', '--count', '200', '--hold', '--no-requeue', '--', 'true');
+  assert.match(await mete('job', 'held'), /^Ranges\W+not used: requeue is false$/m);
+  await mete('stop', 'held');
 });

@@ -46,7 +46,10 @@ forEachSetup((setup) => {
     assert.match(await succeeds('wait', 'web'), /^web: RUNNING, 3\/3 running$/);
     const first = await tasksOf('web');
     assert.match(await succeeds('logs', 'web.2'), /^2 310\d\d$/);
-    assert.match(await succeeds('logs', 'web'), /^==> web\.0 <==\n0 310\d\d\n\n==> web\.1 <==\n1 .*web\.2/s);
+    assert.match(
+      await succeeds('logs', '--headers', 'web'),
+      /^==> web\.0 <==\n0 310\d\d\n\n==> web\.1 <==\n1 .*web\.2/s,
+    );
 
     await cluster.restartMaster();
     await succeeds('wait', 'web');
@@ -121,7 +124,7 @@ forEachSetup((setup) => {
     assert.deepEqual(output.split('\n').sort(), expected);
 
     const logs = (await succeeds('logs', '-f', 'lines')).split('\n');
-    assert.deepEqual(logs.filter((line) => line !== '' && !line.startsWith('==> ')).sort(), expected);
+    assert.deepEqual(logs.sort(), expected);
   });
 
   test('the output of a retry begins a new line', async () => {

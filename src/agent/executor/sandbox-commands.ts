@@ -70,7 +70,7 @@ async function prepare(info: TaskInfo, alone: boolean, options: SandboxOptions, 
     if (uris.length > 0) await fetchUris(place, { uris, directory, user, signal });
   }
   // The executor has those of its own user.
-  const given = user === null ? options.environment : { ...options.environment, ...loginVariables(user) };
+  const given = user === null ? options.environment : { ...options.environment, ...loginVariables(user, directory) };
   return {
     id: info.taskId,
     command,

@@ -88,7 +88,7 @@ function environmentOf(
 ): Record<string, string> {
   const { environment } = effect;
   return {
-    ...(hasImage(effect.executorInfo.container) ? {} : loginVariables(user)),
+    ...(hasImage(effect.executorInfo.container) ? {} : loginVariables(user, effect.directory)),
     METE_CACHE_DIR: codeDirectoryOf(workDir, user),
     // Node raises its own limit. The executor lowers it for commands.
     ...(openFiles === null ? {} : { METE_OPEN_FILES: String(openFiles) }),

@@ -11,6 +11,8 @@ export const ExitCode = {
   OUTPUT_LOST: 74,
   TRY_AGAIN: 75,
   CANCELLED: 130,
+  /** The reader of the output has left; as after SIGPIPE. */
+  BROKEN_PIPE: 141,
 } as const;
 
 /** A signal has cancelled the command. */

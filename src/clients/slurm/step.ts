@@ -11,9 +11,11 @@ import { openChildPipes } from '../../containers/launch/named-pipes.js';
 import { localAddressTowards } from '../../framework/driver/shell/addresses.js';
 import { LineMerger, type LineSource } from '../../platform/system/line-merger.js';
 import { STEP_VARIABLE } from '../../protocol/messages/task-signals.js';
+import { onClosedOutput } from '../cli/closed-output.js';
 import type { CommandContext } from '../cli/context.js';
 import { callerEnvironment } from '../cli/jobs/caller-environment.js';
 import { runInContainer, SIGNAL_BASE, type TaskContainer } from '../cli/tasks/exec.js';
+import { unchangedOutput } from '../cli/tasks/merged-output.js';
 import { asText, type Environment, exportedBy, warningsAbout } from './environment.js';
 import { refused } from './errors.js';
 import { compressHosts } from './hostlist.js';
@@ -146,17 +148,6 @@ function outputOf(step: Step, task: Task, pattern: string, files: Map<string, nu
   } catch (error) {
     throw refused('output', path, (error as Error).message);
   }
-}
-
-/** Passes on the output of a task as it arrives. */
-function unbuffered(write: Write, { drained }: CommandContext): LineSource {
-  return {
-    write: async (data) => {
-      write(data);
-      await drained?.();
-    },
-    end: () => Promise.resolve(),
-  };
 }
 
 function limitsOfCaller(): string {
@@ -296,7 +287,7 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
       const write = isPassed ? [context.write, context.writeErr][i]! : outputOf(step, task, file, files);
       const label = options.has('label') ? `${String(task.rank).padStart(String(tasks.length - 1).length)}: ` : '';
       const isDirect = label === '' && (tasks.length === 1 || options.has('unbuffered') || options.has('pty'));
-      return isDirect ? unbuffered(write, context) : merger.open(write, label);
+      return isDirect ? unchangedOutput(context)(write) : merger.open(write, label);
     }),
   );
   const waitSeconds = options.get('wait') === '0' ? undefined : countOf(options, 'wait');
@@ -340,6 +331,8 @@ export async function runStep(step: Step, context: CommandContext): Promise<numb
     return status;
   };
   if (limit !== null) endAfter(limit);
+  // The listener stays, so that srun lives to end its job if the error of the last write comes late.
+  onClosedOutput(() => endAfter(0));
   if (step.isInJob === true) onOwnSignals(signalAll);
   else for (const signal of FORWARDED) process.on(signal, signalAll);
   process.once('exit', () => children.forEach((child) => child.kill('SIGKILL')));

@@ -163,7 +163,11 @@ function checkCpus({ HostConfig: { CpusetCpus = '' } }: CreateBody, { cpuset }: 
 }
 
 /** Only root may become the user of the image or of a parameter: `run_tasks` has not authorized these. */
-function keepUser(body: CreateBody, { name, uid, gid, groups }: User, { allowPrivileged }: DockerRules): void {
+function keepUser(
+  body: CreateBody,
+  { name, uid, gid, groups }: User,
+  { allowPrivileged, sandboxDirectory }: DockerRules,
+): void {
   const { User: wanted = name, HostConfig: host } = body;
   const [own, gids] = [`${uid}:${gid}`, groups.map(String)];
   const isOwn = [name, String(uid), own].includes(wanted);
@@ -175,6 +179,8 @@ function keepUser(body: CreateBody, { name, uid, gid, groups }: User, { allowPri
   }
   if (!isOwn) return;
   body.User = own;
+  // The image has no home directory for a user of this machine.
+  if (!body.Env.some((variable) => variable.startsWith('HOME='))) body.Env.push(`HOME=${sandboxDirectory}`);
   host.GroupAdd = [...new Set([...gids, ...(host.GroupAdd ?? [])])];
   if (host.Privileged !== true) (host.SecurityOpt ??= []).unshift('no-new-privileges');
 }

@@ -2,32 +2,51 @@
  * The variables that programs expect from a login, cron(8) or a service of systemd. Without HOME, git, npm and others
  * fail; without LANG, Java and others print question marks in place of letters.
  */
+import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import type { User } from './users.js';
 
 /** Those of the machine, which the agent got from its own service. */
 const INHERITED = ['LANG', 'TZ'] as const;
 
-type Account = Pick<User, 'name' | 'home'>;
-
 /** Kept, since a lookup reads /etc/passwd or asks a directory service. */
-let own: Account | undefined;
+let own: User | undefined;
 
-function ownAccount(): Account {
+function ownAccount(): User {
+  const ids = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0, groups: process.getgroups?.() ?? [] };
   try {
     const { username, homedir } = userInfo();
-    return { name: username, home: homedir };
+    return { ...ids, name: username, home: homedir };
   } catch {
-    return { name: '', home: '/' }; // the uid has no account
+    return { ...ids, name: '', home: '/' }; // the uid has no account
   }
 }
 
-/** The variables for a process of a user outside of images; null: of the current user. */
-export function loginVariables(user: Account | null): Record<string, string> {
-  const { name, home } = user ?? (own ??= ownAccount());
+/** False for `/`, for `/nonexistent` of `nobody`, and for the system directories of other system accounts. */
+function hasUsableHome({ home, uid, gid, groups }: User): boolean {
+  if (home === '/' || home === '') return false;
+
+  try {
+    const found = statSync(home);
+    const isInGroup = found.gid === gid || groups.includes(found.gid);
+    const mayWrite = uid === 0 || found.uid === uid || (found.mode & (isInGroup ? 0o020 : 0o002)) !== 0;
+    return found.isDirectory() && mayWrite;
+  } catch (error) {
+    // On NFS, the user may enter directories that root may not.
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}
+
+/**
+ * The variables for a process of a user outside of images; null: of the current user. The sandbox is the home directory
+ * of a user who has no other to write to.
+ */
+export function loginVariables(user: User | null, sandbox: string): Record<string, string> {
+  const account = user ?? (own ??= ownAccount());
+  const { name, home } = account;
   const variables: Record<string, string> = name === '' ? {} : { USER: name, LOGNAME: name };
-  // That of users in a directory service is not known; programs then look it up.
-  if (home !== '/') variables['HOME'] = home;
+  variables['HOME'] = hasUsableHome(account) ? home : sandbox;
+
   for (const inherited of INHERITED) {
     const value = process.env[inherited];
     if (value !== undefined) variables[inherited] = value;

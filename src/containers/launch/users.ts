@@ -47,6 +47,14 @@ function runId(flag: string, name: string): number[] {
   return answer.stdout.trim().split(' ').map(Number);
 }
 
+/** The home directory is `/` where there is no getent(1), as on macOS. */
+function fromDirectoryService(name: string): Account {
+  const uid = runId('-u', name)[0]!;
+  const entry = spawnSync('getent', ['passwd', '--', name], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
+  const [, , , gid, , home = '/'] = entry.status === 0 ? entry.stdout.split(':') : [];
+  return { name, uid, gid: gid === undefined ? runId('-g', name)[0]! : Number(gid), home };
+}
+
 /** Cache time for the groups of a user. */
 const GROUPS_MS = 5000;
 const knownGroups = new Map<string, { readonly groups: readonly number[]; readonly untilMs: number }>();
@@ -86,7 +94,7 @@ export function findUser(name: string): User {
     if (found !== null) return found;
   }
   if (!isUserName(name)) throw unknownUser(name);
-  const account = fromPasswd(name) ?? { name, uid: runId('-u', name)[0]!, gid: runId('-g', name)[0]!, home: '/' };
+  const account = fromPasswd(name) ?? fromDirectoryService(name);
   return { ...account, groups: groupsOf(name) };
 }
 

@@ -67,3 +67,10 @@ export function findImageUser(user: string, layers: readonly string[]): Containe
   const gid = idOf(account?.[3]) ?? 0;
   return { uid, gid, additionalGids: [...new Set([gid, ...additionalGids])] };
 }
+
+/** Whether the image has an account with this uid, and its home directory. */
+export function hasHomeIn(layers: readonly string[], uid: number): boolean {
+  const files = new ImageFiles(layers);
+  const home = entriesOf(read(files, 'etc/passwd')).find(([, , id]) => idOf(id) === uid)?.[5] ?? '/';
+  return home !== '/' && home.startsWith('/') && files.find(home.slice(1)).found?.stats.isDirectory() === true;
+}

@@ -21,7 +21,7 @@ import { capabilitiesOf, type CapabilityLimits } from './capabilities.js';
 import { type CdiDevice, describeDevice, variablesFor, withDevices } from './cdi.js';
 import { imageEnvironment } from './image-command.js';
 import { healthCheckOf } from './image-health-check.js';
-import { type ContainerUser, containerUserOf, findImageUser } from './image-user.js';
+import { type ContainerUser, containerUserOf, findImageUser, hasHomeIn } from './image-user.js';
 import { readMachineFacts } from './machine.js';
 import type { ImageVolume } from './overlay.js';
 import { rlimitsOf } from './rlimits.js';
@@ -64,6 +64,20 @@ function userIn(image: PreparedImage, user: User | null, isNamed: boolean): Cont
   if (user !== null && !isRoot(user)) return containerUserOf(user);
   if (isNamed || image.config.user === '') return containerUserOf(null);
   return findImageUser(image.config.user, image.layers);
+}
+
+/**
+ * The runtime takes HOME from the image's /etc/passwd; a user without a home directory there gets the sandbox.
+ * `isOfImage`: the user is the one for whom the image may have set HOME.
+ */
+function withHome(
+  { environment, sandbox }: Pick<OciSetup, 'environment' | 'sandbox'>,
+  { layers }: PreparedImage,
+  uid: number,
+  isOfImage: boolean,
+): OciSetup['environment'] {
+  const hasHome = uid === 0 || (isOfImage && 'HOME' in environment) || hasHomeIn(layers, uid);
+  return hasHome ? environment : { ...environment, HOME: sandbox };
 }
 
 /** The stop signal of an image; unknown ones are ignored. */
@@ -182,7 +196,9 @@ export class OciContainers {
       cgroupsPath,
     });
     writeSpec(oci.bundle, withDevices(spec, devices));
-    const setup = { ...this.describe(oci, prepared.config, network, devices), overlay, imageVolumes, cgroupsPath };
+    const described = this.describe(oci, prepared.config, network, devices);
+    const environment = withHome(described, prepared, user.uid, isRoot(request.user));
+    const setup = { ...described, environment, overlay, imageVolumes, cgroupsPath };
     writeSetup(oci.bundle, setup);
     return setup;
   }

@@ -6,10 +6,10 @@
  * range: the first instances have succeeded, the next one gets the task, and the rest is `ready` again. That status is
  * acknowledged when the split is stored. So no follower starts elsewhere while the task may run it.
  */
+import type { RangeObstacle } from '../../protocol/job-responses.js';
 import { exitOf } from '../../protocol/messages/command-exit.js';
 import type { JobSpec } from '../../protocol/messages/job.js';
 import { lastIndexLabel, MAX_RANGE_INDICES, rangeIdsOf, SUCCESS, succeededIn } from '../../protocol/messages/ranges.js';
-import { TASK_FIELDS } from '../../protocol/messages/task-spec.js';
 import type { TaskInfo, TaskStatus } from '../../protocol/messages/task.js';
 import type { TaskId } from '../../protocol/schema/schema.js';
 import type { StoredInstance } from '../../protocol/stored/jobs.js';
@@ -20,6 +20,7 @@ import { countOf, hasIndex, isService } from './policies.js';
 import {
   addInstance,
   type ControllerState,
+  countFollowers,
   describeEnd,
   forgetTask,
   type Instance,
@@ -29,88 +30,69 @@ import {
   setTask,
 } from './state.js';
 
-/** Smaller arrays would gain little, and clients print their output while they run. */
-export const MIN_RANGE_COUNT = 101;
+/** Smaller arrays would gain less than a tenth of a second. */
+const MIN_RANGE_COUNT = 101;
 /** Ranges grow until they take this long. A command is short if two of them fit. */
 const TARGET_MS = 150;
-/** A shorter timeout could expire before the range is split. */
-const MIN_TIMEOUT_MS = 1000;
-/** The plan counts on the duration of one index. Beside this one, the indices before it hardly matter. */
-const MIN_DURATION_MS = 60_000;
-
-/** The fields of a job, not of its tasks, that mean the same in a range. With any other each index has its own task. */
-const JOB_FIELDS: ReadonlySet<string> = new Set<keyof JobSpec>([
-  'name',
-  'count',
-  'restart',
-  'retries',
-  'unreachable',
-  'after',
-  'schedule',
-  'timezone',
-  'concurrencyPolicy',
-  'startingDeadline',
-  'maxPerAgent',
-  'notify',
-  'suspend',
-  'displayName',
-  'script',
-  'stdout',
-  'stderr',
-  'append',
-  'umask',
-  'envPatterns',
-  'indices',
-  'hold',
-  'notBefore',
-]);
-
-/** The parts of a TaskInfo that an agent applies to each index of a range. Containers and checks are not among them. */
-const TASK_PARTS: ReadonlySet<string> = new Set<keyof TaskInfo>([
-  'name',
-  'taskId',
-  'agentId',
-  'resources',
-  'command',
-  'maxCompletionTimeMs',
-  'killPolicy',
-  'labels',
-]);
+/** A shorter time limit could expire before the range is split. */
+const MIN_LIMIT_MS = 1000;
 
 /** The variables that the agent sets for each index. */
 const INDEX_VARIABLES = ['METE_INDEX', 'MESOS_TASK_ID', 'MESOS_SANDBOX', 'MESOS_DIRECTORY', 'PWD'];
 
-function mayUseRanges(spec: JobSpec, task: TaskInfo): boolean {
-  const { env = {}, secrets = {}, files = [], resources = {}, timeout } = spec;
-  return (
-    countOf(spec) >= MIN_RANGE_COUNT &&
-    !isService(spec) &&
-    Object.keys(spec).every((field) => JOB_FIELDS.has(field) || Object.hasOwn(TASK_FIELDS, field)) &&
-    Object.keys(task).every((part) => TASK_PARTS.has(part)) &&
-    (spec.duration === undefined || msOf(spec.duration) >= MIN_DURATION_MS) &&
-    !INDEX_VARIABLES.some((name) => Object.hasOwn(env, name) || Object.hasOwn(secrets, name)) &&
-    // Each index fetches its own, and has its own quota.
-    files.every(({ url }) => url === undefined) &&
-    (resources['disk'] ?? 0) === 0 &&
-    (timeout === undefined || msOf(timeout) >= MIN_TIMEOUT_MS)
-  );
+function setsIndexVariable(variables: Readonly<Record<string, string>> = {}): boolean {
+  return INDEX_VARIABLES.some((name) => Object.hasOwn(variables, name));
+}
+
+function isShortLimit(limit: string | undefined): boolean {
+  return limit !== undefined && msOf(limit) < MIN_LIMIT_MS;
+}
+
+/** By field, whether a user could tell a range from single tasks. All other fields mean the same in a range. */
+const OBSTACLES: Readonly<Record<RangeObstacle, (spec: JobSpec) => boolean>> = {
+  restart: isService,
+  gang: ({ gang }) => gang === true,
+  module: ({ module }) => module !== undefined,
+  // Each index has its own container, address, checks, volume and disk quota.
+  image: ({ image }) => image !== undefined,
+  ports: ({ ports = [] }) => ports.length > 0,
+  health: ({ health }) => health !== undefined,
+  volume: ({ volume }) => volume !== undefined,
+  resources: ({ resources = {} }) => (resources['disk'] ?? 0) > 0,
+  // The signal could reach another index than the one that is ended.
+  warning: ({ warning }) => warning !== undefined,
+  // The indices of a lost range run again.
+  requeue: ({ requeue }) => requeue === false,
+  timeout: ({ timeout }) => isShortLimit(timeout),
+  duration: ({ duration }) => isShortLimit(duration),
+  env: ({ env }) => setsIndexVariable(env),
+  secrets: ({ secrets }) => setsIndexVariable(secrets),
+  count: (spec) => countOf(spec) < MIN_RANGE_COUNT,
+};
+
+/** The first field that gives each index a task of its own; null if there is none. */
+export function rangeObstacleOf(spec: JobSpec): RangeObstacle | null {
+  return (Object.keys(OBSTACLES) as RangeObstacle[]).find((field) => OBSTACLES[field](spec)) ?? null;
 }
 
 /** Adds the following indices to the new task of an instance, if the commands of its job are short. */
 export function withRange(state: ControllerState, leader: Instance, task: TaskInfo): TaskInfo {
   const { job, index, revision } = leader;
   const { rangeSize = 1 } = job;
-  if (rangeSize === 1 || !mayUseRanges(job.stored.spec, task)) return task;
+  if (rangeSize === 1 || rangeObstacleOf(job.stored.spec) !== null) return task;
   const followers: Instance[] = [];
   while (followers.length < rangeSize - 1) {
     const next = job.instances.get(index + followers.length + 1);
-    if (next?.phase !== 'ready' || next.taskId !== null || restartsOf(next) !== restartsOf(leader)) break;
+    // A range counts as one instance for `parallelism`, so it may take those that wait for their turn.
+    if (next?.phase !== 'ready' && next?.phase !== 'queued') break;
+    if (next.taskId !== null || restartsOf(next) !== restartsOf(leader)) break;
     next.revision = revision;
     setPhase(state, next, 'starting');
     followers.push(next);
   }
   if (followers.length === 0) return task;
   leader.followers = followers;
+  countFollowers(job, followers.length);
   return { ...task, labels: [...(task.labels ?? []), lastIndexLabel(index + followers.length)] };
 }
 
@@ -124,6 +106,7 @@ export function recoverFollowers(state: ControllerState, job: Job, { index, foll
     setPhase(state, follower, 'starting');
     return follower;
   });
+  countFollowers(job, count);
 }
 
 /** The task of a single index has ended: after a short one the next task has two indices. */
@@ -175,6 +158,7 @@ export function splitRange(
   const reportedMs = succeededIn(labels);
   const succeededMs = (reportedMs ?? []).slice(0, followers.length);
   const succeeded = [leader, ...followers.splice(0, succeededMs.length)];
+  countFollowers(job, 1 - succeeded.length);
   const current = succeeded.pop() ?? leader;
   // Only a cancellation stops the leader without its followers.
   const isStopping = leader.phase === 'stopping' && !leader.isCancelled;

@@ -130,6 +130,10 @@ export interface Job {
   unplacedMs: number | null;
   /** The most indices for its next task (ranges.ts); absent: one. */
   rangeSize?: number;
+  /** How many instances follow another one in a range; absent: none. */
+  followerCount?: number;
+  /** Followers that a range has not run, by index. Under `parallelism` they go before the other `queued` ones. */
+  released?: Instance[];
   /** When a task of it last ended. */
   endedMs: number;
   /** The latest failure of an instance that keeps failing. */
@@ -451,17 +455,27 @@ export function setTask(state: ControllerState, instance: Instance, taskId: Task
   state.byTask.set(taskId, instance);
 }
 
+export function countFollowers(job: Job, change: number): void {
+  job.followerCount = (job.followerCount ?? 0) + change;
+}
+
 /** The task of a range will not run these instances. */
-function releaseFollowers(state: ControllerState, followers: readonly Instance[]): void {
+function releaseFollowers(state: ControllerState, { job, followers = [] }: Instance): void {
+  if (followers.length === 0) return;
+
+  const isLimited = job.stored.spec.parallelism !== undefined;
+  countFollowers(job, -followers.length);
+  if (isLimited) job.released = [...(job.released ?? []), ...followers].sort((a, b) => a.index - b.index);
+
   for (const follower of followers) {
     if (!isWanted(follower.job, follower.index)) removeInstance(state, follower);
     else if (follower.isCancelled) setCancelled(state, follower);
-    else setPhase(state, follower, 'ready');
+    else setPhase(state, follower, isLimited ? 'queued' : 'ready');
   }
 }
 
 export function forgetTask(state: ControllerState, instance: Instance): void {
-  releaseFollowers(state, instance.followers ?? []);
+  releaseFollowers(state, instance);
   instance.followers = undefined;
   if (instance.taskId !== null) state.byTask.delete(instance.taskId);
   instance.taskId = null;

@@ -18,7 +18,7 @@ import { blockerOf, obstacleFor } from './after.js';
 import { changedFields } from './changed-fields.js';
 import { FAILING_MS } from './notify.js';
 import { isService } from './policies.js';
-import { listedTaskId } from './ranges.js';
+import { listedTaskId, rangeObstacleOf } from './ranges.js';
 import {
   type ControllerState,
   type Instance,
@@ -225,16 +225,15 @@ function viewVolume(volume: StoredVolume): VolumeView {
   return { index, id: idOf(volume), agent_id: agentId, reserved, resource: json };
 }
 
-/** Instances that need attention come before those that have succeeded. */
-export function viewJob(state: ControllerState, job: Job, limit: number): JobView {
+/** Instances that need attention come before those that have succeeded. `indices`: only these instances. */
+export function viewJob(state: ControllerState, job: Job, limit: number, indices?: readonly number[]): JobView {
   const { stored, instances } = job;
-  const sorted =
-    limit === 0
-      ? []
-      : [...instances.values()].sort((a, b) => {
-          const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
-          return isDone !== 0 ? isDone : a.index - b.index;
-        });
+  const wanted =
+    limit === 0 ? [] : (indices?.flatMap((index) => instances.get(index) ?? []) ?? [...instances.values()]);
+  const sorted = wanted.sort((a, b) => {
+    const isDone = Number(a.phase === 'succeeded') - Number(b.phase === 'succeeded');
+    return isDone !== 0 ? isDone : a.index - b.index;
+  });
   return {
     ...summarizeJob(state, job),
     request_id: [...job.placement.waiting.keys()][0] ?? stored.spec.name,
@@ -246,6 +245,8 @@ export function viewJob(state: ControllerState, job: Job, limit: number): JobVie
     runs: (stored.runs ?? []).map(viewRun),
     versions: viewVersions(job),
     volumes: (stored.volumes ?? []).map(viewVolume),
+    range_obstacle: rangeObstacleOf(stored.spec),
+    range_size: job.rangeSize ?? 1,
   };
 }
 

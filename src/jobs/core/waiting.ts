@@ -32,13 +32,19 @@ export function awaitBegin(state: ControllerState, job: Job, effects: Controller
 
 /** Lower indices start first. Instances in their backoff count; running ones are not stopped for a lower limit. */
 function limitParallelism(state: ControllerState, job: Job): void {
-  const { instances, counts, ready, queued } = job;
+  const { instances, counts, ready, queued, followerCount = 0, released = [] } = job;
   const { parallelism = Infinity } = job.stored.spec;
-  let free = parallelism - (instances.size - counts.succeeded - counts.failed - counts.queued);
+  let free = parallelism - (instances.size - counts.succeeded - counts.failed - counts.queued - followerCount);
   if (free < 0 && ready.size > 0) {
     for (const instance of [...ready].slice(free)) setPhase(state, instance, 'queued');
   }
   if (free <= 0 || queued.size === 0) return;
+  while (free > 0 && released.length > 0) {
+    const instance = released.shift()!;
+    if (!queued.has(instance)) continue;
+    setPhase(state, instance, 'ready');
+    free--;
+  }
   for (const instance of queued) {
     if (free-- <= 0) break;
     setPhase(state, instance, 'ready');

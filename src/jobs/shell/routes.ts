@@ -201,7 +201,8 @@ const READS: Readonly<Record<string, Handler>> = {
   '/jobs/:name': (exchange, session, name, queue) => {
     const found = session.find(session.nameOf(name));
     if (found === undefined) throw notFound(name);
-    const job = queue.complete(viewJob(found.state, found.job, limitIn(exchange)), found);
+    const { indices } = someIndicesIn(exchange);
+    const job = queue.complete(viewJob(found.state, found.job, limitIn(exchange), indices), found);
     const view = { ...job, may_delete_volumes: session.mayDeleteVolumes(found) };
     const isWhole = session.mayReadSecrets(found);
     respondJson(exchange, isWhole ? view : { ...view, spec: withoutSecrets(view.spec), previous: null });

@@ -14,11 +14,11 @@ export interface LogSource {
 }
 
 export class LogReader {
-  /** `position`: where to start. */
+  /** `position`: where to start; afterwards the position after the data that was passed on. */
   constructor(
     private readonly source: LogSource,
     private readonly path: string,
-    private position = 0,
+    public position = 0,
   ) {}
 
   /** Passes on all new data, or only that before the position `end`. Rejects with the errors of the source. */

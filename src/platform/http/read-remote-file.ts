@@ -1,5 +1,5 @@
 /** Reads files of agents and masters with requests to `/files/download`. */
-import { get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
+import { type Agent, get, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { clientOptions, type TlsIdentity } from '../tls/tls.js';
 import { POSITION_HEADER, rangeHeader } from './ranges.js';
 
@@ -26,6 +26,8 @@ export interface RemoteSource {
   /** Null or absent: clear text. */
   readonly tls?: TlsIdentity | null | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Connections to reuse; of node:https if `tls` is given. */
+  readonly pool?: Agent | undefined;
   readonly onData: TakeData;
 }
 
@@ -86,7 +88,7 @@ export async function readRemoteLog(
 }
 
 async function receive(
-  { server, path, authorization, tls = null, signal, onData }: RemoteSource,
+  { server, path, authorization, tls = null, signal, pool, onData }: RemoteSource,
   query: string,
   more: OutgoingHttpHeaders,
   isWanted: (response: IncomingMessage) => boolean,
@@ -99,7 +101,7 @@ async function receive(
   let timer = arm();
   const signals = signal === undefined ? [silence.signal] : [signal, silence.signal];
   try {
-    const response = await request(url, headers, tls, AbortSignal.any(signals));
+    const response = await request(url, headers, tls, AbortSignal.any(signals), pool);
     // No new data. An empty file has no valid range.
     if (response.statusCode === 416) return void response.resume();
     const isExpected = isWanted(response);
@@ -124,13 +126,14 @@ async function request(
   headers: OutgoingHttpHeaders,
   tls: TlsIdentity | null,
   signal: AbortSignal,
+  pool: Agent | undefined,
 ): Promise<IncomingMessage> {
   const getSecure = tls === null ? null : (await import('node:https')).get;
   return new Promise((resolve, reject) => {
     const call =
       tls === null || getSecure === null
-        ? get(url, { headers, signal }, resolve)
-        : getSecure(url, { headers, signal, agent: false, ...clientOptions(tls, 'agent') }, resolve);
+        ? get(url, { headers, signal, agent: pool }, resolve)
+        : getSecure(url, { headers, signal, agent: pool ?? false, ...clientOptions(tls, 'agent') }, resolve);
     call.once('error', reject);
   });
 }

@@ -2,7 +2,7 @@
  * HTTP requests with the certificates of a cluster, which Node's `fetch` cannot use. Loading Node's `fetch` also takes
  * longer than most commands run.
  */
-import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
+import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PROGRAM_HEADER } from '../../base/exchange.js';
@@ -17,6 +17,8 @@ export interface FetchOptions {
   readonly signal?: AbortSignal;
   /** What the certificate of the server must be for. Default: anything. */
   readonly server?: Purpose;
+  /** Connections to reuse, of the URL's protocol. Default: a new one. */
+  readonly pool?: Agent | undefined;
 }
 
 export interface HttpResponse {
@@ -61,7 +63,7 @@ export async function sendRequest(
   url: string,
   options: FetchOptions = {},
 ): Promise<HttpResponse> {
-  const { method = 'GET', body, signal, server = null } = options;
+  const { method = 'GET', body, signal, server = null, pool = false } = options;
   const isForm = body instanceof URLSearchParams;
   const headers = {
     'accept-encoding': 'gzip',
@@ -71,7 +73,7 @@ export async function sendRequest(
     ...options.headers,
   };
   const send = tls === null ? request : (await import('node:https')).request;
-  const settings = { ...(tls === null ? {} : clientOptions(tls, server)), method, headers, signal, agent: false };
+  const settings = { ...(tls === null ? {} : clientOptions(tls, server)), method, headers, signal, agent: pool };
   return new Promise((resolve, reject) => {
     const call = send(url, settings, (message) => resolve(responseOf(message, signal)));
     call.on('error', (error: NodeJS.ErrnoException) => {

@@ -70,20 +70,52 @@ test('long commands, small arrays, and jobs whose indices need more than a direc
     { resources: { cpus: 4 }, ports: ['http'] },
     { env: { METE_INDEX: '7' } },
     { timeout: '500ms' },
-    { parallelism: 3 },
+    { requeue: false },
   ];
   for (const spec of specs) {
     const play = new ArrayPlay({ count, ...spec });
     play.finish();
     assert.equal(play.tasks.size, spec.count ?? count, JSON.stringify(spec));
+    const [obstacle = null] = Object.keys(spec).filter((field) => field !== 'labels' && field !== 'resources');
+    assert.equal(play.on.view().range_obstacle, obstacle);
+  }
+});
+
+test('defaults that are written out, and fields that mean the same in a range, keep ranges on', () => {
+  const specs: Partial<JobSpec>[] = [
+    { gang: false, exclusive: false, requeue: true, everyAgent: false, ports: [], restart: 'never' },
+    { duration: '10secs', shutdownDelay: '0secs' },
+    { exclusive: true },
+  ];
+  for (const spec of specs) {
+    const play = new ArrayPlay(spec);
+    play.finish();
+    assert.deepEqual([play.on.view().range_obstacle, play.on.job().succeeded, play.repeated()], [null, COUNT, []]);
+    assert.ok(play.tasks.size < COUNT / 2, `${play.tasks.size} tasks with ${JSON.stringify(spec)}`);
+  }
+});
+
+test('a range counts as one instance for parallelism, and lower indices still start first', () => {
+  for (const parallelism of [1, 3]) {
+    const play = new ArrayPlay({ parallelism, resources: { cpus: 0.5 } });
+    let most = 0;
+    for (let step = 0; step < 5000 && play.starts.size < COUNT; step++) {
+      play.advance(RUN_MS / 2);
+      most = Math.max(most, play.on.cluster.jobs!.state.byTask.size);
+    }
+    play.finish();
+
+    assert.deepEqual([most, play.starts.size, play.repeated()], [parallelism, COUNT, []]);
+    assert.ok(play.tasks.size < COUNT / 2, `${play.tasks.size} tasks`);
+    if (parallelism === 1) assert.deepEqual([...play.starts.keys()], [...Array(COUNT).keys()]);
   }
 });
 
 test('each index runs once through failovers, restarts of agents, scaling and cancellations', () => {
   const step = fc.record({ afterMs: fc.nat(200), kind: fc.nat(4), index: fc.nat(COUNT - 1) });
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
-      const play = new ArrayPlay();
+    fc.property(fc.array(step, { maxLength: 8 }), fc.boolean(), (steps, isLimited) => {
+      const play = new ArrayPlay(isLimited ? { parallelism: 2 } : {});
       const { cluster } = play.on;
       let count = COUNT;
       play.advance(100);
@@ -99,6 +131,7 @@ test('each index runs once through failovers, restarts of agents, scaling and ca
       const { instances, count: wanted } = play.on.view();
       assert.deepEqual(play.repeated(), []);
       assert.equal(instances.length, wanted);
+      assert.equal(cluster.jobs!.state.jobs.get('web')!.followerCount ?? 0, 0);
       for (const { index, state } of instances) {
         assert.ok(state === 'CANCELLED' || (state === 'SUCCEEDED' && play.starts.has(index)), `${index}: ${state}`);
       }

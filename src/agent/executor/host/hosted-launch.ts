@@ -30,7 +30,7 @@ export function hasInput({ command }: TaskInfo): boolean {
 export function launchOf(info: TaskInfo, container: HostedContainer, openFiles: number | null): Launch {
   const { containerId, directory, environment, user, entrances } = container;
   const setup = container.setup && isOciSetup(container.setup) ? container.setup : null;
-  const usual = container.setup ? {} : loginVariables(user);
+  const usual = container.setup ? {} : loginVariables(user, directory);
   const inherited = setup === null ? Object.assign(usual, environment) : environmentIn(setup, environment);
   const variables = environmentOfTask(info, inherited, containerId, setup?.sandbox ?? directory);
   delete variables[INPUT_VARIABLE];

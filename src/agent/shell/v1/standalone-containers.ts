@@ -108,7 +108,7 @@ export class StandaloneContainers {
     guardShared(workDir, join(workDir, 'containers'), user);
     const createFiles = (): ReadonlyMap<string, string> => files.create(options, container, resolveSecret);
     const isPlain = !hasImage(container);
-    const usual = isPlain ? loginVariables(user) : {};
+    const usual = isPlain ? loginVariables(user, directory) : {};
     const devices = pickDevices(this.options.devices, resources);
     this.options.holdDevices(
       id,

@@ -17,6 +17,7 @@ import { jobSpec } from '../../../protocol/messages/job.js';
 import { TASK_FIELDS, type TaskSpec, taskSpec } from '../../../protocol/messages/task-spec.js';
 import { type Node, nodeOf } from '../../../protocol/schema/shape.js';
 import { collect } from '../settings-flags.js';
+import type { ArrayOutput } from '../tasks/job-output.js';
 
 interface Described {
   readonly description?: string;
@@ -100,6 +101,10 @@ export function addCommandFlags(command: Command): void {
   if (command.name() !== 'run') command.option('--port <names>', 'names of ports; http is in PORT_HTTP');
   else command.option('--script', 'the command is a local script; its text is stored with the job');
   for (const field of FIELD_FLAGS) if (asksForJob(field)) addFieldFlag(command, field);
+  command
+    .optionsGroup('Output of an array; by default each index is printed in one piece when it has ended:')
+    .option('-k, --keep-order', 'print the pieces by index')
+    .addOption(new Option('--line-buffer', 'print whole lines as they arrive').conflicts('keepOrder'));
   command.optionsGroup('Options:');
 }
 
@@ -150,6 +155,8 @@ export interface SplitFlags {
   /** `--file` */
   readonly files: readonly string[];
   readonly stdin: string | undefined;
+  /** `--keep-order`, `--line-buffer` */
+  readonly arrayOutput: ArrayOutput;
   /**
    * Fields of a job, not validated; without any, no flag asks for a job of the master. `script` and `inheritEnv` are
    * true if their flags are given.
@@ -160,7 +167,7 @@ export interface SplitFlags {
 
 /** Throws MeteError INVALID_ARGUMENT. */
 export function splitFlags(flags: Fields): SplitFlags {
-  const { file = [], stdin, gpus, after, port, script, inheritEnv, ...rest } = flags;
+  const { file = [], stdin, gpus, after, port, script, inheritEnv, keepOrder, lineBuffer, ...rest } = flags;
   const task: Record<string, unknown> = {};
   const fields: Record<string, unknown> = defined({ script, inheritEnv });
   const others = new Map(Object.entries(rest));
@@ -184,7 +191,8 @@ export function splitFlags(flags: Fields): SplitFlags {
   const states = names?.map((text) => (text.includes('=') ? text : `${text}=succeeded`));
   if (states !== undefined) fields['after'] = pairsIn('--after', states);
   const sent = { files: file as string[], stdin: stdin as string | undefined };
-  return { task: checked(task), ...sent, fields, others: Object.fromEntries(others) };
+  const arrayOutput = keepOrder === true ? 'ordered' : lineBuffer === true ? 'lines' : 'pieces';
+  return { task: checked(task), ...sent, arrayOutput, fields, others: Object.fromEntries(others) };
 }
 
 function checked(task: TaskSpec): TaskSpec {

@@ -63,15 +63,27 @@ function networkInfosOf(networks: readonly string[], publish: readonly Published
   return names.map((name, i) => ({ name, ...(i === 0 ? portMappings : {}) }));
 }
 
+const ON_LOCAL_CLUSTER = 'remove it; mete up starts a cluster on this machine';
+
+/** By flag of modules, what a command has in its place. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  input: 'send files with --file',
+  copies: 'run several instances with --count',
+  out: 'redirect the output with > FILE',
+  resources: 'use --cpus, --mem and --gpus',
+  agents: ON_LOCAL_CLUSTER,
+  local: ON_LOCAL_CLUSTER,
+};
+
 /** `mete run -- PROGRAM [ARGUMENT…]`: as `execute --quiet`, without a shell. */
 export async function runAsCommand(words: readonly string[], flags: Fields, context: CommandContext): Promise<number> {
   const { others, ...split } = splitFlags(flags);
   const { input, copies, out, agents, resources, detach, driverResources, ...settings } = others;
-  const ofJobs = Object.entries({ input, copies, out, agents, resources, local: settings['local'] });
-  const [refused] = ofJobs.filter(([, value]) => value !== undefined);
+  const ofModules = Object.entries({ input, copies, out, agents, resources, local: settings['local'] });
+  const [refused] = ofModules.filter(([, value]) => value !== undefined);
   if (refused !== undefined) {
     const [name, value] = refused;
-    throw invalid(`--${name}`, value, 'it applies to jobs, not to commands', 'remove it, or run a job');
+    throw invalid(`--${name}`, value, 'it applies to modules, not to commands', INSTEAD[name] ?? 'remove it');
   }
   if (words.length === 0) throw invalid('command', undefined, 'it is missing', 'write mete run -- COMMAND');
   checkUtf8('command', words);

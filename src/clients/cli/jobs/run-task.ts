@@ -10,6 +10,7 @@ import { exitCodeOf, hasOwnExit, interruptionOf } from '../../../framework/task/
 import type { FileServer } from '../../../framework/task/shell/file-server.js';
 import type { TaskStatus } from '../../../protocol/messages/task.js';
 import { clientLog } from '../client-log.js';
+import { onClosedOutput } from '../closed-output.js';
 import { type CommandContext, ExitCode } from '../context.js';
 import { DEFAULT_CONNECT_MS, withReachableMaster } from '../reach-master.js';
 import { withShortIds } from '../short-ids.js';
@@ -66,6 +67,7 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
   let server: FileServer | null = null;
   const onSignal = (): void => cancel.abort();
   process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
+  const removeListener = onClosedOutput(onSignal);
   try {
     const { driver } = context;
     const warn = (text: string): void => context.err(`mete: ${text}`);
@@ -125,6 +127,7 @@ export async function runTask(config: Task, context: CommandContext): Promise<nu
   } finally {
     await server?.close();
     log.close();
+    removeListener();
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
   }
 }

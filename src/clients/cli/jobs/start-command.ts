@@ -129,7 +129,7 @@ async function submit(
     const asked = await withCallerFields(fields, task.template, context);
     const spec = specOf({ ...own, name: name ?? own.name, ...asked }, files);
     if (spec === null) throw tooLarge(files);
-    return submitJob(spec, await connectJobs(task, context), driver !== null, context);
+    return submitJob(spec, await connectJobs(task, context), driver !== null, context, request.flags.arrayOutput);
   }
   const named = { ...own, givenName: name };
   const started = refusalOf(task) ?? (await startDetached(named, files, await connectJobs(task, context), context));

@@ -1,4 +1,5 @@
 /** Reads files of an agent, at its hostname or else its IP address. */
+import type { Agent } from 'node:http';
 import { errorMessage, MeteError } from '../../../base/errors.js';
 import { hostPort } from '../../../base/host-port.js';
 import type { PrincipalSecret } from '../../../platform/settings/credentials.js';
@@ -29,12 +30,17 @@ export interface AgentFiles extends LogSource {
 
 const TIMEOUT_MS = 10_000;
 
-async function requestJson(url: string, authorization: string | undefined, tls: TlsIdentity | null): Promise<unknown> {
+async function requestJson(
+  url: string,
+  authorization: string | undefined,
+  tls: TlsIdentity | null,
+  pool?: Agent,
+): Promise<unknown> {
   const headers = authorization === undefined ? {} : { authorization };
   const deadline = deadlineAfter(TIMEOUT_MS);
   deadline.start();
   try {
-    const response = await sendRequest(tls, url, { headers, signal: deadline.signal, server: 'agent' });
+    const response = await sendRequest(tls, url, { headers, signal: deadline.signal, server: 'agent', pool });
     const text = await textOf(response, deadline);
     if (!response.ok) throw new StatusError(response.status, text);
     return JSON.parse(text);
@@ -80,7 +86,8 @@ export interface AgentAccess {
   readonly tls: TlsIdentity | null;
 }
 
-export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: AgentReader): AgentFiles {
+/** `pool`: connections to reuse. */
+export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: AgentReader, pool?: Agent): AgentFiles {
   const { hostname, port, pid } = agent;
   const scheme = tls === null ? 'http' : 'https';
   let servers = [...new Set([hostPort(hostname, port), pid.replace(/^.*@/, '')])];
@@ -102,7 +109,7 @@ export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: 
   /** Null if the agent responds with one of the statuses `missing`. */
   const json = async <T>(path: string, missing: readonly number[]): Promise<T | null> => {
     try {
-      return (await send((server, auth) => requestJson(`${scheme}://${server}${path}`, auth, tls))) as T;
+      return (await send((server, auth) => requestJson(`${scheme}://${server}${path}`, auth, tls, pool))) as T;
     } catch (error) {
       if (error instanceof MeteError && error.cause instanceof StatusError && missing.includes(error.cause.status)) {
         return null;
@@ -118,8 +125,8 @@ export function filesOfAgent(agent: AgentJson, tls: TlsIdentity | null, reader: 
       return found === null ? null : found.offset;
     },
     read: (path, part, onData) =>
-      send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, onData })),
+      send((server, authorization) => readRemoteFile({ server, path, ...part, authorization, tls, pool, onData })),
     readLog: (path, request, onData) =>
-      send((server, authorization) => readRemoteLog({ server, path, authorization, tls }, request, onData)),
+      send((server, authorization) => readRemoteLog({ server, path, authorization, tls, pool }, request, onData)),
   };
 }

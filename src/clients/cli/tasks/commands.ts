@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { duration, integer } from '../../../platform/settings/value-types.js';
 import { JSON_CHANGES } from '../changes.js';
 import { type ShowFlags, withClientFlags } from '../client-flags.js';
+import { untilClosedOutput } from '../closed-output.js';
 import type { CommandContext } from '../context.js';
 import { withOutput } from '../output-format.js';
 import { collect, flagReader } from '../settings-flags.js';
@@ -38,13 +39,15 @@ export function addTaskCommands(program: Command, context: CommandContext, done:
     .description('print the output of tasks')
     .argument('<task...>', `${OBJECT}, or the name of a job; of several runs the newest`)
     .option('-f, --follow', 'print new output until the task ends, then exit with its status')
+    .option('-k, --keep-order', 'as --follow, but print each index of an array in one piece, by index')
+    .option('--headers', 'name the task before its output also in a file or a pipe')
     .option('--stderr', 'print stderr instead of stdout')
     .option(...PREVIOUS)
     .option('-n, --tail <lines>', 'print only the last lines', flagReader(integer({ min: 0 }), '--tail', context))
     .option('--since <time|duration>', 'leave out rotated files that were last written to before this time')
     .action(async (texts: string[], flags: LogFlags) => {
       const { printLogs } = await import('./logs.js');
-      done(await printLogs(texts, flags, context));
+      done(await untilClosedOutput(() => printLogs(texts, flags, context)));
     });
   withClientFlags(program.command('exec'))
     .usage('[options] <task> -- <command> [arguments...]')

@@ -5,6 +5,7 @@ import { exitOfError } from '../../../base/start-error.js';
 import { isNested } from '../../../containers/container-names.js';
 import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
+import { untilClosedOutput } from '../closed-output.js';
 import type { CommandContext } from '../context.js';
 import { findTarget } from '../lookup/find-object.js';
 import { taskTextOf } from '../lookup/job-tasks.js';
@@ -128,7 +129,8 @@ export async function runInTask(
     throw invalid('--tty', true, reason, hint);
   }
   const request = clientOf(flags, context);
-  return runInContainer(await findContainer(request, await taskTextOf(request, text, true)), words, flags, context);
+  const container = await findContainer(request, await taskTextOf(request, text, true));
+  return untilClosedOutput(() => runInContainer(container, words, flags, context));
 }
 
 /** As `runInTask`. `input` replaces standard input. */

@@ -12,13 +12,12 @@ import { readJob } from '../jobs/managed/requests.js';
 import { tasksOfJob } from '../lookup/job-tasks.js';
 import type { MasterClient } from '../master-client.js';
 import type { AgentAccess } from './agent-files.js';
-import { mergedOutput, successiveOutput } from './merged-output.js';
+import { ArrayWatch, isArray } from './array-watch.js';
+import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
-import { openSandbox } from './sandbox.js';
-import { instanceRuns } from './task-runs.js';
-
-/** Most instances whose output a command prints. */
-export const MAX_INSTANCES = 100;
+import { sandboxOn, TaskAgents } from './sandbox.js';
+import { instanceRuns, taskOfInstance } from './task-runs.js';
+import { WholeOutput } from './whole-output.js';
 
 const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 1000;
@@ -26,8 +25,17 @@ const TASKS_AT_ONCE = 8;
 /** Consecutive failures of the master, or of the agent of a task that has ended, until the command gives up. */
 const MAX_MASTER_FAILURES = 120;
 const MAX_AGENT_FAILURES = 10;
+/** How long the result of an array waits for an agent that does not respond. */
+const AGENT_RETRY_MS = 60_000;
+
+/**
+ * How the output of an array is printed. `lines`: whole lines as they arrive. `pieces`: each index in one piece when it
+ * has ended. `ordered`: the pieces by index. Other jobs are always printed by lines.
+ */
+export type ArrayOutput = 'lines' | 'pieces' | 'ordered';
 
 export interface FollowedJob {
+  readonly arrayOutput: ArrayOutput;
   readonly request: MasterClient;
   readonly access: AgentAccess;
   readonly job: JobView;
@@ -55,7 +63,53 @@ async function endOutput({ sources }: Followed): Promise<void> {
   for (const source of sources.splice(0)) await source.end();
 }
 
-class JobFollower {
+interface Follower {
+  /** Set when it prints something. */
+  hasNews: boolean;
+  /** Prints what is new. Returns whether nothing more can be expected of the known tasks. */
+  read(job: JobView): Promise<boolean>;
+  exitCode(job: JobView): number;
+  /** Prints what it has held back. */
+  end(): Promise<void>;
+}
+
+/** Prints the last run of each index in one piece. Earlier runs have failed, so their output is no result. */
+class PieceFollower implements Follower {
+  hasNews = false;
+  private readonly watch: ArrayWatch;
+  private readonly output: WholeOutput;
+  private firstFailure: number | undefined;
+
+  constructor({ request, access, streams, open, signal, arrayOutput }: FollowedJob, context: CommandContext) {
+    const agents = new TaskAgents(request, access);
+    this.watch = new ArrayWatch(request, arrayOutput === 'ordered');
+    this.output = new WholeOutput({ agents, streams, open, signal, retryMs: AGENT_RETRY_MS }, context);
+  }
+
+  async read(job: JobView): Promise<boolean> {
+    await this.watch.poll(job, async (ended) => {
+      const tasks = ended.flatMap((instance) => taskOfInstance(job, instance));
+      this.hasNews ||= tasks.length > 0;
+      this.firstFailure ??= tasks.map(exitCodeOfTask).find((code) => code !== ExitCode.OK);
+      await this.output.print(tasks);
+    });
+    return true;
+  }
+
+  exitCode({ state }: JobView): number {
+    if (state !== 'SUCCEEDED') return this.firstFailure ?? ExitCode.FAILED;
+    return this.output.isComplete ? ExitCode.OK : ExitCode.OUTPUT_LOST;
+  }
+
+  end(): Promise<void> {
+    return Promise.resolve();
+  }
+}
+
+/** Prints the output of all runs while they run. */
+class LineFollower implements Follower {
+  private readonly agents: TaskAgents;
+  private readonly watch: ArrayWatch;
   private readonly tasks = new Map<string, Followed>();
   private isFirst = true;
   hasNews = false;
@@ -64,7 +118,10 @@ class JobFollower {
   constructor(
     private readonly options: FollowedJob,
     private readonly context: CommandContext,
-  ) {}
+  ) {
+    this.agents = new TaskAgents(options.request, options.access);
+    this.watch = new ArrayWatch(options.request);
+  }
 
   /** The status of the first instance that has failed by itself; that of the job if its tasks do not tell. */
   exitCode({ state, instances }: JobView): number {
@@ -76,24 +133,32 @@ class JobFollower {
     return causes.map(exitCodeOfTask).find((code) => code !== ExitCode.OK) ?? ExitCode.FAILED;
   }
 
-  /** Prints what is new. Returns whether nothing more can be expected of the known tasks. */
   async read(job: JobView): Promise<boolean> {
-    const { request, since, start, streams } = this.options;
-    const found = streams.length === 0 ? [] : await tasksOfJob(request, job, since);
-    const lookup = { request, context: this.context, maxIndices: MAX_INSTANCES };
+    const { request, since, start, signal } = this.options;
+    const found = await tasksOfJob(request, job, since);
+    const lookup = { request, context: this.context, maxIndices: Infinity };
     const latest = this.isFirst && start !== undefined ? await instanceRuns(lookup, job.name, job) : found;
     const wanted = new Set(latest.map(({ id }) => id));
     for (const task of new Set([...latest, ...found])) {
       const known = this.tasks.get(task.id);
-      const fresh = { task, start: this.isFirst ? start : undefined, readers: null, sources: [], failures: 0 };
-      if (known === undefined) this.tasks.set(task.id, { ...fresh, isDone: !wanted.has(task.id) });
+      if (known === undefined) this.add(task, !wanted.has(task.id));
       else known.task = task;
     }
     this.isFirst = false;
+
+    // Tasks of a large array may end and leave the master's lists between two reads.
+    if (isArray(job)) {
+      await this.watch.poll(job, (ended) => {
+        const tasks = ended.flatMap((instance) => taskOfInstance(job, instance));
+        for (const task of tasks) if (!this.tasks.has(task.id)) this.add(task, false);
+      });
+    }
+
     const open = [...this.tasks.values()].filter(({ isDone }) => !isDone);
     // The runs of a single instance are printed as they are, so they must not be read at the same time.
     const atOnce = job.count === 1 ? 1 : TASKS_AT_ONCE;
     for (let at = 0; at < open.length; at += atOnce) {
+      signal?.throwIfAborted();
       await Promise.all(open.slice(at, at + atOnce).map((one) => this.readTask(one, hasEnded(job))));
     }
     return open.every(({ isDone }) => isDone);
@@ -104,9 +169,14 @@ class JobFollower {
     for (const followed of this.tasks.values()) await endOutput(followed);
   }
 
+  private add(task: TaskJson, isDone: boolean): void {
+    const start = this.isFirst ? this.options.start : undefined;
+    this.tasks.set(task.id, { task, start, readers: null, sources: [], failures: 0, isDone });
+  }
+
   private async readersOf({ task, start, sources }: Followed): Promise<(() => Promise<boolean>)[]> {
-    const { request, access, streams, open } = this.options;
-    const sandbox = await openSandbox(request, access, task);
+    const { streams, open, signal } = this.options;
+    const sandbox = sandboxOn(await this.agents.filesOf(task), task);
     return streams.map((name) => {
       const source = open(task, name);
       sources.push(source);
@@ -116,6 +186,8 @@ class JobFollower {
         tail: start?.tail,
         sinceMs: start?.sinceMs,
         write: (bytes) => {
+          // A task may write faster than it is read, and then its read never ends.
+          signal?.throwIfAborted();
           this.hasNews = true;
           return source.write(bytes);
         },
@@ -132,8 +204,10 @@ class JobFollower {
       for (const read of followed.readers) await read();
       followed.isDone = isOver;
     } catch (error) {
+      this.options.signal?.throwIfAborted();
       if (!(error instanceof MeteError)) throw error;
       // The agent may be restarting.
+      this.agents.forget(task);
       if (error.code === 'UNAVAILABLE' && (!isOver || ++followed.failures <= MAX_AGENT_FAILURES)) return;
       this.context.err(`mete: output of ${task.name} is missing: ${error.reason}`);
       this.isComplete &&= task.state !== 'TASK_FINISHED';
@@ -144,14 +218,16 @@ class JobFollower {
 }
 
 /** Prints the streams of a job's tasks to the same streams of the command. */
-export function printedOutput({ count }: JobView, context: CommandContext): FollowedJob['open'] {
-  const open = count === 1 ? successiveOutput(context) : mergedOutput(context);
+export function printedOutput(job: JobView, arrayOutput: ArrayOutput, context: CommandContext): FollowedJob['open'] {
+  const isOrdered = arrayOutput === 'ordered' && isArray(job);
+  const open = (isOrdered ? unchangedOutput : job.count === 1 ? successiveOutput : mergedOutput)(context);
   return (_task, stream) => open(stream === 'stdout' ? context.write : context.writeErr);
 }
 
 /** Returns the exit code of the job. It retries while no master responds: a standby may take over. */
 export async function followJob(options: FollowedJob, context: CommandContext): Promise<number> {
-  const follower = new JobFollower(options, context);
+  const hasPieces = options.arrayOutput !== 'lines' && isArray(options.job);
+  const follower = hasPieces ? new PieceFollower(options, context) : new LineFollower(options, context);
   try {
     return await poll(follower, options);
   } finally {
@@ -159,7 +235,7 @@ export async function followJob(options: FollowedJob, context: CommandContext): 
   }
 }
 
-async function poll(follower: JobFollower, options: FollowedJob): Promise<number> {
+async function poll(follower: Follower, options: FollowedJob): Promise<number> {
   const {
     request,
     job: { name },

@@ -1,6 +1,6 @@
 /** `mete logs TASK…`: prints the output of tasks as it is, and follows it until they end. */
 import { nextBackoffMs } from '../../../base/backoff.js';
-import { MeteError } from '../../../base/errors.js';
+import { invalid, MeteError } from '../../../base/errors.js';
 import { exitCodeOfTask } from '../../../framework/task/shell/exit-code.js';
 import { accessOf, type ClientFlags, clientOf } from '../client-flags.js';
 import { type CommandContext, ExitCode } from '../context.js';
@@ -13,14 +13,18 @@ import { isTerminal } from '../../../protocol/messages/task.js';
 import type { JobView } from '../../../protocol/job-responses.js';
 import type { TaskJson } from '../../../protocol/master-responses.js';
 import type { LineSource } from '../../../platform/system/line-merger.js';
-import { type FollowedJob, followJob, MAX_INSTANCES } from './job-output.js';
-import { mergedOutput, successiveOutput } from './merged-output.js';
+import { isArray } from './array-watch.js';
+import { type FollowedJob, followJob } from './job-output.js';
+import { mergedOutput, successiveOutput, unchangedOutput } from './merged-output.js';
 import { type Output, outputReader } from './output-reader.js';
-import { noSandbox, openSandbox, type Sandbox } from './sandbox.js';
+import { noSandbox, type Sandbox, sandboxOn, TaskAgents } from './sandbox.js';
 import { findRuns, type Lookup } from './task-runs.js';
+import { WholeOutput } from './whole-output.js';
 
 export interface LogFlags extends ClientFlags {
   readonly follow?: boolean;
+  readonly keepOrder?: boolean;
+  readonly headers?: boolean;
   readonly stderr?: boolean;
   readonly previous?: boolean;
   /** Number of lines. */
@@ -66,17 +70,9 @@ async function follow(output: Output, hasEnded: () => Promise<boolean>): Promise
 
 type NamedTask = readonly [text: string, record: TaskJson];
 
-/** Says that a job has more instances than the command prints, and how to get the others. */
-function warnOfOmitted(name: string, printed: string, { err }: Pick<CommandContext, 'err'>): void {
-  err(`mete: ${printed}; mete logs ${name}.INDEX prints another one, mete files --download copies all`);
-}
-
 /** The task of a text, or one for each instance of its job. */
 async function tasksNamed(lookup: Lookup, text: string, job: JobView | null): Promise<NamedTask[]> {
   const { tasks, count } = await findRuns(lookup, text, job);
-  if (count !== null && (job === null ? count === MAX_INSTANCES : count > MAX_INSTANCES)) {
-    warnOfOmitted(job?.name ?? text, `these are ${tasks.length} of the instances`, lookup.context);
-  }
   return tasks.map((task) => [count === null ? text : task.name, task]);
 }
 
@@ -84,39 +80,65 @@ function startOf({ tail, since }: LogFlags): Pick<Output, 'tail' | 'sinceMs'> {
   return { tail, sinceMs: since === undefined ? undefined : readMoment(since, '--since', -1) };
 }
 
+/** How long `mete logs` without `--follow` waits for an agent that does not respond. */
+const AGENT_RETRY_MS = 1000;
+
 /** Returns the exit code: that of the first failed task if the output was followed to the end. */
-export async function printLogs(texts: readonly string[], flags: LogFlags, context: CommandContext): Promise<number> {
+export async function printLogs(texts: readonly string[], given: LogFlags, context: CommandContext): Promise<number> {
+  const keepsOrder = given.keepOrder === true;
+  const isPartial = given.tail !== undefined || given.since !== undefined;
+  if (keepsOrder && (isPartial || given.previous === true || texts.length > 1)) {
+    const hint = 'name one job, without --tail, --since and --previous';
+    throw invalid('--keep-order', undefined, 'it prints the whole output of one job', hint);
+  }
+
+  const flags = keepsOrder ? { ...given, follow: true } : given;
   const request = clientOf(flags, context);
-  const lookup = { request, context, isPrevious: flags.previous, waits: flags.follow, maxIndices: MAX_INSTANCES };
+  const access = accessOf(flags, context);
+  const lookup = { request, context, isPrevious: flags.previous, waits: flags.follow, maxIndices: Infinity };
   const tasks: NamedTask[] = [];
   const jobs: JobView[] = [];
   for (const text of texts) {
     const job = await jobInsteadOfTask(request, text);
     if (job !== null && flags.follow === true && flags.previous !== true) jobs.push(job);
-    else tasks.push(...(await tasksNamed(lookup, text, job)));
+    else for (const task of await tasksNamed(lookup, text, job)) tasks.push(task);
   }
+
   const hasMany = tasks.length + jobs.reduce((sum, { count }) => sum + count, 0) > 1;
+  const hasHeaders = hasMany && (context.terminal.isTerminal || flags.headers === true);
   let last = '';
   /** As `tail` does, names the task whose output follows. */
   const writeOf =
     (text: string) =>
     (bytes: Uint8Array): void => {
-      if (hasMany && last !== text) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
+      if (hasHeaders && last !== text) context.write(`${last === '' ? '' : '\n'}==> ${printableCell(text)} <==\n`);
       last = text;
       context.write(bytes);
     };
-  const isMerged = hasMany && flags.follow === true;
-  const openOutput = isMerged ? mergedOutput(context) : successiveOutput(context);
+  const isOrdered = keepsOrder && jobs.some(isArray);
+  const openOutput = (isOrdered ? unchangedOutput : hasMany ? mergedOutput : successiveOutput)(context);
   /** One function for each name, which the runs of an instance share. */
   const writes = new Map<string, (bytes: Uint8Array) => void>();
   const sourceOf = (text: string): LineSource => {
     if (!writes.has(text)) writes.set(text, writeOf(text));
     return openOutput(writes.get(text)!);
   };
+  const agents = new TaskAgents(request, access);
+  const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;
   const print = ([text, record]: NamedTask): Promise<number> => {
     const source = sourceOf(text);
-    return printTask(text, record, { request, flags, write: source.write }, context).finally(source.end);
+    return printTask(text, record, { request, agents, flags, write: source.write }, context).finally(source.end);
   };
+
+  if (flags.follow !== true && hasMany && !isPartial) {
+    const textOf = new Map(tasks.map(([text, task]) => [task, text]));
+    const open = (task: TaskJson): LineSource => sourceOf(textOf.get(task)!);
+    const output = new WholeOutput({ agents, streams, open, retryMs: AGENT_RETRY_MS }, context);
+    await output.print([...textOf.keys()]);
+    if (last === '' && output.hasOtherOutput && flags.stderr !== true) context.err(emptyText(texts.join(' ')));
+    return output.isComplete ? ExitCode.OK : ExitCode.OUTPUT_LOST;
+  }
+
   if (flags.follow !== true) {
     let code: number = ExitCode.OK;
     for (const task of tasks) {
@@ -129,14 +151,10 @@ export async function printLogs(texts: readonly string[], flags: LogFlags, conte
     }
     return code;
   }
-  for (const { name, count } of jobs) {
-    const printed = `of the instances that have started already, at most ${MAX_INSTANCES} are printed`;
-    if (count > MAX_INSTANCES) warnOfOmitted(name, printed, context);
-  }
 
   const open: FollowedJob['open'] = ({ name }) => sourceOf(name);
-  const streams = [flags.stderr === true ? 'stderr' : 'stdout'] as const;
-  const common = { request, access: accessOf(flags, context), streams, start: startOf(flags), open };
+  const arrayOutput = keepsOrder ? 'ordered' : 'lines';
+  const common = { request, access, streams, start: startOf(flags), open, arrayOutput } as const;
   const followed = jobs.map((job) => followJob({ ...common, job, since: job.created }, context));
   const codes = await Promise.all([...tasks.map(print), ...followed]);
   const code = codes.find((one) => one !== ExitCode.OK) ?? ExitCode.OK;
@@ -148,6 +166,7 @@ export async function printLogs(texts: readonly string[], flags: LogFlags, conte
 
 interface Printed {
   readonly request: MasterClient;
+  readonly agents: TaskAgents;
   readonly flags: LogFlags;
   readonly write: LineSource['write'];
 }
@@ -155,10 +174,10 @@ interface Printed {
 async function printTask(
   text: string,
   record: TaskJson,
-  { request, flags, write }: Printed,
+  { request, agents, flags, write }: Printed,
   context: CommandContext,
 ): Promise<number> {
-  const sandbox = await openSandbox(request, accessOf(flags, context), record);
+  const sandbox = sandboxOn(await agents.filesOf(record), record);
   let isEmpty = true;
   const output: Output = {
     sandbox,
@@ -187,5 +206,9 @@ async function printTask(
 async function mentionErrors(text: string, { files, findDirectory }: Sandbox, context: CommandContext): Promise<void> {
   const directory = await findDirectory();
   const size = directory === null ? null : await files.size(`${directory}/stderr`);
-  if (size !== null && size > 0) context.err(`mete: stdout is empty; mete logs --stderr ${text} prints stderr`);
+  if (size !== null && size > 0) context.err(emptyText(text));
+}
+
+function emptyText(text: string): string {
+  return `mete: stdout is empty; mete logs --stderr ${text} prints stderr`;
 }

@@ -34,3 +34,14 @@ export function successiveOutput({ drained }: CommandContext): OpenOutput {
     return source;
   };
 }
+
+/** For pieces whose concatenation is the result, which may be binary: no byte is added. */
+export function unchangedOutput({ drained }: CommandContext): OpenOutput {
+  return (write) => ({
+    write: async (bytes) => {
+      write(bytes);
+      await drained?.();
+    },
+    end: () => Promise.resolve(),
+  });
+}

@@ -1,4 +1,5 @@
 /** The directory of a task on its agent. */
+import { Agent } from 'node:http';
 import { MeteError } from '../../../base/errors.js';
 import { agentReader, tokenPath } from '../../../framework/task/shell/agent-reader.js';
 import type { AgentJson, TaskJson } from '../../../protocol/master-responses.js';
@@ -6,6 +7,8 @@ import { directoriesOf } from '../../columns/tasks.js';
 import { readAgents } from '../lookup/list-objects.js';
 import type { MasterClient } from '../master-client.js';
 import { type AgentAccess, type AgentFiles, filesOfAgent } from './agent-files.js';
+
+const IDLE_MS = 4000;
 
 export interface Sandbox {
   readonly files: AgentFiles;
@@ -20,12 +23,12 @@ async function agentOf(request: MasterClient, { slave_id, hostname, port }: Task
   return (await readAgents(request)).find((agent) => agent.hostname === hostname && agent.port === port);
 }
 
-/** Throws MeteError: UNAVAILABLE if the agent is not registered; errors of the client. */
-export async function openSandbox(
+async function filesOfTask(
   request: MasterClient,
   { credential, tls }: AgentAccess,
   task: TaskJson,
-): Promise<Sandbox> {
+  pool?: Agent,
+): Promise<AgentFiles> {
   const agent = await agentOf(request, task);
   if (agent === undefined) {
     const hint = 'its files can be read when it has registered again';
@@ -36,11 +39,44 @@ export async function openSandbox(
       hint,
     });
   }
-  const files = filesOfAgent(
-    agent,
-    tls,
-    agentReader(credential, () => request(tokenPath(agent.id))),
-  );
+  const reader = agentReader(credential, () => request(tokenPath(agent.id)));
+  return filesOfAgent(agent, tls, reader, pool);
+}
+
+/** The agents of many tasks. Each is looked up once, and its connections are reused. */
+export class TaskAgents {
+  private readonly known = new Map<string, Promise<AgentFiles>>();
+
+  constructor(
+    private readonly request: MasterClient,
+    private readonly access: AgentAccess,
+  ) {}
+
+  /** Throws as `openSandbox`. */
+  filesOf(task: TaskJson): Promise<AgentFiles> {
+    const files = this.known.get(task.slave_id) ?? this.connect(task);
+    this.known.set(task.slave_id, files);
+    return files;
+  }
+
+  /** Call it after a failure: the agent may return at another address. */
+  forget({ slave_id }: TaskJson): void {
+    this.known.delete(slave_id);
+  }
+
+  private async connect(task: TaskJson): Promise<AgentFiles> {
+    const Pool = this.access.tls === null ? Agent : (await import('node:https')).Agent;
+    // With a timeout, Node closes idle connections before the time that the server announces.
+    return filesOfTask(this.request, this.access, task, new Pool({ keepAlive: true, timeout: IDLE_MS }));
+  }
+}
+
+/** Throws MeteError: UNAVAILABLE if the agent is not registered; errors of the client. */
+export async function openSandbox(request: MasterClient, access: AgentAccess, task: TaskJson): Promise<Sandbox> {
+  return sandboxOn(await filesOfTask(request, access, task), task);
+}
+
+export function sandboxOn(files: AgentFiles, task: TaskJson): Sandbox {
   return {
     files,
     async findDirectory() {

@@ -86,6 +86,8 @@ const TASK_STATES: Readonly<Record<string, TaskJson['state']>> = {
   UNREACHABLE: 'TASK_UNREACHABLE',
   SUCCEEDED: 'TASK_FINISHED',
   FAILED: 'TASK_FAILED',
+  CANCELLED: 'TASK_KILLED',
+  STOPPED: 'TASK_KILLED',
 };
 
 /**
@@ -96,7 +98,8 @@ async function instancesOf(request: MasterClient, { name, count }: JobView): Pro
   return ((await request(`/jobs/${name}?limit=${count}`)) as Partial<JobView>).instances ?? [];
 }
 
-function taskOfInstance({ name, framework_id }: JobView, instance: InstanceView): TaskJson[] {
+/** The task that an instance names, if any. */
+export function taskOfInstance({ name, framework_id }: JobView, instance: InstanceView): TaskJson[] {
   const { index, state, task_id: id, agent_id, message } = instance;
   const taskState = TASK_STATES[state];
   if (taskState === undefined || id === null || agent_id === null || framework_id === null) return [];

@@ -6,7 +6,7 @@ import { launchOf } from '../../../../src/agent/executor/host/hosted-launch.js';
 import type { HostedContainer } from '../../../../src/agent/executor/protocol/messages.js';
 import type { AgentId, TaskId } from '../../../../src/protocol/schema/schema.js';
 
-const USER = { name: 'ann', uid: 1000, gid: 1000, groups: [1000], home: '/users/ann' };
+const USER = { name: 'ann', uid: 1000, gid: 1000, groups: [1000], home: '/tmp' };
 
 test('commands have the variables of a login, which executor and task may change', (t) => {
   const { LANG } = process.env;
@@ -28,7 +28,11 @@ test('commands have the variables of a login, which executor and task may change
   const info = { name: 't', taskId: 't' as TaskId, agentId: 'a' as AgentId, command };
   const { environment } = launchOf(info, container, null);
   const { HOME, USER: user, LOGNAME, LANG: language } = environment;
-  assert.deepEqual([HOME, user, LOGNAME, language], ['/users/ann', 'other', 'mine', 'de_DE.UTF-8']);
-  // The directory of users in LDAP is not known.
-  assert.equal('HOME' in loginVariables({ ...USER, home: '/' }), false);
+  assert.deepEqual([HOME, user, LOGNAME, language], ['/tmp', 'other', 'mine', 'de_DE.UTF-8']);
+});
+
+test('the sandbox is the home directory of a user who cannot write to another one', () => {
+  const homeOf = (user: object) => loginVariables({ ...USER, ...user }, '/sandbox')['HOME'];
+  for (const home of ['/', '', '/nonexistent', '/usr', '/dev/null']) assert.equal(homeOf({ home }), '/sandbox', home);
+  assert.equal(homeOf({ home: '/usr', uid: 0 }), '/usr');
 });

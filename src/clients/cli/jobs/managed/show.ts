@@ -1,7 +1,7 @@
 /** `mete jobs` and `mete job NAME`: the jobs that the master looks after. */
 import { timeBetween } from '../../../../base/duration.js';
 import { endOf, hasEnded, inOrder, provenTitle, specFacts } from '../../../columns/jobs.js';
-import type { RunView } from '../../../../protocol/job-responses.js';
+import type { RangeObstacle, RunView } from '../../../../protocol/job-responses.js';
 import { clientOf, type ShowFlags } from '../../client-flags.js';
 import type { CommandContext } from '../../context.js';
 import { ageText, clockText, factLines, shortId, timeText } from '../../object-text.js';
@@ -168,6 +168,27 @@ function versionTable({ versions = [], spec }: JobView, terminal: TerminalSize):
   return printTable(['REVISION', provenTitle(spec).toUpperCase(), 'REPLACED', 'DIFFERS IN'], rows, terminal);
 }
 
+const OBSTACLE_TEXTS: Partial<Record<RangeObstacle, string>> = {
+  count: 'it has at most 100 instances',
+  resources: 'it has the resource disk',
+  requeue: 'requeue is false',
+  timeout: 'its timeout is below one second',
+  duration: 'its duration is below one second',
+  env: 'env sets a variable of the index',
+  secrets: 'secrets sets a variable of the index',
+};
+
+/** Whether the indices of an array share tasks, or why not. */
+function rangesText(job: JobView): string {
+  const { count, service, succeeded, range_obstacle: obstacle, range_size: size = 1 } = job;
+  if (count <= 1 || service || obstacle === undefined) return '';
+  if (obstacle !== null) return `not used: ${OBSTACLE_TEXTS[obstacle] ?? `it has the field ${obstacle}`}`;
+  if (size > 1) return `up to ${size} indices in a task`;
+
+  // The size says nothing about a job that has ended: a restarted master does not know it.
+  return succeeded === 0 || hasEnded(job) ? '' : 'not used now: the commands are too slow, or their agents too old';
+}
+
 export async function showJob(text: string, flags: ShowJobFlags, context: CommandContext): Promise<void> {
   const { out, terminal } = context;
   const request = clientOf(flags, context);
@@ -185,6 +206,7 @@ export async function showJob(text: string, flags: ShowJobFlags, context: Comman
         ['Instances', job.state === 'SCHEDULED' ? String(job.count) : instancesText(job)],
         ['Next run', next === null ? '' : `${clockText(next)} (${untilText(next)})`],
         ...specFacts(job.spec),
+        ['Ranges', rangesText(job)],
         ['Role', job.role],
         ['Principal', job.principal ?? ''],
         ['Framework', job.framework_id ?? ''],

@@ -18,7 +18,7 @@ import { clientFor, type MasterClient } from '../../master-client.js';
 import { reachMaster } from '../../reach-master.js';
 import { withShortIds } from '../../short-ids.js';
 import type { AgentAccess } from '../../tasks/agent-files.js';
-import { followJob, MAX_INSTANCES, printedOutput } from '../../tasks/job-output.js';
+import { type ArrayOutput, followJob, printedOutput } from '../../tasks/job-output.js';
 import { flagOfField } from '../command-flags.js';
 import type { PackedFile } from '../detached/package.js';
 import { embedded } from '../sent-files.js';
@@ -138,13 +138,14 @@ export function progressPrinter(request: MasterClient, { err, terminal }: Comman
 
 /**
  * A service, a schedule and `detach` return at once and print the name. Others are followed to their end, with their
- * output; Ctrl-C stops them. Returns the exit code.
+ * output; Ctrl-C or a closed output stops them. Returns the exit code.
  */
 export async function submitJob(
   spec: JobSpec,
   { request, access }: JobClient,
   detach: boolean,
   context: CommandContext,
+  arrayOutput: ArrayOutput = 'pieces',
 ): Promise<number> {
   const summary = await createOrUpdate(request, await withPredecessors(request, spec), context);
   const { name, count, service, schedule, changed } = summary;
@@ -153,11 +154,14 @@ export async function submitJob(
     context.out(name);
     return ExitCode.OK;
   }
-  const streams = count > MAX_INSTANCES ? [] : (['stdout', 'stderr'] as const);
-  if (streams.length === 0) context.err(`mete: mete logs ${name}.INDEX prints the output of an instance`);
+  const streams = ['stdout', 'stderr'] as const;
   return cancellable(async ({ signal }) => {
     const job = await readJob(request, name);
-    const printing = { open: printedOutput(job, context), onJob: progressPrinter(request, context) };
+    const printing = {
+      arrayOutput,
+      open: printedOutput(job, arrayOutput, context),
+      onJob: progressPrinter(request, context),
+    };
     try {
       const code = await followJob({ request, access, job, since: changed, streams, signal, ...printing }, context);
       return count === 1 || code === ExitCode.OK || code === ExitCode.OUTPUT_LOST ? code : ExitCode.FAILED;
