@@ -34,6 +34,15 @@ const MS_BY_NAME: ReadonlyMap<string, number> = new Map(
 
 const AMOUNT = /\s*(\d+(?:\.\d*)?|\.\d+)\s*([a-z\u00b5\u03bc]+)/giy;
 
+function inAnyCase(name: string): string {
+  return name.length === 1 ? name : name.replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
+}
+
+/** The texts that `parseDuration` takes, as a pattern without flags. */
+export function durationPattern(): string {
+  return `^(?:\\s*(?:\\d+(?:\\.\\d*)?|\\.\\d+)\\s*(?:${[...MS_BY_NAME.keys()].map(inAnyCase).join('|')}))+\\s*$`;
+}
+
 /** Maximum delay of Node's timers, 24 days. A timer with a longer one would expire at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 

@@ -9,11 +9,11 @@ import { batchFault } from './check-batch.js';
 import { isBound, isService, maxSurgeOf, volumeMbOf, volumeNameOf } from './policies.js';
 import { templateOf } from './task.js';
 
-const MAX_COUNT = 100_000;
+export const MAX_COUNT = 100_000;
 /** The entry of a job in the registry lists its volumes. */
-const MAX_VOLUMES = 500;
+export const MAX_VOLUMES = 500;
 /** All tasks of a gang are in one message, and each has the addresses of all. */
-const MAX_GANG_COUNT = 256;
+export const MAX_GANG_COUNT = 256;
 const MAX_GANG_BYTES = 2 ** 22;
 /** Bounds an entry of the registry. */
 const MAX_BYTES = 262_144;

@@ -47,7 +47,7 @@ export const CONTAINER_RULES: Rules = {
 };
 
 /** Fields that a mistaken job file of mete is unlikely to have. */
-const OWN_FIELDS = [
+export const CHRONOS_FIELDS = [
   'parents',
   'scheduleTimeZone',
   'environmentVariables',
@@ -61,7 +61,9 @@ const OWN_FIELDS = [
 ];
 
 export function isChronos(value: unknown): boolean {
-  return isObject(value) && (isIsoSchedule(value['schedule']) || OWN_FIELDS.some((name) => Object.hasOwn(value, name)));
+  return (
+    isObject(value) && (isIsoSchedule(value['schedule']) || CHRONOS_FIELDS.some((name) => Object.hasOwn(value, name)))
+  );
 }
 
 /** Chronos' variables that depend on the task. */

@@ -16,9 +16,10 @@ const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 /** Without a start Chronos begins when it gets the job; a file must mean the same every time. This is a Monday. */
 const NO_START = '2001-01-01';
+export const ISO_SCHEDULE = /^R\d*\//;
 
 export function isIsoSchedule(value: unknown): boolean {
-  return typeof value === 'string' && /^R\d*\//.test(value);
+  return typeof value === 'string' && ISO_SCHEDULE.test(value);
 }
 
 interface Start {

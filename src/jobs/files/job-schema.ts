@@ -1,15 +1,35 @@
-/** The JSON Schema of job files, for editors. It has the types of the fields; `checkJob` knows further rules. */
+/** The JSON Schema of job files, for editors. It has the types of the fields, and the rules of schema-rules.ts. */
 import { jobSpec } from '../../protocol/messages/job.js';
 import { type Node, nodeOf } from '../../protocol/schema/shape.js';
+import { CHRONOS_FIELDS } from './chronos.js';
+import { ISO_SCHEDULE } from './iso-schedule.js';
+import { MARATHON_FIELDS } from './marathon.js';
+import { DEFINITIONS, FILE_RULE, hasAny, JOB_RULES } from './schema-rules.js';
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly [keyword: string]: unknown;
 }
 
-const TYPES = { text: 'string', bytes: 'string', number: 'number', integer: 'integer', flag: 'boolean' } as const;
+/** A number or a boolean stands for its text. */
+const TEXT = ['string', 'number', 'boolean'];
+const TYPES = { text: TEXT, bytes: 'string', number: 'number', integer: 'integer', flag: 'boolean' } as const;
 
-const LOCAL_PATH = { type: 'string', description: 'A local file or directory, relative to the job file.' };
+const LOCAL_PATH = {
+  type: 'string',
+  minLength: 1,
+  description: 'A local file or directory, relative to the job file.',
+};
+
+/** Jobs of Marathon and Chronos are recognized as `apply` does; their fields are not described. */
+const FOREIGN_JOB = {
+  type: 'object',
+  anyOf: [
+    { ...hasAny(...MARATHON_FIELDS), not: hasAny('name') },
+    hasAny(...CHRONOS_FIELDS),
+    { required: ['schedule'], properties: { schedule: { type: 'string', pattern: ISO_SCHEDULE.source } } },
+  ],
+};
 
 function schemaOf(node: Node): Schema {
   const { description } = node;
@@ -31,12 +51,16 @@ export function jobFileSchema(): object {
   const file = schemaOf(nodeOf(jobSpec.properties.files.items));
   const { name, executable, extract } = file.properties ?? {};
   const local = { ...file, properties: { path: LOCAL_PATH, name, executable, extract }, required: ['path'] };
-  const files = { ...spec.properties?.['files'], items: { anyOf: [LOCAL_PATH, local, file] } };
-  const job = { $ref: '#/definitions/job' };
+  const files = {
+    ...spec.properties?.['files'],
+    items: { anyOf: [LOCAL_PATH, local, { ...file, allOf: [FILE_RULE] }] },
+  };
+  const job = { anyOf: [{ $ref: '#/definitions/job' }, { $ref: '#/definitions/foreignJob' }] };
+  const properties = { $schema: { type: 'string' }, ...spec.properties, files };
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'Job file of mete',
     anyOf: [job, { type: 'array', items: job }],
-    definitions: { job: { ...spec, properties: { $schema: { type: 'string' }, ...spec.properties, files } } },
+    definitions: { job: { ...spec, properties, allOf: JOB_RULES }, foreignJob: FOREIGN_JOB, ...DEFINITIONS },
   };
 }

@@ -9,6 +9,7 @@ import {
   isSeq,
   type Node as YamlNode,
   type Pair,
+  type Scalar,
   parseAllDocuments,
   visit,
 } from 'yaml';
@@ -26,6 +27,10 @@ const VALUE_SIZE = 16;
 const MAX_DEPTH = 100;
 
 const QUOTE = 'check the indentation, and put text with special characters such as * @ : # in quotes';
+const QUOTE_ALL = 'put the whole value in quotes';
+const COMMENT = /[ \t]+(#[^\r\n]*)/y;
+/** Fields for a shell; `cmd` is that of Marathon. */
+const COMMAND_FIELDS = ['command', 'script', 'cmd'];
 const TWICE = 'remove one of the two';
 
 export interface ParsedFile {
@@ -53,6 +58,16 @@ function syntaxError(source: Source, offset: number | undefined, reason: string,
 function innerShape(shape: Shape | undefined, key: string): Shape | undefined {
   if (shape?.kind === 'map') return shape.value;
   return shape?.kind === 'object' ? shape.fields.find(({ name }) => name === key)?.node : undefined;
+}
+
+/** The number of lines that end with a backslash. */
+function continuedLines(text: string): number {
+  return text.match(/\\\r?\n/g)?.length ?? 0;
+}
+
+/** Whether a command line for the shell ends within quotes. */
+function hasOpenQuote(command: string): boolean {
+  return /['"]/.test(command.replace(/\\.|'[^']*'|"(?:[^"\\]|\\.)*"/gs, ''));
 }
 
 /** Converts YAML to plain values, and remembers where their entries are. */
@@ -102,6 +117,7 @@ class YamlReader {
     const anchors = new Map<string, YamlNode>();
     visit(document, {
       Node: (_key, node) => {
+        this.checkMarks(node);
         if (node.anchor !== undefined) anchors.set(node.anchor, node);
         if (!isAlias(node)) return;
         this.targets.set(node, anchors.get(node.source) ?? this.fail(node, `*${node.source} is not an alias`, QUOTE));
@@ -109,6 +125,45 @@ class YamlReader {
     });
     const { contents } = document;
     return isScalar(contents) && contents.value === null ? null : contents;
+  }
+
+  /** YAML drops a tag or an anchor from the beginning of a value, as in `! grep` or `&>log`. */
+  private checkMarks(node: YamlNode): void {
+    if (node.tag === '!') this.fail(node, 'YAML would drop the ! before it', QUOTE_ALL);
+    if (isScalar(node) && node.anchor !== undefined && !/^[\p{L}\d_.-]+$/u.test(node.anchor)) {
+      this.fail(node, `YAML would drop &${node.anchor} before it`, QUOTE_ALL);
+    }
+  }
+
+  private checkCommandField(name: string, given: unknown): void {
+    const resolved = (node: unknown): unknown => (isAlias(node) ? this.targets.get(node) : node);
+    const value = resolved(given);
+    if (isScalar(value) && COMMAND_FIELDS.includes(name)) this.checkCommand(value, false);
+    if (!isSeq(value) || name !== 'args') return;
+    for (const item of value.items.map(resolved)) if (isScalar(item)) this.checkCommand(item, true);
+  }
+
+  /** Refuses a command, or an argument of one, that YAML would cut or change. */
+  private checkCommand(node: Scalar, isArgument: boolean): void {
+    const [start = 0, end = 0] = node.range ?? [];
+    const { text } = this.source;
+
+    const joinsLines = node.type === 'PLAIN' || node.type === 'QUOTE_SINGLE' || node.type === 'BLOCK_FOLDED';
+    if (joinsLines && continuedLines(node.source ?? '') < continuedLines(text.slice(start, end))) {
+      this.fail(
+        node,
+        'YAML would drop the line break after a backslash',
+        'begin the value with |, or remove the backslash',
+      );
+    }
+
+    // A shell, too, ignores a comment outside of quotes.
+    COMMENT.lastIndex = end;
+    const comment = node.type === 'PLAIN' ? COMMENT.exec(text)?.[1] : undefined;
+    if (comment === undefined) return;
+    if (hasOpenQuote(node.source ?? '') || (isArgument && /^#[^\s#]/.test(comment))) {
+      this.fail(node, `YAML would drop ${comment} as a comment`, QUOTE_ALL);
+    }
   }
 
   private valueOf(given: unknown, shape: Shape | undefined, depth: number): unknown {
@@ -142,6 +197,7 @@ class YamlReader {
       own.add(name);
       this.size += name.length;
       if (name !== '<<') {
+        if (shape?.kind !== 'map') this.checkCommandField(name, value);
         entries.set(name, this.valueOf(value, innerShape(shape, name), depth + 1));
         offsets.set(name, key.range?.[0] ?? 0);
         continue;
@@ -205,7 +261,31 @@ function offsetOfFault(text: string): number {
   return low;
 }
 
-function parseJson(source: Source): unknown {
+/** Replaces the numbers and booleans where a text is expected. `written` has the texts of all numbers. */
+function withTexts(value: unknown, written: unknown, shape: Shape | undefined): unknown {
+  if (shape?.kind === 'text') return typeof value === 'number' || typeof value === 'boolean' ? String(written) : value;
+  if (shape?.kind === 'list' && Array.isArray(value)) {
+    return value.map((item, i) => withTexts(item, (written as unknown[])[i], shape.item));
+  }
+  if (shape === undefined || !isObject(value)) return value;
+
+  const inner = Object.entries(value).map(([key, item]) => {
+    return [key, withTexts(item, (written as Record<string, unknown>)[key], innerShape(shape, key))] as const;
+  });
+  return Object.fromEntries(inner);
+}
+
+/** JSON with a text in place of each number. REQUIRES: the text is JSON. */
+function quoteNumbers(text: string): string {
+  let isInText = false;
+  return text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+    if (token === '"') isInText = !isInText;
+    return isInText || token === '"' ? token : `"${token}"`;
+  });
+}
+
+/** As in YAML, a number or boolean stays as written where a text is expected, so one schema describes both. */
+function parseJson(source: Source, job: Shape): unknown {
   let value: unknown;
   try {
     value = JSON.parse(source.text);
@@ -215,7 +295,12 @@ function parseJson(source: Source): unknown {
     throw syntaxError(source, offsetOfFault(source.text), `it is not JSON: ${fault}`, hint);
   }
   rejectRepeatedKeys(source);
-  return value;
+
+  const written: unknown = JSON.parse(quoteNumbers(source.text));
+  // The fields of Marathon have other types.
+  const read = (item: unknown, texts: unknown): unknown =>
+    isObject(item) && 'id' in item ? item : withTexts(item, texts, job);
+  return Array.isArray(value) ? value.map((item, i) => read(item, (written as unknown[])[i])) : read(value, written);
 }
 
 /**
@@ -230,7 +315,7 @@ export function parseJobText(path: string, text: string, job: Shape): ParsedFile
     // JSON is YAML, too.
     const placeOf = (field: string): string =>
       isSmall ? placeAt(source, reader.offsetOf(reader.read(undefined), field)) : printableCell(path);
-    return { value: parseJson(source), placeOf };
+    return { value: parseJson(source, job), placeOf };
   }
   if (!isSmall) throw syntaxError(source, undefined, `it is over ${MAX_YAML_BYTES / MIB} MiB`, 'split it, or use JSON');
   const value = reader.read(job);

@@ -86,9 +86,12 @@ const PORT_RULES: Rules = {
   networkNames: ['unsupported', HOST_NETWORK],
 };
 
+/** One of these, without `name`, marks a file of Marathon. */
+export const MARATHON_FIELDS = ['id', 'app', 'apps', 'groups'];
+
 export function isMarathon(value: unknown): boolean {
   const has = (name: string): boolean => isObject(value) && Object.hasOwn(value, name);
-  return !has('name') && ['id', 'app', 'apps', 'groups'].some(has);
+  return !has('name') && MARATHON_FIELDS.some(has);
 }
 
 interface Port {

@@ -29,6 +29,34 @@ test('numbers and booleans stay as written where a text is expected', async () =
   assert.deepEqual(job, { name: '007', args: ['sleep', '1e3', 'true'], env: { V: '1.10', '0x1': 'no' }, count: 2 });
 });
 
+test('the same holds in JSON', async () => {
+  const [job] = await read('{"name": 7, "args": ["a\\" 1", 1e3, true], "env": {"V": 1.10}, "count": 2}', 'a.json');
+  assert.deepEqual(job, { name: '7', args: ['a" 1', '1e3', 'true'], env: { V: '1.10' }, count: 2 });
+});
+
+test('YAML that would lose a part of a command is refused', async () => {
+  const cases = [
+    ['command: ! grep -q ERROR log', /drop the !/],
+    ['args: [test, ! -e, x]', /drop the !/],
+    ['command: &>log make', /drop &>log/],
+    ['command: echo "a # b"', /drop # b" as a comment/],
+    ["command: x\nhealth:\n  type: command\n  command: grep ' #' file", /drop #' file as a comment/],
+    ['args:\n  - echo\n  - issue #12', /drop #12 as a comment/],
+    ['command: make \\\n  all', /line break after a backslash/],
+    ['command: >\n  make \\\n  all', /line break after a backslash/],
+  ] as const;
+  for (const [text, error] of cases) await assert.rejects(read(`name: a\n${text}\n`), error, text);
+
+  const kept = [
+    ['command: "! grep x"', '! grep x'],
+    ["command: &run echo 'a' # it's a comment", "echo 'a'"],
+    ['command: echo ${#x} a#b', 'echo ${#x} a#b'],
+    ['command: |\n  make \\\n  all # x', 'make \\\nall # x\n'],
+    ['command: >\n  make \\\n    all', 'make \\\n  all\n'],
+  ] as const;
+  for (const [text, command] of kept) assert.equal((await read(`name: a\n${text}\n`))[0]?.command, command);
+});
+
 test('documents, lists and merges give several jobs, also with many aliases', async () => {
   const others = Array.from({ length: 500 }, (_, i) => `- {name: j${i}, <<: *a}\n`).join('');
   const jobs = await read(`---\n- &a {name: a, command: x}\n${others}---\nid: /web\ncmd: y\nports: [0]\n---\n`);
@@ -87,10 +115,10 @@ test('the example of the manual sends its local files, and matches the schema', 
   assert.deepEqual(backup!.files, [{ name: 'backup.sh', text: 'tar', executable: true }]);
 
   const schema = Compile(JSON.parse((await mete('apply', '--schema')).out) as object);
-  const written = parseAllDocuments(example).map((document) => ({ ...(document.toJS() as object), env: {} }));
+  const written = parseAllDocuments(example).map((document) => document.toJS() as object);
   assert.ok(schema.Check(written) && schema.Check({ $schema: 'x', ...web }));
   for (const wrong of [{ count: '1' }, { restart: 'yes' }, { comand: 'x' }, { files: [{ path: 'a', text: '' }] }]) {
-    assert.ok(!schema.Check({ name: 'a', ...wrong }), JSON.stringify(wrong));
+    assert.ok(!schema.Check({ name: 'a', command: 'x', ...wrong }), JSON.stringify(wrong));
   }
 });
 

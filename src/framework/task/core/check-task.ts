@@ -14,10 +14,10 @@ import { checkFiles } from './check-files.js';
 import { portVariable } from './task-info.js';
 import { needsOf, type TaskTemplate } from './template.js';
 
-const MAX_PORTS = 100;
+export const MAX_PORTS = 100;
 /** Each combination of `anyOf`, and each value of `noneOf`, is a constraint that the master evaluates. */
 const MAX_ALTERNATIVES = 1000;
-const MAX_HEALTH_FAILURES = 100_000;
+export const MAX_HEALTH_FAILURES = 100_000;
 
 /** Of a job or a port. */
 export const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
