@@ -241,6 +241,10 @@ stage_large() {
   npm run --silent test:large
 }
 
+stage_npm_packages() {
+  npm run --silent test:packages
+}
+
 stage_budgets() {
   npm run --silent bench -- --quick --budgets
 }

@@ -2,9 +2,9 @@
  * A cluster on this machine: a master and agents, each in a child process of this program. They exit when the parent
  * exits, even if it is killed. Their output goes to log files in the work directory.
  */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeTemporaryDirectory } from '../platform/system/temporary-directory.js';
 import { MeteError } from '../base/errors.js';
 import { FOUND_RESOURCES } from '../containers/devices/find-devices.js';
 import { checkAgentPlatform } from '../platform/system/system.js';
@@ -64,7 +64,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
   const { self, signal } = options;
   signal?.throwIfAborted();
   if (options.agents > 0) checkAgentPlatform();
-  const workDir = options.workDir ?? mkdtempSync(join(tmpdir(), 'mete-'));
+  const workDir = options.workDir ?? makeTemporaryDirectory('mete-');
   mkdirSync(workDir, { recursive: true });
   const children: ChildDaemon[] = [];
   // The web UI shows the log that `startChild` writes.

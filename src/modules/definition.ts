@@ -69,7 +69,7 @@ export interface Work<Piece> {
   readonly units: number;
   /** Name of the units in progress and throughput: 'bytes', 'points', 'items'. */
   readonly unit: string;
-  /** The piece for the units from `from` (inclusive) to `to` (exclusive): any value that msgpack can encode. */
+  /** The piece for the units from `from` (inclusive) to `to` (exclusive): any value that a function can take. */
   piece(from: number, to: number): Piece;
   /** Indices of the inputs that a piece reads; absent: all inputs. */
   inputsOf?(piece: Piece): readonly number[];
@@ -93,10 +93,10 @@ export interface Work<Piece> {
 export interface RunContext<Options> {
   readonly options: Options;
   /**
-   * Reads an input from `from` (inclusive) to `to` (exclusive, limited to its size), in lazily read chunks. A chunk is
-   * valid until the next one is requested.
+   * Reads an input from `from` (inclusive) to `to` (exclusive, limited to its size), in lazily read chunks. With
+   * `reuse`, which saves a copy, a chunk is valid only until the next one is requested.
    */
-  read(input: number, from: number, to: number): Iterable<Uint8Array>;
+  read(input: number, from: number, to: number, options?: { readonly reuse?: boolean }): Iterable<Uint8Array>;
   /** Reports how many units of the piece are done. */
   progress(doneUnits: number): void;
   /** True when the task is being killed and its result is no longer needed. */
@@ -118,8 +118,8 @@ export interface FinishInfo<Options> {
 export type Printed = string | Uint8Array | Iterable<string | Uint8Array>;
 
 /**
- * A module. `Piece` and `Part` are sent between processes: numbers, strings, bytes, lists, plain objects, and Maps of
- * them. Parts are merged in order of arrival, which differs between runs.
+ * A module. `Piece` and `Part` are sent between processes, as the arguments and results of functions are.
+ * Parts are merged in order of arrival, which differs between runs.
  */
 export interface ModuleDefinition<
   Table extends OptionTable = OptionTable,

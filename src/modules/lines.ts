@@ -10,6 +10,8 @@ const RETURN = 13;
 /** Size of the first read beyond the end of a range, to complete its last line. It doubles with each further read. */
 const BEYOND_BYTES = 4096;
 
+const REUSE = { reuse: true } as const;
+
 type Reader = Pick<RunContext<unknown>, 'read'>;
 
 /**
@@ -36,7 +38,7 @@ export function* linesOf(context: Reader, range: ByteRange): Generator<string> {
     if (start.length > 0) parts.push(start.slice());
   };
   let skipping = from > 0;
-  for (const chunk of context.read(input, Math.max(0, from - 1), to)) {
+  for (const chunk of context.read(input, Math.max(0, from - 1), to, REUSE)) {
     let at = 0;
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, at)) {
       if (!skipping) yield lineEndingWith(chunk.subarray(at, end));
@@ -48,7 +50,7 @@ export function* linesOf(context: Reader, range: ByteRange): Generator<string> {
   if (parts.length === 0) return;
   for (let at = to, bytes = BEYOND_BYTES, isOver = false; !isOver; at += bytes, bytes *= 2) {
     isOver = true;
-    for (const chunk of context.read(input, at, at + bytes)) {
+    for (const chunk of context.read(input, at, at + bytes, REUSE)) {
       const end = chunk.indexOf(NEWLINE);
       carry(end < 0 ? chunk : chunk.subarray(0, end));
       isOver = end >= 0;
@@ -66,7 +68,7 @@ function* utf16LinesOf(context: Reader, { input, from, to }: ByteRange, encoding
   let line = '';
   let skipping = from > 0;
   const text = (): string => line.slice(at === 0 ? 1 : 0, line.endsWith('\r') ? -1 : undefined);
-  for (const chunk of context.read(input, at, WHOLE_FILE)) {
+  for (const chunk of context.read(input, at, WHOLE_FILE, REUSE)) {
     const [first = '', ...others] = decoder.decode(chunk, { stream: true }).split('\n');
     line += first;
     for (const next of others) {

@@ -63,7 +63,7 @@ function run(piece: BytePiece, context: RunContext<{ readonly ignoreCase: boolea
   const put = (): void => writer.add(ignoreCase ? lowerCase(table) : table);
   let done = 0;
   const read = function* (input: number, from: number, to: number): Iterable<Uint8Array> {
-    for (const chunk of context.read(input, from, to)) {
+    for (const chunk of context.read(input, from, to, { reuse: true })) {
       if (context.cancelled) return;
       yield chunk;
       done += chunk.length;

@@ -139,6 +139,14 @@ test('wrapped functions, CommonJS, class names, optional and native packages', a
   assert.deepEqual(await cluster.run(places!), places!());
 });
 
+test('the option env takes process.env, and leaves out undefined values', async (t) => {
+  process.env['RATE'] = '7';
+  t.after(() => delete process.env['RATE']);
+  const rate = () => process.env['RATE'];
+  assert.equal(await cluster.run(rate, null, { env: process.env }), '7');
+  assert.equal(await cluster.run(rate, null, { env: { RATE: undefined } }), undefined);
+});
+
 test('an external package is loaded where the agent has it; else the import fails', async () => {
   await load({ 'global/elsewhere/index.js': 'exports.answer = 42;', 'global/elsewhere/package.json': '{}' });
   const { ask } = await load({ 'ask.mjs': "export const ask = async () => (await import('elsewhere')).answer;" });

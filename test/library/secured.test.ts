@@ -38,11 +38,12 @@ test('errors say that the master has TLS, and name the option', async () => {
   await assert.rejects(connect(address, { tls: { cert: tlsCert, key: other } }), /tls\.key .*certificate of tls\.cert/);
 });
 
-test('without an address, the variables of TLS apply', async (context) => {
+test('the variables of TLS apply with and without an address', async (context) => {
   const variables = { METE_MASTER: address, METE_TLS_VERIFY: 'none' };
   Object.assign(process.env, variables);
   context.after(() => Object.keys(variables).forEach((name) => delete process.env[name]));
   await (await connect()).close();
+  await (await connect(address)).close();
 });
 
 test('a forbidden priority does not hold back the other calls of its role', async () => {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import fc from '../property.js';
-import { frameReader, writeFrames } from '../../src/library/calls/leases/lease-wire.js';
-import { decodeValue, encodeValue } from '../../src/library/calls/functions/values.js';
+import { frameReader, writeFrames } from '../../src/framework/modules/worker/frames.js';
+import { decodeValue, encodeValue } from '../../src/framework/modules/worker/values.js';
 
 const sent = <T>(value: T): T => decodeValue(encodeValue(value, 'value')) as T;
 const ANYTHING = fc.anything({

@@ -55,7 +55,11 @@ test('all files of src, bench, scripts and test are used', () => {
     'bench/agent/command-tasks/peers/measure.ts',
     'bench/scheduling/preemption/philly.ts',
   );
-  programs.push('bench/against/run.ts');
+  programs.push(
+    'bench/against/run.ts',
+    'src/framework/modules/worker/module-runner.ts',
+    'test/e2e/popular-packages.ts',
+  );
   programs.push('test/daemon/settings/write-page.ts', 'test/agent/shell/v1/executor-script.mjs');
   programs.push('test/agent/shell/agent-child.ts', 'test/faults/suite.ts', 'test/mesos-clients/real/run.ts');
   programs.push('test/mesos-clients/mesos-framework-executor.mjs', 'test/mesos-clients/seed-executor.mjs');

@@ -113,6 +113,8 @@ export const MODULES: readonly SourceModule[] = [
   impure('agent/executor', 2, { piscina: '', msgpackr: '', minizlib: 'decompress' }),
 
   pure('framework/driver/core', 0, {}, { also: ['framework/task/core', 'framework/modules/core'] }),
+  // Code that clients bundle, and that runs in the worker threads of agents.
+  impure('framework/modules/worker', 0),
   impure(
     'framework/driver/shell',
     1,

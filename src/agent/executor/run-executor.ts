@@ -10,7 +10,7 @@ import { connect } from '../../platform/transport/ws-connect.js';
 import { openAgentLink, type AgentLink } from './agent-link.js';
 import { startCommandTask } from './command-task.js';
 import { readEnvironment, TOKEN_VARIABLE, type Variables, variablesForTasks } from './environment.js';
-import { isClosed, OWN_DIRECTORY } from './modules/closed-directory.js';
+import { isClosed, OWN_DIRECTORY } from '../../platform/system/closed-directory.js';
 import { createModuleCodeCache } from './modules/module-code.js';
 import type { ModulePool } from './modules/module-pool.js';
 import { limiterOf } from './soft-limit.js';

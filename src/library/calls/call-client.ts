@@ -15,7 +15,7 @@ import { nameOfFunction, type RemoteFunction } from './functions/remote-function
 import { RoleClient, type RoleHost } from './leases/role-client.js';
 import { closed, warnOnce } from './leases/role-framework.js';
 import { COMMON_OPTIONS, copyOfOptions, durationMsOf, TASK_OPTIONS, templateOf } from './task-options.js';
-import { encodeValue } from './functions/values.js';
+import { encodeValue } from '../../framework/modules/worker/values.js';
 
 export const CONNECT_MS = 10_000;
 /** The batches of a `map` while it has no lease, and how many more there may be for each lease. */

@@ -24,7 +24,9 @@ export interface ConnectOptions {
 }
 
 /** The fields of a task that job files have, too, such as `role`, `priority`, `constraints` and `env`. */
-export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIELDS)[number] | 'timeout'>> {
+export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIELDS)[number] | 'timeout' | 'env'>> {
+  /** Environment variables, such as `process.env`; undefined ones are left out. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
   /** Default 1. */
   readonly cpus?: number;
   /** Memory; a call that uses more fails with LIMIT_EXCEEDED. Default 128. */
@@ -32,7 +34,7 @@ export interface TaskOptions extends Readonly<Omit<TaskSpec, (typeof COMMAND_FIE
   /** Milliseconds, or text such as `2m`; then the call fails with TIMED_OUT. Default, and 0: no timeout. */
   readonly timeout?: number | string;
   /** The same as `env`. */
-  readonly environment?: Readonly<Record<string, string>>;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
 export interface CallOptions extends TaskOptions {

@@ -87,6 +87,7 @@ export class ClusterClient implements Cluster {
     const site = siteOf(call);
     const make = async (): Promise<CallCode> => {
       const [code] = await Promise.all([codeOf(call, this.options.external ?? []), this.server.prepare()]);
+      this.server.offer(code.archive);
       // The exports that one expression creates differ in the variables around them.
       if (code.isExport && site !== null) this.codesBySite.delete(site);
       return { ...code, cost: 1 };

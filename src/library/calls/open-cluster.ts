@@ -58,8 +58,8 @@ function tlsOfVariables(): Tls | null {
 }
 
 function placeOf(master: string | undefined, { tls: files, credential }: ConnectOptions): ClusterPlace {
-  // The variables describe the default cluster. Another one may have other certificates, or none.
-  const tls = files ? tlsOfOption(files) : master === undefined ? tlsOfVariables() : null;
+  // An address with http:// names a cluster without TLS, whatever the variables say about another one.
+  const tls = files ? tlsOfOption(files) : master?.startsWith('http://') === true ? null : tlsOfVariables();
   const variable = process.env['METE_MASTER'] || undefined;
   const isGiven = master !== undefined || variable === undefined;
   return {

@@ -17,13 +17,19 @@ export const TASK_OPTIONS: readonly string[] = Object.keys(TASK_FIELDS).filter((
 export const COMMON_OPTIONS = [...TASK_OPTIONS, 'cpus', 'memMb', 'timeout', 'environment', 'signal', 'onOutput'];
 export const EXEC_OPTIONS = [...COMMON_OPTIONS, 'files', 'image'];
 
+/** `process.env`, and objects without a prototype or from another realm, as plain objects. */
+function plain(value: unknown): unknown {
+  if (Object.prototype.toString.call(value) !== '[object Object]') return value;
+  return Object.fromEntries(Object.entries(value as object).filter(([, inner]) => inner !== undefined));
+}
+
 /** The options as they are now, for work that starts later: the caller may reuse its object. */
 export function copyOfOptions<T extends object>(options: T): T {
   if (typeof options !== 'object' || options === null) return options;
   const copy = { ...options } as Record<string, unknown>;
   for (const name of [...TASK_OPTIONS, 'environment', 'files']) {
     // What cannot be copied is invalid, and refused later.
-    if (typeof copy[name] === 'object') copy[name] = orElse(() => structuredClone(copy[name]), copy[name]);
+    if (typeof copy[name] === 'object') copy[name] = orElse(() => structuredClone(plain(copy[name])), copy[name]);
   }
   return copy as T;
 }
@@ -42,13 +48,15 @@ export function durationMsOf(field: string, value: number | string = 0): number 
 
 /** `role`: that of the connection. Throws MeteError INVALID_ARGUMENT. */
 export function templateOf(options: TaskOptions, role = '*'): TaskTemplate {
-  const given = Object.entries(options).filter(([name, value]) => value !== undefined && TASK_OPTIONS.includes(name));
+  const given = Object.entries(options)
+    .filter(([name, value]) => value !== undefined && TASK_OPTIONS.includes(name))
+    .map(([name, value]) => [name, plain(value)] as const);
   const { resources, environment, env } = options;
   const { cpus = resources?.['cpus'] ?? DEFAULT_RESOURCES.cpus, memMb = resources?.['mem'] ?? DEFAULT_RESOURCES.mem } =
     options;
   const amounts = { ...resources, cpus: positive('cpus', cpus), mem: positive('memMb', memMb) };
-  const variables = environment === undefined ? {} : { env: { ...environment, ...env } };
-  const template = { role, ...Object.fromEntries(given), ...variables, resources: amounts };
+  const variables = environment === undefined ? {} : { env: plain({ ...environment, ...env }) };
+  const template = { role, ...Object.fromEntries(given), ...variables, resources: amounts } as TaskTemplate;
   const found = shapeFault(nodeOf(taskSpec), template) ?? taskFault(template);
   if (found !== null) throw new MeteError('INVALID_ARGUMENT', found);
   const timeoutMs = durationMsOf('timeout', options.timeout);

@@ -1,7 +1,7 @@
 /** Starts the services of `mete master` and `mete agent` for a program. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { makeTemporaryDirectory } from '../../platform/system/temporary-directory.js';
 import { modulePath, packageFolder } from '../../base/package-folder.js';
 import { hidePasswords } from '../../base/url-passwords.js';
 import { startAgentProcess } from '../../daemon/agent.js';
@@ -100,7 +100,7 @@ export async function openAgent(options: StartAgentOptions): Promise<AgentServic
   const recovery = given.workDir === undefined ? { recoveryTimeoutMs: NO_RECOVERY_MS } : {};
   const config = readSettings(AGENT_SETTINGS, given, { ...defaults, ...recovery });
   const self = programOfPackage();
-  const workDir = resolve(config.workDir ?? mkdtempSync(join(tmpdir(), 'mete-agent-')));
+  const workDir = resolve(config.workDir ?? makeTemporaryDirectory('mete-agent-'));
   const logger = loggerOf('agent', options, config);
   const clearUp = (): void => {
     logger.close();

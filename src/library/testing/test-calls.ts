@@ -17,7 +17,9 @@ import { sentFiles, wordsOf } from '../calls/exec-command.js';
 import { siteOf } from '../calls/functions/function-place.js';
 import type { Lease, LeaseLink } from '../calls/leases/lease.js';
 import { Frame } from '../calls/leases/lease-wire.js';
-import { outcomeOfCall, type RemoteFunction, tapOutput } from '../calls/functions/remote-function.js';
+import { outcomeOfCall, type RemoteFunction } from '../calls/functions/remote-function.js';
+import { tapOutput } from '../../framework/modules/worker/output.js';
+import { NO_PACKAGES } from '../../framework/modules/worker/sent-code.js';
 import { withVariables } from '../calls/functions/scoped-variables.js';
 import { copyOfOptions, EXEC_OPTIONS } from '../calls/task-options.js';
 
@@ -124,7 +126,15 @@ function warnOfRefusal({ message }: Error, onLog: TestConnectOptions['onLog']): 
 }
 
 function hostIn(time: VirtualTime, { onLog }: TestConnectOptions, isOwn: (call: RemoteFunction) => boolean): CallHost {
-  const code: CallCode = { code: NO_BYTES, sha256: '', packages: {}, isExport: false, cost: 1, mapStack: String };
+  const code: CallCode = {
+    code: NO_BYTES,
+    sha256: '',
+    packages: NO_PACKAGES,
+    archive: null,
+    isExport: false,
+    cost: 1,
+    mapStack: String,
+  };
   const checks = new Map<unknown, Promise<void>>();
   const check = async (call: RemoteFunction): Promise<void> => {
     const { sourceOf } = await import('../calls/functions/function-code.js');

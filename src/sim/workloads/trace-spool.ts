@@ -2,9 +2,10 @@
  * Sorts the numeric rows of many tasks by submission time with limited memory: an external merge sort with a temporary
  * file. The result can be read several times. Rows with equal times keep their order.
  */
-import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { makeTemporaryDirectory } from '../../platform/system/temporary-directory.js';
 import { errorMessage, MeteError } from '../../base/errors.js';
 import type { OrderedRows } from './model/trace-reader.js';
 
@@ -77,7 +78,7 @@ function writeError(cause: unknown): MeteError {
 
 class TemporaryFile {
   bytes = 0;
-  private readonly directory = mkdtempSync(join(tmpdir(), 'mete-trace-'));
+  private readonly directory = makeTemporaryDirectory('mete-trace-');
   private readonly file = openSync(join(this.directory, 'tasks'), 'w+');
 
   constructor() {

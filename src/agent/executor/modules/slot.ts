@@ -11,7 +11,7 @@
 import { Piscina } from 'piscina';
 import { errorMessage } from '../../../base/errors.js';
 import type { HttpClient } from '../../../platform/http/client.js';
-import { threadOptions } from './closed-directory.js';
+import { threadOptions } from '../../../platform/system/closed-directory.js';
 import { createRemoteReads, type RemoteReads } from './remote-reads.js';
 import { endThread } from './thread-processes.js';
 import {

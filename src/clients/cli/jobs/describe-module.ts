@@ -1,7 +1,6 @@
 /** `mete run MODULE --describe`: prints the description, resources and options of a module. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { bundleModule } from '../../../framework/modules/shell/bundle.js';
 import { flagOf } from '../../../modules/check-module.js';
 import type { AnyModule } from '../../../modules/definition.js';
@@ -20,7 +19,7 @@ function describe(module: AnyModule): string {
 
 /** Throws MeteError INVALID_ARGUMENT if the module does not exist or is invalid. */
 export async function describeModule(module: string): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
+  const directory = makeTemporaryDirectory('mete-job-');
   try {
     return describe((await bundleModule(module, directory)).module);
   } finally {

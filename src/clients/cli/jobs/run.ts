@@ -175,6 +175,8 @@ async function runOn(
         noteWaiting(notice, state);
         if (state.runningTasks + state.finishedTasks > 0) limit.start();
       },
+      // Standard output has only the result.
+      onOutput: (_stream, bytes) => progress.say(Buffer.from(bytes).toString().replace(/\n$/, '')),
       onLog: log.log,
     };
     const { credential = null, tls = null } = options;

@@ -127,7 +127,7 @@ export interface InputOptions {
   readonly waits: boolean;
   readonly maxBytes: number;
   /** For the copy. */
-  readonly directory: string;
+  readonly directory: () => string;
 }
 
 /** Standard input for a command that starts later; null if there is none. Throws MeteError INVALID_ARGUMENT. */
@@ -148,7 +148,8 @@ export async function saveInput(options: InputOptions, { openInput, err }: Comma
       err(`mete: ${goesOn ? 'waiting for standard input; < /dev/null sends none' : SILENT_INPUT}`);
       if (!goesOn) return null;
     }
-    const path = join(directory, INPUT_FILE);
+    if ((await first).done === true) return null;
+    const path = join(directory(), INPUT_FILE);
     await pipeline(
       async function* () {
         let bytes = 0;

@@ -2,11 +2,10 @@
  * Decides how a command of `mete run` or `mete execute` runs: as a job of the master if a flag asks for that or it is
  * detached, and otherwise as the only task of this process' framework.
  */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { invalid } from '../../../base/errors.js';
 import { msOf, needsOf, type TaskTemplate } from '../../../framework/task/core/template.js';
+import { withTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { TASK_FIELDS } from '../../../protocol/messages/task-spec.js';
 import type { Lot } from '../../../resources/lot.js';
 import { quantitiesToRecord } from '../../../resources/quantities.js';
@@ -102,7 +101,7 @@ function argumentsOf({ flags }: CommandRequest, files: readonly PackedFile[]): s
 async function submit(
   request: CommandRequest,
   task: Task,
-  directory: string,
+  directory: () => string,
   context: CommandContext,
 ): Promise<number> {
   const {
@@ -143,10 +142,5 @@ async function submit(
 export async function startCommand(request: CommandRequest, context: CommandContext): Promise<number> {
   const task = withFlags(request);
   if (request.driver === null && Object.keys(request.flags.fields).length === 0) return runTask(task, context);
-  const directory = await mkdtemp(join(tmpdir(), 'mete-input-'));
-  try {
-    return await submit(request, task, directory, context);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  return withTemporaryDirectory('mete-input-', (directory) => submit(request, task, directory, context));
 }

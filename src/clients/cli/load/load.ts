@@ -1,8 +1,9 @@
 /** `mete load`: starts the processes of a load test, shows its progress and prints the result. */
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus, loadavg } from 'node:os';
 import { join } from 'node:path';
+import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import { packageVersion } from '../../../base/package-folder.js';
 import { credentialOfClient, type PrincipalSecret } from '../../../platform/settings/credentials.js';
 import type { LoadConfiguration, TestConfiguration } from '../../../daemon/settings/load-settings.js';
@@ -196,7 +197,7 @@ function withoutSettings(environment: CommandContext['environment']): Record<str
 
 function createProcesses({ self, environment }: CommandContext, start: AbortSignal): Processes {
   const inherited = withoutSettings(environment);
-  const workDir = mkdtempSync(join(tmpdir(), 'mete-load-'));
+  const workDir = makeTemporaryDirectory('mete-load-');
   const children: ChildDaemon[] = [];
   const cleaners: (() => Promise<void>)[] = [];
   return {

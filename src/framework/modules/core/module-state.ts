@@ -22,8 +22,8 @@ export interface ModuleConfig {
   readonly work: WorkShape;
   /** `TaskInfo.data` of a piece; a pure function. */
   readonly encodeTask: (span: Span, taskId: TaskId) => Uint8Array;
-  /** Maps the stack in a failure message to source files. A pure function. */
-  readonly mapMessage?: (message: string) => string;
+  /** The message of a failed task, with source files in its stack, and with its input. It only affects texts. */
+  readonly describeFailure?: (message: string, span: Span, taskId: TaskId) => string;
   /** The module fails after so many failures of one piece … */
   readonly maxFailures?: number;
   /** … or so many losses of its executor or agent. */

@@ -84,7 +84,8 @@ function ended(state: ModuleState, attempt: Attempt, status: TaskStatus, effects
   const { piece, agentId } = attempt;
   removeAttempt(state, attempt);
   const { message = '', reason = '' } = status;
-  const text = state.config.mapMessage?.(message) ?? message;
+  const isOwnFailure = end === 'failed' && !hasFailedToStart(status);
+  const text = (isOwnFailure ? state.config.describeFailure?.(message, piece, attempt.taskId) : null) ?? message;
   const what = [status.state, reason, text].filter(Boolean).join(', ');
   const failure = { where: `task ${attempt.taskId} on ${agentId}`, what };
   if (end === 'not-launched') {

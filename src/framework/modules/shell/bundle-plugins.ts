@@ -1,20 +1,14 @@
-/** What makes bundled code behave as it does in Node: the place of each file, optional and native packages. */
+/** What makes bundled code behave as it does in Node: the place of each file, and the packages that stay outside. */
 import { isUtf8 } from 'node:buffer';
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from 'esbuild';
+import { findPackageFolder } from '../../../base/package-folder.js';
 import { decodeText } from '../../../base/text-decoder.js';
-
-/** The packages that a bundle imports where it runs. */
-export interface Packages {
-  /** Names of packages to leave out, besides those with native code. */
-  readonly external: readonly string[];
-  /** Those that were left out, with their folder on this machine; '' if it has none. */
-  readonly folders: Map<string, string>;
-}
+import type { BundlePackages } from './bundle-packages.js';
+import { folderOf, isCommonJs, isNative, needsItsFolder, packageOf } from './package-folders.js';
 
 /** Replacements for the names by which a module knows its place. */
 export const OWN_PLACE = {
@@ -31,70 +25,126 @@ export function placeStatement(filename: string): string {
   return `var __metePlace = ${JSON.stringify(place)};`;
 }
 
-/** Adds the place of a file that uses it. Also decodes other encodings: esbuild would replace their bytes. */
-export const SOURCE_FILES: Plugin = {
-  name: 'sources',
-  setup(set) {
-    set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
-      const bytes = await readFile(path);
-      const isPlain = isUtf8(bytes) && !bytes.includes(0);
-      const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
-      if (/\.(json|txt)$/.test(path) || !/\b__(dir|file)name\b|\bimport\.meta\b/.test(text)) {
-        return isPlain ? null : { contents: text, loader: 'default' };
-      }
-      return { contents: placeStatement(path) + text.replace(/^\uFEFF?#!/, '//'), loader: 'default' };
-    });
-  },
-};
+/** Files that Node loads as code. */
+const CODE = /\.(?:[cm]?js|node)$/;
 
-const NATIVE_TOOLS = /^(bindings|nan|node-addon-api|node-gyp-build.*|prebuild-install|(@mapbox\/)?node-pre-gyp)$/;
-const PLATFORM_PACKAGE = /[-/](linux|darwin|win32)/;
+/**
+ * Adds the place of a file that uses it, and notes the packages that need their folder. Also decodes other encodings:
+ * esbuild would replace their bytes.
+ */
+export function sourceFiles(packages: BundlePackages): Plugin {
+  return {
+    name: 'sources',
+    setup(set) {
+      set.onLoad({ filter: /\.([cm]?[jt]sx?|json|txt)$/, namespace: 'file' }, async ({ path }) => {
+        const bytes = await readFile(path);
+        const isPlain = isUtf8(bytes) && !bytes.includes(0);
+        const text = isPlain ? bytes.toString() : decodeText(bytes, { field: 'module', value: path });
 
-/** Whether a package builds or loads native code. It finds that relative to its own files, so a bundle breaks it. */
-function isNative(folder: string): boolean {
-  const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Record<string, object | undefined>;
-  const has = (field: string, like: RegExp): boolean => Object.keys(manifest[field] ?? {}).some((n) => like.test(n));
-  if (['binding.gyp', 'prebuilds', 'build/Release'].some((name) => existsSync(join(folder, name)))) return true;
-  return has('dependencies', NATIVE_TOOLS) || has('optionalDependencies', PLATFORM_PACKAGE);
-}
+        const owner = CODE.test(path) ? packageOf(path) : null;
+        if (owner !== null && needsItsFolder(text)) packages.send(owner);
 
-/** The folder in which Node finds a package from a directory; '' if there is none. */
-function folderOf(name: string, from: string): string {
-  const folder = join(from, 'node_modules', name);
-  if (existsSync(join(folder, 'package.json'))) return realpathSync(folder);
-  return dirname(from) === from ? '' : folderOf(name, dirname(from));
+        if (/\.(json|txt)$/.test(path) || !/\b__(dir|file)name\b|\bimport\.meta\b/.test(text)) {
+          return isPlain ? null : { contents: text, loader: 'default' };
+        }
+        return { contents: placeStatement(path) + text.replace(/^\uFEFF?#!/, '//'), loader: 'default' };
+      });
+    },
+  };
 }
 
 const RESOLVING = Symbol('resolving');
+/** The namespace of modules that only `require` a file of a package that travels. */
+export const REQUIRED = 'required';
 
-async function resolvePackage(
-  set: PluginBuild,
-  { path, kind, importer, resolveDir }: OnResolveArgs,
-  packages: Packages | null,
-): Promise<OnResolveResult | null> {
-  const name = /^(@[^/]+\/)?[^/]+/.exec(path)![0];
-  const folder = folderOf(name, resolveDir);
-  const resolve = (): ReturnType<PluginBuild['resolve']> =>
-    set.resolve(path, { kind, importer, resolveDir, pluginData: RESOLVING });
-  if (packages?.external.includes(name) !== true && (folder === '' || !isNative(folder))) {
-    if (folder !== '' || (await resolve()).errors.length === 0) return null;
-    // As in Node, a missing package is an error only when it is loaded. Libraries do so with optional drivers.
-    const isLazy = kind === 'require-call' || (kind === 'dynamic-import' && importer.includes('node_modules'));
-    if (!isLazy && packages === null) return null;
-    const text = `cannot find ${path}; if the agents have it, name it in the option external of connect`;
-    if (!isLazy) return { errors: [{ text }] };
-  } else if (packages === null) return { path: (await resolve()).path, external: true };
-  if (packages !== null && !packages.folders.get(name)) packages.folders.set(name, folder);
-  return { path, external: true };
+class ImportRules {
+  /** Fixed for one build, so that its result does not depend on the order in which files are loaded. */
+  private readonly travelling: ReadonlySet<string>;
+
+  constructor(
+    private readonly set: PluginBuild,
+    private readonly packages: BundlePackages,
+    /** What to do about a missing package; null: esbuild's error says enough. */
+    private readonly hint: string | null,
+  ) {
+    this.travelling = new Set(packages.travelling);
+  }
+
+  async ofPackage(given: OnResolveArgs): Promise<OnResolveResult | null> {
+    const { packages, hint } = this;
+    const { path, kind, importer, resolveDir } = given;
+    const name = /^(@[^/]+\/)?[^/]+/.exec(path)![0];
+    if (packages.adopted.has(name)) return { path, external: true };
+
+    const folder = (name === 'mete' ? findPackageFolder() : null) ?? folderOf(name, resolveDir);
+    const byName = (): string => packages.import({ name, folder }) + path.slice(name.length);
+
+    const owner = packageOf(importer);
+    if (owner !== null && folder !== '' && folder !== owner.folder)
+      packages.noteDependency(owner.folder, { name, folder });
+
+    if (packages.isExternal(name)) return { path: byName(), external: true };
+
+    if (folder === '') {
+      if ((await this.resolve(given)) !== '') return null;
+      // As in Node, a missing package is an error only when it is loaded. Libraries do so with optional drivers.
+      const isLazy = kind === 'require-call' || (kind === 'dynamic-import' && importer.includes('node_modules'));
+      if (!isLazy) return hint === null ? null : { errors: [{ text: `cannot find ${path}; ${hint}` }] };
+      return { path: byName(), external: true };
+    }
+
+    if (isNative(folder)) {
+      packages.send({ name, folder });
+      return { path: byName(), external: true };
+    }
+
+    if (!this.travelling.has(folder)) return null;
+    const file = await this.resolve(given);
+    if (!CODE.test(file)) return null;
+    return isCommonJs(file) ? this.fileOutside(name, folder, file) : { path: byName(), external: true };
+  }
+
+  /** A path may lead into a package, as that to the module of an exported function. */
+  async ofPath(given: OnResolveArgs): Promise<OnResolveResult | null> {
+    const file = await this.resolve(given);
+    const owner = CODE.test(file) ? packageOf(file) : null;
+    return owner !== null && this.travelling.has(owner.folder)
+      ? this.fileOutside(owner.name, owner.folder, file)
+      : null;
+  }
+
+  /** CommonJS is required, not imported: Node would find fewer of its exports than it has in a bundle. */
+  private fileOutside(name: string, folder: string, file: string): OnResolveResult {
+    const path = `./node_modules/${this.packages.import({ name, folder })}/${relative(folder, file).replaceAll(sep, '/')}`;
+    return isCommonJs(file) ? { path, namespace: REQUIRED } : { path, external: true };
+  }
+
+  /** The file of an import; '' if there is none. */
+  private async resolve({ path, kind, importer, resolveDir }: OnResolveArgs): Promise<string> {
+    return (await this.set.resolve(path, { kind, importer, resolveDir, pluginData: RESOLVING })).path;
+  }
 }
 
-/** Leaves packages out of a bundle. Null: the bundle imports native packages by their paths on this machine. */
-export function importRules(packages: Packages | null): Plugin {
+/** Leaves packages out of a bundle. `hint`: what to do about a missing one. */
+export function importRules(packages: BundlePackages, hint: string | null): Plugin {
   return {
     name: 'packages',
     setup(set) {
+      const rules = new ImportRules(set, packages, hint);
+
+      set.onLoad({ filter: /./, namespace: REQUIRED }, ({ path }) => ({
+        contents: `module.exports = require(${JSON.stringify(path)});`,
+      }));
+      set.onResolve({ filter: /./, namespace: REQUIRED }, ({ path }) => ({ path, external: true }));
+
+      // Packages that are imported by a path on Windows begin with a drive letter.
+      if (packages.travelling.size > 0) {
+        set.onResolve({ filter: /^([./]|\w:)/ }, (given) =>
+          given.pluginData === RESOLVING ? null : rules.ofPath(given),
+        );
+      }
       set.onResolve({ filter: /^(@[^/]+\/)?\w[^:]*$/ }, (given) => {
-        return given.pluginData === RESOLVING || isBuiltin(given.path) ? null : resolvePackage(set, given, packages);
+        return given.pluginData === RESOLVING || isBuiltin(given.path) ? null : rules.ofPackage(given);
       });
     },
   };

@@ -5,20 +5,23 @@
  * (src/modules/module-api.ts), so that agents do not download the whole package.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { extname, join, resolve } from 'node:path';
+import { dirname, extname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { BuildFailure, Message, Plugin, StdinOptions } from 'esbuild';
 import { MeteError } from '../../../base/errors.js';
 import { modulePath } from '../../../base/package-folder.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { definitionOf } from '../../../modules/check-module.js';
-import { importRules, OWN_PLACE, type Packages, SOURCE_FILES } from './bundle-plugins.js';
+import { linkPackage } from '../worker/load-code.js';
+import { BundlePackages, type Placed } from './bundle-packages.js';
+import { importRules, OWN_PLACE, REQUIRED, sourceFiles } from './bundle-plugins.js';
+import { folderOf, isNative, packageOf } from './package-folders.js';
 import { createStackMapper, type StackMapper, thrownText } from './stack-mapper.js';
 import { loadEsbuild } from './esbuild-package.js';
 
-export interface ModuleBundle {
+export interface ModuleBundle extends Placed {
   readonly module: AnyModule;
   readonly sha256: string;
   readonly code: Uint8Array;
@@ -69,13 +72,20 @@ export function entryPath(module: string): string {
 /** Bundles a module, writes the bundle into `directory` and loads it. Throws MeteError INVALID_ARGUMENT. */
 export async function bundleModule(module: string, directory: string): Promise<ModuleBundle> {
   const path = entryPath(module);
-  const { code, map, sources } = await bundleFile(path, !Object.hasOwn(BUILT_IN, module));
-  checkSize(module, code);
-  const sha256 = createHash('sha256').update(code).digest('hex');
-  const file = join(directory, `${sha256}.mjs`);
-  await writeFile(file, code);
-  const mapStack = createStackMapper(`${sha256}.mjs`, map, process.cwd());
-  return { module: await load(file, module, mapStack), sha256, code, map, sources, mapStack };
+  // The definition is the default export or the module itself. Executors always find it in the default export.
+  const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
+  const packages = new BundlePackages([], packageOf(realpathSync(path))?.folder);
+  packages.adopt(packagesBeside(path));
+  const bundling = { keepNames: !Object.hasOwn(BUILT_IN, module), plugins: [OWN_IMPORTS], packages, hint: null };
+  const bundle = await bundleSource(path, { contents, resolveDir: process.cwd(), loader: 'js' }, bundling);
+
+  for (const [name, folder] of bundle.folders) {
+    const link = join(directory, 'node_modules', name);
+    if (folder !== '' && !existsSync(link)) linkPackage(link, folder);
+  }
+  const file = join(directory, `${bundle.sha256}.mjs`);
+  await writeFile(file, bundle.code);
+  return { ...bundle, module: await load(file, module, bundle.mapStack) };
 }
 
 function checkSize(module: string, code: Uint8Array): void {
@@ -84,70 +94,101 @@ function checkSize(module: string, code: Uint8Array): void {
   throw refusal(module, reason, 'pass data as input files instead');
 }
 
-type Bundled = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
-
-function bundleFile(path: string, keepNames: boolean): Promise<Bundled> {
-  // The definition is the default export or the module itself. Executors always find it in the default export.
-  const contents = `import * as module from ${JSON.stringify(path)}; export default module['default'] ?? module;`;
-  const stdin = { contents, resolveDir: process.cwd(), loader: 'js' } as const;
-  return bundleSource(path, stdin, { keepNames, plugins: [OWN_IMPORTS, importRules(null)] });
-}
+export type Bundled = Omit<ModuleBundle, 'module'>;
 
 /**
- * Bundles a module that exists as text only. `name` is its name in errors. The packages that are left out are added to
- * `packages`. Throws MeteError INVALID_ARGUMENT.
+ * Bundles a module that exists as text only. `name` is its name in errors; the agents have the packages `external`.
+ * Throws MeteError INVALID_ARGUMENT.
  */
-export async function bundleText(
-  name: string,
-  source: StdinOptions,
-  packages: Packages,
-): Promise<Pick<ModuleBundle, 'code' | 'sha256' | 'sources' | 'mapStack'>> {
-  const plugins = [importRules(packages)];
-  const { code, map, sources } = await bundleSource(name, source, { keepNames: true, plugins });
-  checkSize(name, code);
-  const sha256 = createHash('sha256').update(code).digest('hex');
-  return { code, sha256, sources, mapStack: createStackMapper(`${sha256}.mjs`, map, process.cwd()) };
+export function bundleText(name: string, source: StdinOptions, external: readonly string[]): Promise<Bundled> {
+  const hint = 'if the agents have it, name it in the option external of connect';
+  return bundleSource(name, source, { keepNames: true, plugins: [], packages: new BundlePackages(external), hint });
+}
+
+const workers = new Map<string, Promise<Bundled>>();
+
+/** Bundles the default export of a module of mete, as `modulePath` names it, for worker threads. */
+export function bundleWorker(name: string): Promise<Bundled> {
+  const contents = `export { default } from ${JSON.stringify(modulePath(name))};`;
+  const bundle = workers.get(name) ?? bundleText(name, { contents, resolveDir: process.cwd() }, []);
+  workers.set(name, bundle);
+  return bundle;
 }
 
 interface Bundling {
   /** Classes and functions keep their `name`. That slows down code which creates many functions. */
   readonly keepNames: boolean;
   readonly plugins: readonly Plugin[];
+  readonly packages: BundlePackages;
+  /** What to do about a missing package. */
+  readonly hint: string | null;
 }
 
-async function bundleSource(path: string, stdin: StdinOptions, { keepNames, plugins }: Bundling): Promise<Bundled> {
-  try {
-    const { outputFiles, metafile } = await loadEsbuild().build({
-      stdin,
-      bundle: true,
-      format: 'esm',
-      platform: 'node',
-      target: 'node20',
-      write: false,
-      outfile: resolve('bundle.mjs'),
-      // The source map is not sent to agents, so the bundle does not depend on the location of its sources.
-      sourcemap: 'external',
-      sourcesContent: false,
-      metafile: true,
-      logLevel: 'silent',
-      legalComments: 'none',
-      keepNames,
-      define: OWN_PLACE,
-      plugins: [...plugins, SOURCE_FILES],
-      banner: { js: REQUIRE_FOR_CJS },
-    });
-    const [map, code] = outputFiles;
-    const sources = Object.keys(metafile.inputs)
-      .filter((name) => name !== '<stdin>')
-      .map((name) => resolve(name));
-    return { code: code!.contents, map: map!.text, sources };
-  } catch (error) {
-    const { errors } = error as Partial<BuildFailure>;
-    if (errors === undefined) throw error;
-    const unreadable = errors.find(({ detail }) => detail instanceof MeteError);
-    if (unreadable !== undefined) throw unreadable.detail;
-    throw refusal(path, `it cannot be bundled: ${errors.slice(0, 3).map(messageText).join('; ')}`, 'fix the module');
+type Built = Pick<ModuleBundle, 'code' | 'map' | 'sources'>;
+
+async function build(stdin: StdinOptions, { keepNames, plugins, packages, hint }: Bundling): Promise<Built> {
+  const { outputFiles, metafile } = await loadEsbuild().build({
+    stdin,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    target: 'node20',
+    write: false,
+    outfile: resolve('bundle.mjs'),
+    // The source map is not sent to agents, so the bundle does not depend on the location of its sources.
+    sourcemap: 'external',
+    sourcesContent: false,
+    metafile: true,
+    logLevel: 'silent',
+    legalComments: 'none',
+    keepNames,
+    define: OWN_PLACE,
+    plugins: [...plugins, importRules(packages, hint), sourceFiles(packages)],
+    banner: { js: REQUIRE_FOR_CJS },
+  });
+
+  const [map, code] = outputFiles;
+  const files = Object.keys(metafile.inputs).filter((name) => name !== '<stdin>' && !name.startsWith(`${REQUIRED}:`));
+  return { code: code!.contents, map: map!.text, sources: files.map((name) => resolve(name)) };
+}
+
+/** Only a build finds the packages that must travel. It is repeated if it has bundled files of those. */
+async function buildWithoutPackages(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Built> {
+  const { packages } = bundling;
+  const { travelling } = packages;
+
+  for (;;) {
+    const before = travelling.size;
+    try {
+      const built = await build(stdin, bundling);
+      const hasSome = (): boolean => built.sources.some((path) => travelling.has(packageOf(path)?.folder ?? ''));
+      if (travelling.size === before || !hasSome()) return built;
+    } catch (error) {
+      const { errors } = error as Partial<BuildFailure>;
+      if (errors === undefined) throw error;
+
+      // Node may load what esbuild cannot, such as an addon.
+      for (const { location } of errors) {
+        const owner = location !== null && /\.[cm]?js$/.test(location.file) ? packageOf(resolve(location.file)) : null;
+        if (owner !== null) packages.send(owner);
+      }
+      if (travelling.size > before) continue;
+
+      const unreadable = errors.find(({ detail }) => detail instanceof MeteError);
+      if (unreadable !== undefined) throw unreadable.detail;
+      throw refusal(name, `it cannot be bundled: ${errors.slice(0, 3).map(messageText).join('; ')}`, 'fix the module');
+    }
   }
+}
+
+async function bundleSource(name: string, stdin: StdinOptions, bundling: Bundling): Promise<Bundled> {
+  const built = await buildWithoutPackages(name, stdin, bundling);
+  checkSize(name, built.code);
+
+  // Threads keep what they have loaded by this hash, so it covers the packages, too.
+  const placed = bundling.packages.place();
+  const sha256 = createHash('sha256').update(built.code).update(placed.packages.key).digest('hex');
+  return { ...built, ...placed, sha256, mapStack: createStackMapper(`${sha256}.mjs`, built.map, process.cwd()) };
 }
 
 /** CommonJS modules call `require` for built-in modules of Node. ES modules have no `require`. */
@@ -155,14 +196,34 @@ const REQUIRE_FOR_CJS =
   "import { createRequire as meteCreateRequire } from 'node:module';" +
   'const require = meteCreateRequire(import.meta.url);';
 
+/** Begins the line of `asModule` that has the packages, with their folders on the original machine. */
+const PACKAGES_MARK = '//# metePackages=';
+
+/**
+ * The packages of a file that `asModule` has made; none for other files. They have travelled with it, except to a
+ * cluster without a file store. For native code, an installation at the original path comes first.
+ */
+function packagesBeside(path: string): Map<string, string> {
+  const [last = ''] = statSync(path).isFile() ? readFileSync(path, 'utf8').trimEnd().split('\n').slice(-2) : [];
+  const named = last.startsWith(PACKAGES_MARK) ? (JSON.parse(last.slice(PACKAGES_MARK.length)) as [string, string][]) : [];
+
+  return new Map(
+    named.map(([name, original]) => {
+      const installed = original !== '' && existsSync(original) ? original : '';
+      const beside = folderOf(name, dirname(path));
+      return [name, installed !== '' && (beside === '' || isNative(installed)) ? installed : beside];
+    }),
+  );
+}
+
 /** A bundle as a module that can be bundled again, with its source map. */
-export function asModule({ code, map }: ModuleBundle): string {
+export function asModule({ code, map, folders }: ModuleBundle): string {
   const text = Buffer.from(code).toString();
   const body = text.startsWith(REQUIRE_FOR_CJS) ? text.slice(REQUIRE_FOR_CJS.length) : text;
   const parsed = JSON.parse(map) as { readonly sources: readonly string[] };
   const sources = parsed.sources.map((source) => pathToFileURL(resolve(source)).href);
   const inline = Buffer.from(JSON.stringify({ ...parsed, sources })).toString('base64');
-  return `${body}\n//# sourceMappingURL=data:application/json;base64,${inline}\n`;
+  return `${body}\n${PACKAGES_MARK}${JSON.stringify([...folders])}\n//# sourceMappingURL=data:application/json;base64,${inline}\n`;
 }
 
 const OWN_IMPORTS: Plugin = {

@@ -8,6 +8,8 @@ import { checkTaskResult } from '../../../modules/module-task.js';
 import type { AnyModule } from '../../../modules/definition.js';
 import { unpackInPlace } from '../../../protocol/codec/pack.js';
 import type { ModuleInput, MergeResult } from '../core/module-events.js';
+import type { RunnerPart } from '../worker/module-wire.js';
+import { decodeValue } from '../worker/values.js';
 import type { ModuleServer } from './module-server.js';
 import { type StackMapper, thrownText } from './stack-mapper.js';
 
@@ -77,8 +79,11 @@ export function createMerger(options: MergerOptions): Merger {
     let runMs: number;
     try {
       const result = checkTaskResult(unpackInPlace(data));
-      runMs = result.runMs;
-      part = result.type === 'inline' ? result.part : unpackInPlace(await server.takeResult(taskId, result.sha256));
+      const sent =
+        result.type === 'inline' ? result.part : unpackInPlace(await server.takeResult(taskId, result.sha256));
+      const { value, setupMs } = sent as RunnerPart;
+      runMs = Math.max(0, result.runMs - setupMs);
+      part = decodeValue(value, mapStack);
     } catch (error) {
       push({ type: 'ResultRejected', at: now(), piece, reason: errorMessage(error) });
       return;

@@ -4,9 +4,8 @@
  * this folder has sockets, files and the clock.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { defined } from '../../../base/defined.js';
 import { invalid, MeteError } from '../../../base/errors.js';
 import { ownUser } from '../../../base/own-user.js';
@@ -22,9 +21,10 @@ import { needsOf, roleOf } from '../../task/core/template.js';
 import { type PlaceOptions, placeTowards } from '../../task/shell/file-server.js';
 import { createMasterSource } from '../../driver/shell/master-source.js';
 import { pack } from '../../../protocol/codec/pack.js';
-import { sendable } from '../../../protocol/codec/sendable.js';
+import { pinOptions } from '../../../platform/tls/pinned.js';
 import type { FrameworkId, TaskId } from '../../../protocol/schema/schema.js';
 import { checkOutputs } from '../../../platform/storage/output-file.js';
+import { makeTemporaryDirectory } from '../../../platform/system/temporary-directory.js';
 import type { TlsIdentity } from '../../../platform/tls/tls.js';
 import { withCredential } from '../../../platform/transport/credentialed-transport.js';
 import { DRIVER_FAILOVER_SECONDS, OWN_CAPABILITIES } from '../../driver/core/calls.js';
@@ -36,6 +36,11 @@ import { gatherInputs } from './inputs.js';
 import { type ModuleOutcome, threwError } from './module-outcome.js';
 import { executeModule } from './drive-module.js';
 import { type ModuleServer, startModuleServer } from './module-server.js';
+import type { RunnerPiece } from '../worker/module-wire.js';
+import { encodeValue } from '../worker/values.js';
+import { errorDetails, inputDetails } from './failure-details.js';
+import { archivesUrlOf } from './package-archive.js';
+import { bundleRunner, codeForAgents, type OnOutput, RunnerLinks } from './runner-links.js';
 import { thrownText } from './stack-mapper.js';
 
 /** Where agents reach this process. */
@@ -69,6 +74,8 @@ export interface RunModuleOptions extends Omit<ClientOptions, 'connectTimeoutMs'
   readonly reconnectTimeoutMs?: number;
   /** Used without `credential`: the master's token for the driver of a module. */
   readonly token?: string;
+  /** Gets what `run` prints; default: it goes to standard error. */
+  readonly onOutput?: OnOutput;
   readonly onProgress?: (progress: ModuleProgress) => void;
   /** Takes over this framework, of which this process is a task. */
   readonly driver?: {
@@ -93,11 +100,13 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
   const startMs = performance.now();
   const masters = createMasterSource(given.masters, given.sessionTimeoutMs, given.tls);
   checkOutputs({ out: given.out });
-  const directory = await mkdtemp(join(tmpdir(), 'mete-job-'));
+  const directory = makeTemporaryDirectory('mete-job-');
+  const links = new RunnerLinks(given.onOutput ?? ((_stream, bytes) => process.stderr.write(bytes)));
   let server: ModuleServer | null = null;
   try {
-    const [bundle, inputs, place] = await Promise.all([
+    const [bundle, runner, inputs, place] = await Promise.all([
       bundleModule(given.module, directory),
+      bundleRunner(),
       gatherInputs(given.inputs ?? [], given.copies),
       placeTowards(masters.towards, masters.tls !== null, given),
     ]);
@@ -108,9 +117,12 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     const options = readOptions(module.options ?? {}, given.options ?? {});
     const work = splitWork(bundle, inputs, options);
     let state: ModuleState | null = null;
+    const code = codeForAgents(runner, bundle);
     server = await startModuleServer({
       ...place,
-      code: { sha256: bundle.sha256, bytes: bundle.code },
+      onUpgrade: links.onUpgrade,
+      code,
+      archive: bundle.archive,
       inputs,
       directory,
       expects: (taskId) => state?.attempts.has(taskId as TaskId) === true,
@@ -119,7 +131,9 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
     // The user is that of the framework.
     const { user: _user, ...spec } = given.task ?? {};
     const task = { ...spec, resources: { cpus, mem, ...spec.resources } };
-    const encode = taskEncoder(bundle, options, work, inputs, server, { memoryMb: task.resources.mem, timeoutMs: 0 });
+    const job = { name: module.name, sha256: code.sha256, bytes: code.bytes.length, url: server.codeUrl };
+    const limits = { memoryMb: task.resources.mem, timeoutMs: 0 };
+    const encode = taskEncoder({ job, options, limits }, work, inputs, server, links);
     state = createModule({
       scheduler: {
         frameworkInfo: frameworkInfo(given, module, task),
@@ -131,7 +145,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       executor: executorOf(task, module.name, EXECUTOR_MEM_MB),
       work,
       encodeTask: encode,
-      mapMessage: bundle.mapStack,
+      describeFailure: failureDescriber(bundle, work, inputs, links),
       ...givenConfig(given),
     });
     return await executeModule(state, {
@@ -150,6 +164,7 @@ export async function runModule(given: RunModuleOptions): Promise<ModuleOutcome>
       onLog: given.onLog ?? (() => undefined),
     });
   } finally {
+    links.close();
     await masters.close();
     await server?.close();
     await rm(directory, { recursive: true, force: true });
@@ -225,27 +240,47 @@ function frameworkInfo(given: RunModuleOptions, module: AnyModule, task: TaskSpe
   };
 }
 
+function inputsOf(work: Work<unknown>, piece: unknown, inputs: readonly InputFile[]): readonly InputFile[] {
+  return work.inputsOf?.(piece).map((index) => inputs[index]!) ?? inputs;
+}
+
 function taskEncoder(
-  bundle: ModuleBundle,
-  options: Readonly<Record<string, OptionValue>>,
+  common: Pick<ModuleTask, 'job' | 'options' | 'limits'>,
   work: Work<unknown>,
   inputs: readonly InputFile[],
   server: ModuleServer,
-  limits: ModuleTask['limits'],
-): (span: { readonly from: number; readonly to: number }, taskId: string) => Uint8Array {
-  const { module, sha256, code } = bundle;
-  const moduleCode = { name: module.name, sha256, bytes: code.length, url: server.codeUrl };
+  links: RunnerLinks,
+): ModuleConfig['encodeTask'] {
+  const { codeUrl } = server;
+  const addresses = {
+    url: new URL(links.path, codeUrl).href,
+    ca: pinOptions(codeUrl).ca,
+    archivesUrl: archivesUrlOf(server),
+  };
   const urlOf = ({ index, compression, encoding }: InputFile): string => {
     const compressed = work.decompress === true ? compression : undefined;
     const conversion = compressed ?? (work.utf8 === true ? encoding : undefined);
     return `${conversion === undefined ? '' : `${conversion}+`}${server.inputUrl(index)}`;
   };
+
   return ({ from, to }, taskId) => {
-    const piece = work.piece(from, to);
-    const used = work.inputsOf === undefined ? inputs.map((input) => input.index) : work.inputsOf(piece);
-    const taskInputs = used.map((index) => ({ ...inputs[index]!, url: urlOf(inputs[index]!) }));
-    const resultUrl = server.resultUrl(taskId);
-    const sent = sendable(piece, 'piece');
-    return pack({ job: moduleCode, options, piece: sent, inputs: taskInputs, resultUrl, limits } satisfies ModuleTask);
+    const own = work.piece(from, to);
+    const piece: RunnerPiece = { ...addresses, taskId, value: encodeValue(own, 'piece') };
+    const taskInputs = inputsOf(work, own, inputs).map((input) => ({ ...input, url: urlOf(input) }));
+    return pack({ ...common, piece, inputs: taskInputs, resultUrl: server.resultUrl(taskId) } satisfies ModuleTask);
+  };
+}
+
+function failureDescriber(
+  { mapStack }: ModuleBundle,
+  work: Work<unknown>,
+  inputs: readonly InputFile[],
+  links: RunnerLinks,
+): NonNullable<ModuleConfig['describeFailure']> {
+  return (message, { from, to }, taskId) => {
+    const { thrown, input = -1 } = links.takeFailure(taskId) ?? {};
+    const ofPiece = inputs.length === 0 ? [] : inputsOf(work, work.piece(from, to), inputs);
+    const details = [...errorDetails(thrown, mapStack), ...inputDetails(ofPiece, inputs[input])];
+    return [mapStack(message), ...details].join('\n  ');
   };
 }

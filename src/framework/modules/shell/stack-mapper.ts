@@ -37,7 +37,7 @@ export function createStackMapper(bundle: string, map: string, directory: string
 }
 
 /** The path relative to the working directory if it is below, else absolute. */
-function shownPath(path: string): string {
+export function shownPath(path: string): string {
   const below = relative(process.cwd(), path);
   return below.startsWith('..') || isAbsolute(below) ? path : below;
 }

@@ -11,10 +11,9 @@ import { bundleText, type ModuleBundle } from '../../../framework/modules/shell/
 import { changedFile, type Export, exportOf } from './function-export.js';
 import { type AnyFunction, fileOf, type Place, placeOf } from './function-place.js';
 import { type Expression, expressionOf, usesThis } from './function-text.js';
-import type { SentCode } from '../leases/lease-wire.js';
 import { nameOfFunction } from './remote-function.js';
 
-export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack'>, Pick<SentCode, 'packages'> {
+export interface FunctionCode extends Pick<ModuleBundle, 'code' | 'sha256' | 'mapStack' | 'packages' | 'archive'> {
   /** False: it is sent as text. */
   readonly isExport: boolean;
 }
@@ -72,14 +71,12 @@ export async function codeOf(code: AnyFunction, external: readonly string[]): Pr
   const input = isExport
     ? { contents: moduleOfExport(source, code.name) }
     : { contents: moduleOfText(source, place, file), sourcefile: file };
-  const packages = { external: ['mete', ...external], folders: new Map<string, string>() };
-  const { sources, ...bundle } = await bundleText(name, { ...input, resolveDir: dirname(file) }, packages);
+  const { sources, ...bundle } = await bundleText(name, { ...input, resolveDir: dirname(file) }, external);
   const changed = changedFile(sources.filter((path) => isExport || path !== file));
   if (changed !== null) {
     throw invalid('function', name, `${changed} has changed since this process loaded it`, 'restart the program');
   }
-  if (packages.folders.has('mete')) packages.folders.set('mete', packageFolder());
-  return { ...bundle, isExport, packages: Object.fromEntries(packages.folders) };
+  return { ...bundle, isExport };
 }
 
 /** The function keeps its line and column, so that errors name them. `used`: columns before it in the first line. */

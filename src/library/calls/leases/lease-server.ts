@@ -1,8 +1,10 @@
 /** The connections of leases, and the server at which their workers get their code and connect. */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { modulePath } from '../../../base/package-folder.js';
-import { bundleText } from '../../../framework/modules/shell/bundle.js';
+import { bundleWorker } from '../../../framework/modules/shell/bundle.js';
+import { archiveRoute, archivesUrlOf, type PackageArchive } from '../../../framework/modules/shell/package-archive.js';
+import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
+import type { SentCode } from '../../../framework/modules/worker/sent-code.js';
 import {
   type FileServer,
   notServed,
@@ -15,9 +17,9 @@ import { pack } from '../../../protocol/codec/pack.js';
 import type { Call } from '../call.js';
 import { REAL_CLOCK } from '../clock.js';
 import type { Lease, LeaseLink } from './lease.js';
-import { Frame, frameReader, type SentCode, type SentFrame, writeFrames } from './lease-wire.js';
+import { Frame } from './lease-wire.js';
 import type { LeasePiece } from './lease-worker.js';
-import { decodeValue, encodeValue } from '../functions/values.js';
+import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 
 /** Shorter leases have no TASK_RUNNING, which saves four messages. */
 const RUNNING_AFTER_MS = 100;
@@ -98,21 +100,14 @@ class SocketLink implements LeaseLink {
   }
 }
 
-type Worker = Awaited<ReturnType<typeof bundleText>>;
-let worker: Promise<Worker> | undefined;
-
-function bundleWorker(): Promise<Worker> {
-  const path = modulePath('library/calls/leases/lease-worker');
-  const source = { contents: `export { default } from ${JSON.stringify(path)};`, resolveDir: process.cwd() };
-  return (worker ??= bundleText('lease', source, { external: [], folders: new Map() }));
-}
-
 export class LeaseServer {
   files: FileServer | undefined;
   private job: ModuleCode | undefined;
   private code: Uint8Array | undefined;
   /** The links whose workers have not connected, by their path, which is a secret. */
   private readonly expected = new Map<string, SocketLink>();
+  /** The packages of the functions, by key. */
+  private readonly archives = new Map<string, PackageArchive>();
 
   async start(place: ServerPlace): Promise<void> {
     const onUpgrade = (path: string): ((socket: Socket) => void) | undefined => {
@@ -120,6 +115,7 @@ export class LeaseServer {
       return link && ((socket) => link.accept(socket));
     };
     this.files = await startFileServer({ ...place, onUpgrade }, [
+      archiveRoute(this.archives),
       {
         method: 'GET',
         path: '/worker',
@@ -133,15 +129,21 @@ export class LeaseServer {
 
   /** Needed before the first lease. A program that only runs commands does not start the bundler. */
   async prepare(): Promise<void> {
-    const { sha256, code } = await bundleWorker();
+    const { sha256, code } = await bundleWorker('library/calls/leases/lease-worker');
     this.code = code;
     this.job = { name: 'lease', sha256, bytes: code.length, url: this.files!.secretUrlOf('/worker') };
+  }
+
+  /** Lets workers fetch these packages. */
+  offer(archive: PackageArchive | null): void {
+    if (archive !== null && !this.archives.has(archive.key)) this.archives.set(archive.key, archive);
   }
 
   open(lease: Lease, memoryMb: number): void {
     const job = this.job!;
     const path = `/leases/${randomBytes(16).toString('hex')}`;
-    const piece: LeasePiece = { url: new URL(path, job.url).href, ca: pinOptions(job.url).ca };
+    const archivesUrl = archivesUrlOf(this.files!);
+    const piece: LeasePiece = { url: new URL(path, job.url).href, ca: pinOptions(job.url).ca, archivesUrl };
     const limits = { memoryMb, timeoutMs: 0 };
     // The result of a lease is small, so it is never uploaded.
     const resultUrl = piece.url;

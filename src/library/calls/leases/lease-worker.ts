@@ -4,33 +4,20 @@
  * starts, so after a crash the client knows which call was running.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { request as httpRequest } from 'node:http';
 import type { Socket } from 'node:net';
+import { type ClientAddress, connectTo } from '../../../framework/modules/worker/client-address.js';
+import { frameReader, type SentFrame, writeFrames } from '../../../framework/modules/worker/frames.js';
+import { forwardOutput } from '../../../framework/modules/worker/output.js';
+import type { ArchiveAddress, SentCode } from '../../../framework/modules/worker/sent-code.js';
+import { decodeValue, encodeValue } from '../../../framework/modules/worker/values.js';
 import type { RunContext } from '../../../modules/definition.js';
-import {
-  BATCH_MS,
-  type Failure,
-  Frame,
-  frameReader,
-  type SentCode,
-  type SentFrame,
-  STREAMS,
-  writeFrames,
-} from './lease-wire.js';
+import { BATCH_MS, type Failure, Frame } from './lease-wire.js';
 import { loadedCodes, loadFunction } from '../functions/load-function.js';
-import {
-  type Outcome,
-  outcomeOfCall,
-  type RemoteContext,
-  type RemoteFunction,
-  tapOutput,
-} from '../functions/remote-function.js';
-import { decodeValue, encodeValue } from '../functions/values.js';
+import { type Outcome, outcomeOfCall, type RemoteContext, type RemoteFunction } from '../functions/remote-function.js';
 
-/** The piece of the module: where to connect, and with TLS the certificate of the client. */
-export interface LeasePiece {
-  readonly url: string;
-  readonly ca?: string | undefined;
+/** The piece of the module: where to connect, and where to fetch packages. */
+export interface LeasePiece extends ClientAddress {
+  readonly archivesUrl: string;
 }
 
 /** The result of the module. */
@@ -47,7 +34,6 @@ interface Waiting {
 
 /** The client returns idle leases much sooner, unless it is stopped or its event loop is blocked. */
 const IDLE_MS = 1000;
-const CONNECT_MS = 10_000;
 /** How long a call may go on after the connection was closed. */
 const GRACE_MS = 3000;
 /** How long a call may go on after an exception of an earlier one, which may have broken what it waits for. */
@@ -56,24 +42,6 @@ const PROGRESS_MS = 500;
 
 /** The call from which the running code descends. */
 const origin = new AsyncLocalStorage<Waiting>();
-
-async function connectTo({ url, ca }: LeasePiece): Promise<Socket> {
-  const request = ca === undefined ? httpRequest : (await import('node:https')).request;
-  const headers = { connection: 'upgrade', upgrade: 'mete-lease' };
-  const pin = ca === undefined ? {} : { ca, checkServerIdentity: () => undefined };
-  return new Promise((done, fail) => {
-    const sent = request(url, { headers, agent: false, timeout: CONNECT_MS, ...pin });
-    const refused = (reason: string): void => {
-      sent.destroy();
-      fail(new Error(`cannot connect to the client at ${new URL(url).host}: ${reason}`));
-    };
-    sent.on('upgrade', (_response, socket) => done(socket.setTimeout(0).setNoDelay(true)));
-    sent.on('response', ({ statusCode }) => refused(`status ${statusCode}`));
-    sent.on('timeout', () => refused('timeout'));
-    sent.on('error', ({ message }) => refused(message));
-    sent.end();
-  });
-}
 
 class LeaseWorker {
   private readonly totals: Totals = { calls: 0, failures: 0 };
@@ -93,12 +61,12 @@ class LeaseWorker {
   private unsent: number | null = null;
   private nextProgressMs = 0;
   private progressTimer: NodeJS.Timeout | undefined;
-  private isOutputPaused = false;
   private finish = (): void => undefined;
 
   constructor(
     private readonly socket: Socket,
     private readonly task: RunContext<never>,
+    private readonly archives: ArchiveAddress,
   ) {}
 
   async serve(): Promise<Totals> {
@@ -110,43 +78,27 @@ class LeaseWorker {
       if (!this.isClosed) read(chunk);
     });
     socket.on('error', () => undefined).on('close', () => this.closed());
-    for (const event of ['drain', 'close']) socket.on(event, () => this.resumeOutput());
     process.on('uncaughtException', uncaught);
     const exited = (code: number): void => {
       if (this.isOwn) this.crashed(`it called process.exit(${code})`);
     };
     process.on('exit', exited);
-    const endTap = tapOutput((index, bytes) => {
+    const endOutput = forwardOutput(socket, (index, bytes) => {
       this.send([this.isOwn ? Frame.OUTPUT : Frame.LATE_OUTPUT, index, bytes]);
-      if (socket.writableNeedDrain) this.pauseOutput();
-      return true;
     });
     this.send([Frame.HELLO, 0, encodeValue(loadedCodes(), 'codes')]);
     await new Promise<void>((done) => (this.finish = done));
     clearTimeout(this.idle);
-    this.resumeOutput();
+    endOutput();
     // This ends only the thread.
     if (this.isTainted || this.hasFailedLoad) process.exit(1);
     process.off('uncaughtException', uncaught).off('exit', exited);
-    endTap();
     return this.totals;
   }
 
   private send(frame: SentFrame, done?: () => void): void {
     if (this.socket.writable) writeFrames(this.socket, [frame], done);
     else done?.();
-  }
-
-  /** Backpressure: while the streams are corked, their writers get no `drain` and no callback. */
-  private pauseOutput(): void {
-    if (!this.isOutputPaused) for (const name of STREAMS) process[name].cork();
-    this.isOutputPaused = true;
-  }
-
-  private resumeOutput(): void {
-    if (!this.isOutputPaused) return;
-    this.isOutputPaused = false;
-    for (const name of STREAMS) process[name].uncork();
   }
 
   /** Whether the code that runs now is that of the running call. */
@@ -158,7 +110,7 @@ class LeaseWorker {
     if (type === Frame.CALL) this.arriving.push({ code: number, argument: body });
     else if (type === Frame.RUN) void this.runBatch(number === 1);
     else {
-      const loaded = loadFunction(decodeValue(body) as SentCode);
+      const loaded = loadFunction(decodeValue(body) as SentCode, this.archives);
       this.loading.push(loaded.then((found) => void this.functions.set(number, found)));
     }
   }
@@ -277,5 +229,5 @@ class LeaseWorker {
 
 export default {
   run: async (piece: LeasePiece, task: RunContext<never>): Promise<Totals> =>
-    new LeaseWorker(await connectTo(piece), task).serve(),
+    new LeaseWorker(await connectTo(piece), task, { url: piece.archivesUrl, ca: piece.ca }).serve(),
 };

@@ -10,8 +10,9 @@ import type { TaskStatus } from '../../../protocol/messages/task.js';
 import type { Call } from '../call.js';
 import { Alarm, type Clock } from '../clock.js';
 import type { LeaseLimits } from './lease-terms.js';
-import { BATCH_MS, Frame, STREAMS } from './lease-wire.js';
-import { decodeValue } from '../functions/values.js';
+import { BATCH_MS, Frame } from './lease-wire.js';
+import { STREAMS } from '../../../framework/modules/worker/output.js';
+import { decodeValue } from '../../../framework/modules/worker/values.js';
 
 /** The connection to the worker. It passes frames to `Lease.received`, and calls `Lease.closed` once. */
 export interface LeaseLink {

@@ -22,7 +22,7 @@ import { type LeaseLimits, LeaseTerms } from './lease-terms.js';
 import { type Failure, Frame } from './lease-wire.js';
 import { type Executor, EXECUTOR_NEEDS, RoleExecutors } from './role-executors.js';
 import { closed, type Connection, RoleFramework } from './role-framework.js';
-import { decodeValue } from '../functions/values.js';
+import { decodeValue } from '../../../framework/modules/worker/values.js';
 
 /** What differs between a real cluster and a test cluster. */
 export interface RoleHost {

@@ -1,5 +1,5 @@
 /**
- * Encodes the arguments, results and errors of calls with V8's serializer, that of `structuredClone`. It differs from
+ * Encodes the arguments, results and errors of calls, and the pieces and parts of modules, with V8's serializer, that of `structuredClone`. It differs from
  * `structuredClone` in three ways. A Buffer stays one. A view of a part of an ArrayBuffer is sent without the other
  * bytes. Errors keep their fields and the name of their class.
  *

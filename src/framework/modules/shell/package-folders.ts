@@ -1,0 +1,72 @@
+/** Finds installed npm packages as Node does, and says which of them a bundle would break. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { orElse } from '../../../base/or-else.js';
+
+interface Manifest {
+  readonly type?: string;
+  readonly dependencies?: object;
+  readonly optionalDependencies?: object;
+  readonly peerDependencies?: object;
+}
+
+const NATIVE_TOOLS = /^(bindings|nan|node-addon-api|node-gyp-build.*|prebuild-install|(@mapbox\/)?node-pre-gyp)$/;
+const PLATFORM_PACKAGE = /[-/](linux|darwin|win32)/;
+const IN_PACKAGE = /^(.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^.\\/][^\\/]*))[\\/]/;
+
+/** Code that knows its place, or loads a module whose name is not a literal. */
+const PLACE_DEPENDENT = [
+  /\b__(?:dir|file)name\b/,
+  /\bimport\.meta\.(?:url|dirname|filename|resolve)\b/,
+  /\brequire\.resolve\b/,
+  /\beval\(\s*['"]require['"]/,
+  /(?<![\w$.])(?:require|import)\((?!\s*(?:(?:"[^"\n]*"|'[^'\n]*')\s*[,)]|\)))/,
+];
+
+function manifestOf(folder: string): Manifest {
+  return orElse(() => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest, {});
+}
+
+/** Whether a package builds or loads native code. It finds that relative to its own files. */
+export function isNative(folder: string): boolean {
+  const { dependencies = {}, optionalDependencies = {} } = manifestOf(folder);
+  return (
+    ['binding.gyp', 'prebuilds', 'build/Release'].some((name) => existsSync(join(folder, name))) ||
+    Object.keys(dependencies).some((name) => NATIVE_TOOLS.test(name)) ||
+    Object.keys(optionalDependencies).some((name) => PLATFORM_PACKAGE.test(name))
+  );
+}
+
+/** Whether code may need files beside it. A false alarm, as from a comment, only sends more bytes. */
+export function needsItsFolder(text: string): boolean {
+  return PLACE_DEPENDENT.some((pattern) => pattern.test(text));
+}
+
+/** The real folder in which Node finds a package from a directory; '' if there is none. */
+export function folderOf(name: string, from: string): string {
+  const folder = join(from, 'node_modules', name);
+  if (existsSync(join(folder, 'package.json'))) return realpathSync(folder);
+  return dirname(from) === from ? '' : folderOf(name, dirname(from));
+}
+
+/** The installed package that has a file; null for the user's own files, also those of linked packages. */
+export function packageOf(path: string): { readonly name: string; readonly folder: string } | null {
+  const [, folder, name = ''] = IN_PACKAGE.exec(path) ?? [];
+  return folder === undefined ? null : { name: name.replace('\\', '/'), folder };
+}
+
+/** The folders of the installed dependencies of a package, by name. */
+export function dependenciesOf(folder: string): Map<string, string> {
+  const { dependencies, optionalDependencies, peerDependencies } = manifestOf(folder);
+  const names = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
+  return new Map(names.map((name) => [name, folderOf(name, folder)] as const).filter(([, found]) => found !== ''));
+}
+
+/** Whether `require` loads a file as CommonJS. Some packages have ES modules for bundlers in files that end in .js. */
+export function isCommonJs(path: string): boolean {
+  if (!path.endsWith('.js')) return !path.endsWith('.mjs');
+
+  let folder = dirname(path);
+  while (!existsSync(join(folder, 'package.json')) && dirname(folder) !== folder) folder = dirname(folder);
+  return manifestOf(folder).type !== 'module' && !/^(?:import|export)[\s{*]/m.test(readFileSync(path, 'utf8'));
+}

@@ -1,0 +1,53 @@
+/** Requests of a worker thread to the client that has sent its code. */
+import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from 'node:http';
+import type { Socket } from 'node:net';
+
+/** A URL of the client, and with TLS its certificate. */
+export interface ClientAddress {
+  readonly url: string;
+  readonly ca?: string | undefined;
+}
+
+const CONNECT_MS = 10_000;
+/** The client packs what it sends before it responds, and its event loop is that of the user's program. */
+const SILENCE_MS = 120_000;
+
+async function open({ url, ca }: ClientAddress, options: RequestOptions): Promise<ClientRequest> {
+  const request = ca === undefined ? httpRequest : (await import('node:https')).request;
+  const pin = ca === undefined ? {} : { ca, checkServerIdentity: () => undefined };
+  const sent = request(url, { agent: false, ...pin, ...options });
+  return sent.on('timeout', () => sent.destroy(new Error('timeout')));
+}
+
+function failure({ url }: ClientAddress, reason: string): Error {
+  return new Error(`cannot connect to the client at ${new URL(url).host}: ${reason}`);
+}
+
+/** Opens a connection for frames. */
+export async function connectTo(address: ClientAddress): Promise<Socket> {
+  const sent = await open(address, { headers: { connection: 'upgrade', upgrade: 'mete-lease' }, timeout: CONNECT_MS });
+
+  return new Promise((done, fail) => {
+    sent.on('upgrade', (_response, socket) => done(socket.setTimeout(0).setNoDelay(true)));
+    sent.on('response', ({ statusCode }) => {
+      fail(failure(address, `status ${statusCode}`));
+      sent.destroy();
+    });
+    sent.on('error', ({ message }) => fail(failure(address, message)));
+    sent.end();
+  });
+}
+
+/** Resolves to the body of a successful response. */
+export async function download(address: ClientAddress): Promise<IncomingMessage> {
+  const sent = await open(address, { timeout: SILENCE_MS });
+  const response = await new Promise<IncomingMessage>((done, fail) => {
+    sent.on('response', done).on('error', ({ message }) => fail(failure(address, message)));
+    sent.end();
+  });
+  if (response.statusCode === 200) return response;
+
+  let text = '';
+  for await (const chunk of response) text += String(chunk);
+  throw new Error(`the client responds with status ${response.statusCode}: ${text.trim()}`);
+}

@@ -1,0 +1,75 @@
+/**
+ * Loads a bundle in a worker thread. The bundle gets a folder in the sandbox, with a link in node_modules for each
+ * package that was left out of it, so Node resolves these as usual.
+ */
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { isClosed, OWN_DIRECTORY } from '../../../platform/system/closed-directory.js';
+import { fetchPackages } from './fetch-packages.js';
+import {
+  type ArchiveAddress,
+  type InstalledPackage,
+  platformName,
+  type SentCode,
+  type SentPackages,
+} from './sent-code.js';
+
+/** The agent's own installation of a package: where the client has it, else in NODE_PATH or beside the agent's mete. */
+function installationOf({ name, folder }: InstalledPackage): string | undefined {
+  const { resolve } = createRequire(process.argv[1] ?? process.execPath);
+  const paths = resolve.paths(name) ?? [];
+  const own = name === 'mete' ? paths.map((path) => dirname(path)) : [];
+  const folders = [folder, ...paths.map((path) => join(path, name)), ...own];
+  return folders.find((one) => one !== '' && existsSync(join(one, 'package.json')));
+}
+
+export function linkPackage(link: string, target: string): void {
+  mkdirSync(dirname(link), { recursive: true });
+  symlinkSync(target, link, 'junction');
+}
+
+/** Returns the folder for the bundle. A package that the agent lacks is an error only when it is imported. */
+async function placePackages(
+  { imports, installed, key, platform }: SentPackages,
+  address: ArchiveAddress,
+): Promise<string> {
+  const own = new Map<string, string | undefined>();
+  for (const one of installed) {
+    const found = installationOf(one);
+    const usesCopy = found === undefined && one.hasCopy && platform === platformName();
+    if (!usesCopy) own.set(one.path, found);
+  }
+
+  const useOwn = (root: string): void => {
+    for (const [path, found] of own) {
+      // A package below one that is replaced is out of reach, and its path would lead into the installation.
+      if ([...own.keys()].some((outer) => path.startsWith(`${outer}/`))) continue;
+      rmSync(join(root, path), { recursive: true, force: true });
+      if (found !== undefined) linkPackage(join(root, path), found);
+    }
+  };
+  const paths = imports.map((name) => `node_modules/${name}`);
+  const sandbox = isClosed(process.cwd()) ? OWN_DIRECTORY : process.cwd();
+  const root = paths.every((path) => own.has(path)) ? sandbox : await fetchPackages(address, key, sandbox, useOwn);
+
+  const folder = mkdtempSync(join(root, 'code-'));
+  for (const path of paths) {
+    const target = own.has(path) ? own.get(path) : join(root, path);
+    if (target !== undefined) linkPackage(join(folder, path), target);
+  }
+  return folder;
+}
+
+/** Resolves to the default export of the bundle. */
+export async function loadCode({ sha256, bytes, packages }: SentCode, address: ArchiveAddress): Promise<unknown> {
+  const folder = await placePackages(packages, address);
+  const file = join(folder, `${sha256}.mjs`);
+  writeFileSync(file, bytes!);
+  try {
+    return ((await import(pathToFileURL(file).href)) as { default: unknown }).default;
+  } finally {
+    rmSync(packages.imports.length === 0 ? folder : file, { recursive: true, force: true });
+  }
+}
