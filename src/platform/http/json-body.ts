@@ -35,7 +35,7 @@ export function parseJsonBody(body: Uint8Array, { allowsSurrogates = false }: Pa
   } catch (error) {
     throw unreadable(text, positionOf(text, (error as Error).message), error);
   }
-  const surrogate = allowsSurrogates ? -1 : loneSurrogateIn(text);
+  const surrogate = allowsSurrogates || !text.includes('\\u') ? -1 : loneSurrogateIn(text);
   if (surrogate >= 0) throw unreadable(text, surrogate);
   return value;
 }
@@ -69,8 +69,7 @@ function bytesOf(body: Uint8Array): Buffer {
 
 const [QUOTE, BACKSLASH] = Buffer.from('"\\') as unknown as [number, number];
 const COMMA = 0x2c;
-const OPENING = new Set(Buffer.from('[{'));
-const CLOSING = new Set(Buffer.from(']}'));
+const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /** Whether the nesting depth exceeds the limit. Throws MeteError (LIMIT_EXCEEDED) for too many values. */
 function isDeep(bytes: Buffer): boolean {
@@ -80,11 +79,11 @@ function isDeep(bytes: Buffer): boolean {
     const byte = bytes[at]!;
     if (byte === QUOTE) at = endOfString(bytes, at + 1);
     else if (byte === COMMA) values++;
-    else if (byte < 0x5b) continue;
-    else if (OPENING.has(byte)) {
+    else if (byte < OPEN_LIST) continue;
+    else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
       values++;
       if (++depth > MAX_DEPTH) return true;
-    } else if (CLOSING.has(byte)) depth--;
+    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth--;
     if (values > MAX_VALUES) throw tooMany(bytes.length);
   }
   return false;

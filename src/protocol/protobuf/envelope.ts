@@ -4,12 +4,14 @@
  */
 import { type ErrorDetail, MeteError } from '../../base/errors.js';
 import type { OperatorForm } from '../messages/operator.js';
+import { compileChecks } from '../schema/check-compiler.js';
 import { findFault } from '../schema/refusal.js';
 import { type Node, nodeOf } from '../schema/shape.js';
 import type { ObjectNode } from '../v1/fields.js';
 import { absent } from '../v1/forms.js';
 import { type FieldLayout, type Layouts, type MessageLayout, messageOf, type Numbers, wordsOf } from './layout.js';
-import { readProtobuf, Unreadable } from './read.js';
+import { Unreadable } from './protobuf-reader.js';
+import { readProtobuf } from './read.js';
 import { compileProtobufWrites, type WriteMessage } from './write.js';
 
 /** A type and its body. */
@@ -76,32 +78,41 @@ export function createEnvelope(layouts: Layouts, { name, type, ids = [], forms, 
     return { name: key, number: field, form: 'one', value, optional: true, maxLength: 0 };
   });
   const layout = messageOf([typeField, ...idFields, ...bodyFields], name);
+  const checks = compileChecks(bodied.map(({ body }) => body));
+  const bodyRules = new Map(bodied.map(({ key, body }, i) => [key, { body, isValid: checks[i]! }]));
   let write: WriteMessage | undefined;
 
   return {
     decode(bytes) {
-      const read = parsed(name, () => readProtobuf(layout, bytes));
+      const read = parsed(name, layout, bytes);
+      const given: Record<string, string> = {};
       const bodies: Record<string, object> = {};
-      for (const { key, body } of bodied) {
+      for (const key in read) {
         const value = read[key];
-        if (value === undefined) continue;
-        const fault = findFault(body, value, key);
-        if (fault !== null) throw unparsable(name, fault);
+        const rules = bodyRules.get(key);
+        if (rules === undefined) {
+          if (key !== 'type') given[key] = value as string;
+          continue;
+        }
+
+        if (!rules.isValid(value)) throw unparsable(name, findFault(rules.body, value, key)!);
         bodies[key] = value as object;
       }
-      const given = ids.flatMap((id) => (read[id.name] === undefined ? [] : [[id.name, read[id.name]] as const]));
-      return { type: read['type'] as string | undefined, ids: Object.fromEntries(given) as Decoded['ids'], bodies };
+      return { type: read['type'] as string | undefined, ids: given, bodies };
     },
-    encode(ofType, key, body, given = {}) {
+    encode(ofType, key, body, given) {
+      const message: Record<string, unknown> = { type: ofType, ...given };
+      if (body !== null) message[key] = body;
+
       write ??= compileProtobufWrites([layout], kept)[0]!;
-      return write(body === null ? { ...given, type: ofType } : { ...given, type: ofType, [key]: body });
+      return write(message);
     },
   };
 }
 
-function parsed<T>(name: string, read: () => T): T {
+function parsed(name: string, layout: MessageLayout, bytes: Uint8Array): Record<string, unknown> {
   try {
-    return read();
+    return readProtobuf(layout, bytes);
   } catch (error) {
     if (!(error instanceof Unreadable)) throw error;
     const detail = { field: 'body', value: undefined, reason: error.message, hint: `send a ${name} in protobuf` };

@@ -1,36 +1,35 @@
 /**
- * Decodes protobuf by layouts, like Mesos: unknown fields and fields of another wire type are skipped; an unknown word
- * is unset, or the fallback of its enumeration; the last occurrence of a field wins, and messages are merged; lists may
- * be packed. Groups are rejected. The result has the shape of the schema, but required fields and ranges must be
- * validated afterwards. Nesting is limited by the schemas; list lengths and the number of values have limits, so a
- * small input cannot use much memory.
+ * Compiles layouts to protobuf decoders that work like Mesos': unknown fields and fields of another wire type are
+ * skipped; an unknown word is unset, or the fallback of its enumeration; the last occurrence of a field wins, and
+ * messages are merged; lists may be packed. Groups are rejected. The result has the shape of the schema, but required
+ * fields and ranges must be validated afterwards. Nesting is limited by the schemas; list lengths and the number of
+ * values have limits, so a small input cannot use much memory.
  */
-import { FORBIDDEN_KEYS } from '../schema/shape.js';
+import { makeFunctions } from '../schema/make-functions.js';
 import type { FieldLayout, MessageLayout, ValueLayout } from './layout.js';
-import { wireType } from './write.js';
-import protobuf from './protobuf-package.js';
-
-/** Maximum number of messages, items and entries in a body. */
-const MAX_VALUES = 2_000_000;
-
-/** Error for invalid bytes; the APIs convert it to MeteError. */
-export class Unreadable extends Error {
-  override name = 'Unreadable';
-}
-
-interface Source {
-  readonly reader: protobuf.Reader;
-  /** Messages, items and entries so far. */
-  values: number;
-}
+import { ProtobufReader, Unreadable } from './protobuf-reader.js';
+import { tagOf, wireType } from './write.js';
 
 type Fields = Record<string, unknown>;
 
+/** Decodes the fields up to `end`, and merges them into `into`: the earlier parts of the same message. */
+type ReadFields = (reader: ProtobufReader, end: number, into: Fields) => Fields;
+
+interface Parts {
+  readonly functions: string[];
+  readonly names: Map<object, string>;
+  readonly words: ReadonlyMap<number, string>[];
+}
+
+const decoders = new WeakMap<MessageLayout, ReadFields>();
+
 /** Decodes a message that fills all bytes. Throws Unreadable. */
 export function readProtobuf(layout: MessageLayout, bytes: Uint8Array): Fields {
-  const source: Source = { reader: protobuf.Reader.create(bytes), values: 0 };
+  let read = decoders.get(layout);
+  if (read === undefined) decoders.set(layout, (read = compileRead(layout)));
+
   try {
-    return readMessage(layout, source, bytes.length, {});
+    return read(new ProtobufReader(bytes), bytes.length, {});
   } catch (error) {
     // The library throws Error and RangeError for truncated data and invalid varints.
     if (error instanceof Unreadable || error instanceof TypeError || !(error instanceof Error)) throw error;
@@ -38,148 +37,129 @@ export function readProtobuf(layout: MessageLayout, bytes: Uint8Array): Fields {
   }
 }
 
-/** Decodes fields up to `end`, and merges them into earlier parts of the same message. */
-function readMessage(layout: MessageLayout, source: Source, end: number, into: Fields): Fields {
-  const { reader } = source;
-  count(source);
-  while (reader.pos < end) {
-    const { number, wire } = readTag(reader);
-    const field = layout.byNumber.get(number);
-    if (field === undefined || !isReadable(field, wire)) reader.skipType(wire);
-    else {
-      const value = readField(field, into[field.name], wire, source, end);
-      if (value !== undefined) into[field.name] = value;
+function compileRead(layout: MessageLayout): ReadFields {
+  const parts: Parts = { functions: [], names: new Map(), words: [] };
+  const name = functionFor(layout, parts, () => messageBody(layout, parts));
+  const source = `${parts.functions.join('\n')}\nreturn [${name}];`;
+  return makeFunctions<ReadFields>(source, { words: parts.words, Unreadable })[0]!;
+}
+
+/** The name of the function for a message, a wrapper or a map entry. Its parameter `o` is the value so far. */
+function functionFor(key: object, parts: Parts, body: () => string): string {
+  const before = parts.names.get(key);
+  if (before !== undefined) return before;
+
+  const name = `r${parts.names.size}`;
+  parts.names.set(key, name);
+  parts.functions.push(`function ${name}(r, end, o) {\n  const { values } = r;\n${body()}\n}`);
+  return name;
+}
+
+function messageBody({ fields }: MessageLayout, parts: Parts): string {
+  const cases = fields.flatMap((field) => casesOf(field, `o.${field.name}`, parts));
+  const defaults = fields.flatMap((field) => {
+    const value = field.optional ? null : defaultOf(field);
+    return value === null ? [] : [`o.${field.name} ??= ${value};`];
+  });
+  return `r.count();\n${fieldLoop(cases, 'message')}\n${defaults.join('\n')}\nreturn o;`;
+}
+
+function wrapperBody(field: FieldLayout, parts: Parts): string {
+  const loop = fieldLoop(casesOf(field, 'o', parts), 'message');
+  if (field.form !== 'one') return `${loop}\nreturn o ?? ${defaultOf(field)};`;
+  return `${loop}\nif (o === undefined) throw new Unreadable('a required value is missing');\nreturn o;`;
+}
+
+function entryBody(item: ValueLayout, parts: Parts): string {
+  const cases = [
+    `case ${tagOf(1, 2)}: key = values.string(); break;`,
+    `case ${tagOf(2, wireType(item))}: value = ${valueOf(item, 'value', parts)}; break;`,
+  ];
+  const value = item.kind === 'message' ? 'value ?? {}' : 'value';
+  return `r.count();\nlet key = '', value;\n${fieldLoop(cases, 'entry')}\nr.setEntry(o, key, ${value});`;
+}
+
+/** The value of a required field that is absent; null: none. */
+function defaultOf({ form, value }: FieldLayout): string | null {
+  if (form === 'list') return '[]';
+  if (form === 'map') return '{}';
+  if (value.kind === 'presence') return 'false';
+  return value.kind === 'word' && value.fallback !== null ? JSON.stringify(value.fallback) : null;
+}
+
+function fieldLoop(cases: readonly string[], parent: string): string {
+  return `
+  while (values.pos < end) {
+    const tag = values.uint32();
+    switch (tag) {
+      ${cases.join('\n      ')}
+      default: r.skipField(tag);
     }
-    if (reader.pos > end) throw new Unreadable('a field is longer than its message');
+    if (values.pos > end) throw new Unreadable('a field is longer than its ${parent}');
+  }`;
+}
+
+/** The cases that decode one occurrence of a field and merge it into `target`. */
+function casesOf(field: FieldLayout, target: string, parts: Parts): string[] {
+  const { form, number, value, maxLength } = field;
+  if (form === 'map') {
+    const entry = functionFor(field, parts, () => entryBody(value, parts));
+    return [`case ${tagOf(number, 2)}: ${entry}(r, r.endOfValue(end), ${target} ??= {}); break;`];
   }
-  for (const { name, form, optional, value } of layout.fields) {
-    if (optional || into[name] !== undefined) continue;
-    if (form === 'list') into[name] = [];
-    else if (form === 'map') into[name] = {};
-    else if (value.kind === 'presence') into[name] = false;
-    else if (value.kind === 'word' && value.fallback !== null) into[name] = value.fallback;
+
+  const wire = wireType(value);
+  if (form === 'one') {
+    const read = `const x = ${valueOf(value, target, parts)};`;
+    return [`case ${tagOf(number, wire)}: { ${read} if (x !== undefined) ${target} = x; break; }`];
   }
-  return into;
+
+  const item = `r.addItem(${target} ??= [], ${valueOf(value, 'undefined', parts)}, ${maxLength});`;
+  const single = `case ${tagOf(number, wire)}: ${item} break;`;
+  if (wire === 2) return [single];
+
+  const packed = `case ${tagOf(number, 2)}: {
+        const until = r.endOfValue(end);
+        ${target} ??= [];
+        while (values.pos < until) ${item}
+        if (values.pos > until) throw new Unreadable('a packed list is truncated');
+        break;
+      }`;
+  return [single, packed];
 }
 
-function count(source: Source): void {
-  if (++source.values > MAX_VALUES) throw new Unreadable(`it has more than ${MAX_VALUES} values`);
-}
-
-function readTag(reader: protobuf.Reader): { readonly number: number; readonly wire: number } {
-  const tag = reader.uint32();
-  const number = tag >>> 3;
-  const wire = tag & 7;
-  if (number === 0) throw new Unreadable('a field has the number 0');
-  if (wire === 3 || wire === 4) throw new Unreadable('groups are not supported');
-  return { number, wire };
-}
-
-function isReadable({ form, value }: FieldLayout, wire: number): boolean {
-  const expected = form === 'map' ? 2 : wireType(value);
-  return wire === expected || (wire === 2 && form === 'list');
-}
-
-/** Decodes one occurrence of a field and merges it with earlier ones; undefined if it has no value. */
-function readField(field: FieldLayout, before: unknown, wire: number, source: Source, end: number): unknown {
-  const { form, value, maxLength } = field;
-  if (form === 'one') return readValue(value, before, source, end) ?? before;
-  if (form === 'map') return readEntry(value, (before ?? {}) as Fields, source, end);
-  const list = (before ?? []) as unknown[];
-  const add = (until: number): void => {
-    const item = readValue(value, undefined, source, until);
-    if (item !== undefined) list.push(item);
-    count(source);
-    if (list.length > maxLength) throw new Unreadable(`a list has more than ${maxLength} items`);
-  };
-  if (wire === wireType(value)) add(end);
-  else {
-    const until = readEnd(source, end);
-    while (source.reader.pos < until) add(until);
-    if (source.reader.pos > until) throw new Unreadable('a packed list is truncated');
-  }
-  return list;
-}
-
-/** Decodes a value; undefined for an unknown word. `before` is the earlier part of a message or wrapper. */
-function readValue(value: ValueLayout, before: unknown, source: Source, end: number): unknown {
-  const { reader } = source;
+/** An expression that decodes a value; undefined for an unknown word. `before`: the earlier part of a message. */
+function valueOf(value: ValueLayout, before: string, parts: Parts): string {
   switch (value.kind) {
     case 'text':
-      return reader.string();
+      return 'values.string()';
     case 'bytes':
-      return new Uint8Array(reader.bytes());
+      return 'new Uint8Array(values.bytes())';
     case 'double':
-      return reader.double();
+      return 'values.double()';
     case 'flag':
-      return reader.bool();
+      return 'values.bool()';
     case 'presence':
-      reader.skipType(2);
-      return true;
+      return '(values.skipType(2), true)';
     case 'nanoseconds':
-      return milliseconds(toNumber(reader.int64()));
+      return 'r.milliseconds()';
     case 'integer':
-      // The library returns -0 for an empty value.
-      return toNumber(reader[value.integer]()) + 0;
-    case 'word':
-      return value.wordOf.get(reader.int32()) ?? value.fallback ?? undefined;
+      return `r.toNumber(values.${value.integer}())`;
+    case 'word': {
+      const word = `words[${parts.words.push(value.wordOf) - 1}].get(values.int32())`;
+      return value.fallback === null ? word : `(${word} ?? ${JSON.stringify(value.fallback)})`;
+    }
     case 'message':
-      return readMessage(value, source, readEnd(source, end), (before ?? {}) as Fields);
+      return `${functionFor(value, parts, () => messageBody(value, parts))}(r, r.endOfValue(end), ${before} ?? {})`;
     case 'wrap':
-      return readWrapped(value.field, before, source, readEnd(source, end));
+      return `${wrapperFor(value, parts)}(r, r.endOfValue(end), ${before})`;
   }
 }
 
-/** Decodes the value in a wrapper. */
-function readWrapped(field: FieldLayout, before: unknown, source: Source, end: number): unknown {
-  const { reader } = source;
-  let value = before;
-  while (reader.pos < end) {
-    const { number, wire } = readTag(reader);
-    if (number !== field.number || !isReadable(field, wire)) reader.skipType(wire);
-    else value = readField(field, value, wire, source, end);
-    if (reader.pos > end) throw new Unreadable('a field is longer than its message');
-  }
-  if (value !== undefined) return value;
-  if (field.form === 'list') return [];
-  if (field.form === 'map') return {};
-  throw new Unreadable('a required value is missing');
-}
+/** Most wrappers are ids. They share one function, so that the JIT compiles it once. */
+const TEXT_WRAPPER = {};
 
-function readEntry(item: ValueLayout, map: Fields, source: Source, end: number): Fields {
-  const { reader } = source;
-  const until = readEnd(source, end);
-  count(source);
-  let key = '';
-  let value: unknown;
-  while (reader.pos < until) {
-    const { number, wire } = readTag(reader);
-    if (number === 1 && wire === 2) key = reader.string();
-    else if (number === 2 && wire === wireType(item)) value = readValue(item, value, source, until);
-    else reader.skipType(wire);
-    if (reader.pos > until) throw new Unreadable('a field is longer than its entry');
-  }
-  if (FORBIDDEN_KEYS.has(key)) throw new Unreadable(`${key} is not a name`);
-  if (value === undefined && item.kind !== 'message') throw new Unreadable('an entry of a map has no value');
-  map[key] = value ?? {};
-  return map;
-}
-
-/** Reads a length and returns the end of that message. */
-function readEnd({ reader }: Source, end: number): number {
-  const length = reader.uint32();
-  if (length > end - reader.pos) throw new Unreadable('a message is longer than its parent');
-  return reader.pos + length;
-}
-
-/** Converts a 64-bit integer to a number: exact up to 2^53, the nearest double beyond. */
-function toNumber(value: unknown): number {
-  if (typeof value === 'number') return value;
-  const { low, high, unsigned } = value as { low: number; high: number; unsigned: boolean };
-  return (unsigned ? high >>> 0 : high) * 2 ** 32 + (low >>> 0);
-}
-
-/** Converts nanoseconds to milliseconds; beyond 2^53 a double is exact only to the microsecond. */
-function milliseconds(nanoseconds: number): number {
-  return Number.isSafeInteger(nanoseconds) ? nanoseconds / 1e6 : Math.round(nanoseconds / 1e3) / 1e3;
+function wrapperFor(wrapper: ValueLayout & { readonly kind: 'wrap' }, parts: Parts): string {
+  const { field } = wrapper;
+  const isText = field.form === 'one' && field.value.kind === 'text';
+  return functionFor(isText ? TEXT_WRAPPER : wrapper, parts, () => wrapperBody(field, parts));
 }

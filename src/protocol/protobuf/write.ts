@@ -129,7 +129,7 @@ export function wireType({ kind }: ValueLayout): 0 | 1 | 2 {
   return kind === 'flag' || kind === 'integer' || kind === 'nanoseconds' || kind === 'word' ? 0 : 2;
 }
 
-function tagOf(number: number, wire: number): number {
+export function tagOf(number: number, wire: number): number {
   return ((number << 3) | wire) >>> 0;
 }
 

@@ -16,6 +16,9 @@ for (const blank of ' \t\n\v\f\r') MEANINGS[blank.charCodeAt(0)] = BLANK;
 
 const decoder = new TextDecoder();
 
+/** V8 keeps arrays up to this length on its heap; the decoder would first move them out, which is slow. */
+const SHORT_TEXT = 64;
+
 /** Encodes to bytes and converts them to a string once, which is much faster for large inputs. */
 export function toBase64(bytes: Uint8Array): string {
   const out = new Uint8Array(Math.ceil(bytes.length / 3) * 4);
@@ -28,16 +31,19 @@ export function toBase64(bytes: Uint8Array): string {
     out[length++] = left > 1 ? CODES[(bits >>> 6) & 63]! : PADDING;
     out[length++] = left > 2 ? CODES[bits & 63]! : PADDING;
   }
-  return decoder.decode(out);
+  return length <= SHORT_TEXT ? String.fromCharCode.apply(null, out as unknown as number[]) : decoder.decode(out);
 }
 
 /** Decodes a text; returns the first invalid character instead if there is one. */
 export function fromBase64(text: string): { readonly bytes: Uint8Array } | { readonly invalid: string } {
-  const out = new Uint8Array(Math.floor((text.length * 3) / 4));
+  let end = text.length;
+  while (text.charCodeAt(end - 1) === PADDING) end--;
+
+  const out = new Uint8Array(Math.floor((end * 3) / 4));
   let length = 0;
   let bits = 0;
   let count = 0;
-  for (let i = 0; i < text.length; i++) {
+  for (let i = 0; i < end; i++) {
     const code = text.charCodeAt(i);
     if (code === PADDING) break;
     const value = MEANINGS[code] ?? INVALID;
@@ -49,5 +55,5 @@ export function fromBase64(text: string): { readonly bytes: Uint8Array } | { rea
     count -= 8;
     out[length++] = (bits >>> count) & 0xff;
   }
-  return { bytes: out.slice(0, length) };
+  return { bytes: length === out.length ? out : out.slice(0, length) };
 }

@@ -10,8 +10,9 @@ import {
   type SchedulerCall,
   type SchedulerEvent,
 } from '../messages/messages.js';
-import { type Node, nodeOf } from '../schema/shape.js';
-import { type ObjectNode, snakeCase } from './fields.js';
+import { FIRST_VERSION } from '../schema/schema.js';
+import { nodeOf } from '../schema/shape.js';
+import type { ObjectNode } from './fields.js';
 import {
   absent,
   absentType,
@@ -33,7 +34,17 @@ import { checkMessage } from '../schema/validate.js';
 export type { V1Call } from './forms.js';
 
 const callerNode = nodeOf(MESSAGES.EXECUTOR_SUBSCRIBE) as ObjectNode;
-const idNodes: ReadonlyMap<string, Node> = new Map(callerNode.fields.map(({ name, node }) => [name, node]));
+
+/** A whole call without its type: the ids of the caller, and a field with the body of each type. */
+function callNodeOf(api: V1Api): ObjectNode {
+  const ids = CALLER_NAMES[api].map((id) => callerNode.fields.find(({ name }) => name === id)!);
+  const forms = [...TABLES[api].calls.byV1.values()].filter(({ body }) => body.fields.length > 0);
+  const bodies = forms.map(({ key, body }) => ({ name: key, node: body }));
+  const fields = [...ids, ...bodies].map(({ name, node }) => ({ name, node, optional: true, since: FIRST_VERSION }));
+  return { kind: 'object', fields, description: 'A call.', v1: {} };
+}
+
+const CALL_NODES = { scheduler: callNodeOf('scheduler'), executor: callNodeOf('executor') };
 
 /**
  * Parses a call from v1 JSON; returns it with its caller. Throws MeteError with Mesos' text as `reason`:
@@ -44,22 +55,16 @@ export function callFromV1(api: 'scheduler', json: unknown): V1Call<SchedulerCal
 export function callFromV1(api: 'executor', json: unknown): V1Call<ExecutorCall>;
 export function callFromV1(api: V1Api, json: unknown): V1Call<SchedulerCall | ExecutorCall> {
   const outer = outerOf(json);
-  const table = TABLES[api].calls;
-  const form = findForm(table, outer);
-  const reading: Reading = { missing: [] };
-  const caller: Record<string, unknown> = {};
-  for (const name of CALLER_NAMES[api]) {
-    const key = snakeCase(name);
-    const value = readV1(idNodes.get(name)!, outer[key], key, reading);
-    if (value !== undefined) caller[name] = value;
-  }
+  const form = findForm(TABLES[api].calls, outer);
+
   // All bodies are parsed, like in Mesos, which parses the whole call before it checks the type.
-  let body: object | undefined;
-  for (const other of table.byV1.values()) {
-    const read = readBody(other, outer, reading);
-    if (other === form) body = read;
-  }
+  const reading: Reading = { missing: [] };
+  const read = readV1(CALL_NODES[api], outer, '', reading) as Fields;
   refuseMissing(reading, json);
+
+  const caller: Record<string, unknown> = {};
+  for (const name of CALLER_NAMES[api]) if (read[name] !== undefined) caller[name] = read[name];
+  const body = typeof form === 'object' ? (read[form.key] as object | undefined) : undefined;
   return completeCall(api, { form, type: outer.type, caller, body });
 }
 

@@ -44,7 +44,7 @@ export interface Form {
   /** The fields of the body: without the type and the caller ids. */
   readonly body: ObjectNode;
   /** Our fields with the caller ids. */
-  readonly callers: readonly string[];
+  readonly callers: readonly (keyof Caller)[];
 }
 
 export type FormTable = { readonly byOurs: ReadonlyMap<string, Form>; readonly byV1: ReadonlyMap<string, Form> };
@@ -64,7 +64,7 @@ const V1_TYPES: Partial<Record<MessageType, string>> = {
 };
 
 /** Our fields that are beside the body in v1. */
-const CALLERS: Partial<Record<MessageType, readonly string[]>> = {
+const CALLERS: Partial<Record<MessageType, readonly (keyof Caller)[]>> = {
   SUBSCRIBE: ['frameworkId'],
   EXECUTOR_SUBSCRIBE: ['frameworkId', 'executorId'],
 };
@@ -86,7 +86,7 @@ function formOf(ours: MessageType): Form {
   const callers = CALLERS[ours] ?? [];
   const all = node.kind === 'object' ? node.fields : [];
   const isInBody = ({ name, node: field }: Field): boolean =>
-    name !== 'type' && !callers.includes(name) && field.v1.native !== true;
+    name !== 'type' && !callers.includes(name as keyof Caller) && field.v1.native !== true;
   const fields = all.filter(isInBody);
   return { ours, v1, key: v1.toLowerCase(), body: { ...node, kind: 'object', fields }, callers };
 }
@@ -102,7 +102,7 @@ export const CALLER_NAMES: Readonly<Record<V1Api, readonly (keyof Caller)[]>> = 
   executor: ['executorId', 'frameworkId'],
 };
 
-/** A parsed call, before the check for required fields. */
+/** A parsed call, before the check for required fields. `caller` and `body` become the call and its message. */
 export interface ReadCall {
   /** 'absent': no type, or an unknown one. */
   readonly form: Form | 'UNKNOWN' | 'absent';
@@ -126,9 +126,14 @@ export function completeCall(api: V1Api, { form, type, caller, body }: ReadCall)
   // The first SUBSCRIBE of a scheduler has no id.
   if (absentCaller !== undefined && form.ours !== 'SUBSCRIBE') throw absent(snakeCase(absentCaller));
   if (body === undefined && form.body.fields.length > 0 && !BODY_MAY_MISS.has(form.ours)) throw absent(form.key);
-  const own = Object.fromEntries(Object.entries(caller).filter(([name]) => form.callers.includes(name)));
-  const message = checkMessage({ type: form.ours, ...own, ...body }) as SchedulerCall | ExecutorCall;
-  return { ...caller, message };
+
+  const fields = (body ?? {}) as Record<string, unknown>;
+  fields['type'] = form.ours;
+  for (const name of form.callers) if (caller[name] !== undefined) fields[name] = caller[name];
+
+  const call: Caller & { message?: unknown } = caller;
+  call.message = checkMessage(fields);
+  return call as V1Call<SchedulerCall | ExecutorCall>;
 }
 
 /** The error for a missing or unknown type. */

@@ -2,6 +2,8 @@
  * Parses Mesos' v1 JSON as leniently as Mesos: unknown fields are ignored, null means unset, numbers and flags may be
  * texts, a single value may replace a list of one, and an unknown word is dropped unless the field is required. Errors
  * have Mesos' texts; all missing required fields are listed.
+ *
+ * Valid JSON takes the compiled readers of read-compiler.ts. The interpreter here words the errors.
  */
 import type { Type } from 'typebox';
 import { MeteError } from '../../base/errors.js';
@@ -9,6 +11,7 @@ import { fromBase64 } from './base64.js';
 import { findFault } from '../schema/refusal.js';
 import { FORBIDDEN_KEYS, type Node, nodeOf } from '../schema/shape.js';
 import { type ObjectNode, v1Fields } from './fields.js';
+import { compileRead, type Read, type ScalarNode } from './read-compiler.js';
 
 /** State of a parse. */
 export interface Reading {
@@ -40,8 +43,29 @@ export function refusal(field: string, value: unknown, reason: string, hint: str
   return new MeteError('INVALID_MESSAGE', { field: field === '' ? 'json' : field, value, reason, hint });
 }
 
+const readers = new WeakMap<Node, Read>();
+
+/** The compiled reader of a node. */
+export function readerOf(node: Node): Read {
+  let read = readers.get(node);
+  if (read === undefined) readers.set(node, (read = compileRead(node, readScalar)));
+  return read;
+}
+
 /** Parses a value of a node; undefined if it counts as unset. `path` has v1 names. */
 export function readV1(node: Node, json: unknown, path: string, reading: Reading): unknown {
+  if (json === null || json === undefined) return undefined;
+
+  const read = readerOf(node);
+  try {
+    return read(json);
+  } catch {
+    return interpretV1(node, json, path, reading);
+  }
+}
+
+/** Like `readV1`, by walking the schema. */
+export function interpretV1(node: Node, json: unknown, path: string, reading: Reading): unknown {
   if (json === null || json === undefined) return undefined;
   const { wrap } = node.v1;
   if (wrap === undefined) return readBare(node, json, path, reading);
@@ -54,13 +78,20 @@ export function readV1(node: Node, json: unknown, path: string, reading: Reading
 }
 
 function readBare(node: Node, json: unknown, path: string, reading: Reading): unknown {
-  if (node.kind === 'list') return readList(node.item, Array.isArray(json) ? json : [json], path, reading);
-  if (Array.isArray(json)) throw unexpected(json, path);
   switch (node.kind) {
+    case 'list':
+      return readList(node.item, Array.isArray(json) ? json : [json], path, reading);
     case 'object':
       return readFields(node, readObject(json, path), path, reading);
     case 'map':
       return readMap(node.value, readObject(json, path), path, reading);
+    default:
+      return readScalar(node, json, path);
+  }
+}
+
+function readScalar(node: ScalarNode, json: unknown, path: string = ''): unknown {
+  switch (node.kind) {
     case 'number':
       return node.v1.nanoseconds === true ? milliseconds(readNumber(json, path)) : readDouble(json, path);
     case 'integer':
@@ -90,7 +121,7 @@ function readFields(
     const at = path === '' ? key : `${path}.${key}`;
     const inner = Object.hasOwn(json, key) ? (json[key] ?? undefined) : undefined;
     const before = reading.missing.length;
-    const value = readV1(field, inner, at, reading);
+    const value = interpretV1(field, inner, at, reading);
     if (value !== undefined) {
       out[name] = value;
     } else if (!optional) {
@@ -111,7 +142,7 @@ function unknownWord(word: string, path: string): MeteError {
 function readList(item: Node, list: readonly unknown[], path: string, reading: Reading): unknown[] {
   const out: unknown[] = [];
   for (let i = 0; i < list.length; i++) {
-    const value = readV1(item, list[i], `${path}[${i}]`, reading);
+    const value = interpretV1(item, list[i], `${path}[${i}]`, reading);
     if (value !== undefined) out.push(value);
   }
   return out;
@@ -126,7 +157,7 @@ function readMap(
   const out: Record<string, unknown> = {};
   for (const [key, inner] of Object.entries(json)) {
     if (FORBIDDEN_KEYS.has(key)) throw refusal(path, key, 'this name is reserved', 'use another name');
-    const value = readV1(item, inner, `${path}.${key}`, reading);
+    const value = interpretV1(item, inner, `${path}.${key}`, reading);
     if (value !== undefined) out[key] = value;
   }
   return out;
