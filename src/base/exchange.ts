@@ -36,11 +36,11 @@ export interface ExchangeStream {
   destroy(): void;
 }
 
-/** A plain object whose functions do not use `this`: wrappers copy it and replace some of them. */
+/** Its methods use `this`, so a copy lacks them; `withResponses` makes a variant. */
 export interface Exchange {
   readonly request: ExchangeRequest;
   /**
-   * Delivers the body in pieces; `last` is true once. Return false to abort the connection. `isStream`: the client
+   * Delivers the body in pieces, perhaps during this call; `last` is true once. Return false to abort the connection. `isStream`: the client
    * sends data as it gets it, so the body has neither a timeout nor a maximum size.
    */
   onBody(callback: (chunk: Uint8Array, last: boolean) => boolean, isStream?: boolean): void;
@@ -53,6 +53,19 @@ export interface Exchange {
   admit?(): void;
   /** Called once if the client disconnects before the response is complete. */
   onAborted(callback: () => void): void;
+}
+
+/** The same exchange with other functions for its response. */
+export function withResponses(exchange: Exchange, responses: Pick<Exchange, 'respond' | 'stream'>): Exchange {
+  return {
+    request: exchange.request,
+    onBody: (callback, isStream) => exchange.onBody(callback, isStream),
+    pauseBody: () => exchange.pauseBody(),
+    resumeBody: () => exchange.resumeBody(),
+    admit: () => exchange.admit?.(),
+    onAborted: (callback) => exchange.onAborted(callback),
+    ...responses,
+  };
 }
 
 export type ExchangeHandler = (exchange: Exchange) => void;

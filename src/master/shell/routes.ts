@@ -94,7 +94,8 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
   const subscriberBytes = Math.min(maxBufferedBytes, SUBSCRIBER_BUFFER_BYTES);
   const subscribers = createSubscribers({ state, driver, log, maxSubscribers, maxBufferedBytes: subscriberBytes });
   const operator = operatorHandler({ context, leadershipStatus, operatorRequests, subscribers });
-  const scheduler = schedulerHandler({ state, driver, leadershipStatus, access, log, maxBufferedBytes });
+  const { onFault } = options;
+  const scheduler = schedulerHandler({ state, driver, leadershipStatus, access, log, maxBufferedBytes, onFault });
   const canRead = (exchange: Exchange): boolean => access.authenticate(exchange, 'readonly') !== REFUSED;
   const canReadFile = (exchange: Exchange, name: FileEndpoint): boolean =>
     name === 'debug'
@@ -126,7 +127,6 @@ export function createRoutes(options: RouteOptions): ExchangeHandler {
     id: 'master',
     paths,
   });
-  const { onFault } = options;
   const all = [...pages, ...belowMaster, ...endpointRoutes('master', endpoints, processEndpoints)];
-  return access.passwords.before(withSameOrigin(createRouter(all, onFault === undefined ? {} : { onFault })));
+  return access.passwords.before(withSameOrigin(createRouter(all, { onFault })));
 }

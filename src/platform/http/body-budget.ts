@@ -24,6 +24,10 @@ export class BodyBudget {
 
   constructor(private readonly maxBytes: number) {}
 
+  hasRoom(bytes: number): boolean {
+    return this.bytes + bytes <= this.maxBytes;
+  }
+
   /** Adds a body; `refuse` is called at most once and must release it. */
   share(refuse: (error: MeteError) => void): BodyShare {
     const share = {

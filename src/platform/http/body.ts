@@ -39,9 +39,14 @@ function gone(): MeteError {
   });
 }
 
+/** Whether the Content-Length exceeds the limit. */
+function isTooLong(exchange: Exchange, maxBytes: number): boolean {
+  return Number(exchange.request.headers['content-length'] ?? 0) > maxBytes;
+}
+
 /** Rejects a body with a Content-Length above the limit. */
 function checkLength(exchange: Exchange, maxBytes: number): void {
-  if (Number(exchange.request.headers['content-length'] ?? 0) > maxBytes) throw tooLong(maxBytes);
+  if (isTooLong(exchange, maxBytes)) throw tooLong(maxBytes);
 }
 
 /** Decompresses a body in gzip up to `maxBytes`; counts the result in the body's share of the memory. */
@@ -67,46 +72,102 @@ async function decompress(packed: Uint8Array, maxBytes: number, share: BodyShare
   return Buffer.concat(chunks);
 }
 
+/** Its methods must not throw. */
+export interface BodyReceiver {
+  onBody(body: Uint8Array): void;
+  onError(error: MeteError): void;
+}
+
 /**
- * Reads the whole body and decompresses gzip, as Mesos does. Throws MeteError: LIMIT_EXCEEDED above `maxBytes`
- * (immediately if the Content-Length exceeds it), OVERLOADED if all bodies exceed the memory limit and this is the
- * largest, INVALID_ARGUMENT for invalid gzip, PEER_GONE. The caller must send the response.
+ * Reads a whole body and decompresses gzip, as Mesos does. It ends with one call of `onBody` or `onError`, which may be
+ * within `read`. Errors: LIMIT_EXCEEDED above `maxBytes` (immediately if the Content-Length exceeds it), OVERLOADED if
+ * all bodies exceed the memory limit and this is the largest, INVALID_ARGUMENT for invalid gzip, PEER_GONE.
  */
-export function readBody(exchange: Exchange, maxBytes: number, budget: BodyBudget = BODIES): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    checkLength(exchange, maxBytes);
-    let chunks: Uint8Array[] = [];
-    let tail: Uint8Array[] = [];
-    const fail = (error: MeteError): void => {
-      chunks = [];
-      tail = [];
-      share.release();
-      reject(error);
-    };
-    const share = budget.share(fail);
-    exchange.onAborted(() => fail(gone()));
+class BodyReader {
+  private chunks: Uint8Array[] = [];
+  private tail: Uint8Array[] = [];
+  /** Null while no data is kept: most bodies arrive in one piece. */
+  private share: BodyShare | null = null;
+  private isOver = false;
+
+  constructor(
+    private readonly exchange: Exchange,
+    private readonly maxBytes: number,
+    private readonly receiver: BodyReceiver,
+    private readonly budget: BodyBudget,
+  ) {}
+
+  read(): void {
+    const { exchange, maxBytes } = this;
+    if (isTooLong(exchange, maxBytes)) return this.fail(tooLong(maxBytes));
+
+    exchange.onAborted(() => this.fail(gone()));
     exchange.onBody((chunk, last) => {
-      if (share.isReleased) return true; // already rejected: the response closes the connection
-      if (chunk.length > 0) tail.push(chunk);
-      if (tail.length === MERGED_CHUNKS) {
-        chunks.push(Buffer.concat(tail));
-        tail = [];
-      }
-      share.grow(chunk.length);
-      if (share.bytes > maxBytes) fail(tooLong(maxBytes));
-      else if (last && !share.isReleased) {
-        chunks.push(...tail);
-        const body = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
-        const succeed = (whole: Uint8Array): void => {
-          share.release();
-          resolve(whole);
-        };
-        if (exchange.request.headers['content-encoding']?.toLowerCase() !== 'gzip') succeed(body);
-        else decompress(body, maxBytes, share).then(succeed, fail);
-      }
+      // After an error the response closes the connection.
+      if (!this.isOver) this.take(chunk, last);
       return true;
     });
-  });
+  }
+
+  private take(chunk: Uint8Array, last: boolean): void {
+    const { exchange, maxBytes } = this;
+    const isPacked = last && exchange.request.headers['content-encoding']?.toLowerCase() === 'gzip';
+    const isWhole = last && !isPacked && this.share === null;
+    if (isWhole && chunk.length <= maxBytes && this.budget.hasRoom(chunk.length)) return this.succeed(chunk);
+
+    const share = (this.share ??= this.budget.share((error) => this.fail(error)));
+    if (chunk.length > 0) this.tail.push(chunk);
+    if (this.tail.length === MERGED_CHUNKS) {
+      this.chunks.push(Buffer.concat(this.tail));
+      this.tail = [];
+    }
+    share.grow(chunk.length);
+    if (share.bytes > maxBytes) this.fail(tooLong(maxBytes));
+    if (this.isOver || !last) return;
+
+    const chunks = [...this.chunks, ...this.tail];
+    const body = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+    if (!isPacked) return this.succeed(body);
+    decompress(body, maxBytes, share).then(
+      (whole) => this.succeed(whole),
+      (error: MeteError) => this.fail(error),
+    );
+  }
+
+  private succeed(body: Uint8Array): void {
+    if (this.end()) this.receiver.onBody(body);
+  }
+
+  private fail(error: MeteError): void {
+    if (this.end()) this.receiver.onError(error);
+  }
+
+  /** Frees the memory; false if the body has ended before. */
+  private end(): boolean {
+    if (this.isOver) return false;
+
+    this.isOver = true;
+    if (this.share === null) return true;
+    this.share.release();
+    this.chunks = [];
+    this.tail = [];
+    return true;
+  }
+}
+
+/** Reads a body without a promise, for endpoints with many requests; see `BodyReader`. */
+export function receiveBody(
+  exchange: Exchange,
+  maxBytes: number,
+  receiver: BodyReceiver,
+  budget: BodyBudget = BODIES,
+): void {
+  new BodyReader(exchange, maxBytes, receiver, budget).read();
+}
+
+/** Reads the whole body. Throws the errors of `BodyReader`; the caller must send the response. */
+export function readBody(exchange: Exchange, maxBytes: number, budget: BodyBudget = BODIES): Promise<Uint8Array> {
+  return new Promise((onBody, onError) => receiveBody(exchange, maxBytes, { onBody, onError }, budget));
 }
 
 /** Reads a JSON body. Throws MeteError: INVALID_ARGUMENT for invalid JSON, and those of `readBody`. */

@@ -3,7 +3,7 @@
  * any client can read, as with `?jsonp=`. Browsers do not send stored credentials; a page must add them itself. Only
  * the GET endpoints used by the web UI are allowed.
  */
-import type { Exchange, ExchangeHandler } from '../../base/exchange.js';
+import { type Exchange, type ExchangeHandler, withResponses } from '../../base/exchange.js';
 
 const OPEN = { 'access-control-allow-origin': '*' } as const;
 
@@ -28,9 +28,8 @@ export function withCors(handle: ExchangeHandler, paths: ReadonlySet<string>): E
 }
 
 function opened(exchange: Exchange): Exchange {
-  return {
-    ...exchange,
+  return withResponses(exchange, {
     respond: (status, headers, body) => exchange.respond(status, { ...headers, ...OPEN }, body),
     stream: (status, headers) => exchange.stream(status, { ...headers, ...OPEN }),
-  };
+  });
 }

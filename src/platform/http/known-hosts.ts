@@ -52,11 +52,21 @@ export function nameIn(host: string): string {
 export function createKnownHosts({ own = [], allowed = [] }: KnownHostsOptions, names = machineNames()): IsKnownHost {
   const known = new Set([...names, ...own, ...allowed].map((name) => nameIn(name ?? '')));
   const domains = [...known].filter((name) => name.startsWith('*.')).map((name) => name.slice(1));
+  const isKnown = (host: string): boolean => {
+    const name = nameIn(host);
+    if (!name.includes('.') || isIP(name) !== 0 || known.has(name) || known.has('*')) return true;
+    return PRIVATE.test(name) || domains.some((domain) => name.endsWith(domain));
+  };
+
+  // Most requests name the same host as the one before.
+  let lastKnown = '';
   return ({ headers, isSecure }) => {
     // With TLS, the browser checks that the certificate is for the name.
     if (isSecure === true || headers[PROGRAM_HEADER] !== undefined) return true;
-    const name = nameIn(headers['host'] ?? '');
-    if (!name.includes('.') || isIP(name) !== 0 || known.has(name) || known.has('*')) return true;
-    return PRIVATE.test(name) || domains.some((domain) => name.endsWith(domain));
+
+    const host = headers['host'] ?? '';
+    if (host !== lastKnown && !isKnown(host)) return false;
+    lastKnown = host;
+    return true;
   };
 }

@@ -6,7 +6,10 @@
 /** The Content-Type without parameters, in lower case; null if it is absent. */
 export function contentTypeOf(headers: Readonly<Record<string, string>>): string | null {
   const given = headers['content-type'];
-  return given === undefined ? null : given.split(';', 1)[0]!.trim().toLowerCase();
+  if (given === undefined) return null;
+
+  const end = given.indexOf(';');
+  return (end < 0 ? given : given.slice(0, end)).trim().toLowerCase();
 }
 
 /**

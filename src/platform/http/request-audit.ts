@@ -1,7 +1,7 @@
 /** Records sign-ins and requests over HTTP in the audit log. The status of a response determines the result. */
 import type { Subject } from '../../authorizer/authorizer.js';
 import { type Audit, type AuditDetails, type AuditResult, NO_AUDIT } from '../../base/audit.js';
-import type { Exchange, ExchangeRequest } from '../../base/exchange.js';
+import { type Exchange, type ExchangeRequest, withResponses } from '../../base/exchange.js';
 
 /** Clients choose the length of the principal with which they fail. */
 const MAX_NAME_LENGTH = 200;
@@ -72,8 +72,7 @@ export class RequestAudit {
       if (!isRecorded) this.answered(request, audited.isHidden === true ? 'denied' : resultOf(status), audited);
       isRecorded = true;
     };
-    return {
-      ...exchange,
+    return withResponses(exchange, {
       respond(status, headers, body) {
         record(status);
         exchange.respond(status, headers, body);
@@ -82,6 +81,6 @@ export class RequestAudit {
         record(status);
         return exchange.stream(status, headers);
       },
-    };
+    });
   }
 }

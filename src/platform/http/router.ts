@@ -22,7 +22,7 @@ export interface Route {
 
 export interface RouterOptions {
   /** Receives errors other than MeteError. */
-  readonly onFault?: (error: unknown) => void;
+  readonly onFault?: ((error: unknown) => void) | undefined;
 }
 
 /** A segment in the tree of patterns. */
@@ -44,24 +44,39 @@ interface Match {
 export function createRouter(routes: readonly Route[], { onFault }: RouterOptions = {}): ExchangeHandler {
   const root = newNode();
   for (const route of routes) addRoute(root, route);
+  const literals = literalMatches(root, routes);
+
   return (exchange) => {
-    serve(root, exchange).catch((error: unknown) => {
-      if (!(error instanceof MeteError)) onFault?.(error);
-      respondError(exchange, error);
-    });
+    const { path } = exchange.request;
+    try {
+      const served = serve(exchange, literals.get(path) ?? find(root, segmentsOf(path), 0, {}));
+      if (served instanceof Promise) served.catch((error: unknown) => respondFailure(exchange, error, onFault));
+    } catch (error) {
+      respondFailure(exchange, error, onFault);
+    }
   };
 }
 
-async function serve(root: Node, exchange: Exchange): Promise<void> {
-  const { method, path } = exchange.request;
-  const match = find(root, segmentsOf(path), 0, {});
+/** Sends the error of a handler to the client. */
+export function respondFailure(exchange: Exchange, error: unknown, onFault: RouterOptions['onFault']): void {
+  if (!(error instanceof MeteError)) onFault?.(error);
+  respondError(exchange, error);
+}
+
+/** The matches of the paths without parameters, so that requests for them need no parsing. */
+function literalMatches(root: Node, routes: readonly Route[]): ReadonlyMap<string, Match | null> {
+  const paths = routes.map(({ path }) => path).filter((path) => !/[:*%]/.test(path));
+  return new Map(paths.map((path) => [path, find(root, segmentsOf(path), 0, {})]));
+}
+
+function serve(exchange: Exchange, match: Match | null): void | Promise<void> {
   if (match === null) return respondText(exchange, 404, '404 Not Found.');
+
+  const { method } = exchange.request;
   const { handlers, parameters } = match;
   const handle = handlers.get(method) ?? (method === 'HEAD' ? handlers.get('GET') : undefined) ?? handlers.get('*');
-  if (handle !== undefined) {
-    await handle(exchange, parameters);
-    return;
-  }
+  if (handle !== undefined) return handle(exchange, parameters);
+
   const allowed = [...handlers.keys()];
   if (allowed.includes('GET') && !allowed.includes('HEAD')) allowed.push('HEAD');
   if (method === 'OPTIONS') return respondText(exchange, 204, '', { allow: [...allowed, 'OPTIONS'].join(', ') });

@@ -5,7 +5,7 @@
 import { MeteError } from '../../base/errors.js';
 import type { Exchange } from '../../base/exchange.js';
 import { respondText } from './responses.js';
-import { readBody } from './body.js';
+import { receiveBody } from './body.js';
 import { parseJsonBody } from './json-body.js';
 import { contentTypeOf } from './negotiation.js';
 
@@ -50,35 +50,73 @@ export function jsonCalls<Call>(fromV1: (json: unknown) => Call): CallCodec<Call
   };
 }
 
-/**
- * Reads the call of a request; null if it was rejected and the response was sent. Throws MeteError: LIMIT_EXCEEDED for
- * a body that is too long, PEER_GONE.
- */
-export async function readCall<Call>(exchange: Exchange, rules: CallRules<Call>): Promise<Call | null> {
-  const { codecs, maxBytes, callName, onRefused } = rules;
+/** Gets the outcome of `receiveCall`: one of its methods is called once. */
+export interface CallReceiver<Call> {
+  /** Null: the call was rejected, and the response was sent. What it throws goes to `onError`. */
+  onCall(call: Call | null): void;
+  /** No response was sent. MeteError: LIMIT_EXCEEDED for a body that is too long, PEER_GONE. */
+  onError(error: unknown): void;
+}
+
+/** Reads the call of a request without a promise, for endpoints with many requests. */
+export function receiveCall<Call>(exchange: Exchange, rules: CallRules<Call>, receiver: CallReceiver<Call>): void {
+  const codec = codecOf(exchange, rules.codecs);
+  if (codec === null) return receiver.onCall(null);
+
+  receiveBody(exchange, rules.maxBytes, {
+    onBody(body) {
+      try {
+        receiver.onCall(decode(exchange, rules, codec, body));
+      } catch (error) {
+        receiver.onError(error);
+      }
+    },
+    onError(error) {
+      if (error.code === 'LIMIT_EXCEEDED') rules.onRefused?.(exchange, error.reason, null);
+      receiver.onError(error);
+    },
+  });
+}
+
+/** Reads the call of a request; null if it was rejected and the response was sent. Throws the errors of `CallReceiver`. */
+export function readCall<Call>(exchange: Exchange, rules: CallRules<Call>): Promise<Call | null> {
+  return new Promise((onCall, onError) => receiveCall(exchange, rules, { onCall, onError }));
+}
+
+/** The codec for a request; null if the request was rejected. */
+function codecOf<Call>(exchange: Exchange, codecs: readonly CallCodec<Call>[]): CallCodec<Call> | null {
   const { method, headers } = exchange.request;
   if (method !== 'POST') {
     const text = `405 Method Not Allowed. Expecting one of { 'POST' }, but received '${method}'.`;
     respondText(exchange, 405, text, { allow: 'POST' });
     return null;
   }
+
   const contentType = contentTypeOf(headers);
   if (contentType === null) return respondAndStop(exchange, 400, "Expecting 'Content-Type' to be present");
-  const codec = codecs.find((candidate) => candidate.contentType === contentType);
-  if (codec === undefined) {
-    return respondAndStop(exchange, 415, `Expecting 'Content-Type' of ${JSON_TYPE} or ${PROTOBUF_TYPE}`);
-  }
-  let body: Uint8Array | null = null;
+
+  for (const codec of codecs) if (codec.contentType === contentType) return codec;
+  return respondAndStop(exchange, 415, `Expecting 'Content-Type' of ${JSON_TYPE} or ${PROTOBUF_TYPE}`);
+}
+
+/** Null if the call was rejected. Throws MeteError (LIMIT_EXCEEDED) for too many values. */
+function decode<Call>(
+  exchange: Exchange,
+  rules: CallRules<Call>,
+  codec: CallCodec<Call>,
+  body: Uint8Array,
+): Call | null {
   try {
-    body = await readBody(exchange, maxBytes);
     return codec.decodeCall(body);
   } catch (error) {
     if (!(error instanceof MeteError)) throw error;
-    if (error.code === 'LIMIT_EXCEEDED') onRefused?.(exchange, error.reason, null);
-    if (body === null || error.code === 'LIMIT_EXCEEDED') throw error;
-    onRefused?.(exchange, error.reason, body);
-    const isCall = error.code === 'INCOMPLETE_CALL' || error.code === 'UNKNOWN_MESSAGE';
-    return respondAndStop(exchange, 400, isCall ? `Failed to validate ${callName}: ${error.reason}` : error.reason);
+
+    const { code, reason } = error;
+    rules.onRefused?.(exchange, reason, code === 'LIMIT_EXCEEDED' ? null : body);
+    if (code === 'LIMIT_EXCEEDED') throw error;
+
+    const isCall = code === 'INCOMPLETE_CALL' || code === 'UNKNOWN_MESSAGE';
+    return respondAndStop(exchange, 400, isCall ? `Failed to validate ${rules.callName}: ${reason}` : reason);
   }
 }
 

@@ -25,7 +25,7 @@ export function remoteOf({ remoteAddress = 'unknown', remotePort = 0 }: Socket):
 
 /** Splits a request target into path and query; removes the host of an absolute target. */
 export function splitTarget(target: string): { path: string; query: string } {
-  const rest = /^https?:\/\/[^/?]*/i.exec(target);
+  const rest = target.startsWith('/') ? null : /^https?:\/\/[^/?]*/i.exec(target);
   const local = rest === null ? target : target.slice(rest[0].length);
   const mark = local.indexOf('?');
   if (mark < 0) return { path: local === '' ? '/' : local, query: '' };
@@ -39,7 +39,8 @@ export function hasNoBody(status: number): boolean {
 
 /** Throws MeteError (INVALID_ARGUMENT) for invalid headers, which could split the response. */
 export function checkHeaders(headers: Readonly<Record<string, string>>): void {
-  for (const [name, value] of Object.entries(headers)) {
+  for (const name in headers) {
+    const value = headers[name]!;
     if (/^[\w!#$%&'*+.^`|~-]+$/.test(name) && !/[\r\n\0]/.test(value)) continue;
     const hint = 'remove line breaks from the header, and spaces from its name';
     throw invalid(`header ${name}`, value, 'not a valid HTTP header', hint);
@@ -55,7 +56,7 @@ export function isSmall({ headers }: ExchangeRequest): boolean {
 export function refusalOf(request: ExchangeRequest, limits: TransportLimits): number | null {
   const { method, path, query, headers } = request;
   let length = method.length + path.length + query.length;
-  for (const [name, value] of Object.entries(headers)) length += name.length + value.length;
+  for (const name in headers) length += name.length + headers[name]!.length;
   if (length > limits.maxHeadBytes) return 431;
   return Number(headers['content-length'] ?? 0) > limits.maxBodyBytes ? 413 : null;
 }

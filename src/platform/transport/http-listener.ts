@@ -9,6 +9,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { PeerCertificate } from '../../base/peer-certificate.js';
 import { errorHeader } from '../../protocol/error-header.js';
@@ -18,9 +19,10 @@ import { answerRaw, NO_PAGES, refusalOf, remoteOf } from './exchange-text.js';
 import { LinkEnd } from './link-end.js';
 import type { LinkTimeouts } from './link-timeouts.js';
 import { listenError } from './listen-error.js';
-import { nodeExchange } from './node-exchange.js';
+import { type HttpClient, NodeExchange } from './node-exchange.js';
 import { Pipelines } from './pipelines.js';
 import { limitReports } from './refusal-reports.js';
+import { RequestMessage } from './request-body.js';
 import { isTls, TlsPort } from './tls-port.js';
 import {
   LINK_PATH,
@@ -71,8 +73,15 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   const options = { ...given, onRefused };
   const { host, port, limits, tls, onFault, onFull = () => undefined } = options;
   const sockets = new Connections(limits, onFull);
-  const pipelines = new Pipelines(limits.handshakeTimeoutMs);
+  const clients = new WeakMap<Socket, HttpClient>();
+  const pipelines = new Pipelines<RequestMessage>(limits.handshakeTimeoutMs, (message, response) => {
+    const { socket } = message;
+    let client = clients.get(socket);
+    if (client === undefined) clients.set(socket, (client = clientOf(socket, limits, sockets, security)));
+    serve(options, sockets, security, client, message, response);
+  });
   const server = createServer({
+    IncomingMessage: RequestMessage,
     headersTimeout: limits.handshakeTimeoutMs,
     requestTimeout: 0,
     connectionsCheckingInterval: Math.ceil(limits.handshakeTimeoutMs / 4),
@@ -86,7 +95,7 @@ export async function openHttpListener(given: HttpListenerOptions): Promise<Http
   server.on('connection', (socket) => sockets.add(socket));
   server.on('request', (message, response) => {
     if (message.socket.writableEnded) return; // the client knows that the connection closes
-    pipelines.enter(message.socket, response, () => serve(options, sockets, security, message, response));
+    pipelines.enter(message, response);
   });
   server.on('clientError', (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
     if (isTls(error)) onRefused(remoteOf(socket), 'the client uses TLS, this server does not: set --tls-cert');
@@ -131,24 +140,33 @@ function hasManyHeaders({ rawHeaders }: IncomingMessage): boolean {
   return rawHeaders.length > 2 * MAX_HEADERS;
 }
 
+function clientOf(socket: Socket, limits: TransportLimits, sockets: Connections, security: TlsPort | null): HttpClient {
+  return {
+    limits,
+    remote: remoteOf(socket),
+    isSecure: socket instanceof TLSSocket,
+    certificate: security?.certificateOf(socket),
+    onAdmitted: () => sockets.admit(socket),
+  };
+}
+
 function serve(
   { limits, onExchange, onFault }: HttpListenerOptions,
   sockets: Connections,
   security: TlsPort | null,
-  message: IncomingMessage,
+  client: HttpClient,
+  message: RequestMessage,
   response: ServerResponse,
 ): void {
   const { socket } = message;
   if (hasManyHeaders(message)) return endBroken(socket, true, TOO_LONG);
-  const certificate = security?.certificateOf(socket);
-  const onAdmitted = (): void => sockets.admit(socket);
-  const exchange = nodeExchange(message, response, { limits, certificate, onAdmitted });
+  const exchange = new NodeExchange(message, response, client);
   const rejection = security?.refusalOf(message) ?? null;
   if (rejection !== null) {
     const headers = { connection: 'close', ...errorHeader(rejection.facts) };
     return exchange.respond(rejection.status, headers, `${rejection.text}\n`);
   }
-  if (certificate !== undefined) onAdmitted();
+  if (client.certificate !== undefined) exchange.admit();
   if (!sockets.begin(socket, response)) return exchange.respond(503, { connection: 'close' }, FULL);
   const refusal = refusalOf(exchange.request, limits) ?? (onExchange === undefined ? 404 : null);
   if (refusal !== null) return exchange.respond(refusal, {}, '');

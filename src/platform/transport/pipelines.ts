@@ -5,7 +5,7 @@
  *
  * Reading may stop within the headers of a request. Node counts that time as the client's delay; this module does not.
  */
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
 /** Concurrent requests of a connection. */
@@ -22,30 +22,46 @@ interface Pipeline {
   readSinceMs: number;
   /** Reading was paused before. */
   isGuarded: boolean;
+  readonly onAnswered: () => void;
 }
 
-export class Pipelines {
+export class Pipelines<Message extends IncomingMessage> {
   private readonly all = new WeakMap<Socket, Pipeline>();
 
   /** `headTimeoutMs`: timeout for the headers of a request. */
-  constructor(private readonly headTimeoutMs: number) {}
+  constructor(
+    private readonly headTimeoutMs: number,
+    private readonly handle: (message: Message, response: ServerResponse) => void,
+  ) {}
 
   /** Handles a request now or when it is its turn; never if the connection closes before. */
-  enter(socket: Socket, response: ServerResponse, handle: () => void): void {
-    let pipeline = this.all.get(socket);
-    if (pipeline === undefined) {
-      pipeline = { unanswered: [], waiting: [], heads: 0, readSinceMs: -Infinity, isGuarded: false };
-      this.all.set(socket, pipeline);
-    }
+  enter(message: Message, response: ServerResponse): void {
+    const { socket } = message;
+    const pipeline = this.all.get(socket) ?? this.add(socket);
     const { unanswered, waiting } = pipeline;
-    const start = (): void => {
-      unanswered.push(response);
-      response.once('close', () => answered(socket, pipeline));
-      handle();
-    };
     pipeline.heads++;
-    if (waiting.length === 0 && unanswered.length < AT_A_TIME) return start();
-    if (waiting.push(start) === 1) pauseReading(socket, pipeline);
+
+    if (waiting.length === 0 && unanswered.length < AT_A_TIME) this.start(pipeline, message, response);
+    else if (waiting.push(() => this.start(pipeline, message, response)) === 1) pauseReading(socket, pipeline);
+  }
+
+  private add(socket: Socket): Pipeline {
+    const pipeline: Pipeline = {
+      unanswered: [],
+      waiting: [],
+      heads: 0,
+      readSinceMs: -Infinity,
+      isGuarded: false,
+      onAnswered: () => answered(socket, pipeline),
+    };
+    this.all.set(socket, pipeline);
+    return pipeline;
+  }
+
+  private start(pipeline: Pipeline, message: Message, response: ServerResponse): void {
+    pipeline.unanswered.push(response);
+    response.on('close', pipeline.onAnswered);
+    this.handle(message, response);
   }
 
   /** An upgrade request was received. */

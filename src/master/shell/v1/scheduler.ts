@@ -10,8 +10,8 @@ import { respondText } from '../../../platform/http/responses.js';
 import { type Access, authenticatePrincipal, REFUSED, respondTooMany } from '../../../platform/http/access.js';
 import { parseJsonBody } from '../../../platform/http/json-body.js';
 import { accepts } from '../../../platform/http/negotiation.js';
-import type { RouteHandler } from '../../../platform/http/router.js';
-import { type CallRules, NOT_ACCEPTABLE, readCall } from '../../../platform/http/v1-call.js';
+import { respondFailure, type RouteHandler, type RouterOptions } from '../../../platform/http/router.js';
+import { type CallRules, NOT_ACCEPTABLE, receiveCall } from '../../../platform/http/v1-call.js';
 import type { MessageOf, SchedulerCall } from '../../../protocol/messages/messages.js';
 import { type FrameworkId, LIMITS, type OfferId } from '../../../protocol/schema/schema.js';
 import type { V1Call } from '../../../protocol/v1/calls.js';
@@ -23,7 +23,7 @@ import { isLeading, type LeadershipStatus } from '../leadership-status.js';
 import { SCHEDULER_CODECS, type SchedulerCodec } from './scheduler-codec.js';
 import { openStream, type SchedulerStream } from './scheduler-stream.js';
 
-export interface SchedulerHandlerOptions {
+export interface SchedulerHandlerOptions extends RouterOptions {
   readonly state: MasterState;
   readonly driver: MasterDriver;
   readonly leadershipStatus: () => LeadershipStatus;
@@ -54,7 +54,7 @@ function offersOf(body: Uint8Array): OfferId[] {
 
 /** Handles all requests for the scheduler endpoint, with any method. */
 export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler {
-  const { state, driver, leadershipStatus, access, log, maxBufferedBytes } = options;
+  const { state, driver, leadershipStatus, access, log, maxBufferedBytes, onFault } = options;
   const streams = new Map<LinkId, SchedulerStream>();
   const onEnd = ({ link }: SchedulerStream): void => void streams.delete(link);
   const streamOptions = { state, driver, log, maxBufferedBytes, onEnd };
@@ -80,43 +80,52 @@ export function schedulerHandler(options: SchedulerHandlerOptions): RouteHandler
     },
   };
 
-  return async (exchange) => {
-    const principal = authenticatePrincipal(access, exchange, 'scheduler');
-    if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
-    const call = await readCall(exchange, rules);
-    if (call === null) return;
-    const respond = (status: number, text: string): void => respondText(exchange, status, text);
+  const handle = (exchange: Exchange, call: V1Call<SchedulerCall>, principal: string | null): void => {
     const { message } = call;
     const invalid = validateCall(call, principal);
-    if (invalid !== null) return respond(400, `Failed to validate scheduler::Call: ${invalid}`);
+    if (invalid !== null) return respondText(exchange, 400, `Failed to validate scheduler::Call: ${invalid}`);
+
     const { accept, 'mesos-stream-id': streamId } = exchange.request.headers;
-    const codec = SCHEDULER_CODECS.find(({ contentType }) => accepts(accept, contentType));
-    const type = message?.type;
     // Mesos checks the Accept header of these two calls only.
-    if ((type === 'SUBSCRIBE' || type === 'RECONCILE_OPERATIONS') && codec === undefined) {
-      return respond(406, NOT_ACCEPTABLE);
+    if (message?.type === 'SUBSCRIBE' || message?.type === 'RECONCILE_OPERATIONS') {
+      const codec = SCHEDULER_CODECS.find(({ contentType }) => accepts(accept, contentType));
+      if (codec === undefined) return respondText(exchange, 406, NOT_ACCEPTABLE);
+      if (message.type === 'SUBSCRIBE') {
+        if (streamId !== undefined) return respondText(exchange, 400, STREAM_ID_UNWANTED);
+        return subscribe(exchange, codec, message, principal);
+      }
     }
-    if (type === 'SUBSCRIBE') {
-      if (streamId !== undefined) return respond(400, STREAM_ID_UNWANTED);
-      return subscribe(exchange, codec!, message, principal);
-    }
+
     const frameworkId = call.frameworkId!;
     const subscription = subscribedStream(state, streams, frameworkId, principal);
-    if ('status' in subscription) return respond(subscription.status, subscription.text);
-    if (streamId === undefined) return respond(400, STREAM_ID_MISSING);
-    if (streamId !== subscription.id) return respond(400, wrongStream(streamId, frameworkId));
-    if (message === null) return respond(501, '');
+    if ('status' in subscription) return respondText(exchange, subscription.status, subscription.text);
+    if (streamId === undefined) return respondText(exchange, 400, STREAM_ID_MISSING);
+    if (streamId !== subscription.id) return respondText(exchange, 400, wrongStream(streamId, frameworkId));
+    if (message === null) return respondText(exchange, 501, '');
     const invalidDemand = validateDemandOf(state, message, state.frameworks.get(frameworkId)!);
-    if (invalidDemand !== null) return respond(400, `Failed to validate scheduler::Call: ${invalidDemand}`);
+    if (invalidDemand !== null)
+      return respondText(exchange, 400, `Failed to validate scheduler::Call: ${invalidDemand}`);
     if (message.type === 'UPDATE_FRAMEWORK') {
       return driver.operate({ type: 'UPDATE_FRAMEWORK', frameworkId, update: message }, (status, body) =>
-        respond(status, body ?? ''),
+        respondText(exchange, status, body ?? ''),
       );
     }
     const result = driver.receive(subscription.link, message);
     if (result === 'limited') return respondTooMany(exchange, LIMITED_MS, 'the rate limit of the principal is reached');
-    if (result === 'refused') return respond(503, OVERLOADED);
-    return driver.afterBackpressure(() => respond(202, ''));
+    if (result === 'refused') return respondText(exchange, 503, OVERLOADED);
+    return driver.afterBackpressure(() => respondText(exchange, 202, ''));
+  };
+
+  return (exchange) => {
+    const principal = authenticatePrincipal(access, exchange, 'scheduler');
+    if (principal === REFUSED || !isLeading(exchange, leadershipStatus())) return;
+
+    receiveCall(exchange, rules, {
+      onCall(call) {
+        if (call !== null) handle(exchange, call, principal);
+      },
+      onError: (error) => respondFailure(exchange, error, onFault),
+    });
   };
 }
 
